@@ -16,7 +16,10 @@ export {
   LEVEL,
   refuseBuild,
 } from "./core/feature-level.ts";
+export * from "./core/broker-state.ts";
 export * from "./core/image.ts";
+export * from "./core/placed-group.ts";
+export * from "./core/replica-set.ts";
 export { type MetadataRecord, metadataRecordShape } from "./core/records.ts";
 export { replayMetadata } from "./core/replay.ts";
 export type { TopicSettingType } from "./core/topic-setting-rule.ts";

@@ -19,6 +19,7 @@ export type * from "./ports/drains.ts";
 export type { ClusterMetadata, Controller, GroupLeader, Leaders } from "./ports/cluster.ts";
 export type * from "./ports/group-coordinator.ts";
 export type * from "./ports/polled-groups.ts";
+export type * from "./ports/repairs.ts";
 export type * from "./ports/replica-lookup.ts";
 export type { ServiceMetrics } from "./ports/service-metrics.ts";
 export type { AppendOptions } from "./produce/produce-service.ts";

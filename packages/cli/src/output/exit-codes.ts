@@ -21,12 +21,14 @@ export const EXIT = {
 
 const OF_CODE: Partial<Record<ErrorCode, number>> = {
   UNKNOWN_TOPIC_OR_PARTITION: EXIT.notFound,
+  UNKNOWN_BROKER: EXIT.notFound,
   GROUP_NOT_FOUND: EXIT.notFound,
   BROKER_NOT_AVAILABLE: EXIT.unreachable,
   REQUEST_TIMED_OUT: EXIT.unreachable,
   CLUSTER_NOT_FORMED: EXIT.unreachable,
   CONTROLLER_NOT_AVAILABLE: EXIT.unreachable,
   TOPIC_ALREADY_EXISTS: EXIT.conflict,
+  REASSIGNMENT_IN_PROGRESS: EXIT.conflict,
   GROUP_NOT_EMPTY: EXIT.conflict,
   WRONG_EXPECTED_OFFSET: EXIT.conflict,
   ADDRESS_IN_USE: EXIT.conflict,

@@ -16,7 +16,27 @@ import {
   handleAllocateProducerIds,
   type ProducerIdBlock,
 } from "./commands/allocate-producer-ids.ts";
+import {
+  alterReplicationFactorShape,
+  handleAlterReplicationFactor,
+} from "./commands/alter-replication-factor.ts";
 import { alterTopicConfigShape, handleAlterTopicConfig } from "./commands/alter-topic-config.ts";
+import {
+  decommissionBrokersShape,
+  handleDecommissionBrokers,
+  handleMarkDisk,
+  handleRemoveBroker,
+  handleReplaceBroker,
+  markDiskShape,
+  removeBrokerShape,
+  replaceBrokerShape,
+} from "./commands/change-broker.ts";
+import {
+  handleSettleReplicas,
+  handleWantReplicas,
+  settleReplicasShape,
+  wantReplicasShape,
+} from "./commands/change-replicas.ts";
 import type { ControllerContext, CommandResult } from "./commands/command-result.ts";
 import { createTopicShape, handleCreateTopic, type TopicCreated } from "./commands/create-topic.ts";
 import { deleteTopicShape, handleDeleteTopic } from "./commands/delete-topic.ts";
@@ -44,6 +64,13 @@ export const controllerCommandShape = shape.tagged({
   "alter-topic-config": alterTopicConfigShape,
   "allocate-producer-ids": allocateProducerIdsShape,
   "raise-feature-level": raiseFeatureLevelShape,
+  "want-replicas": wantReplicasShape,
+  "settle-replicas": settleReplicasShape,
+  "alter-replication-factor": alterReplicationFactorShape,
+  "decommission-brokers": decommissionBrokersShape,
+  "remove-broker": removeBrokerShape,
+  "replace-broker": replaceBrokerShape,
+  "mark-disk": markDiskShape,
 });
 
 /** One request to the controller. */
@@ -61,6 +88,13 @@ export interface ControllerResponses {
   readonly "alter-topic-config": { readonly config: TopicConfigOverrides };
   readonly "allocate-producer-ids": ProducerIdBlock;
   readonly "raise-feature-level": { readonly featureLevel: number };
+  readonly "want-replicas": Done;
+  readonly "settle-replicas": Done;
+  readonly "alter-replication-factor": Done;
+  readonly "decommission-brokers": Done;
+  readonly "remove-broker": Done;
+  readonly "replace-broker": Done;
+  readonly "mark-disk": Done;
 }
 
 /** The response to one command. */
@@ -96,6 +130,13 @@ export const CONTROLLER_RESPONSE_SHAPES: {
     count: shape.integer(1),
   }),
   "raise-feature-level": shape.object({ featureLevel: shape.integer(1) }),
+  "want-replicas": doneShape,
+  "settle-replicas": doneShape,
+  "alter-replication-factor": doneShape,
+  "decommission-brokers": doneShape,
+  "remove-broker": doneShape,
+  "replace-broker": doneShape,
+  "mark-disk": doneShape,
 };
 
 /**
@@ -130,6 +171,20 @@ export function handleControllerCommand(
       return handleAllocateProducerIds(image, command);
     case "raise-feature-level":
       return handleRaiseFeatureLevel(image, command);
+    case "want-replicas":
+      return handleWantReplicas(image, command);
+    case "settle-replicas":
+      return handleSettleReplicas(image, command);
+    case "alter-replication-factor":
+      return handleAlterReplicationFactor(image, command);
+    case "decommission-brokers":
+      return handleDecommissionBrokers(image, command);
+    case "remove-broker":
+      return handleRemoveBroker(image, command);
+    case "replace-broker":
+      return handleReplaceBroker(image, command);
+    case "mark-disk":
+      return handleMarkDisk(image, command);
     default:
       return unreachable(command, "controller command");
   }

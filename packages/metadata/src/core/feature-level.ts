@@ -10,6 +10,8 @@ export const LEVEL = {
   firstRelease: 1,
   /** Record batches in snappy and lz4, and groups whose members assign the partitions. */
   kafkaClients: 2,
+  /** Replicas and voters that change, and brokers that leave or are replaced. */
+  replicaChanges: 2,
 } as const;
 
 /** The release that introduced each level, the first one first. */

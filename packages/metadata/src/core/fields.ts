@@ -9,6 +9,7 @@ import {
   shape,
   type TopicId,
 } from "@stratalog/base";
+import { CHANGE_REASONS } from "./replica-set.ts";
 
 /**
  * Shapes of the fields that records and commands share. Reading a field validates and brands it.
@@ -56,10 +57,29 @@ export const replicaShape = shape.exact({
   replicaEpoch: replicaEpochShape,
 });
 
+export const reasonShape = shape.oneOf(CHANGE_REASONS);
+
+const replicasShape = shape.list(replicaShape);
+
+export const replicaSetFields = {
+  replicas: replicasShape,
+  wanted: shape.optional(
+    shape.exact({ replicas: replicasShape, reason: reasonShape, superseded: replicasShape }),
+  ),
+  revision: shape.optional(counterShape),
+  founders: shape.optional(replicasShape),
+  isPinned: shape.optional(shape.flag),
+};
+
+export const groupAddressShape = shape.tagged({
+  controller: shape.exact({}),
+  partition: shape.exact({ topicId: topicIdShape, partition: partitionShape }),
+});
+
 export const partitionImageShape = shape.exact({
   partition: partitionShape,
   group: groupShape,
-  replicas: shape.list(replicaShape),
+  ...replicaSetFields,
 });
 
 /** A plain object of texts by name. Names from the prototype do not interfere. */

@@ -5,10 +5,10 @@ import {
   type GroupNumber,
   type PartitionNumber,
   PersistentMap,
-  type ReplicaIdentity,
   type TopicId,
 } from "@stratalog/base";
 import { LEVEL } from "./feature-level.ts";
+import type { ReplicaSet } from "./replica-set.ts";
 import type { TopicConfigOverrides } from "./topic-config.ts";
 
 /** The address of a broker that others connect to. */
@@ -44,12 +44,23 @@ export interface BrokerRegistration {
   readonly isFenced: boolean;
 }
 
+/** What holds for a broker id across its registrations. */
+export interface BrokerState {
+  readonly brokerId: BrokerId;
+  /** leaving: its replicas move away. removed: it has no registration, and its id stays taken. */
+  readonly status: "in" | "leaving" | "removed";
+  /** Its replicas of earlier epochs were in a data directory that has been replaced. */
+  readonly firstEpoch: number;
+  /** The data directories that have been replaced. They never take part again. */
+  readonly retiredDirectories: readonly DirectoryId[];
+  /** Its disk has no room for more replicas. */
+  readonly isFull: boolean;
+}
+
 /** One partition: its Raft group and its replicas. */
-export interface PartitionImage {
+export interface PartitionImage extends ReplicaSet {
   readonly partition: PartitionNumber;
   readonly group: GroupNumber;
-  /** The first replica is the preferred leader. */
-  readonly replicas: readonly ReplicaIdentity[];
 }
 
 /**
@@ -64,6 +75,8 @@ export interface TopicImage {
   readonly name: string;
   readonly kind: TopicKind;
   readonly replicationFactor: number;
+  /** The factor is the default of a small cluster, and becomes 3 with the third broker. */
+  readonly growsWithCluster?: boolean;
   /** Settings that were set; others have their defaults. See `resolveTopicConfig`. */
   readonly config: TopicConfigOverrides;
   readonly partitions: readonly PartitionImage[];
@@ -79,11 +92,11 @@ export interface TopicImage {
  */
 export interface MetadataImage {
   readonly clusterId: ClusterId | undefined;
-  /**
-   * The brokers with which the cluster was formed. They are the voters of the controller's group.
-   */
-  readonly controllerVoters: readonly BrokerId[];
+  /** The voters of the controller's group. Its founders formed the cluster. */
+  readonly controller: ReplicaSet;
   readonly brokers: ReadonlyMap<BrokerId, BrokerRegistration>;
+  /** See `brokerStateOf`. */
+  readonly brokerStates: ReadonlyMap<BrokerId, BrokerState>;
   readonly topics: PersistentMap<TopicId, TopicImage>;
   readonly topicIds: PersistentMap<string, TopicId>;
   readonly nextGroup: number;
@@ -100,8 +113,9 @@ export interface MetadataImage {
 export function emptyImage(): MetadataImage {
   return {
     clusterId: undefined,
-    controllerVoters: [],
+    controller: { replicas: [] },
     brokers: new Map(),
+    brokerStates: new Map(),
     topics: PersistentMap.empty(),
     topicIds: PersistentMap.empty(),
     nextGroup: 1,
@@ -120,10 +134,4 @@ export function topicByName(image: MetadataImage, name: string): TopicImage | un
 /** All topics, sorted by name. */
 export function topicsByName(image: MetadataImage): readonly TopicImage[] {
   return [...image.topics.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
-}
-
-/** Number of brokers, including voters that are not registered yet, as after the first start. */
-export function expectedBrokerCount(image: MetadataImage): number {
-  const missing = image.controllerVoters.filter((voter) => !image.brokers.has(voter));
-  return image.brokers.size + missing.length;
 }

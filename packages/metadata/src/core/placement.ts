@@ -1,5 +1,7 @@
 import { assert, type BrokerId, present, type Random } from "@stratalog/base";
+import { brokerStateOf, stayingBrokers } from "./broker-state.ts";
 import type { BrokerRegistration, MetadataImage } from "./image.ts";
+import { brokersOf, targetReplicas } from "./replica-set.ts";
 
 /**
  * Places replicas. For each partition in turn it chooses first the leader, then the followers. Each
@@ -11,13 +13,15 @@ import type { BrokerRegistration, MetadataImage } from "./image.ts";
  * Rack spread comes before balance. Balance within a topic comes before balance of the cluster,
  * because otherwise a new, empty broker would get every partition of the next topic. Ties are
  * broken randomly, so that the followers of one leader differ. A fenced broker never leads, and it
- * follows only when no other broker is left. A broker without a rack counts as its own rack.
+ * follows only when no other broker is left. A broker with a full disk comes after all others, and
+ * a leaving one gets nothing.
  */
 
 interface Candidate {
   readonly brokerId: BrokerId;
   readonly rack: string;
   readonly isFenced: boolean;
+  readonly isFull: boolean;
   topicLeaders: number;
   topicReplicas: number;
   allLeaders: number;
@@ -43,8 +47,8 @@ export function placePartitions(
 ): readonly (readonly BrokerId[])[] | undefined {
   const { image, partitionCount, replicationFactor, existing, random } = request;
   assert(replicationFactor >= 1, "at least one replica");
-  assert(replicationFactor <= image.brokers.size, "a broker for every replica");
   const candidates = candidatesOf(image);
+  assert(replicationFactor <= candidates.length, "a broker for every replica");
   for (const replicas of existing) count(candidates, replicas, "topic");
   if (candidates.every((candidate) => candidate.isFenced)) return undefined;
   const placed: (readonly BrokerId[])[] = [];
@@ -58,23 +62,26 @@ export function placePartitions(
 }
 
 function candidatesOf(image: MetadataImage): readonly Candidate[] {
-  const candidates = [...image.brokers.values()]
-    .toSorted((a, b) => a.brokerId - b.brokerId)
-    .map(candidateOf);
+  const candidates = stayingBrokers(image).map((broker) => candidateOf(image, broker));
   for (const topic of image.topics.values()) {
-    for (const { replicas } of topic.partitions) {
-      const brokers = replicas.map((replica) => replica.brokerId);
-      count(candidates, brokers, "all");
+    for (const partition of topic.partitions) {
+      count(candidates, brokersOf(targetReplicas(partition)), "all");
     }
   }
   return candidates;
 }
 
-function candidateOf(broker: BrokerRegistration): Candidate {
+/** The rack of a broker. One without a rack counts as its own. */
+export function rackOf(image: MetadataImage, broker: BrokerId): string {
+  return image.brokers.get(broker)?.rack ?? `broker ${broker}`;
+}
+
+function candidateOf(image: MetadataImage, broker: BrokerRegistration): Candidate {
   return {
     brokerId: broker.brokerId,
-    rack: broker.rack ?? `broker ${broker.brokerId}`,
+    rack: rackOf(image, broker.brokerId),
     isFenced: broker.isFenced,
+    isFull: brokerStateOf(image, broker.brokerId).isFull,
     topicLeaders: 0,
     topicReplicas: 0,
     allLeaders: 0,
@@ -117,13 +124,13 @@ function placeOne(
 
 function leaderScore(candidate: Candidate): readonly number[] {
   const { topicLeaders, topicReplicas, allLeaders, allReplicas } = candidate;
-  return [topicLeaders, topicReplicas, allLeaders, allReplicas];
+  return [Number(candidate.isFull), topicLeaders, topicReplicas, allLeaders, allReplicas];
 }
 
 function followerScore(candidate: Candidate, chosen: readonly Candidate[]): readonly number[] {
   const sameRack = chosen.filter((other) => other.rack === candidate.rack).length;
-  const fenced = candidate.isFenced ? 1 : 0;
-  return [fenced, sameRack, candidate.topicReplicas, candidate.allReplicas];
+  const { isFull, isFenced, topicReplicas, allReplicas } = candidate;
+  return [Number(isFull), Number(isFenced), sameRack, topicReplicas, allReplicas];
 }
 
 function lowest(
@@ -144,7 +151,8 @@ function lowest(
   return present(best[random.below(best.length)], "a broker to place on");
 }
 
-function compareScores(a: readonly number[], b: readonly number[]): number {
+/** Orders two scores by the first field in which they differ. */
+export function compareScores(a: readonly number[], b: readonly number[]): number {
   for (const [index, value] of a.entries()) {
     const other = b[index] ?? 0;
     if (value !== other) return value - other;

@@ -5,8 +5,10 @@ import {
   counterShape,
   directoryIdShape,
   endpointFields,
+  groupAddressShape,
   listenerFields,
   partitionImageShape,
+  replicaSetFields,
   textMapShape,
   topicIdShape,
   uuidShape,
@@ -40,6 +42,7 @@ export const metadataRecordShape = shape.tagged({
     name: shape.text,
     kind: shape.oneOf(["clients", "coordinator"]),
     replicationFactor: shape.integer(1),
+    growsWithCluster: shape.optional(shape.flag),
     config: textMapShape,
     partitions: shape.list(partitionImageShape),
   }),
@@ -61,6 +64,24 @@ export const metadataRecordShape = shape.tagged({
   }),
   /** Later records, messages and files may need this level. */
   "feature-level-raised": shape.exact({ level: shape.integer(1) }),
+  /** The whole set after a change was wanted or has settled. */
+  "replicas-changed": shape.exact({
+    address: groupAddressShape,
+    set: shape.exact(replicaSetFields),
+  }),
+  "replication-factor-changed": shape.exact({
+    topicIds: shape.list(topicIdShape),
+    replicationFactor: shape.integer(1),
+    growsWithCluster: shape.flag,
+  }),
+  /** The whole state after the change. A removed broker loses its registration. */
+  "broker-state-changed": shape.exact({
+    brokerId: brokerIdShape,
+    status: shape.oneOf(["in", "leaving", "removed"]),
+    firstEpoch: counterShape,
+    retiredDirectories: shape.list(directoryIdShape),
+    isFull: shape.flag,
+  }),
 });
 
 /** One change of the cluster's metadata. */

@@ -3,11 +3,22 @@ import {
   type BrokerId,
   type PersistentMap,
   present,
+  type ReplicaEpoch,
   type TopicId,
   unreachable,
 } from "@stratalog/base";
-import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from "./image.ts";
+import type {
+  BrokerRegistration,
+  BrokerState,
+  MetadataImage,
+  PartitionImage,
+  TopicImage,
+} from "./image.ts";
+import type { GroupAddress } from "./placed-group.ts";
 import type { MetadataRecord } from "./records.ts";
+import type { ReplicaSet } from "./replica-set.ts";
+
+type RecordOf<Type> = Extract<MetadataRecord, { readonly type: Type }>;
 
 /**
  * Applies one record to an image. Fails only when the record does not match the image: then the log
@@ -20,8 +31,7 @@ import type { MetadataRecord } from "./records.ts";
 export function replayMetadata(image: MetadataImage, record: MetadataRecord): MetadataImage {
   switch (record.type) {
     case "cluster-formed":
-      assert(image.clusterId === undefined, "a cluster is formed once");
-      return { ...image, clusterId: record.clusterId, controllerVoters: record.voters ?? [] };
+      return withCluster(image, record);
     case "broker-registered": {
       const { type: _, ...registration } = record;
       const nextEpoch = Math.max(image.nextEpoch, record.brokerEpoch + 1);
@@ -40,18 +50,8 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
         topicIds: image.topicIds.with(topic.name, topic.topicId),
       };
     }
-    case "partitions-added": {
-      const topic = topicOf(image.topics, record.topicId);
-      const partitions = [...topic.partitions, ...record.partitions];
-      assert(
-        partitions.every((partition, index) => partition.partition === index),
-        () => `partitions of ${topic.name} are dense`,
-      );
-      return {
-        ...withPartitionCounters(image, record.partitions),
-        topics: image.topics.with(topic.topicId, { ...topic, partitions }),
-      };
-    }
+    case "partitions-added":
+      return withPartitions(image, record);
     case "topic-config-changed": {
       const topic = topicOf(image.topics, record.topicId);
       const changed = { ...topic, config: record.config };
@@ -78,9 +78,72 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
     case "feature-level-raised":
       assert(record.level > image.featureLevel, "the feature level only grows");
       return { ...image, featureLevel: record.level };
+    case "replicas-changed":
+      return withReplicaSet(image, record.address, record.set);
+    case "replication-factor-changed":
+      return withFactor(image, record);
+    case "broker-state-changed": {
+      const { type: _, ...state } = record;
+      return withBrokerState(image, state);
+    }
     default:
       return unreachable(record, "metadata record");
   }
+}
+
+function withCluster(image: MetadataImage, record: RecordOf<"cluster-formed">): MetadataImage {
+  assert(image.clusterId === undefined, "a cluster is formed once");
+  const { clusterId, voters = [] } = record;
+  const replicas = voters.map((brokerId) => ({ brokerId, replicaEpoch: 0 as ReplicaEpoch }));
+  return { ...image, clusterId, controller: { replicas } };
+}
+
+function withPartitions(image: MetadataImage, record: RecordOf<"partitions-added">): MetadataImage {
+  const topic = topicOf(image.topics, record.topicId);
+  const partitions = [...topic.partitions, ...record.partitions];
+  assert(
+    partitions.every((partition, index) => partition.partition === index),
+    () => `partitions of ${topic.name} are dense`,
+  );
+  return {
+    ...withPartitionCounters(image, record.partitions),
+    topics: image.topics.with(topic.topicId, { ...topic, partitions }),
+  };
+}
+
+function withReplicaSet(
+  image: MetadataImage,
+  address: GroupAddress,
+  set: ReplicaSet,
+): MetadataImage {
+  const nextEpoch = Math.max(image.nextEpoch, (set.revision ?? 0) + 1);
+  if (address.type === "controller") return { ...image, nextEpoch, controller: set };
+  const topic = topicOf(image.topics, address.topicId);
+  const { partition, group } = present(topic.partitions[address.partition], "the partition");
+  const partitions = topic.partitions.with(partition, { partition, group, ...set });
+  return {
+    ...image,
+    nextEpoch,
+    topics: image.topics.with(topic.topicId, { ...topic, partitions }),
+  };
+}
+
+function withFactor(
+  image: MetadataImage,
+  { topicIds, replicationFactor, growsWithCluster }: RecordOf<"replication-factor-changed">,
+): MetadataImage {
+  let { topics } = image;
+  for (const id of topicIds) {
+    topics = topics.with(id, { ...topicOf(topics, id), replicationFactor, growsWithCluster });
+  }
+  return { ...image, topics };
+}
+
+function withBrokerState(image: MetadataImage, state: BrokerState): MetadataImage {
+  const brokerStates = new Map(image.brokerStates).set(state.brokerId, state);
+  const brokers = new Map(image.brokers);
+  if (state.status === "removed") brokers.delete(state.brokerId);
+  return { ...image, brokers, brokerStates };
 }
 
 function withBroker(image: MetadataImage, registration: BrokerRegistration): MetadataImage {

@@ -3,6 +3,7 @@ import { LEVEL } from "./feature-level.ts";
 import { emptyImage, type MetadataImage, topicsByName } from "./image.ts";
 import { METADATA_RECORD_VERSION, type MetadataRecord, metadataRecordShape } from "./records.ts";
 import { replayMetadata } from "./replay.ts";
+import { brokersOf, foundersOf } from "./replica-set.ts";
 
 /** The records that create this image from the empty one, in a fixed order. */
 export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
@@ -11,11 +12,17 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
   // First, so that a build that is too old stops at a record that shows the reason.
   if (level > LEVEL.firstRelease) records.push({ type: "feature-level-raised", level });
   if (image.clusterId !== undefined) {
-    const { clusterId, controllerVoters: voters } = image;
-    records.push({ type: "cluster-formed", clusterId, voters });
+    const { clusterId, controller: set } = image;
+    records.push({ type: "cluster-formed", clusterId, voters: brokersOf(foundersOf(set)) });
+    if (set.revision !== undefined) {
+      records.push({ type: "replicas-changed", address: { type: "controller" }, set });
+    }
   }
   for (const broker of [...image.brokers.values()].toSorted((a, b) => a.brokerId - b.brokerId)) {
     records.push({ type: "broker-registered", ...broker });
+  }
+  for (const state of image.brokerStates.values()) {
+    records.push({ type: "broker-state-changed", ...state });
   }
   for (const topic of topicsByName(image)) records.push({ type: "topic-created", ...topic });
   const { nextGroup, nextEpoch, nextProducerId } = image;

@@ -1,6 +1,7 @@
 import type { BrokerId, FeatureLevels } from "@stratalog/base";
 import { refuseBuild } from "./feature-level.ts";
 import type { MetadataImage } from "./image.ts";
+import { brokersOf } from "./replica-set.ts";
 
 /** The feature levels that the process of a broker reported. */
 export interface BuildClaim {
@@ -38,7 +39,7 @@ export function upgradeReadiness(
   claims: ReadonlyMap<BrokerId, BuildClaim>,
 ): UpgradeReadiness {
   const nextLevel = image.featureLevel + 1;
-  const ids = [...new Set([...image.controllerVoters, ...image.brokers.keys()])];
+  const ids = [...new Set([...brokersOf(image.controller.replicas), ...image.brokers.keys()])];
   const brokers: BrokerSupport[] = [];
   const incarnations: string[] = [];
   let state: UpgradeReadiness["state"] = ids.length === 0 ? "unknown" : "ready";

@@ -1,4 +1,5 @@
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
+import { stayingBrokers } from "../broker-state.ts";
 import type { MetadataImage } from "../image.ts";
 import { placePartitions } from "../placement.ts";
 import { changeableTopic } from "./change-topic.ts";
@@ -50,7 +51,7 @@ export function handleAddPartitions(
   const placed = placePartitions({
     image,
     partitionCount: added,
-    replicationFactor: Math.min(topic.replicationFactor, image.brokers.size),
+    replicationFactor: Math.min(topic.replicationFactor, stayingBrokers(image).length),
     existing: topic.partitions.map(({ replicas }) => replicas.map(({ brokerId }) => brokerId)),
     random: context.random,
   });

@@ -1,6 +1,8 @@
 import { accept, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
+import { expectedBrokerCount, stayingBrokers } from "../broker-state.ts";
+import { LEVEL } from "../feature-level.ts";
 import { textMapShape, topicIdShape } from "../fields.ts";
-import { expectedBrokerCount, type MetadataImage, type TopicKind, topicByName } from "../image.ts";
+import { type MetadataImage, type TopicKind, topicByName } from "../image.ts";
 import { placePartitions } from "../placement.ts";
 import { checkReplicaMinimum, checkTopicSetting } from "../topic-config.ts";
 import { checkClientTopicName, checkTopicName, isSameForMetrics } from "../topic-name.ts";
@@ -87,8 +89,13 @@ export function handleCreateTopic(
   });
   if (placed === undefined) return refuseNoLeader();
   const partitions = partitionImages({ image, placed, firstPartition: 0 });
+  const topic = { topicId, name, kind, replicationFactor, config, partitions };
+  const growsWithCluster =
+    command.replicationFactor === undefined &&
+    replicationFactor === 1 &&
+    image.featureLevel >= LEVEL.replicaChanges;
   return accept(
-    [{ type: "topic-created", topicId, name, kind, replicationFactor, config, partitions }],
+    [{ type: "topic-created", ...topic, ...(growsWithCluster && { growsWithCluster }) }],
     { topicId, name, partitionCount, replicationFactor },
   );
 }
@@ -140,11 +147,12 @@ export function refusePartitionTotal(image: MetadataImage, added: number): Refus
   return refuse("INVALID_PARTITIONS", `a cluster has at most ${PARTITIONS_MAX} partitions`);
 }
 
-function refuseReplicationFactor(
+/** Refuses a factor for which the cluster has too few brokers. */
+export function refuseReplicationFactor(
   image: MetadataImage,
   replicationFactor: number,
 ): Refusal | undefined {
-  const registered = image.brokers.size;
+  const registered = stayingBrokers(image).length;
   if (replicationFactor >= 1 && replicationFactor <= registered) return undefined;
   const brokers = expectedBrokerCount(image);
   if (replicationFactor >= 1 && replicationFactor <= brokers) {

@@ -1,4 +1,5 @@
 import { accept, type Done, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
+import { awaitsDirectory } from "../broker-state.ts";
 import { brokerIdShape, counterShape } from "../fields.ts";
 import type { BrokerRegistration, MetadataImage } from "../image.ts";
 import type { CommandResult } from "./command-result.ts";
@@ -35,7 +36,8 @@ function currentRegistration(
   command: FenceBroker,
 ): BrokerRegistration | Refusal {
   const registration = image.brokers.get(command.brokerId);
-  if (registration?.brokerEpoch === command.brokerEpoch) return registration;
+  const isRetired = awaitsDirectory(image, command.brokerId);
+  if (registration?.brokerEpoch === command.brokerEpoch && !isRetired) return registration;
   return refuse(
     "INVALID_REQUEST",
     `broker ${command.brokerId} has no registration ${command.brokerEpoch}`,

@@ -1,7 +1,10 @@
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
+import { LEVEL } from "../feature-level.ts";
 import { uuidShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
+import type { MetadataRecord } from "../records.ts";
 import type { CommandResult } from "./command-result.ts";
+import { defaultReplicationFactor } from "./create-topic.ts";
 
 /** Allows every broker to store and send what a feature level adds. */
 export const raiseFeatureLevelShape = shape.object({
@@ -31,5 +34,23 @@ export function handleRaiseFeatureLevel(
     const message = `broker ${brokerId} has not said that it runs at feature level ${level}`;
     return refuse("UNSUPPORTED_VERSION", message);
   }
-  return accept([{ type: "feature-level-raised", level }], { featureLevel: level });
+  const migration = level === LEVEL.replicaChanges ? markGrowingTopics(image) : [];
+  return accept([{ type: "feature-level-raised", level }, ...migration], { featureLevel: level });
+}
+
+/**
+ * The first release did not store whether a factor was chosen. A factor of 1 counts as the default
+ * where it is the default, and for the cluster's own topics.
+ */
+function markGrowingTopics(image: MetadataImage): readonly MetadataRecord[] {
+  const isSmall = defaultReplicationFactor(image) === 1;
+  const topicIds = [...image.topics.values()]
+    .filter(
+      ({ replicationFactor, kind }) => replicationFactor === 1 && (isSmall || kind !== "clients"),
+    )
+    .map(({ topicId }) => topicId);
+  if (topicIds.length === 0) return [];
+  return [
+    { type: "replication-factor-changed", topicIds, replicationFactor: 1, growsWithCluster: true },
+  ];
 }

@@ -1,4 +1,5 @@
 import { accept, FIRST_FEATURE_LEVELS, refuse, shape, type Shaped } from "@stratalog/base";
+import { refuseDirectory } from "../broker-state.ts";
 import {
   brokerIdShape,
   clusterIdShape,
@@ -33,10 +34,7 @@ export const BROKERS_MAX = 1_000;
 
 /**
  * Registers a broker. It stays fenced until a heartbeat shows that it has caught up with the
- * metadata.
- *
- * A broker id belongs to one data directory for ever. With an empty directory a known broker would
- * forget its votes and could vote twice in the same term. Called by `handleControllerCommand`.
+ * metadata. Called by `handleControllerCommand`.
  */
 export function handleRegisterBroker(
   image: MetadataImage,
@@ -55,15 +53,9 @@ export function handleRegisterBroker(
   }
   const misfit = refuseBuild(command.brokerId, featureLevels, image.featureLevel);
   if (misfit !== undefined) return refuse("UNSUPPORTED_VERSION", misfit);
+  const stranger = refuseDirectory(image, command.brokerId, command.directoryId);
+  if (stranger !== undefined) return refuse("INVALID_CONFIG", stranger);
   const known = image.brokers.get(command.brokerId);
-  if (known !== undefined && known.directoryId !== command.directoryId) {
-    return refuse(
-      "INVALID_CONFIG",
-      `broker ${command.brokerId} is registered with data directory ${known.directoryId}, ` +
-        `not ${command.directoryId}; start it with its own data directory, ` +
-        "or give this one a broker id that was never used",
-    );
-  }
   if (known?.incarnation === command.incarnation) {
     return accept([], { brokerEpoch: known.brokerEpoch });
   }

@@ -1,0 +1,167 @@
+import {
+  accept,
+  type BrokerId,
+  type Done,
+  type Refusal,
+  refuse,
+  shape,
+  type Shaped,
+} from "@stratalog/base";
+import {
+  awaitsDirectory,
+  brokerStateOf,
+  isRetiredReplica,
+  stayingBrokers,
+} from "../broker-state.ts";
+import { brokerIdShape } from "../fields.ts";
+import {
+  type BrokerRegistration,
+  type BrokerState,
+  type MetadataImage,
+  topicsByName,
+} from "../image.ts";
+import { allGroups } from "../placed-group.ts";
+import type { MetadataRecord } from "../records.ts";
+import { replicaOn, targetReplicas } from "../replica-set.ts";
+import { refuseBeforeUpgrade } from "./change-replicas.ts";
+import type { CommandResult } from "./command-result.ts";
+
+/** Marks brokers as leaving, so that their replicas move away, or takes the mark back. */
+export const decommissionBrokersShape = shape.object({
+  brokerIds: shape.list(brokerIdShape),
+  isLeaving: shape.flag,
+});
+
+/** Removes a leaving broker that has no replica any more. */
+export const removeBrokerShape = shape.object({ brokerId: brokerIdShape });
+
+/** Gives up the data directory of a broker, which may then register with an empty one. */
+export const replaceBrokerShape = shape.object({
+  brokerId: brokerIdShape,
+  /** Also when a group has no majority without that directory. */
+  acceptsLoss: shape.flag,
+});
+
+/** Notes whether a broker's disk is full. */
+export const markDiskShape = shape.object({ brokerId: brokerIdShape, isFull: shape.flag });
+
+/** Names that a refusal lists. */
+const NAMES_MAX = 5;
+
+/** Refuses at once when the other brokers are too few, since the change would never end. */
+export function handleDecommissionBrokers(
+  image: MetadataImage,
+  { brokerIds, isLeaving }: Shaped<typeof decommissionBrokersShape>,
+): CommandResult<Done> {
+  const isDone = (id: BrokerId): boolean =>
+    isLeaving && brokerStateOf(image, id).status === "removed";
+  const ids = brokerIds.filter((id) => !isDone(id));
+  for (const id of ids) {
+    const broker = changeableBroker(image, id);
+    if ("code" in broker) return broker;
+  }
+  const tooFew = isLeaving ? refuseTooFewLeft(image, ids) : undefined;
+  const status = isLeaving ? "leaving" : "in";
+  return (
+    tooFew ??
+    accept(
+      ids.map((id) => stateRecord(image, id, { status })),
+      {},
+    )
+  );
+}
+
+/** Changes nothing while the broker is not leaving or still has a replica. */
+export function handleRemoveBroker(
+  image: MetadataImage,
+  { brokerId }: Shaped<typeof removeBrokerShape>,
+): CommandResult<Done> {
+  const canGo =
+    brokerStateOf(image, brokerId).status === "leaving" &&
+    allGroups(image).every(({ set }) => replicaOn(set, brokerId) === undefined);
+  return accept(canGo ? [stateRecord(image, brokerId, { status: "removed" })] : [], {});
+}
+
+/** Retires the directory with all of its replicas. Refuses a broker that runs. */
+export function handleReplaceBroker(
+  image: MetadataImage,
+  { brokerId, acceptsLoss }: Shaped<typeof replaceBrokerShape>,
+): CommandResult<Done> {
+  const broker = changeableBroker(image, brokerId);
+  if ("code" in broker) return broker;
+  if (awaitsDirectory(image, brokerId)) return accept([], {});
+  if (!broker.isFenced) {
+    const message = `broker ${brokerId} runs with its data directory; stop it, and wait until it is fenced`;
+    return refuse("INVALID_REQUEST", message);
+  }
+  const loss = acceptsLoss ? undefined : refuseLoss(image, brokerId);
+  const { retiredDirectories } = brokerStateOf(image, brokerId);
+  const record = stateRecord(image, brokerId, {
+    firstEpoch: image.nextEpoch,
+    retiredDirectories: [...retiredDirectories, broker.directoryId],
+  });
+  return loss ?? accept([record], {});
+}
+
+/** Placement avoids a broker while its disk is marked as full. */
+export function handleMarkDisk(
+  image: MetadataImage,
+  { brokerId, isFull }: Shaped<typeof markDiskShape>,
+): CommandResult<Done> {
+  const broker = changeableBroker(image, brokerId);
+  return "code" in broker ? broker : accept([stateRecord(image, brokerId, { isFull })], {});
+}
+
+function changeableBroker(image: MetadataImage, id: BrokerId): BrokerRegistration | Refusal {
+  return (
+    refuseBeforeUpgrade(image) ??
+    image.brokers.get(id) ??
+    refuse("UNKNOWN_BROKER", `there is no broker ${id}`, { brokerId: id })
+  );
+}
+
+function stateRecord(
+  image: MetadataImage,
+  id: BrokerId,
+  change: Partial<BrokerState>,
+): MetadataRecord {
+  return { type: "broker-state-changed", ...brokerStateOf(image, id), ...change };
+}
+
+function refuseTooFewLeft(image: MetadataImage, leaving: readonly BrokerId[]): Refusal | undefined {
+  const left = stayingBrokers(image).filter(({ brokerId }) => !leaving.includes(brokerId)).length;
+  if (left === 0) return refuse("INVALID_REQUEST", "no broker would be left; add one first");
+  const topics = topicsByName(image).filter((topic) => topic.replicationFactor > left);
+  if (topics.length === 0) return undefined;
+  return refuse(
+    "INVALID_REPLICATION_FACTOR",
+    `${left} of the brokers would be left, too few for the replication factor of ${listed(topics)}; ` +
+      "add a broker, or lower it by `strata topic alter NAME --replication-factor N`",
+  );
+}
+
+function refuseLoss(image: MetadataImage, broker: BrokerId): Refusal | undefined {
+  const dependent = allGroups(image).filter(
+    ({ set }) =>
+      replicaOn(set, broker) !== undefined &&
+      [set.replicas, targetReplicas(set)].some((voters) => {
+        const left = voters.filter(
+          (voter) => voter.brokerId !== broker && !isRetiredReplica(image, voter),
+        );
+        return 2 * left.length <= voters.length;
+      }),
+  );
+  if (dependent.length === 0) return undefined;
+  return refuse(
+    "INVALID_REQUEST",
+    `without the data directory of broker ${broker} there is no majority of ${listed(dependent)}; ` +
+      "restore the directory, or pass --accept-loss and then delete those topics or run " +
+      "`strata cluster recover`",
+  );
+}
+
+function listed(named: readonly { readonly name: string }[]): string {
+  const names = named.slice(0, NAMES_MAX).map(({ name }) => name);
+  const more = named.length - names.length;
+  return names.join(", ") + (more > 0 ? ` and ${more} more` : "");
+}

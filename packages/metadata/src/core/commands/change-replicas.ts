@@ -1,0 +1,93 @@
+import {
+  accept,
+  type Done,
+  type Refusal,
+  refuse,
+  type ReplicaEpoch,
+  shape,
+  type Shaped,
+} from "@stratalog/base";
+import { brokerStateOf } from "../broker-state.ts";
+import { LEVEL } from "../feature-level.ts";
+import { brokerIdShape, counterShape, groupAddressShape, reasonShape } from "../fields.ts";
+import type { MetadataImage } from "../image.ts";
+import { replicaSetAt } from "../placed-group.ts";
+import { foundersOf, hasReplica, placedReplicas, replicaOn } from "../replica-set.ts";
+import type { CommandResult } from "./command-result.ts";
+
+/** Begins a change of a group's replicas, or replaces the one that is under way. */
+export const wantReplicasShape = shape.object({
+  address: groupAddressShape,
+  /** The revision that the sender saw; 0 before the first change. */
+  revision: counterShape,
+  /** The preferred leader first. */
+  brokers: shape.list(brokerIdShape),
+  /** Brokers among them whose replica cannot run any more and gets a successor there. */
+  renewed: shape.list(brokerIdShape),
+  reason: reasonShape,
+});
+export type WantReplicas = Shaped<typeof wantReplicasShape>;
+
+/** The report of a group's leader that the members are those of a revision. */
+export const settleReplicasShape = shape.object({
+  address: groupAddressShape,
+  revision: counterShape,
+});
+
+/** Refuses to change replicas while brokers of the first release may take part. */
+export function refuseBeforeUpgrade({ featureLevel }: MetadataImage): Refusal | undefined {
+  if (featureLevel >= LEVEL.replicaChanges) return undefined;
+  return refuse(
+    "UNSUPPORTED_VERSION",
+    `replicas can change from feature level ${LEVEL.replicaChanges} on, and the cluster is at ` +
+      `${featureLevel}: run \`strata cluster upgrade finish\` first`,
+  );
+}
+
+/**
+ * A broker keeps the replica that it runs, and any other gets one in a new epoch: votes and
+ * acknowledgements of a deleted replica must not count for its successor.
+ */
+export function handleWantReplicas(
+  image: MetadataImage,
+  { address, revision: seen, brokers, renewed, reason }: WantReplicas,
+): CommandResult<Done> {
+  const tooEarly = refuseBeforeUpgrade(image);
+  if (tooEarly !== undefined) return tooEarly;
+  const set = replicaSetAt(image, address);
+  if (set === undefined) return refuse("UNKNOWN_TOPIC_OR_PARTITION", "the topic was deleted");
+  if (seen !== (set.revision ?? 0)) {
+    return refuse("REASSIGNMENT_IN_PROGRESS", "another change of these replicas came first");
+  }
+  if (brokers.length === 0 || new Set(brokers).size < brokers.length) {
+    return refuse("INVALID_REQUEST", "a group needs replicas, each on a broker of its own");
+  }
+  const revision = image.nextEpoch;
+  const replicas = brokers.map((brokerId) => {
+    const kept = renewed.includes(brokerId) ? undefined : replicaOn(set, brokerId);
+    return kept ?? { brokerId, replicaEpoch: revision as ReplicaEpoch };
+  });
+  for (const { brokerId, replicaEpoch } of replicas) {
+    const isIn = image.brokers.has(brokerId) && brokerStateOf(image, brokerId).status === "in";
+    if (isIn || replicaEpoch < revision) continue;
+    return refuse("INVALID_REQUEST", `broker ${brokerId} is not in the cluster, or is leaving it`);
+  }
+  const superseded = placedReplicas(set).filter(
+    (replica) => !hasReplica(set.replicas, replica) && !hasReplica(replicas, replica),
+  );
+  const wanted = { replicas, reason, superseded };
+  const changed = { replicas: set.replicas, wanted, revision, founders: foundersOf(set) };
+  return accept([{ type: "replicas-changed", address, set: changed }], {});
+}
+
+/** Makes the wanted replicas the settled ones. A report of another revision changes nothing. */
+export function handleSettleReplicas(
+  image: MetadataImage,
+  { address, revision }: Shaped<typeof settleReplicasShape>,
+): CommandResult<Done> {
+  const set = replicaSetAt(image, address);
+  if (set?.wanted === undefined || set.revision !== revision) return accept([], {});
+  const { replicas, reason } = set.wanted;
+  const settled = { replicas, revision, founders: foundersOf(set), isPinned: reason === "moved" };
+  return accept([{ type: "replicas-changed", address, set: settled }], {});
+}
