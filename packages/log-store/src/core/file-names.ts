@@ -1,5 +1,8 @@
+import { type GroupNumber, groupNumber } from "@stratalog/base";
+
 const DIGITS = 20;
 const GROUP_DIRECTORY = /^(\d+)-(\d+)$/;
+const SET_ASIDE_DIRECTORY = /^(\d+)-(\d+)\.aside-(\d+)$/;
 const SEGMENT_FILE = /^(\d{20})\.(seg|idx)$/;
 const WAL_FILE = /^(\d{20})\.wal$/;
 
@@ -43,4 +46,25 @@ export function walFileName(fileNumber: number): string {
 export function parseWalFileName(name: string): number | undefined {
   const match = WAL_FILE.exec(name);
   return match === null ? undefined : Number(match[1]);
+}
+
+/** A replica that was dropped, and whose files are kept for a while. */
+export interface SetAsideReplica {
+  readonly group: GroupNumber;
+  readonly replicaEpoch: number;
+  /** The broker's wall clock at the drop. */
+  readonly setAsideMs: number;
+}
+
+/** What is appended to the name of a group's directory when it is set aside. */
+export function setAsideSuffix(setAsideMs: number): string {
+  return `.aside-${Math.floor(setAsideMs)}`;
+}
+
+/** The numbers in the name of a directory that was set aside, or undefined for another name. */
+export function parseSetAsideName(name: string): SetAsideReplica | undefined {
+  const match = SET_ASIDE_DIRECTORY.exec(name);
+  if (match === null) return undefined;
+  const group = groupNumber(Number(match[1]));
+  return { group, replicaEpoch: Number(match[2]), setAsideMs: Number(match[3]) };
 }

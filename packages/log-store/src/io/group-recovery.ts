@@ -1,10 +1,18 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type KeyValueChange } from "@stratalog/base";
 import type { GroupCheckpoint, SegmentFacts } from "../core/checkpoint-format.ts";
 import type { GroupPlan, ReplayRun } from "../core/group-replay.ts";
 import { LogShape } from "../core/log-shape.ts";
-import { type GroupEntry, openGroupEntry, segmentContext, type StoreParts } from "./group-entry.ts";
+import { deleteGroup } from "./checkpoint-store.ts";
+import {
+  type GroupEntry,
+  groupDirectory,
+  openGroupEntry,
+  segmentContext,
+  type StoreParts,
+} from "./group-entry.ts";
 import type { Segment } from "./segment.ts";
 import { SegmentSet } from "./segment-set.ts";
+import { setAsideIfMarked } from "./set-aside.ts";
 
 /** A group during recovery: its segments are cut, the entries of the WAL are not yet appended. */
 export interface RecoveringGroup {
@@ -45,6 +53,26 @@ export async function cutGroup(
   const entry = openGroupEntry(parts, start, segments, context);
   entry.writer.factsChanged();
   return { entry, runs: plan.runs };
+}
+
+/**
+ * Finishes the removal of a group whose DROP record is durable; returns the changes that remove its
+ * keys. Called by `Recovery`.
+ */
+export async function finishDrop(
+  { settings }: StoreParts,
+  { descriptor }: GroupCheckpoint,
+): Promise<readonly KeyValueChange[]> {
+  const path = groupDirectory(settings, descriptor);
+  await setAsideIfMarked(settings, path);
+  // The directory may be missing although the sync of its removal failed. The next sync would not
+  // write that removal. So the directory is created and removed again.
+  await settings.fileSystem.makeDirectory(path);
+  await settings.fileSystem.removeDirectory(path);
+  // Without this sync the directory could reappear after a power cut. The next start would refuse
+  // it, because it has no checkpoint.
+  await settings.fileSystem.syncDirectory(`${settings.directory}/groups`);
+  return deleteGroup(settings.keyValue, descriptor.group);
 }
 
 function damagedGroup(plan: GroupPlan, reason: string): CodedError {

@@ -8,6 +8,7 @@ import { GroupCreator } from "./group-creator.ts";
 import { type GroupEntry, groupDirectory, newGroupEntry } from "./group-entry.ts";
 import type { GroupLog } from "./group-log.ts";
 import { DELETED_SUFFIX, type DamagedGroup } from "./recovery.ts";
+import { markToSetAside, setAsideIfMarked } from "./set-aside.ts";
 import type { OpenStoreParts } from "./store-parts.ts";
 import type { WalWriter } from "./wal-writer.ts";
 
@@ -23,6 +24,12 @@ export interface RecoveredGroup {
   readonly reason?: string;
 }
 
+/** How a group is dropped. */
+export interface DropOptions {
+  /** Keeps the files under another name until `purgeSetAside` removes them. Default false. */
+  readonly setAside?: boolean;
+}
+
 /**
  * Creates, lists and removes the groups of a log store, one change per group at a time. Created by
  * `LogStore`.
@@ -35,6 +42,8 @@ export class GroupTable {
   readonly #groups: Map<number, GroupEntry>;
   readonly #damaged: Map<number, DamagedGroup>;
   readonly #dropping = new Map<number, Promise<void>>();
+  /** Groups whose files are kept, also when a full disk makes a second attempt necessary. */
+  readonly #toSetAside = new Set<number>();
   readonly #creating = new Map<number, Promise<unknown>>();
 
   constructor(options: {
@@ -114,35 +123,37 @@ export class GroupTable {
     return entry.log;
   }
 
-  drop(group: GroupNumber): Promise<void> {
+  drop(group: GroupNumber, options: DropOptions = {}): Promise<void> {
     const running = this.#dropping.get(group);
     if (running !== undefined) return running;
-    const dropping = this.#remove(group).finally(() => this.#dropping.delete(group));
+    const dropping = this.#remove(group, options).finally(() => this.#dropping.delete(group));
     this.#dropping.set(group, dropping);
     return dropping;
   }
 
-  async #remove(group: GroupNumber): Promise<void> {
+  async #remove(group: GroupNumber, options: DropOptions): Promise<void> {
     const entry = this.#groups.get(group);
     const descriptor = entry?.descriptor ?? this.#damaged.get(group)?.checkpoint.descriptor;
     if (descriptor === undefined) return;
-    const batch = this.#wal.currentBatch;
-    batch.addDrop(group, descriptor.replicaEpoch);
-    if (entry !== undefined) {
-      entry.isDropped = true;
-      entry.writer.changed(batch.batch);
-    }
-    await this.#wal.synced();
-    await entry?.writer.drained();
     const { settings } = this.#parts;
     const { fileSystem } = settings;
     const directory = groupDirectory(settings, descriptor);
+    if (entry !== undefined) entry.isDropped = true;
+    if (options.setAside === true) this.#toSetAside.add(group);
+    const isKept = this.#toSetAside.has(group);
+    if (isKept) await this.#orFail(this.#prepareToSetAside(directory, entry));
+    const batch = this.#wal.currentBatch;
+    batch.addDrop(group, descriptor.replicaEpoch);
+    entry?.writer.changed(batch.batch);
+    await this.#wal.synced();
+    await entry?.writer.drained();
     const deleted = `${directory}${DELETED_SUFFIX}`;
     // The directory of a damaged group may be lost, and an attempt that failed on a full disk may
     // have renamed it.
     const isThere = await fileSystem.exists(directory);
     const removing = this.#checkpointer.exclusive(async () => {
-      if (isThere) await fileSystem.rename(directory, deleted);
+      if (isKept) await setAsideIfMarked(settings, directory);
+      else if (isThere) await fileSystem.rename(directory, deleted);
       await fileSystem.syncDirectory(`${settings.directory}/groups`);
       const changes = await deleteGroup(settings.keyValue, group);
       await settings.keyValue.write(changes, { sync: true });
@@ -153,7 +164,18 @@ export class GroupTable {
     entry?.state.release();
     this.#groups.delete(group);
     this.#damaged.delete(group);
+    this.#toSetAside.delete(group);
     if (await fileSystem.exists(deleted)) await fileSystem.removeDirectory(deleted);
+  }
+
+  /** The files get the frames that only the WAL has, as far as the disk has room for them. */
+  async #prepareToSetAside(directory: string, entry: GroupEntry | undefined): Promise<void> {
+    const { settings } = this.#parts;
+    if (!(await settings.fileSystem.exists(directory))) return;
+    await this.#wal.synced();
+    await entry?.writer.flush();
+    await entry?.segments.sync();
+    await markToSetAside(settings, directory);
   }
 
   /**

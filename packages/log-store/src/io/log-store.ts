@@ -1,4 +1,5 @@
 import { assert, type GroupNumber, type Timer } from "@stratalog/base";
+import type { SetAsideReplica } from "../core/file-names.ts";
 import type { Frame } from "../core/frame.ts";
 import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import type { GroupChange } from "../core/group-state.ts";
@@ -8,8 +9,10 @@ import { isRefusedAtStop, putWal } from "./checkpoint-store.ts";
 import { FlushScheduler } from "./flush-scheduler.ts";
 import type { GroupEntry } from "./group-entry.ts";
 import type { GroupLog } from "./group-log.ts";
-import { GroupTable, type RecoveredGroup } from "./group-table.ts";
+import { type DropOptions, GroupTable, type RecoveredGroup } from "./group-table.ts";
 import { type Recovered, Recovery } from "./recovery.ts";
+import { Semaphore } from "./semaphore.ts";
+import { purgeSetAside } from "./set-aside.ts";
 import type { LogStoreOptions } from "./store-options.ts";
 import type { LogStoreStats } from "./store-stats.ts";
 import { createStoreParts, type OpenStoreParts } from "./store-parts.ts";
@@ -44,6 +47,7 @@ export class LogStore {
   readonly #checkpointer: Checkpointer;
   readonly #groups: ReadonlyMap<number, GroupEntry>;
   readonly #table: GroupTable;
+  readonly #purges = new Semaphore(1);
   #isClosed = false;
   #checkpointTimer: Timer | undefined;
 
@@ -191,10 +195,17 @@ export class LogStore {
 
   /**
    * Removes a group, damaged or not, and its files; does nothing when there is none. Durable when
-   * the promise resolves.
+   * the promise resolves. The group may then be created again, under another replica epoch.
    */
-  dropGroup(group: GroupNumber): Promise<void> {
-    return this.#table.drop(group);
+  dropGroup(group: GroupNumber, options?: DropOptions): Promise<void> {
+    return this.#table.drop(group, options);
+  }
+
+  /** Removes the files of the chosen replicas that were set aside; returns those replicas. */
+  purgeSetAside(
+    shouldGo: (replica: SetAsideReplica) => boolean,
+  ): Promise<readonly SetAsideReplica[]> {
+    return this.#purges.run(() => purgeSetAside(this.#parts.settings, shouldGo));
   }
 
   /** Makes a checkpoint now, so that a restart has little to replay. */

@@ -10,17 +10,11 @@ import type { LogFrame } from "../core/frame.ts";
 import { type GroupPlan, GroupReplay, type ReplayRun } from "../core/group-replay.ts";
 import type { StoredHardState } from "../core/hard-state.ts";
 import { judgeWal, type WalVerdict } from "../core/wal-verdict.ts";
-import {
-  deleteGroup,
-  putGroup,
-  putWal,
-  readCheckpoints,
-  type StoredCheckpoints,
-} from "./checkpoint-store.ts";
+import { putGroup, putWal, readCheckpoints, type StoredCheckpoints } from "./checkpoint-store.ts";
 import { makeDurableDirectory } from "./durable-directory.ts";
 import { Semaphore } from "./semaphore.ts";
-import { type GroupEntry, groupDirectory, type StoreParts } from "./group-entry.ts";
-import { cutGroup, type RecoveringGroup } from "./group-recovery.ts";
+import { type GroupEntry, type StoreParts } from "./group-entry.ts";
+import { cutGroup, finishDrop, type RecoveringGroup } from "./group-recovery.ts";
 import { WalMark } from "./wal-mark.ts";
 import { copyTail } from "./wal-tail-copy.ts";
 import { BatchContent, type StoredBatch } from "./wal-reader.ts";
@@ -238,7 +232,7 @@ export class Recovery {
       const { group } = checkpoint.descriptor;
       const outcome = outcomes[at];
       if (outcome === undefined) {
-        changes.push(...(await this.#finishDrop(checkpoint)));
+        changes.push(...(await finishDrop(this.#parts, checkpoint)));
         continue;
       }
       if (typeof outcome !== "string") {
@@ -316,20 +310,6 @@ export class Recovery {
       }
       budget.trim();
     }
-  }
-
-  /** The group's DROP record is durable: finishes the removal that a crash interrupted. */
-  async #finishDrop(checkpoint: GroupCheckpoint): Promise<readonly KeyValueChange[]> {
-    const { settings } = this.#parts;
-    const path = groupDirectory(settings, checkpoint.descriptor);
-    // The directory may be missing although the sync of its removal failed. The next sync would not
-    // write that removal. So the directory is created and removed again.
-    await settings.fileSystem.makeDirectory(path);
-    await settings.fileSystem.removeDirectory(path);
-    // Without this sync the directory could reappear after a power cut. The next start would refuse
-    // it, because it has no checkpoint.
-    await settings.fileSystem.syncDirectory(`${settings.directory}/groups`);
-    return deleteGroup(settings.keyValue, checkpoint.descriptor.group);
   }
 }
 

@@ -1,0 +1,40 @@
+// A group is set aside in three steps: a mark in its directory, the DROP record, the rename. The
+// mark tells recovery that a drop which a crash interrupted must keep the files.
+import { parseSetAsideName, type SetAsideReplica, setAsideSuffix } from "../core/file-names.ts";
+import type { LogStoreSettings } from "./store-options.ts";
+
+const MARK_FILE = "set-aside";
+
+type Place = Pick<LogStoreSettings, "fileSystem" | "clock" | "directory">;
+
+/** Marks a group's directory durably. */
+export async function markToSetAside({ fileSystem }: Place, directory: string): Promise<void> {
+  const mark = await fileSystem.open(`${directory}/${MARK_FILE}`, "create");
+  await mark.close();
+  await fileSystem.syncDirectory(directory);
+}
+
+/** Renames a group's directory if it is marked. The caller syncs the parent. */
+export async function setAsideIfMarked(place: Place, directory: string): Promise<void> {
+  const { fileSystem, clock } = place;
+  if (!(await fileSystem.exists(`${directory}/${MARK_FILE}`))) return;
+  await fileSystem.rename(directory, `${directory}${setAsideSuffix(clock.wallMs())}`);
+}
+
+/**
+ * Removes the chosen directories that were set aside, and returns them. Nothing is synced: a
+ * directory that a power cut brings back is found by the next call.
+ */
+export async function purgeSetAside(
+  { fileSystem, directory }: Place,
+  shouldGo: (replica: SetAsideReplica) => boolean,
+): Promise<readonly SetAsideReplica[]> {
+  const purged: SetAsideReplica[] = [];
+  for (const name of await fileSystem.list(`${directory}/groups`)) {
+    const replica = parseSetAsideName(name);
+    if (replica === undefined || !shouldGo(replica)) continue;
+    await fileSystem.removeDirectory(`${directory}/groups/${name}`);
+    purged.push(replica);
+  }
+  return purged;
+}
