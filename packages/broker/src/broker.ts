@@ -8,8 +8,11 @@ import {
   deferred,
   type GroupNumber,
 } from "@stratalog/base";
+import { brokerStateOf, type MetadataImage } from "@stratalog/metadata";
 import type { BrokerConfig } from "./config/broker-config.ts";
+import { StoredMetadata } from "./controller/stored-metadata.ts";
 import type { Environment } from "./environment.ts";
+import { refuseForGood } from "./formation/directory-check.ts";
 import { Formation } from "./formation/formation.ts";
 import { brokerPages } from "./http/broker-pages.ts";
 import type { BrokerParts } from "./lifecycle/broker-parts.ts";
@@ -17,7 +20,7 @@ import { BrokerStatus } from "./lifecycle/broker-status.ts";
 import { ClientPorts, type OpenClientPorts } from "./lifecycle/client-port.ts";
 import { ClusterGate } from "./lifecycle/cluster-gate.ts";
 import type { ControllerNode } from "./controller/controller-node.ts";
-import { openController } from "./lifecycle/controller-group.ts";
+import { ControllerGroup } from "./lifecycle/controller-group.ts";
 import { warnOfExposure } from "./lifecycle/exposure-warning.ts";
 import { hostReplicas } from "./lifecycle/host-replicas.ts";
 import { openStorage, type Storage } from "./lifecycle/open-storage.ts";
@@ -40,6 +43,8 @@ export interface Broker {
    * brokers without limit.
    */
   readonly ready: Promise<void>;
+  /** Resolves when the cluster has removed this broker, which then stops by itself. */
+  readonly decommissioned: Promise<void>;
   /**
    * Hands leaderships over, closes the ports and seals the logs. Later calls return the same
    * promise.
@@ -83,10 +88,12 @@ class RunningBroker implements Broker {
   readonly #leaders: LeaderTable;
   readonly #gate = new ClusterGate();
   readonly #ready: Deferred<void> = deferred();
+  readonly #decommissioned: Deferred<void> = deferred();
   readonly #stops: StopSequence<StopStep>;
   #ports: Broker["ports"] = { client: 0, peer: 0, http: 0 };
   #formation: Formation | undefined;
   #clientPorts: ClientPorts | undefined;
+  #controller: ControllerGroup | undefined;
   #replicas: ReplicaRegistry | undefined;
   #entered: Promise<unknown> = Promise.resolve();
   #joined: Promise<void> = Promise.resolve();
@@ -116,6 +123,10 @@ class RunningBroker implements Broker {
     return this.#ready.promise;
   }
 
+  get decommissioned(): Promise<void> {
+    return this.#decommissioned.promise;
+  }
+
   /** Opens storage and ports, then joins the cluster in the background. */
   async start(): Promise<void> {
     const { logger, steadyTime } = this.#environment;
@@ -123,12 +134,13 @@ class RunningBroker implements Broker {
     const storage = await openStorage(this.#environment, this.#config, this.#stops, (...failure) =>
       this.#handleGroupFailure(...failure),
     );
+    const storedMetadata = await this.#openStoredMetadata(storage);
     const http = await this.#openHttpPort();
     this.#stops.add("exposure warning", warnOfExposure({ listeners, ...steadyTime, logger }));
     const peers = this.#createPeers(storage);
-    const formation = this.#createFormation(storage, peers);
+    const formation = this.#createFormation(storage, peers, storedMetadata);
     this.#formation = formation;
-    const peer = await this.#startPeers(storage, peers);
+    const peer = await this.#startPeers(storage, peers, storedMetadata);
     // Until the cluster has formed, `#gate` answers the clients.
     const clientPorts = await this.#openClientPorts();
     this.#ports = { ...clientPorts, peer, http };
@@ -138,6 +150,7 @@ class RunningBroker implements Broker {
       environment: this.#environment,
       config: this.#config,
       storage,
+      storedMetadata,
       peers,
       leaders: this.#leaders,
       metrics: this.#metrics,
@@ -171,11 +184,11 @@ class RunningBroker implements Broker {
     const cluster = await formation.form();
     this.#refuseAfterStop();
     peers.introduce(storage.directory.identity);
-    const controller = await openController(parts, cluster);
+    const controller = new ControllerGroup(parts, cluster);
+    this.#controller = controller;
+    await controller.start();
     const { node } = controller;
-    node.view.onChange((image) => peers.follow(image));
-    peers.follow(node.view.image);
-    const upgrade = await openUpgrade(parts, node, cluster);
+    const upgrade = await openUpgrade(parts, node);
     const { replicas, coordinator, drains } = await hostReplicas({ ...parts, controller });
     this.#replicas = replicas;
     await replicas.start();
@@ -221,6 +234,39 @@ class RunningBroker implements Broker {
     this.#environment.logger.info({}, "stopped");
   }
 
+  /** Refuses a directory that knows that it is out of its cluster, now or later. */
+  async #openStoredMetadata({ directory }: Storage): Promise<StoredMetadata> {
+    const { keyValue: store, incarnation, identity } = directory;
+    const { timers } = this.#environment.steadyTime;
+    const stored = await StoredMetadata.open({ self: this.brokerId, incarnation, store, timers });
+    this.#stops.add("stored metadata", () => stored.stop());
+    const refusalOf = (image: MetadataImage): CodedError | undefined => {
+      const why = refuseForGood(image, { ...identity, brokerId: this.brokerId });
+      return why === undefined ? undefined : new CodedError("DIRECTORY_UNUSABLE", why);
+    };
+    const known = refusalOf(stored.image);
+    if (known !== undefined) throw known;
+    let wasRegistered = false;
+    stored.onChange((image) => {
+      wasRegistered ||= stored.isCurrent;
+      const refusal = refusalOf(image);
+      if (refusal === undefined) return;
+      const end = (): void => this.#environment.onFatal(refusal.message, refusal);
+      if (wasRegistered && brokerStateOf(image, this.brokerId).status === "removed") this.#leave();
+      else stored.flush().then(end, end);
+    });
+    return stored;
+  }
+
+  #leave(): void {
+    if (this.#stopping !== undefined) return;
+    const message = "this broker was decommissioned and stops; its data directory can be deleted";
+    this.#environment.logger.warn({}, message);
+    // The steps log their failures, and callers of `stop` get the same promise.
+    this.stop().catch(() => {});
+    this.#decommissioned.resolve();
+  }
+
   async #openHttpPort(): Promise<number> {
     const { host, port, tls } = this.#config.listeners.http;
     const logger = this.#environment.logger.child({ part: "http" });
@@ -257,9 +303,14 @@ class RunningBroker implements Broker {
     return peers;
   }
 
-  async #startPeers({ directory }: Storage, peers: Peers): Promise<number> {
-    this.#stops.add("peers", () => peers.hub.stop());
-    const port = await peers.start(directory.identity);
+  async #startPeers(
+    { directory }: Storage,
+    peers: Peers,
+    metadata: StoredMetadata,
+  ): Promise<number> {
+    this.#stops.add("peers", () => peers.stop());
+    const port = await peers.start(directory.identity, metadata.image);
+    metadata.onChange((image) => peers.follow(image));
     peers.raftHost.start();
     this.#stops.add("raft host", async () => {
       const stopped = peers.raftHost.stop();
@@ -269,12 +320,13 @@ class RunningBroker implements Broker {
     return port;
   }
 
-  #createFormation(storage: Storage, peers: Peers): Formation {
+  #createFormation(storage: Storage, peers: Peers, metadata: StoredMetadata): Formation {
     const { steadyTime, random, logger, featureLevels } = this.#environment;
     return new Formation({
       identity: storage.directory,
       seeds: this.#config.seeds,
       featureLevels,
+      metadata,
       calls: peers.hub.calls,
       isRejected: (seed) => peers.hub.isRejected(seed),
       store: storage.directory.keyValue,
@@ -306,14 +358,10 @@ class RunningBroker implements Broker {
     return ports;
   }
 
-  /**
-   * Handles a replica that must not continue. The other replicas of a partition take over; without
-   * the controller's replica this broker must end.
-   */
+  /** Handles a replica that must not continue. The other replicas of its group take over. */
   #handleGroupFailure(group: GroupNumber, reason: string): void {
     if (group === CONTROLLER_GROUP) {
-      const message = `the controller's replica stopped: ${reason}`;
-      this.#environment.onFatal(message, new Error(message));
+      this.#controller?.handleFailure(reason);
       return;
     }
     this.#replicas?.handleFailure(group, reason).catch((error: unknown) => {

@@ -1,2 +1,3 @@
 export type { StateMachineDefinition } from "./core/definition.ts";
 export { type AppliedChange, ReplicatedStateMachine } from "./io/replicated-state-machine.ts";
+export { StateSnapshotStore } from "./io/snapshot-store.ts";

@@ -146,7 +146,6 @@ describe("loadBrokerConfig", () => {
     ["insecure=maybe", "true or false"],
     ["log.level=loud", "one of debug, info, warn, error, silent"],
     ["seeds=1@nowhere", "a list of id@host:port"],
-    ["seeds=1@a:1,2@b:2", "1, 3 or 5"],
     ["seeds=1@a:1,1@b:2,3@c:3", "names a broker twice"],
     ["raft.election.ms=200", "three times raft.heartbeat.ms"],
     ["listeners.peer.host=0.0.0.0", "insecure: true"],

@@ -112,9 +112,6 @@ function contradictions(values: SettingValues): string[] {
   }
   const ids = values.seeds.map((text) => parseSeed(text)?.brokerId);
   if (new Set(ids).size !== ids.length) problems.push("seeds names a broker twice");
-  if (ids.length > 0 && ids.length % 2 === 0) {
-    problems.push(`seeds has ${ids.length} voters; it must have 1, 3 or 5`);
-  }
   problems.push(...listenerProblems(values));
   return problems;
 }

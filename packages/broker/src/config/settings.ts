@@ -41,11 +41,12 @@ export const brokerSettings = z.object({
   ),
   "data.dir": nonEmptyText().describe("Data directory of this broker. Brokers cannot share one."),
   seeds: z
-    .preprocess(parseList, z.array(seed).max(5))
+    .preprocess(parseList, z.array(seed).max(1_000))
     .default([])
     .describe(
-      "Initial controller voters, 1, 3 or 5 of them, as id@host:port of their peer listeners; " +
-        "the same list on every broker. Empty: a cluster of this broker alone.",
+      "Brokers to ask for the cluster, as id@host:port of their peer listeners; one that runs is " +
+        "enough. Brokers that form a new cluster all have the same list, with themselves in it. " +
+        "Empty: a new cluster is this broker alone.",
     ),
   rack: nonEmptyText()
     .optional()

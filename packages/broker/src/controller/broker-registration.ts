@@ -26,7 +26,7 @@ export type RegistrationFields = Omit<
 export interface BrokerRegistrationOptions {
   readonly client: ControllerClient;
   readonly view: ClusterView;
-  readonly voters: readonly BrokerId[];
+  readonly voters: () => readonly BrokerId[];
   readonly calls: Calls;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -59,7 +59,7 @@ export class BrokerRegistrar {
 
   constructor(options: BrokerRegistrationOptions) {
     this.#options = options;
-    this.#controller = present(options.voters[0], "a controller voter");
+    this.#controller = present(options.voters()[0], "a controller voter");
   }
 
   /**
@@ -158,7 +158,8 @@ export class BrokerRegistrar {
     readonly isStopping: boolean;
     readonly timeoutMs: number;
   }): Promise<"ok" | "stale"> {
-    const { calls, voters } = this.#options;
+    const { calls } = this.#options;
+    const voters = this.#options.voters();
     const { isStopping, timeoutMs } = options;
     const { brokerId: id } = present(this.#fields, "registration");
     const heartbeat: Heartbeat = { brokerId: id, brokerEpoch: this.#brokerEpoch, isStopping };

@@ -12,7 +12,7 @@ import {
   type Timers,
 } from "@stratalog/base";
 import type { ControllerCommand } from "@stratalog/metadata";
-import { asControllerError } from "./controller-server.ts";
+import { asControllerError, notVoter } from "./controller-server.ts";
 import type { ControllerReplica } from "./metadata-machine.ts";
 import type { Calls } from "./peer-calls.ts";
 
@@ -41,12 +41,24 @@ export interface BrokerSessionsOptions {
   readonly replica: ControllerReplica;
   /** What the first controller writes. */
   readonly formation: Omit<Extract<ControllerCommand, { readonly type: "form-cluster" }>, "type">;
-  readonly calls: Calls;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   /** Time without a heartbeat after which a broker is fenced. */
   readonly sessionTimeoutMs: number;
+}
+
+/** Hands the heartbeats of brokers to the sessions of the replica that runs here now. */
+export function serveHeartbeats(calls: Calls, current: () => BrokerSessions | undefined): void {
+  calls.handle(CONTROLLER_HEARTBEAT, async (_from, body) => {
+    const sessions = current();
+    if (sessions === undefined) throw notVoter();
+    const decoded = decodeJson(body, heartbeatShape);
+    if (!decoded.ok) {
+      throw new CodedError("INVALID_REQUEST", `${CONTROLLER_HEARTBEAT}: ${decoded.reason}`);
+    }
+    return encodeJson({ status: await sessions.heartbeat(decoded.value) });
+  });
 }
 
 /**
@@ -63,9 +75,7 @@ export class BrokerSessions {
 
   constructor(options: BrokerSessionsOptions) {
     this.#options = options;
-    const { replica, calls } = options;
-    calls.handle(CONTROLLER_HEARTBEAT, (_from, body) => this.#takeHeartbeat(body));
-    replica.onRoleChange(({ role }) => this.#becomeLeading(role === "leader"));
+    options.replica.onRoleChange(({ role }) => this.#becomeLeading(role === "leader"));
   }
 
   stop(): void {
@@ -109,14 +119,6 @@ export class BrokerSessions {
         this.#submit({ type: "fence-broker", brokerId: id, brokerEpoch });
       }
     }
-  }
-
-  async #takeHeartbeat(body: Uint8Array): Promise<Uint8Array> {
-    const decoded = decodeJson(body, heartbeatShape);
-    if (!decoded.ok) {
-      throw new CodedError("INVALID_REQUEST", `${CONTROLLER_HEARTBEAT}: ${decoded.reason}`);
-    }
-    return encodeJson({ status: await this.heartbeat(decoded.value) });
   }
 
   /** Handles a heartbeat. Rejects with NOT_CONTROLLER. */

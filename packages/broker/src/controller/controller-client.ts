@@ -55,9 +55,9 @@ const NOT_REPEATABLE: ReadonlySet<ControllerCommand["type"]> = new Set([
 
 export interface ControllerClientOptions {
   readonly self: BrokerId;
-  readonly voters: readonly BrokerId[];
+  readonly voters: () => readonly BrokerId[];
   /** This broker's own replica; undefined unless it votes. */
-  readonly replica: ControllerReplica | undefined;
+  readonly replica: () => ControllerReplica | undefined;
   readonly calls: Calls;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -77,8 +77,9 @@ export class RetryingControllerClient implements ControllerClient {
 
   constructor(options: ControllerClientOptions) {
     this.#options = options;
-    this.#target =
-      options.replica === undefined ? present(options.voters[0], "a voter") : options.self;
+    const { self } = options;
+    const voters = options.voters();
+    this.#target = voters.includes(self) ? self : present(voters[0], "a voter");
   }
 
   /**
@@ -113,7 +114,8 @@ export class RetryingControllerClient implements ControllerClient {
   }
 
   async #attempt(command: ControllerCommand, timeoutMs: number): Promise<ControllerResponse> {
-    const { self, replica, calls, timers } = this.#options;
+    const { self, calls, timers } = this.#options;
+    const replica = this.#options.replica();
     if (replica !== undefined && (this.#target === self || replica.isLeader)) {
       try {
         const what = `the controller's ${command.type}`;
@@ -140,7 +142,8 @@ export class RetryingControllerClient implements ControllerClient {
   /** Selects the broker that the error names, or else the next voter. */
   #chooseNextTarget(failure: CodedError): void {
     if (!RETRIED.has(failure.code) && !UNKNOWN.has(failure.code)) return;
-    const { self, voters } = this.#options;
+    const { self } = this.#options;
+    const voters = this.#options.voters();
     const hint = failure.code === "NOT_CONTROLLER" ? failure.details["leaderId"] : undefined;
     const hinted = typeof hint === "number" ? brokerId(hint) : undefined;
     // The target names a controller that does not answer this broker: it can relay the command.

@@ -1,7 +1,6 @@
 import type {
   BrokerId,
   Clock,
-  ClusterId,
   FeatureLevels,
   KeyValueStore,
   Logger,
@@ -9,9 +8,9 @@ import type {
   Timers,
 } from "@stratalog/base";
 import type { GroupListener, Replication } from "@stratalog/raft-host";
-import { ReplicatedStateMachine } from "@stratalog/state-machine";
+import { ReplicatedStateMachine, StateSnapshotStore } from "@stratalog/state-machine";
 import { BrokerRegistrar, type RegistrationFields } from "./broker-registration.ts";
-import { BrokerSessions } from "./broker-sessions.ts";
+import { BrokerSessions, type BrokerSessionsOptions, serveHeartbeats } from "./broker-sessions.ts";
 import { type ControllerClient, RetryingControllerClient } from "./controller-client.ts";
 import { serveController } from "./controller-server.ts";
 import { FeatureLevelGate, type FeatureLevelMark } from "./feature-level-gate.ts";
@@ -22,15 +21,18 @@ import { type ClusterView, MetadataView } from "./metadata-view.ts";
 import type { Calls } from "./peer-calls.ts";
 import type { StateLog } from "./state-log.ts";
 
+/** Keys of the snapshot of the controller's replica. */
+const CONTROLLER_PREFIX = "controller";
+
 /** Parts of the controller on one broker. */
 export interface ControllerNodeOptions {
   readonly brokerId: BrokerId;
-  readonly clusterId: ClusterId;
-  readonly voters: readonly BrokerId[];
-  /** The feature level at which the cluster begins when this broker forms it. */
-  readonly firstLevel: number;
-  /** Present only on a voter; entries below a snapshot are dropped here. */
-  readonly log?: StateLog;
+  /** What this broker writes when it is the first controller. */
+  readonly formation: BrokerSessionsOptions["formation"];
+  /** The brokers that may vote now; never empty. */
+  readonly voters: () => readonly BrokerId[];
+  /** The other brokers that are connected. */
+  readonly peers: () => readonly BrokerId[];
   readonly store: KeyValueStore;
   readonly calls: Calls;
   readonly clock: Clock;
@@ -59,80 +61,97 @@ export interface HostedController {
 
 /**
  * The controller on one broker. A voter has a replica of the metadata's state machine; any other
- * broker follows the voters. Both have the same view and the same client. Created by
- * `openController`.
+ * broker follows the voters. The view and the client stay the same when a broker changes from one
+ * to the other. Created by `ControllerGroup`.
  */
 export class ControllerNode {
   readonly view: ClusterView;
   readonly client: ControllerClient;
-  /** Present on a voter. Its Raft group must be added and attached before `start`. */
-  readonly replica: HostedController | undefined;
-  readonly #machine: ControllerReplica | undefined;
-  readonly #sessions: BrokerSessions | undefined;
-  readonly #follower: MetadataFollower | undefined;
+  readonly #options: ControllerNodeOptions;
+  readonly #feed: MetadataFeed;
+  readonly #follower: MetadataFollower;
   readonly #registrar: BrokerRegistrar;
+  #machine: ControllerReplica | undefined;
+  #sessions: BrokerSessions | undefined;
 
-  private constructor(options: ControllerNodeOptions, machine: ControllerReplica | undefined) {
-    const { voters, calls, timers, clock, logger, clusterId, liveness, firstLevel } = options;
+  constructor(options: ControllerNodeOptions) {
+    const { brokerId: self, voters, peers, calls, timers, clock, logger, liveness } = options;
+    this.#options = options;
     const view = new MetadataView();
     this.view = view;
     const gate = new FeatureLevelGate({
-      self: options.brokerId,
+      self,
       view,
       build: options.featureLevels,
       mark: options.levelMark,
       onFatal: (error) => options.onFatal(error),
     });
-    this.#machine = machine;
-    if (machine === undefined) {
-      this.#follower = new MetadataFollower({ view, gate, voters, calls, timers, logger });
-    } else {
-      void gate.show(machine.state, machine.appliedIndex);
-      machine.onChange(({ state, index }) => void gate.show(state, index));
-      serveController(calls, machine);
-      // The feed registers itself with the replica and its calls, and lives as long as they do.
-      new MetadataFeed({ replica: machine, timers, calls });
-      const { sessionTimeoutMs } = liveness;
-      const formation = { clusterId, voters, featureLevel: firstLevel };
-      const sessions = { replica: machine, formation, calls, clock, timers, logger };
-      this.#sessions = new BrokerSessions({ ...sessions, sessionTimeoutMs });
-      this.replica = {
-        listener: machine,
-        appliedIndex: machine.appliedIndex,
-        attach: (group) => machine.attach(group),
-      };
-    }
-    const self = options.brokerId;
-    this.client = new RetryingControllerClient({
-      self,
-      voters,
-      replica: machine,
-      calls,
-      clock,
-      timers,
-    });
-    const { heartbeatIntervalMs } = liveness;
-    const { client } = this;
-    const registrar = { client, view, voters, calls, timers, logger, heartbeatIntervalMs };
-    this.#registrar = new BrokerRegistrar(registrar);
+    const shared = { self, voters, calls, timers, logger };
+    const feed = new MetadataFeed({ gate, timers, calls });
+    this.#feed = feed;
+    const isNeeded = (): boolean => !this.#isFedByRaft;
+    this.#follower = new MetadataFollower({ ...shared, feed, peers, isNeeded });
+    const replica = (): ControllerReplica | undefined => this.#machine;
+    serveController(calls, replica);
+    serveHeartbeats(calls, () => this.#sessions);
+    this.client = new RetryingControllerClient({ ...shared, replica, clock });
+    this.#registrar = new BrokerRegistrar({ ...shared, ...liveness, client: this.client, view });
   }
 
-  /** Loads the replica's snapshot on a voter. Rejects with STORAGE_DAMAGED. */
-  static async open(options: ControllerNodeOptions): Promise<ControllerNode> {
-    const { log, store, clock, timers, random, logger } = options;
-    if (log === undefined) return new ControllerNode(options, undefined);
+  /**
+   * Opens this broker's replica from its snapshot. Its Raft group must be added and attached in the
+   * same turn. Rejects with STORAGE_DAMAGED.
+   */
+  async openReplica(log: StateLog): Promise<HostedController> {
+    const { store, clock, timers, random, logger, formation, liveness } = this.#options;
+    const shared = { clock, timers, logger };
     const machine = await ReplicatedStateMachine.open({
+      ...shared,
       definition: metadataMachine,
       store,
-      keyPrefix: "controller",
-      clock,
-      timers,
+      keyPrefix: CONTROLLER_PREFIX,
       random,
-      logger,
       dropLogPrefix: (index) => log.dropPrefix(index),
-      onFatal: (error) => options.onFatal(error),
+      onFatal: (error) => this.#options.onFatal(error),
     });
-    return new ControllerNode(options, machine);
+    const { state, appliedIndex } = machine;
+    void this.#feed.add({ state, index: appliedIndex, afterIndex: 0, records: undefined });
+    machine.onChange((change) => void this.#feed.add(change));
+    const attach = (group: Replication): void => {
+      machine.attach(group);
+      this.#machine = machine;
+      this.#sessions = new BrokerSessions({ ...shared, ...liveness, replica: machine, formation });
+    };
+    return { listener: machine, appliedIndex, attach };
+  }
+
+  /** Closes the replica after its Raft group has stopped. Resolves once it writes no more. */
+  async closeReplica(): Promise<void> {
+    const machine = this.#machine;
+    this.#sessions?.stop();
+    this.#sessions = undefined;
+    this.#machine = undefined;
+    await machine?.saveSnapshot();
+    machine?.close();
+  }
+
+  /** Deletes the snapshot of a closed replica, durably before it resolves. */
+  deleteState(): Promise<void> {
+    return new StateSnapshotStore(this.#options.store, CONTROLLER_PREFIX).clear();
+  }
+
+  /** The brokers that may vote on the controller now. */
+  get voters(): readonly BrokerId[] {
+    return this.#options.voters();
+  }
+
+  /** During a change of the voters a replica may be no member yet, or no member any more. */
+  get #isFedByRaft(): boolean {
+    const machine = this.#machine;
+    if (machine === undefined) return false;
+    const { image, index } = this.#feed.newest;
+    const isMember = machine.role.leader !== undefined && image.controller.wanted === undefined;
+    return machine.isLeader || (isMember && machine.appliedIndex >= index);
   }
 
   /** Whether this broker is the controller now. */
@@ -140,9 +159,9 @@ export class ControllerNode {
     return this.#machine?.isLeader === true;
   }
 
-  /** Starts to follow the metadata on a broker without a replica. */
+  /** Starts to follow the metadata whenever Raft does not bring it. */
   start(): void {
-    this.#follower?.start();
+    this.#follower.start();
   }
 
   /**
@@ -160,12 +179,9 @@ export class ControllerNode {
   }
 
   /** Ends all loops and refuses further commands. A voter saves its snapshot. */
-  async stop(): Promise<void> {
+  stop(): Promise<void> {
     this.#registrar.stop();
-    this.#follower?.stop();
-    this.#sessions?.stop();
-    if (this.#machine === undefined) return;
-    await this.#machine.saveSnapshot();
-    this.#machine.close();
+    this.#follower.stop();
+    return this.closeReplica();
   }
 }

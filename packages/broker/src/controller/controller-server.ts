@@ -20,13 +20,23 @@ export const CONTROLLER_RELAY = "controller.relay";
 const RELAY_TIMEOUT_MS = 3_000;
 
 /** Accepts commands from other brokers. */
-export function serveController(calls: Calls, replica: ControllerReplica): void {
-  calls.handle(CONTROLLER_SUBMIT, (_from, body) => submit(replica, body));
+export function serveController(calls: Calls, current: () => ControllerReplica | undefined): void {
+  calls.handle(CONTROLLER_SUBMIT, (_from, body) => {
+    const replica = current();
+    return replica === undefined ? Promise.reject(notVoter()) : submit(replica, body);
+  });
   calls.handle(CONTROLLER_RELAY, (_from, body) => {
+    const replica = current();
+    if (replica === undefined) return Promise.reject(notVoter());
     const leader = controllerOf(replica);
     if (replica.isLeader || leader === undefined) return submit(replica, body);
     return calls.call(leader, CONTROLLER_SUBMIT, body, { timeoutMs: RELAY_TIMEOUT_MS });
   });
+}
+
+/** The answer of a broker without a replica to a call for the controller. */
+export function notVoter(): CodedError {
+  return new CodedError("NOT_CONTROLLER", "this broker does not vote on the controller");
 }
 
 async function submit(replica: ControllerReplica, body: Uint8Array): Promise<Uint8Array> {

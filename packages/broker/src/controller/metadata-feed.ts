@@ -9,14 +9,16 @@ import {
   type Timers,
 } from "@stratalog/base";
 import {
+  emptyImage,
   type MetadataImage,
   type MetadataRecord,
   metadataRecordShape,
   recordsOf,
 } from "@stratalog/metadata";
 import type { AppliedChange } from "@stratalog/state-machine";
-import type { ControllerReplica } from "./metadata-machine.ts";
+import type { FeatureLevelGate } from "./feature-level-gate.ts";
 import type { Calls } from "./peer-calls.ts";
+import type { IndexedImage } from "./stored-metadata.ts";
 
 /** Peer call by which a broker without a controller replica follows the metadata. */
 export const METADATA_FETCH = "metadata.fetch";
@@ -55,33 +57,52 @@ interface Change {
   readonly records: readonly MetadataRecord[];
 }
 
+/** A committed change, from this broker's replica or from another broker. */
+type MetadataChange = AppliedChange<MetadataImage, MetadataRecord>;
+
 /**
- * Serves committed metadata from a controller replica to brokers that have none. Created by
- * `ControllerNode`.
+ * Merges the changes from this broker's replica and from its follower into one sequence, shows it
+ * in the view, and serves it to other brokers. Created by `ControllerNode`.
  */
 export class MetadataFeed {
-  readonly #replica: ControllerReplica;
+  readonly #gate: FeatureLevelGate;
   readonly #timers: Timers;
+  #newest: IndexedImage = { image: emptyImage(), index: 0 };
   /** The newest committed changes, for brokers that are only a little behind. */
   #changes: Change[] = [];
   /** `#changes` has everything after this index. */
-  #fromIndex: number;
+  #fromIndex = 0;
   readonly #waiters = new Set<Deferred<void>>();
 
   constructor(options: {
-    readonly replica: ControllerReplica;
+    readonly gate: FeatureLevelGate;
     readonly timers: Timers;
     readonly calls: Calls;
   }) {
-    this.#replica = options.replica;
+    this.#gate = options.gate;
     this.#timers = options.timers;
-    this.#fromIndex = options.replica.appliedIndex;
-    options.replica.onChange((change) => this.#keep(change));
     options.calls.handle(METADATA_FETCH, (_from, body) => this.#answer(body));
   }
 
-  #keep({ index, afterIndex, records }: AppliedChange<MetadataImage, MetadataRecord>): void {
-    if (records === undefined) {
+  get newest(): IndexedImage {
+    return this.#newest;
+  }
+
+  /**
+   * Takes a change unless it is known. Each source must add all of its changes, in order. A
+   * returned promise resolves once the view has the change.
+   */
+  add(change: MetadataChange): Promise<void> | undefined {
+    const { state: image, index } = change;
+    if (index <= this.#newest.index) return undefined;
+    this.#keep(change);
+    this.#newest = { image, index };
+    return this.#gate.show(image, index);
+  }
+
+  #keep({ index, afterIndex, records }: MetadataChange): void {
+    // Where the two sources overlap, some of the records are in the last change too.
+    if (records === undefined || afterIndex < this.#newest.index) {
       this.#changes = [];
       this.#fromIndex = index;
     } else {
@@ -100,13 +121,8 @@ export class MetadataFeed {
       throw new CodedError("INVALID_REQUEST", `${METADATA_FETCH}: ${request.reason}`);
     }
     const { fromIndex, waitMs } = request.value;
-    if (!this.#hasChanges(fromIndex)) await this.#nextChange(waitMs);
+    if (this.#newest.index <= fromIndex) await this.#nextChange(waitMs);
     return encodeJson(this.#delta(fromIndex));
-  }
-
-  #hasChanges(fromIndex: number): boolean {
-    const last = this.#changes.at(-1)?.index ?? this.#fromIndex;
-    return last > fromIndex;
   }
 
   async #nextChange(waitMs: number): Promise<void> {
@@ -119,13 +135,13 @@ export class MetadataFeed {
   }
 
   #delta(fromIndex: number): MetadataDelta {
-    const { state, appliedIndex } = this.#replica;
+    const { image, index: appliedIndex } = this.#newest;
     const newer = this.#changes.filter(({ index }) => index > fromIndex);
     // A follower at index 0 has nothing. One below the kept changes would miss records. One in the
     // middle of a change, where another voter stopped, would get some records twice.
     const isWithin = newer[0] !== undefined && newer[0].afterIndex < fromIndex;
     if (fromIndex === 0 || fromIndex < this.#fromIndex || isWithin) {
-      return { index: appliedIndex, isWhole: true, records: recordsOf(state) };
+      return { index: appliedIndex, isWhole: true, records: recordsOf(image) };
     }
     const records = newer.flatMap((change) => change.records);
     return { index: Math.max(appliedIndex, fromIndex), isWhole: false, records };

@@ -1,8 +1,12 @@
-import { assert, type BrokerId, type Logger, sleep, type Timers } from "@stratalog/base";
+import { type BrokerId, type Logger, sleep, type Timers } from "@stratalog/base";
 import { emptyImage, replayMetadata } from "@stratalog/metadata";
-import { decodeMetadataDelta, encodeMetadataFetch, METADATA_FETCH } from "./metadata-feed.ts";
-import type { FeatureLevelGate } from "./feature-level-gate.ts";
-import type { ClusterView } from "./metadata-view.ts";
+import {
+  decodeMetadataDelta,
+  encodeMetadataFetch,
+  METADATA_FETCH,
+  type MetadataDelta,
+  type MetadataFeed,
+} from "./metadata-feed.ts";
 import type { Calls } from "./peer-calls.ts";
 
 const WAIT_MS = 5_000;
@@ -14,31 +18,29 @@ const CALL_TIMEOUT_MS = 10_000;
 const FIRST_CALL_TIMEOUT_MS = 2_000;
 const RETRY_MS = 200;
 
+export interface MetadataFollowerOptions {
+  readonly self: BrokerId;
+  readonly feed: MetadataFeed;
+  readonly voters: () => readonly BrokerId[];
+  /** The other brokers that are connected. */
+  readonly peers: () => readonly BrokerId[];
+  /** False while this broker's own replica gets the metadata by Raft. */
+  readonly isNeeded: () => boolean;
+  readonly calls: Calls;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
 /**
- * Keeps the view of a broker without a controller replica up to date, from any voter that answers.
- * Created by `ControllerNode`.
+ * Fetches the metadata from any voter that answers. The voters that this broker knows may all be
+ * gone, so each round also asks one other broker. Created by `ControllerNode`.
  */
 export class MetadataFollower {
-  readonly #options: {
-    readonly view: ClusterView;
-    readonly gate: FeatureLevelGate;
-    readonly voters: readonly BrokerId[];
-    readonly calls: Calls;
-    readonly timers: Timers;
-    readonly logger: Logger;
-  };
+  readonly #options: MetadataFollowerOptions;
   #isRunning = false;
-  #nextVoter = 0;
+  #roundCount = 0;
 
-  constructor(options: {
-    readonly view: ClusterView;
-    readonly gate: FeatureLevelGate;
-    readonly voters: readonly BrokerId[];
-    readonly calls: Calls;
-    readonly timers: Timers;
-    readonly logger: Logger;
-  }) {
-    assert(options.voters.length > 0, "a cluster has controller voters");
+  constructor(options: MetadataFollowerOptions) {
     this.#options = options;
   }
 
@@ -52,37 +54,60 @@ export class MetadataFollower {
     this.#isRunning = false;
   }
 
+  get #isActive(): boolean {
+    return this.#isRunning && this.#options.isNeeded();
+  }
+
   async #run(): Promise<void> {
-    const { timers, voters, logger } = this.#options;
     while (this.#isRunning) {
-      const voter = voters[this.#nextVoter % voters.length];
-      try {
-        if (voter !== undefined && (await this.#fetchFrom(voter))) continue;
-      } catch (error) {
-        logger.debug({ voter, error }, "a controller voter does not answer");
-      }
-      this.#nextVoter += 1;
-      await sleep(timers, RETRY_MS);
+      const hasWaited = this.#isActive && (await this.#round());
+      if (!hasWaited && this.#isRunning) await sleep(this.#options.timers, RETRY_MS);
     }
   }
 
-  /** False when the voter is behind this broker, so that another one is asked. */
-  async #fetchFrom(voter: BrokerId): Promise<boolean> {
-    const { view, gate, calls } = this.#options;
-    const fromIndex = view.appliedIndex;
-    const request = encodeMetadataFetch({ fromIndex, waitMs: WAIT_MS });
-    const options = { timeoutMs: fromIndex === 0 ? FIRST_CALL_TIMEOUT_MS : CALL_TIMEOUT_MS };
-    const delta = decodeMetadataDelta(await calls.call(voter, METADATA_FETCH, request, options));
-    if (!this.#isRunning) return true;
-    if (delta.index < fromIndex) return false;
-    const base = delta.isWhole ? emptyImage() : view.image;
-    // Keeps the same object when nothing changed, so that listeners do not fire.
-    const image =
-      delta.records.length === 0 ? view.image : delta.records.reduce(replayMetadata, base);
-    await gate.show(image, delta.index);
-    // A voter that is cut off from the others has no changes either and cannot detect it, so the
-    // next one is asked.
-    if (delta.records.length === 0) this.#nextVoter += 1;
-    return delta.index > 0;
+  /**
+   * Follows each voter while it has changes: one that is cut off from the others has none and
+   * cannot detect it. Resolves with whether a voter held a call until its time was over.
+   */
+  async #round(): Promise<boolean> {
+    const { self, peers } = this.#options;
+    const voters = this.#options.voters().filter((voter) => voter !== self);
+    let hasWaited = false;
+    for (const voter of voters) {
+      let outcome = await this.#fetch(voter, WAIT_MS);
+      while (outcome === "changed" && this.#options.voters().includes(voter)) {
+        outcome = await this.#fetch(voter, WAIT_MS);
+      }
+      hasWaited ||= outcome === "unchanged";
+    }
+    const others = peers().filter((peer) => !voters.includes(peer));
+    const other = others[this.#roundCount++ % others.length];
+    // Not awaited: a broker that hangs must not delay the changes of the voters.
+    if (other !== undefined) void this.#fetch(other, 0);
+    return hasWaited;
+  }
+
+  async #fetch(peer: BrokerId, waitMs: number): Promise<"changed" | "unchanged" | "failed"> {
+    if (!this.#isActive) return "failed";
+    const { feed, logger } = this.#options;
+    const { image, index: afterIndex } = feed.newest;
+    try {
+      const { index, isWhole, records } = await this.#ask(peer, afterIndex, waitMs);
+      if (!this.#isActive || index === 0) return "failed";
+      if (index <= afterIndex || records.length === 0) return "unchanged";
+      const state = records.reduce(replayMetadata, isWhole ? emptyImage() : image);
+      await feed.add({ state, index, afterIndex, records: isWhole ? undefined : records });
+      return "changed";
+    } catch (error) {
+      logger.debug({ peer, error }, "a broker does not tell the metadata");
+      return "failed";
+    }
+  }
+
+  async #ask(peer: BrokerId, fromIndex: number, waitMs: number): Promise<MetadataDelta> {
+    const { calls } = this.#options;
+    const request = encodeMetadataFetch({ fromIndex, waitMs });
+    const timeoutMs = fromIndex === 0 ? FIRST_CALL_TIMEOUT_MS : CALL_TIMEOUT_MS;
+    return decodeMetadataDelta(await calls.call(peer, METADATA_FETCH, request, { timeoutMs }));
   }
 }

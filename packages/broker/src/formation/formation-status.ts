@@ -12,6 +12,8 @@ const formationStatusShape = shape.object({
   seeds: shape.list(shape.text),
   /** What the broker's build supports; the first release does not send it. */
   featureLevels: shape.optional(shape.object({ min: shape.integer(1), max: shape.integer(1) })),
+  /** The level that the broker's cluster has reached; absent: the first one. */
+  clusterLevel: shape.optional(shape.integer(1)),
   /** Present once the broker belongs to a cluster. */
   formed: shape.optional(formationRecordShape),
 });

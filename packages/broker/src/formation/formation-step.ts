@@ -1,14 +1,12 @@
 import { type BrokerId, FIRST_FEATURE_LEVELS } from "@stratalog/base";
-import { foundingLevel } from "@stratalog/metadata";
+import { foundingLevel, LEVEL } from "@stratalog/metadata";
 import type { FormationRecord } from "./formation-record.ts";
 import type { FormationStatus } from "./formation-status.ts";
 
 /** Next action of a broker without a cluster. */
 export type FormationStep =
   | { readonly type: "wait"; readonly why: string }
-  /**
-   * A cluster exists. Either this broker is not one of its voters, or it votes from this directory.
-   */
+  /** A cluster exists, and this broker joins it. */
   | { readonly type: "adopt"; readonly record: FormationRecord }
   /**
    * All seeds answer and none belongs to a cluster: this broker, the lowest seed, creates the id.
@@ -24,18 +22,18 @@ export type FormationStep =
  * Decides the next step of formation, which can never create two clusters. The seed with the lowest
  * number forms the cluster, once all seeds answer, all have the same list, and none belongs to a
  * cluster. The others adopt the record that it has stored.
- * A seed whose directory was wiped finds a cluster with another directory under its number. It must
- * not vote again on what it voted for with the lost directory, so it refuses to join. It cannot
- * form a new cluster either, because not every seed is without one. Called by `Formation`.
+ * A seed whose directory was wiped cannot form a new cluster, because not every seed is without
+ * one. It joins like any other broker once the others admit it, and is no founder. Called by
+ * `Formation`.
  */
 export function nextFormationStep(
   self: FormationStatus,
   seedIds: readonly BrokerId[],
   others: ReadonlyMap<BrokerId, FormationStatus>,
 ): FormationStep {
-  const formed = [...others.values()].flatMap((status) => status.formed ?? []);
-  const first = formed[0];
-  if (first !== undefined) return stepIntoCluster(self, first, formed);
+  const statuses = [...others.values()];
+  const [record] = statuses.flatMap((status) => status.formed ?? []);
+  if (record !== undefined) return stepIntoCluster(self, record, statuses);
 
   if (!seedIds.includes(self.brokerId)) {
     return { type: "wait", why: "no seed belongs to a cluster yet" };
@@ -59,27 +57,37 @@ export function nextFormationStep(
   );
   const voters = founders
     .map(({ brokerId, directoryId }) => ({ brokerId, directoryId }))
-    .toSorted((a, b) => a.brokerId - b.brokerId);
+    .toSorted((a, b) => a.brokerId - b.brokerId)
+    .slice(0, voterCountOf(seedIds.length));
   return { type: "propose", voters, featureLevel };
+}
+
+/** An even number of voters tolerates no more failures than one fewer. Five is a choice. */
+function voterCountOf(seedCount: number): number {
+  if (seedCount < 3) return 1;
+  return seedCount === 5 ? 5 : 3;
 }
 
 function stepIntoCluster(
   self: FormationStatus,
   record: FormationRecord,
-  formed: readonly FormationRecord[],
+  statuses: readonly FormationStatus[],
 ): FormationStep {
+  const formed = statuses.flatMap((status) => status.formed ?? []);
   const other = formed.find(({ clusterId }) => clusterId !== record.clusterId);
   if (other !== undefined) {
     const why = `the seeds belong to two clusters, ${record.clusterId} and ${other.clusterId}`;
     return { type: "refuse", why };
   }
   const voter = record.voters.find(({ brokerId }) => brokerId === self.brokerId);
-  if (voter === undefined || voter.directoryId === self.directoryId) {
+  // The first release would vote from any directory that has the record.
+  const isUpgraded = statuses.some(({ clusterLevel = 0 }) => clusterLevel >= LEVEL.replicaChanges);
+  if (voter === undefined || voter.directoryId === self.directoryId || isUpgraded) {
     return { type: "adopt", record };
   }
   const why =
     `cluster ${record.clusterId} has data directory ${voter.directoryId} for broker ` +
-    `${self.brokerId}, and this one is ${self.directoryId}: a controller voter cannot start with ` +
-    "an empty directory; restore its directory";
-  return { type: "refuse", why };
+    `${self.brokerId}, and this one is ${self.directoryId}: restore its directory, or run ` +
+    `\`strata cluster replace ${self.brokerId}\` if that is gone for good`;
+  return { type: "wait", why };
 }

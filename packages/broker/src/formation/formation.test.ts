@@ -6,6 +6,7 @@ import {
   silentLogger,
 } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore, settle } from "@stratalog/base/testing";
+import { emptyImage } from "@stratalog/metadata";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Seed } from "../config/broker-config.ts";
 import { FakeCallNetwork } from "../controller/testing/fake-call-network.ts";
@@ -72,6 +73,7 @@ function start(
     identity: directory,
     seeds,
     featureLevels,
+    metadata: { image: emptyImage(), isCurrent: false },
     calls: network.calls(id),
     isRejected: (other) => rejected.has(other),
     store: directory.store,
@@ -96,7 +98,7 @@ describe("Formation", () => {
   it("of a single broker is at once", async () => {
     const alone = start(new FakeDirectory(1), []);
     await settle();
-    expect(alone.cluster).toMatchObject({ voters: [1], isVoter: true });
+    expect(alone.cluster).toMatchObject({ founders: [1], isFounder: true });
     expect(alone.directory.identity.clusterId).toBe(alone.cluster?.clusterId);
   });
 
@@ -110,7 +112,19 @@ describe("Formation", () => {
     const ids = [first, second, third].map(({ cluster }) => cluster?.clusterId);
     expect(new Set(ids).size).toBe(1);
     expect(ids[0]).toBeDefined();
-    expect(second.cluster).toMatchObject({ voters: [1, 2, 3], isVoter: true });
+    expect(second.cluster).toMatchObject({ founders: [1, 2, 3], isFounder: true });
+  });
+
+  it.each([
+    [2, [1]],
+    [4, [1, 2, 3]],
+    [5, [1, 2, 3, 4, 5]],
+    [6, [1, 2, 3]],
+  ])("of %i seeds has the voters %j", async (count, founders) => {
+    const seeds = Array.from({ length: count }, (_, at) => seed(at + 1));
+    const all = seeds.map(({ brokerId: id }) => start(new FakeDirectory(id), seeds));
+    await time.advanceAsync(2_000);
+    expect(all.at(-1)?.cluster).toMatchObject({ founders, isFounder: count === 5 });
   });
 
   it("begins at the highest feature level that every founder supports", async () => {
@@ -178,8 +192,8 @@ describe("Formation", () => {
     await time.advanceAsync(2_000);
     const wiped = start(new FakeDirectory(1, 2));
     await time.advanceAsync(2_000);
-    expect(wiped.error).toMatchObject({ code: "DIRECTORY_UNUSABLE" });
-    expect(wiped.error?.message).toContain("restore its directory");
+    expect(wiped.cluster).toBeUndefined();
+    expect(waits.at(-1)).toContain("strata cluster replace 1");
     // Alone with another wiped one it waits, because not every seed is without a cluster in its
     // reach.
     network.take(brokerId(3));
@@ -195,7 +209,7 @@ describe("Formation", () => {
     expect(joining.cluster).toBeUndefined();
     const all = [1, 2, 3].map((id) => start(new FakeDirectory(id)));
     await time.advanceAsync(3_000);
-    expect(joining.cluster).toEqual({ ...all[0]!.cluster, isVoter: false });
+    expect(joining.cluster).toEqual({ ...all[0]!.cluster, isFounder: false });
   });
 
   it("that lost its record is damage", async () => {

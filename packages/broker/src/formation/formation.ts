@@ -11,7 +11,7 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
+import { LEVEL, type MetadataImage } from "@stratalog/metadata";
 import type { PeerHello } from "@stratalog/raft-host";
 import type { Seed } from "../config/broker-config.ts";
 import type { Calls } from "../controller/peer-calls.ts";
@@ -37,10 +37,12 @@ const WAITING_LOG_MS = 10_000;
 /** Parts that formation uses. The peer link already runs and connects to the seeds. */
 export interface FormationOptions {
   readonly identity: IdentityStore;
-  /** The initial voters; empty: this broker alone. */
+  /** The brokers to ask. They form a cluster if none of them has one. Empty: this broker alone. */
   readonly seeds: readonly Seed[];
   /** What this build supports. */
   readonly featureLevels: FeatureLevels;
+  /** The newest metadata that the directory has seen. */
+  readonly metadata: { readonly image: MetadataImage; readonly isCurrent: boolean };
   readonly calls: Calls;
   /** Whether the handshake with a seed fails. */
   readonly isRejected: (seed: BrokerId) => boolean;
@@ -48,19 +50,17 @@ export interface FormationOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  /**
-   * Most seeds belong to a cluster other than this directory's: the broker must stop with this
-   * error.
-   */
+  /** This directory is of the wrong cluster: the broker must stop with this error. */
   onMismatch(error: CodedError): void;
 }
 
 /** The cluster that this broker belongs to. */
 export interface FormedCluster {
   readonly clusterId: ClusterId;
-  /** Voters of the controller. */
-  readonly voters: readonly BrokerId[];
-  readonly isVoter: boolean;
+  /** The first voters of the controller. */
+  readonly founders: readonly BrokerId[];
+  /** Whether this broker is one of them, with this data directory. */
+  readonly isFounder: boolean;
   /** The feature level at which the cluster began. */
   readonly featureLevel: number;
 }
@@ -72,7 +72,7 @@ export class Formation {
   readonly #options: FormationOptions;
   readonly #seedIds: readonly BrokerId[];
   readonly #seedTexts: readonly string[];
-  readonly #foreignSeeds = new Map<BrokerId, string>();
+  readonly #foreignSeeds = new Set<BrokerId>();
   #record: FormationRecord | undefined;
   #isStopped = false;
   #isMismatchReported = false;
@@ -128,17 +128,44 @@ export class Formation {
       return undefined;
     }
     const text = `broker ${hello.brokerId} belongs to cluster ${hello.clusterId}, this one to ${own}`;
-    if (this.#seedIds.includes(hello.brokerId)) {
-      this.#foreignSeeds.set(hello.brokerId, hello.clusterId);
-      this.#maybeReportMismatch(text);
+    if (this.#seedIds.includes(hello.brokerId)) this.#foreignSeeds.add(hello.brokerId);
+    if (this.#isOutnumbered()) this.#reportMismatch(`${text}: check seeds and data.dir`);
+    else if (this.#isSecondCluster(hello)) {
+      const { brokerId: id } = this.#options.identity.identity;
+      this.#reportMismatch(
+        `${text}, which it formed alone; if broker ${id} has lost its data directory, empty the ` +
+          `new one, name the other brokers in seeds, and run \`strata cluster replace ${id}\``,
+      );
     }
     return text;
   }
 
-  #maybeReportMismatch(text: string): void {
-    if (this.#isMismatchReported || this.#foreignSeeds.size * 2 <= this.#seedIds.length) return;
+  /**
+   * Whether most brokers that this one knows are seeds of another cluster. A broker that has found
+   * its own cluster stays in it, whatever runs at the addresses of its seeds by now.
+   */
+  #isOutnumbered(): boolean {
+    const { image, isCurrent } = this.#options.metadata;
+    const known = new Set([...this.#seedIds, ...image.brokers.keys()]);
+    return !isCurrent && this.#foreignSeeds.size * 2 > known.size;
+  }
+
+  /**
+   * Whether this broker is alone in an empty cluster while a cluster with other voters looks for
+   * it. That is a broker without seeds which has lost its directory after others had joined it.
+   */
+  #isSecondCluster({ registeredStarts = [] }: PeerHello): boolean {
+    const { image, isCurrent } = this.#options.metadata;
+    const isOther = (id: BrokerId): boolean => id !== this.#options.identity.identity.brokerId;
+    const isAlone = ![...this.#seedIds, ...image.brokers.keys()].some(isOther);
+    const isEmpty = [...image.topics.values()].every(({ kind }) => kind !== "clients");
+    const hasOtherVoters = registeredStarts.some((start) => isOther(start.brokerId));
+    return isCurrent && isAlone && isEmpty && hasOtherVoters;
+  }
+
+  #reportMismatch(message: string): void {
+    if (this.#isMismatchReported) return;
     this.#isMismatchReported = true;
-    const message = `${text}: check seeds and data.dir`;
     this.#options.onMismatch(new CodedError("CLUSTER_ID_MISMATCH", message));
   }
 
@@ -191,21 +218,24 @@ export class Formation {
 
   #formed(record: FormationRecord): FormedCluster {
     this.#record = record;
-    const voters = record.voters.map((voter) => voter.brokerId);
-    const own = brokerId(this.#options.identity.identity.brokerId);
+    const founders = record.voters.map((voter) => voter.brokerId);
+    const { directoryId } = this.#options.identity.identity;
+    const isFounder = record.voters.some((voter) => voter.directoryId === directoryId);
     const { clusterId, featureLevel = LEVEL.firstRelease } = record;
-    return { clusterId, voters, isVoter: voters.includes(own), featureLevel };
+    return { clusterId, founders, isFounder, featureLevel };
   }
 
   #status(): FormationStatus {
     const { featureLevels } = this.#options;
     const { identity } = this.#options.identity;
     const formed = this.#record;
+    const clusterLevel = this.#options.metadata.image.featureLevel;
     return {
       brokerId: brokerId(identity.brokerId),
       directoryId: identity.directoryId,
       seeds: this.#seedTexts,
       featureLevels,
+      ...(clusterLevel > LEVEL.firstRelease && { clusterLevel }),
       ...(formed === undefined ? {} : { formed }),
     };
   }

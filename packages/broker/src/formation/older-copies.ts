@@ -1,5 +1,5 @@
 import type { BrokerId, Clock, Logger } from "@stratalog/base";
-import { emptyImage, type MetadataImage } from "@stratalog/metadata";
+import { brokersOf, emptyImage, type MetadataImage } from "@stratalog/metadata";
 import type { PeerHello } from "@stratalog/raft-host";
 import { isOlderCopy } from "../directory/incarnation.ts";
 
@@ -24,7 +24,7 @@ interface LastHello {
 export class OlderCopies {
   readonly #self: BrokerId;
   readonly #incarnation: string;
-  readonly #voters: readonly BrokerId[];
+  #voters: readonly BrokerId[];
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #lastHellos = new Map<BrokerId, LastHello>();
@@ -37,7 +37,7 @@ export class OlderCopies {
   constructor(options: {
     readonly self: BrokerId;
     readonly incarnation: string;
-    /** Voters of the controller. */
+    /** Voters of the controller until the metadata names them. */
     readonly voters: readonly BrokerId[];
     readonly clock: Clock;
     readonly logger: Logger;
@@ -50,7 +50,8 @@ export class OlderCopies {
   }
 
   /** Sets the current metadata. */
-  follow({ brokers }: MetadataImage): void {
+  follow({ brokers, controller }: MetadataImage): void {
+    if (controller.replicas.length > 0) this.#voters = brokersOf(controller.replicas);
     this.#brokers = brokers;
   }
 

@@ -1,5 +1,6 @@
 import type { BrokerId } from "@stratalog/base";
 import type { BrokerConfig } from "../config/broker-config.ts";
+import type { StoredMetadata } from "../controller/stored-metadata.ts";
 import type { Environment } from "../environment.ts";
 import type { LeaderTable } from "../replicas/leader-table.ts";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
@@ -9,12 +10,15 @@ import type { Peers } from "./peers.ts";
 import type { StopStep } from "./stop-order.ts";
 import type { StopSequence } from "./stop-sequence.ts";
 
-/** Parts of a broker that is open but not yet in its cluster. The later steps are built from them. */
+/**
+ * Parts of a broker that is open but not yet in its cluster. The later steps are built from them.
+ */
 export interface BrokerParts {
   readonly brokerId: BrokerId;
   readonly environment: Environment;
   readonly config: BrokerConfig;
   readonly storage: Storage;
+  readonly storedMetadata: StoredMetadata;
   readonly peers: Peers;
   readonly leaders: LeaderTable;
   readonly metrics: BrokerMetrics;

@@ -4,91 +4,245 @@ import {
   type ReplicaEpoch,
   type ReplicaIdentity,
   replicaNumber,
+  type Timer,
 } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
+import { foundersOf, replicaOn, targetReplicas } from "@stratalog/metadata";
 import type { RaftGroup } from "@stratalog/raft-host";
 import { ControllerNode } from "../controller/controller-node.ts";
+import { controllerVoters } from "../controller/controller-voters.ts";
+import { FOUNDING_EPOCH, nextVoterStep, type VoterStep } from "../controller/voter-step.ts";
 import type { FormedCluster } from "../formation/formation.ts";
 import { leaderOfRole, observeRole } from "../replicas/observe-role.ts";
 import type { BrokerParts } from "./broker-parts.ts";
 
-/** The controller's replicas are the ones from the formation of the cluster. */
-const FIRST_EPOCH = 0 as ReplicaEpoch;
+const RETRY_MS = 1_000;
 
-/** The controller on this broker. A voter has its Raft group as well. */
+/** The controller on this broker. */
 export interface OpenController {
   readonly node: ControllerNode;
+  /** The Raft group of the replica that runs here now. */
   readonly group: RaftGroup | undefined;
+  /** The voters once a change has settled, the preferred leader first. */
   readonly replicas: readonly ReplicaIdentity[];
+  /** The replica that is placed here and cannot run: it needs a successor. */
+  readonly damagedReplica: ReplicaIdentity | undefined;
 }
 
 /**
- * Opens the controller's replica on a voter and adds its Raft group. On other brokers, opens only
- * the node that follows the controller. Called by `startBroker`.
+ * Makes this broker's replica of the controller match the metadata: opens one when the broker
+ * becomes a voter, and deletes it when its removal has settled. The metadata is durable before a
+ * log is created or deleted for it, so a start at any point comes to the same decision. Created by
+ * `startBroker`.
  */
-export async function openController(
-  parts: BrokerParts,
-  cluster: FormedCluster,
-): Promise<OpenController> {
-  const { brokerId: self, environment, config, storage, peers, leaders, stops } = parts;
-  const { logs, directory } = storage;
-  const { clusterId, voters, isVoter, featureLevel } = cluster;
-  const replicas = voters.map((id) => ({ brokerId: id, replicaEpoch: FIRST_EPOCH }));
-  const options = {
-    brokerId: self,
-    clusterId,
-    voters,
-    firstLevel: featureLevel,
-    store: directory.keyValue,
+export class ControllerGroup implements OpenController {
+  readonly node: ControllerNode;
+  readonly #parts: BrokerParts;
+  readonly #cluster: FormedCluster;
+  #group: RaftGroup | undefined;
+  #damagedReplica: ReplicaIdentity | undefined;
+  /** Why the running replica has stopped. */
+  #failure: string | undefined;
+  /** Comparisons run one after the other; this is the last requested one. */
+  #reconciling: Promise<void> = Promise.resolve();
+  #isQueued = false;
+  #retryTimer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(parts: BrokerParts, cluster: FormedCluster) {
+    this.#parts = parts;
+    this.#cluster = cluster;
+    this.node = createNode(parts, cluster);
+  }
+
+  /**
+   * Opens the replica on a voter, and follows later changes. Rejects with STORAGE_DAMAGED when the
+   * only replica of the controller is damaged.
+   */
+  async start(): Promise<void> {
+    const { storedMetadata, stops } = this.#parts;
+    stops.add("controller changes", () => {
+      this.#isStopped = true;
+      this.#retryTimer?.cancel();
+    });
+    stops.add("controller", () => this.#reconciling.then(() => this.node.stop()));
+    storedMetadata.follow(this.node.view);
+    storedMetadata.onChange(() => this.#wake());
+    const first = this.#reconcile();
+    this.#reconciling = first.catch(() => {});
+    await first;
+  }
+
+  get group(): RaftGroup | undefined {
+    return this.#group;
+  }
+
+  get replicas(): readonly ReplicaIdentity[] {
+    const replicas = targetReplicas(this.#parts.storedMetadata.image.controller);
+    return replicas.length === 0 ? this.#founders : replicas;
+  }
+
+  get damagedReplica(): ReplicaIdentity | undefined {
+    return this.#damagedReplica;
+  }
+
+  /** Closes the replica, which must not continue. The broker ends if it was the only one. */
+  handleFailure(reason: string): void {
+    if (this.#group === undefined || this.#failure !== undefined) return;
+    this.#failure = reason;
+    this.#parts.peers.raftHost.failGroup(CONTROLLER_GROUP, reason);
+    this.#wake();
+  }
+
+  get #founders(): readonly ReplicaIdentity[] {
+    const founders = foundersOf(this.#parts.storedMetadata.image.controller);
+    if (founders.length > 0) return founders;
+    return this.#cluster.founders.map((brokerId) => ({ brokerId, replicaEpoch: FOUNDING_EPOCH }));
+  }
+
+  get #storedLog(): ReturnType<LogStore["groups"]>[number] | undefined {
+    return this.#parts.storage.logs.groups().find(({ group }) => group === CONTROLLER_GROUP);
+  }
+
+  #wake(): void {
+    if (this.#isQueued) return;
+    this.#isQueued = true;
+    this.#reconciling = this.#reconciling.then(() => {
+      this.#isQueued = false;
+      return this.#reconcile().catch((error: unknown) => this.#retry(CodedError.from(error)));
+    });
+  }
+
+  #retry(error: CodedError): void {
+    const { environment } = this.#parts;
+    if (this.#isStopped) return;
+    if (error.code === "STORAGE_DAMAGED") {
+      environment.onFatal("the controller's replica stopped", error);
+      return;
+    }
+    const message = "the controller's replica could not be opened or removed; retrying";
+    environment.logger.error({ error }, message);
+    this.#retryTimer?.cancel();
+    this.#retryTimer = environment.steadyTime.timers.after(RETRY_MS, () => this.#wake());
+  }
+
+  #nextStep(): VoterStep {
+    const { brokerId: self, storedMetadata, storage } = this.#parts;
+    const { image, isCurrent } = storedMetadata;
+    const log = storage.logs.group(CONTROLLER_GROUP) ?? this.#storedLog;
+    const logEpoch = log?.descriptor.replicaEpoch as ReplicaEpoch | undefined;
+    return nextVoterStep({ self, image, isCurrent, isFounder: this.#cluster.isFounder, logEpoch });
+  }
+
+  async #reconcile(): Promise<void> {
+    if (this.#isStopped) return;
+    const step = this.#nextStep();
+    switch (step.type) {
+      case "follow":
+        this.#damagedReplica = undefined;
+        return this.#close();
+      case "missing":
+        return this.#giveUp(step.replica, "its log is not in this data directory");
+      case "delete":
+        await this.#delete();
+        return this.#reconcile();
+      case "join":
+        await this.#parts.storedMetadata.flush();
+        // A crash may have left the state of an earlier replica.
+        await this.node.deleteState();
+        return this.#open(step.replica);
+      case "run":
+        return this.#run(step.replica);
+    }
+  }
+
+  async #run(replica: ReplicaIdentity): Promise<void> {
+    if (this.#failure !== undefined) return this.#giveUp(replica, this.#failure);
+    if (this.#group !== undefined) return;
+    const log = this.#storedLog;
+    if (log?.state === "damaged") return this.#giveUp(replica, log.reason ?? "unknown");
+    return this.#open(replica);
+  }
+
+  async #open(self: ReplicaIdentity): Promise<void> {
+    const { storage, peers, leaders } = this.#parts;
+    const { replicaEpoch } = self;
+    const group = CONTROLLER_GROUP;
+    const log = await storage.logs.createGroup({ group, kind: "controller", replicaEpoch });
+    const replica = await this.node.openReplica(log);
+    if (this.#isStopped) return;
+    const isPreferred = this.replicas[0]?.brokerId === self.brokerId;
+    this.#damagedReplica = undefined;
+    this.#group = peers.raftHost.addGroup({
+      group,
+      replicas: this.#founders.map(replicaNumber),
+      self: replicaNumber(self),
+      appliedIndex: replica.appliedIndex,
+      listener: observeRole(replica.listener, (role) => {
+        const leader = leaderOfRole(role);
+        if (leader !== undefined) leaders.learn(group, leader);
+      }),
+      priority: isPreferred ? "preferred" : "normal",
+      campaignAtOnce: isPreferred && replicaEpoch === FOUNDING_EPOCH && log.lastIndex === 0,
+    });
+    replica.attach(this.#group);
+  }
+
+  async #close(): Promise<void> {
+    if (this.#group === undefined) return;
+    this.#group = undefined;
+    await this.#parts.peers.raftHost.removeGroup(CONTROLLER_GROUP);
+    await this.node.closeReplica();
+  }
+
+  async #delete(): Promise<void> {
+    const { brokerId, storedMetadata, storage, environment } = this.#parts;
+    await this.#close();
+    await storedMetadata.flush();
+    await this.node.deleteState();
+    await storage.logs.dropGroup(CONTROLLER_GROUP, { setAside: true });
+    this.#failure = undefined;
+    if (replicaOn(storedMetadata.image.controller, brokerId) !== undefined) return;
+    environment.logger.info({}, "this broker no longer votes on the controller");
+  }
+
+  /** Leaves a replica closed for good. The broker follows the other voters. */
+  async #giveUp(replica: ReplicaIdentity, reason: string): Promise<void> {
+    const { peers, environment } = this.#parts;
+    if (this.#damagedReplica?.replicaEpoch === replica.replicaEpoch) return;
+    if (this.node.voters.every((voter) => voter === replica.brokerId)) {
+      throw new CodedError(
+        "STORAGE_DAMAGED",
+        `the controller's only log is damaged (${reason}): restore the data directory, or see ` +
+          "`strata cluster recover --help`",
+      );
+    }
+    await this.#close();
+    this.#damagedReplica = replica;
+    peers.raftHost.refuseGroup(CONTROLLER_GROUP, replicaNumber(replica));
+    environment.logger.error(
+      { group: CONTROLLER_GROUP, reason },
+      "the controller's replica is damaged and stays closed; this broker follows the other voters",
+    );
+  }
+}
+
+function createNode(parts: BrokerParts, cluster: FormedCluster): ControllerNode {
+  const { brokerId, environment, config, storage, storedMetadata, peers } = parts;
+  const { clusterId, founders, featureLevel } = cluster;
+  return new ControllerNode({
+    brokerId,
+    formation: { clusterId, voters: founders, featureLevel },
+    voters: () => controllerVoters(storedMetadata.image, founders),
+    peers: () => [...peers.hub.peersUp().keys()],
+    store: storage.directory.keyValue,
     calls: peers.hub.calls,
     ...environment.steadyTime,
     random: environment.random,
     logger: environment.logger.child({ part: "controller" }),
     liveness: config.liveness,
     featureLevels: environment.featureLevels,
-    levelMark: directory,
-    onFatal: (error: Error) =>
-      environment.onFatal("the controller's state cannot be trusted", error),
-  };
-  const log = isVoter ? await openLog(logs) : undefined;
-  const isNew = log?.lastIndex === 0;
-  const node = await ControllerNode.open({ ...options, ...(log === undefined ? {} : { log }) });
-  stops.add("controller", () => node.stop());
-  const { replica } = node;
-  if (replica === undefined) return { node, group: undefined, replicas };
-  const isPreferred = voters[0] === self;
-  const group = peers.raftHost.addGroup({
-    group: CONTROLLER_GROUP,
-    replicas: replicas.map(replicaNumber),
-    self: replicaNumber({ brokerId: self, replicaEpoch: FIRST_EPOCH }),
-    appliedIndex: replica.appliedIndex,
-    listener: observeRole(replica.listener, (role) => {
-      const leader = leaderOfRole(role);
-      if (leader !== undefined) leaders.learn(CONTROLLER_GROUP, leader);
-    }),
-    priority: isPreferred ? "preferred" : "normal",
-    campaignAtOnce: isPreferred && isNew,
+    levelMark: storage.directory,
+    onFatal: (error) => environment.onFatal("the controller's state cannot be trusted", error),
   });
-  replica.attach(group);
-  return { node, group, replicas };
-}
-
-/**
- * Opens the log of the controller's replica. Refuses a damaged one: it must not vote, and the
- * broker is useless without it.
- */
-function openLog(logs: LogStore): ReturnType<LogStore["createGroup"]> {
-  const found = logs.groups().find(({ group }) => group === CONTROLLER_GROUP);
-  if (found?.state !== "damaged") {
-    return logs.createGroup({
-      group: CONTROLLER_GROUP,
-      kind: "controller",
-      replicaEpoch: FIRST_EPOCH,
-    });
-  }
-  throw new CodedError(
-    "STORAGE_DAMAGED",
-    `the controller's log on this broker is damaged (${found.reason ?? "unknown"}): restore the data directory, ` +
-      "or remove this broker from the cluster",
-  );
 }

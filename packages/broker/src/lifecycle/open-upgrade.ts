@@ -4,7 +4,6 @@ import type { ControllerNode } from "../controller/controller-node.ts";
 import type { ClusterView } from "../controller/metadata-view.ts";
 import type { Calls } from "../controller/peer-calls.ts";
 import type { Environment } from "../environment.ts";
-import type { FormedCluster } from "../formation/formation.ts";
 import { BrokerUpgrade } from "../upgrade/cluster-upgrade.ts";
 import { FeatureLevelRaiser } from "../upgrade/feature-level-raiser.ts";
 import { KnownBuilds } from "../upgrade/known-builds.ts";
@@ -24,13 +23,13 @@ export interface UpgradeParts {
 }
 
 /**
- * Creates what shows and directs the rise of the feature level. A controller voter also keeps a
- * note of it, and raises the level while it is the controller. Called by `startBroker`.
+ * Creates what shows and directs the rise of the feature level. Every broker keeps a note of it,
+ * since it may become a voter, and raises the level while it is the controller. Called by
+ * `startBroker`.
  */
 export async function openUpgrade(
   { environment, storage, peers, stops }: UpgradeParts,
-  node: Pick<ControllerNode, "view" | "client" | "isController">,
-  { voters, isVoter }: Pick<FormedCluster, "voters" | "isVoter">,
+  node: Pick<ControllerNode, "view" | "client" | "isController" | "voters">,
 ): Promise<BrokerUpgrade> {
   const { clock } = environment;
   const { timers } = environment.steadyTime;
@@ -42,14 +41,13 @@ export async function openUpgrade(
     view,
     client,
     calls,
-    voters,
+    voters: () => node.voters,
     builds,
     clock,
     timers,
     logger,
   });
   warnOfRise(view, logger);
-  if (!isVoter) return upgrade;
   const note = await UpgradeNote.open(storage.directory.keyValue);
   const watch = new UpgradeWatch({ note, clock, logger, builds });
   serveNote({ calls, note, watch, builds });

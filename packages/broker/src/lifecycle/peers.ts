@@ -4,6 +4,8 @@ import {
   type FeatureLevels,
   FIRST_FEATURE_LEVELS,
   type GroupNumber,
+  type Timer,
+  type Timers,
 } from "@stratalog/base";
 import { frameCodec, type LogStore } from "@stratalog/log-store";
 import { type BuildClaim, emptyImage, type MetadataImage, refuseBuild } from "@stratalog/metadata";
@@ -19,6 +21,8 @@ import type { BrokerConfig } from "../config/broker-config.ts";
 import { advertised } from "../config/listener-config.ts";
 import type { BrokerIdentity } from "../directory/broker-identity.ts";
 import type { Environment } from "../environment.ts";
+import { AddressBook, TURN_MS } from "../formation/address-book.ts";
+import { DirectoryCheck, firstEpochOf } from "../formation/directory-check.ts";
 import { OlderCopies } from "../formation/older-copies.ts";
 
 /**
@@ -39,10 +43,13 @@ export class Peers {
   readonly #config: BrokerConfig;
   readonly #olderCopies: OlderCopies;
   #identity: BrokerIdentity | undefined;
-  #addresses: ReadonlyMap<BrokerId, PeerAddress> = new Map();
+  readonly #directories = new DirectoryCheck();
+  readonly #addressBook: AddressBook;
+  readonly #timers: Timers;
+  #turnTimer: Timer | undefined;
   /** The address at which other brokers can connect; known once the broker listens. */
   #ownAddress: PeerAddress | undefined;
-  #image: MetadataImage | undefined;
+  #image = emptyImage();
   readonly #featureLevels: FeatureLevels;
   readonly #claims = new Map<BrokerId, BuildClaim>();
 
@@ -64,6 +71,8 @@ export class Peers {
     this.#config = config;
     this.#featureLevels = environment.featureLevels;
     this.incarnation = incarnation;
+    this.#timers = steadyTime.timers;
+    this.#addressBook = new AddressBook(self, config.seeds, (broker) => this.isUp(broker));
     const seeds = config.seeds.map((seed) => brokerId(seed.brokerId));
     this.#olderCopies = new OlderCopies({
       self,
@@ -79,9 +88,8 @@ export class Peers {
       timers: steadyTime.timers,
       logger: logger.child({ part: "peers" }),
       firstCorrelation: Number.parseInt(incarnation.slice(0, 8), 16),
-      checkHello: (hello) =>
-        checkHello(hello) ?? this.#checkDirectory(hello) ?? this.#checkBuild(hello),
-      isMember: (broker) => this.#addresses.has(broker),
+      checkHello: (hello) => checkHello(hello) ?? this.#admit(hello),
+      isMember: (broker) => this.#addressBook.isMember(broker),
     });
     this.raftHost = new RaftHost({
       brokerId: self,
@@ -103,26 +111,36 @@ export class Peers {
   }
 
   /**
-   * Listens, then connects to the seeds. In this order the hello carries an address at which
-   * brokers that do not know this one yet can answer. Resolves with the bound port.
+   * Listens, then connects to the seeds and to the brokers of the stored metadata. In this order
+   * the hello carries an address at which brokers that do not know this one yet can answer.
+   * Resolves with the bound port.
    */
-  async start(identity: BrokerIdentity): Promise<number> {
+  async start(identity: BrokerIdentity, stored = emptyImage()): Promise<number> {
+    this.#image = stored;
+    this.#olderCopies.follow(stored);
     this.introduce(identity);
     const { port } = await this.hub.start();
     this.#ownAddress = advertised(this.#config.listeners.peer, port);
     this.introduce(identity);
-    this.follow(emptyImage());
+    this.follow(stored);
+    this.#scheduleTurn();
     return port;
+  }
+
+  stop(): Promise<void> {
+    this.#turnTimer?.cancel();
+    return this.hub.stop();
   }
 
   /** Sets the hello that this broker sends to others. Called again once the cluster is known. */
   introduce(identity: BrokerIdentity): void {
     this.#identity = identity;
+    const directory = { brokerId: brokerId(identity.brokerId), directoryId: identity.directoryId };
     const hello = {
       protocolVersion: PEER_PROTOCOL_VERSION,
       clusterId: identity.clusterId,
-      brokerId: brokerId(identity.brokerId),
-      directoryId: identity.directoryId,
+      ...directory,
+      firstEpoch: firstEpochOf(this.#image, directory),
       incarnation: this.incarnation,
       address: this.#ownAddress,
       featureLevels: this.#featureLevels,
@@ -132,24 +150,13 @@ export class Peers {
     this.hub.link.setHello(hello);
   }
 
-  /**
-   * Keeps connections to the seeds and to every registered broker. The configured address of a seed
-   * wins over its registered one: a seed with a wrong registration could not correct it, since that
-   * takes a majority of the seeds.
-   */
+  /** Keeps connections to the seeds and to every registered broker, and checks them again. */
   follow(image: MetadataImage): void {
-    const addresses = new Map<BrokerId, PeerAddress>();
-    for (const [id, { peerAddress }] of image.brokers) addresses.set(id, peerAddress);
-    for (const { brokerId: id, host, port } of this.#config.seeds) {
-      addresses.set(brokerId(id), { host, port });
-    }
-    addresses.delete(brokerId(this.#config.nodeId));
-    const hasChanged = image.brokers !== this.#image?.brokers;
     this.#image = image;
     this.#olderCopies.follow(image);
-    if (hasChanged && this.#identity !== undefined) this.introduce(this.#identity);
-    this.#addresses = addresses;
-    this.hub.setPeers(addresses);
+    this.#addressBook.follow(image);
+    if (this.#identity !== undefined) this.introduce(this.#identity);
+    this.#dial();
   }
 
   /** Build of each broker, this one included, from its latest hello. */
@@ -170,24 +177,40 @@ export class Peers {
     return this.hub.link.isUp(broker);
   }
 
-  /**
-   * Refuses a broker id with another data directory: the id would vote again on what it voted for
-   * with the first directory.
-   */
+  #dial(): void {
+    this.hub.setPeers(this.#addressBook.addresses());
+  }
+
+  #scheduleTurn(): void {
+    this.#turnTimer = this.#timers.after(TURN_MS, () => {
+      if (this.#addressBook.turn()) this.#dial();
+      this.#scheduleTurn();
+    });
+  }
+
+  /** Returns why a broker of this cluster is refused, or takes its address. */
+  #admit(hello: PeerHello): string | undefined {
+    const refusal = this.#checkDirectory(hello) ?? this.#checkBuild(hello);
+    // The link is in the middle of a handshake, so its connections change afterwards.
+    if (refusal === undefined && this.#addressBook.hear(hello)) {
+      this.#timers.endOfTurn(() => this.#dial());
+    }
+    return refusal;
+  }
+
+  /** Refuses a data directory that lacks what its broker id has voted for or acknowledged. */
   #checkDirectory(hello: PeerHello): string | undefined {
-    const { brokerId: id, directoryId } = hello;
-    const known = this.#image?.brokers.get(id)?.directoryId;
-    if (known === undefined || known === directoryId) return this.#olderCopies.check(hello);
-    return (
-      `broker ${id} is registered with data directory ${known}, not ${directoryId}; start it ` +
-      "with its own, or give this one a node.id that was never used"
-    );
+    const refusal = this.#directories.check(this.#image, hello);
+    const { directoryId } = this.#image.brokers.get(hello.brokerId) ?? hello;
+    // A replacement counts its starts from the beginning.
+    if (refusal !== undefined || directoryId !== hello.directoryId) return refusal;
+    return this.#olderCopies.check(hello);
   }
 
   /** Refuses a broker of too old a release before it receives messages that it cannot read. */
   #checkBuild(hello: PeerHello): string | undefined {
     const image = this.#image;
-    if (image?.clusterId === undefined) return undefined;
+    if (image.clusterId === undefined) return undefined;
     return refuseBuild(hello.brokerId, claimOf(hello).featureLevels, image.featureLevel);
   }
 }

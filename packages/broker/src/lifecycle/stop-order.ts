@@ -14,11 +14,13 @@ export const STOP_ORDER = [
   "leader gossip",
   "leadership log",
   "full disks",
+  "controller changes",
   "raft host",
   // Before the parts that save state when they close: they would wait for space on a full disk.
   "ballast",
   "replicas",
   "controller",
+  "stored metadata",
   "peers",
   "http port",
   "metrics",

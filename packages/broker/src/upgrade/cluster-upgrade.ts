@@ -22,7 +22,7 @@ export interface BrokerUpgradeOptions {
   readonly client: ControllerClient;
   readonly calls: Calls;
   /** Voters of the controller. */
-  readonly voters: readonly BrokerId[];
+  readonly voters: () => readonly BrokerId[];
   readonly builds: KnownBuilds;
   /** Time of the broker's state. */
   readonly clock: Clock;
@@ -31,8 +31,8 @@ export interface BrokerUpgradeOptions {
 }
 
 /**
- * The rise of the cluster's feature level, as any broker can show and direct it. What must outlast a
- * controller is in the notes of its voters. Created by `openUpgrade`.
+ * The rise of the cluster's feature level, as any broker can show and direct it. What must outlast
+ * a controller is in the notes of its voters. Created by `openUpgrade`.
  */
 export class BrokerUpgrade implements ClusterUpgrade {
   readonly #options: BrokerUpgradeOptions;
@@ -70,7 +70,7 @@ export class BrokerUpgrade implements ClusterUpgrade {
     if (notes.answeredCount > 0) return this.#viewOf(notes);
     throw new CodedError(
       "UNSUPPORTED_VERSION",
-      `none of the brokers ${this.#options.voters.join(", ")}, which vote on the controller, can ` +
+      `none of the brokers ${this.#options.voters().join(", ")}, which vote on the controller, can ` +
         "remember this: start the new release on one of them first",
     );
   }

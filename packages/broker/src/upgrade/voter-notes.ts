@@ -67,7 +67,7 @@ export function serveNote(options: {
 
 interface ExchangeOptions {
   readonly calls: Calls;
-  readonly voters: readonly BrokerId[];
+  readonly voters: () => readonly BrokerId[];
   readonly builds: KnownBuilds;
   readonly logger: Logger;
 }
@@ -79,9 +79,9 @@ interface ExchangeOptions {
  */
 export async function exchangeNotes(options: ExchangeOptions, hold?: Hold): Promise<VoterNotes> {
   const answers = await askVoters(options, hold);
-  const notes = notesOf(answers, options.voters);
+  const notes = notesOf(answers, options.voters());
   const isKnown = answers.every((each) => each.hold?.decidedMs === notes.hold?.decidedMs);
-  return isKnown ? notes : notesOf(await askVoters(options, notes.hold), options.voters);
+  return isKnown ? notes : notesOf(await askVoters(options, notes.hold), options.voters());
 }
 
 /** The answer of a voter. */
@@ -104,7 +104,7 @@ async function askVoters(
     }
     return undefined;
   };
-  const asked = await Promise.all(voters.map(ask));
+  const asked = await Promise.all(voters().map(ask));
   const answers = asked.filter((answer) => answer !== undefined);
   for (const answer of answers) builds.learn(answer.builds);
   return answers;

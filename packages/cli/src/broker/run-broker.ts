@@ -54,7 +54,7 @@ export async function runBroker(
   }
   // A stop during the start ends the process at once: recovery is the same as after a crash.
   if (broker === undefined) return EXIT.ok;
-  await stopAsked;
+  await Promise.race([stopAsked, broker.decommissioned]);
   return stopWithin(broker, config, context);
 }
 

@@ -10,10 +10,10 @@
  * | n     | JSON: a PeerHello, or { reason, hello } for a refusal |
  *
  * A PeerHello is { protocolVersion, clusterId?, brokerId, directoryId, incarnation, address?,
- * featureLevels?, registeredStarts? }. Its address is { host, port }, its featureLevels are
- * { min, max }, its registeredStarts a list of { brokerId, incarnation }. Unknown fields are
- * ignored, so that a later release may add some. A known field of another type or out of range
- * makes the handshake malformed.
+ * featureLevels?, registeredStarts?, firstEpoch? }. Its address is { host, port }, its
+ * featureLevels are { min, max }, its registeredStarts a list of { brokerId, incarnation }. Unknown
+ * fields are ignored, so that a later release may add some. A known field of another type or out of
+ * range makes the handshake malformed.
  */
 import { brokerId, decodeUtf8Strict, encodeUtf8, type FeatureLevels } from "@stratalog/base";
 import type { Lane, PeerAddress, PeerHello, RegisteredStart } from "../ports/peer-link.ts";
@@ -129,7 +129,7 @@ function parseObject(text: string): Readonly<Record<string, unknown>> | undefine
 
 function parseHello(json: Readonly<Record<string, unknown>>): PeerHello | undefined {
   const { protocolVersion, clusterId, brokerId: id, directoryId, incarnation } = json;
-  const { address, featureLevels, registeredStarts } = json;
+  const { address, featureLevels, registeredStarts, firstEpoch } = json;
   if (typeof protocolVersion !== "number" || !Number.isInteger(protocolVersion)) return undefined;
   if (!isBrokerId(id)) return undefined;
   if (!isName(directoryId) || !isName(incarnation)) return undefined;
@@ -141,8 +141,10 @@ function parseHello(json: Readonly<Record<string, unknown>>): PeerHello | undefi
   if (featureLevels !== undefined && levels === undefined) return undefined;
   const starts = registeredStarts === undefined ? undefined : parseStarts(registeredStarts);
   if (registeredStarts !== undefined && starts === undefined) return undefined;
+  if (firstEpoch !== undefined && !isPositive(firstEpoch)) return undefined;
   return {
     ...hello,
+    ...(firstEpoch !== undefined && { firstEpoch }),
     ...(parsedAddress !== undefined && { address: parsedAddress }),
     ...(levels !== undefined && { featureLevels: levels }),
     ...(starts !== undefined && { registeredStarts: starts }),
@@ -160,7 +162,7 @@ function parseAddress(json: unknown): PeerAddress | undefined {
 function parseFeatureLevels(json: unknown): FeatureLevels | undefined {
   if (!isObject(json)) return undefined;
   const { min, max } = json;
-  if (!isLevel(min) || !isLevel(max)) return undefined;
+  if (!isPositive(min) || !isPositive(max)) return undefined;
   return min <= max ? { min, max } : undefined;
 }
 
@@ -179,7 +181,7 @@ function isBrokerId(value: unknown): value is number {
   );
 }
 
-function isLevel(value: unknown): value is number {
+function isPositive(value: unknown): value is number {
   return typeof value === "number" && Number.isSafeInteger(value) && value >= 1;
 }
 

@@ -37,6 +37,8 @@ export interface PeerHello {
   readonly clusterId: string | undefined;
   readonly brokerId: BrokerId;
   readonly directoryId: string;
+  /** The first replica epoch of a directory that has replaced another; absent for all others. */
+  readonly firstEpoch?: number | undefined;
   /** A UUID drawn at each start of the process. */
   readonly incarnation: string;
   /**

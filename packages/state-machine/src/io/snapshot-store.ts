@@ -33,7 +33,7 @@ const headShape = shape.exact({
  *
  * Head and chunks change in one synced batch. The store checks each value's checksum; a chunk that
  * the head promises and that is missing is damage, never an empty state. Created by
- * `ReplicatedStateMachine`.
+ * `ReplicatedStateMachine`, `StoredMetadata` (broker) and others.
  */
 export class StateSnapshotStore {
   readonly #store: KeyValueStore;
@@ -87,6 +87,15 @@ export class StateSnapshotStore {
     }
     await this.#store.write(changes, { sync: true });
     this.#chunkCount = chunkCount;
+  }
+
+  /** Deletes the stored snapshot; durable when it resolves. */
+  async clear(): Promise<void> {
+    const changes: KeyValueChange[] = [{ type: "delete", key: `${this.#prefix}/head` }];
+    const chunks = { from: this.#chunkKey(0), to: `${this.#prefix}/chunk0` };
+    for await (const [key] of this.#store.entries(chunks)) changes.push({ type: "delete", key });
+    await this.#store.write(changes, { sync: true });
+    this.#chunkCount = 0;
   }
 
   #chunkKey(chunk: number): string {

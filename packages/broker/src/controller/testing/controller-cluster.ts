@@ -81,12 +81,11 @@ export class ControllerCluster {
     this.network.bringBack(brokerId(id));
     const calls = this.network.calls(brokerId(id));
     const levelMark = new SlowLevelMark(this.time);
-    const node = await ControllerNode.open({
+    const node = new ControllerNode({
       brokerId: brokerId(id),
-      clusterId: CLUSTER_ID,
-      voters: this.#voters.map(brokerId),
-      firstLevel: 1,
-      ...(isVoter ? { log: { dropPrefix: () => {} } } : {}),
+      formation: { clusterId: CLUSTER_ID, voters: this.#voters.map(brokerId) },
+      voters: () => this.#voters.map(brokerId),
+      peers: () => [],
       store,
       calls,
       clock: this.time,
@@ -99,23 +98,23 @@ export class ControllerCluster {
       onFatal: (error) => this.fatal.push(error),
     });
     let group: FakeRaftGroup | undefined;
-    if (node.replica !== undefined) {
+    if (isVoter) {
+      const replica = await node.openReplica({ dropPrefix: () => {} });
       // The replica's number is its broker's: the first controllers have replica epoch 0.
-      const { listener, appliedIndex } = node.replica;
+      const { listener, appliedIndex } = replica;
       group = this.raft.join(id, listener as never, appliedIndex);
-      node.replica.attach(group);
+      replica.attach(group);
       this.raft.deliver(group);
     }
     // The first release knows no upgrades.
     const isFirstRelease = featureLevels.max === 1;
-    const upgrade = isFirstRelease ? {} : await this.#openUpgrade(node, id, { store, calls });
+    const upgrade = isFirstRelease ? {} : await this.#openUpgrade(node, { store, calls });
     node.start();
     return { id, node, group, store, levelMark, featureLevels, ...upgrade };
   }
 
   async #openUpgrade(
     node: ControllerNode,
-    id: number,
     { store, calls }: { readonly store: MemoryKeyValueStore; readonly calls: Calls },
   ): Promise<Required<Pick<ControllerBroker, "upgrade" | "stopUpgrade">>> {
     const { time } = this;
@@ -128,8 +127,7 @@ export class ControllerCluster {
       peers: { hub: { calls }, claims: this.#claims },
       stops: { add: (_step, stop) => (stopUpgrade = stop) },
     };
-    const voters = this.#voters.map(brokerId);
-    const upgrade = await openUpgrade(parts, node, { voters, isVoter: this.#voters.includes(id) });
+    const upgrade = await openUpgrade(parts, node);
     return { upgrade, stopUpgrade };
   }
 

@@ -1,0 +1,141 @@
+import {
+  type BrokerId,
+  CodedError,
+  type KeyValueStore,
+  type Timer,
+  type Timers,
+  unreadable,
+} from "@stratalog/base";
+import { emptyImage, LEVEL, metadataFormat, type MetadataImage } from "@stratalog/metadata";
+import { StateSnapshotStore } from "@stratalog/state-machine";
+import type { ClusterView } from "./metadata-view.ts";
+
+/** Keys of the metadata that every broker stores. */
+const STORED_METADATA_PREFIX = "metadata";
+
+/** Changes of topics are written after this time, or later where the image is large. */
+const DELAY_MS = 1_000;
+const WRITTEN_BYTES_PER_MS = 50;
+
+/** The metadata as of one index of the controller's log. */
+export interface IndexedImage {
+  readonly image: MetadataImage;
+  readonly index: number;
+}
+
+export interface StoredMetadataOptions {
+  readonly self: BrokerId;
+  /** Identifies this start of the broker. */
+  readonly incarnation: string;
+  readonly store: KeyValueStore;
+  readonly timers: Timers;
+}
+
+/**
+ * The newest metadata that a data directory has seen, also in earlier runs. From the first moment
+ * of a start it tells where the other brokers are, which directories are refused, and whether this
+ * broker votes. Clients are never answered from it. Nothing is stored below the feature level at
+ * which those facts can change. Created by `startBroker`.
+ */
+export class StoredMetadata {
+  readonly #options: StoredMetadataOptions;
+  readonly #snapshots: StateSnapshotStore;
+  readonly #callbacks = new Set<(image: MetadataImage) => void>();
+  #newest: IndexedImage;
+  #written: IndexedImage;
+  #writing: Promise<void> = Promise.resolve();
+  #delayMs = DELAY_MS;
+  #timer: Timer | undefined;
+  #stopFollowing: (() => void) | undefined;
+
+  private constructor(
+    options: StoredMetadataOptions,
+    snapshots: StateSnapshotStore,
+    stored: IndexedImage,
+  ) {
+    this.#options = options;
+    this.#snapshots = snapshots;
+    this.#newest = stored;
+    this.#written = stored;
+  }
+
+  /** Rejects with STORAGE_DAMAGED or UNSUPPORTED_VERSION. */
+  static async open(options: StoredMetadataOptions): Promise<StoredMetadata> {
+    const snapshots = new StateSnapshotStore(options.store, STORED_METADATA_PREFIX);
+    return new StoredMetadata(options, snapshots, await loadImage(snapshots));
+  }
+
+  get image(): MetadataImage {
+    return this.#newest.image;
+  }
+
+  /** Whether the image has everything that was committed before this start. */
+  get isCurrent(): boolean {
+    return this.#hasThisStart(this.image);
+  }
+
+  /** Calls back after each change of the image, which may not be durable yet. */
+  onChange(callback: (image: MetadataImage) => void): void {
+    this.#callbacks.add(callback);
+  }
+
+  /** Takes the images of a view once it has caught up with the stored one. */
+  follow(view: ClusterView): void {
+    this.#stopFollowing = view.onChange(() => this.#take(view));
+    this.#take(view);
+  }
+
+  /** Resolves when the current image is durable. */
+  flush(): Promise<void> {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#writing = this.#writing.then(() => this.#write());
+    return this.#writing;
+  }
+
+  /** Writes the last image, unless the disk is full. */
+  async stop(): Promise<void> {
+    this.#stopFollowing?.();
+    await this.flush().catch((error: unknown) => {
+      if (CodedError.from(error).code !== "CLOSED") throw error;
+    });
+  }
+
+  #hasThisStart({ brokers }: MetadataImage): boolean {
+    return brokers.get(this.#options.self)?.incarnation === this.#options.incarnation;
+  }
+
+  #take({ image, appliedIndex: index }: ClusterView): void {
+    // A cluster that was restored from copies continues at a lower index.
+    if (index <= this.#newest.index && !this.#hasThisStart(image)) return;
+    const previous = this.image;
+    this.#newest = { image, index };
+    // The store reports a failed write as fatal by itself.
+    const write = (): void => void this.flush().catch(() => {});
+    const isUrgent =
+      image.brokers !== previous.brokers ||
+      image.brokerStates !== previous.brokerStates ||
+      image.controller !== previous.controller;
+    if (isUrgent) write();
+    else this.#timer ??= this.#options.timers.after(this.#delayMs, write);
+    for (const callback of this.#callbacks) callback(image);
+  }
+
+  async #write(): Promise<void> {
+    const newest = this.#newest;
+    if (newest === this.#written || newest.image.featureLevel < LEVEL.replicaChanges) return;
+    const data = metadataFormat.encodeSnapshot(newest.image);
+    this.#delayMs = Math.max(DELAY_MS, data.length / WRITTEN_BYTES_PER_MS);
+    await this.#snapshots.save({ index: newest.index, term: 0, data });
+    this.#written = newest;
+  }
+}
+
+/** The stored image; the empty one when there is none. */
+async function loadImage(snapshots: StateSnapshotStore): Promise<IndexedImage> {
+  const stored = await snapshots.load();
+  if (stored === undefined) return { image: emptyImage(), index: 0 };
+  const decoded = metadataFormat.decodeSnapshot(stored.data);
+  if (!decoded.ok) throw unreadable("the stored metadata", decoded);
+  return { image: decoded.value, index: stored.index };
+}

@@ -1,0 +1,128 @@
+import { type BrokerId, brokerId } from "@stratalog/base";
+import { brokerStateOf, type MetadataImage } from "@stratalog/metadata";
+import type { PeerAddress, PeerHello } from "@stratalog/raft-host";
+import type { Seed } from "../config/broker-config.ts";
+
+/** Interval of `AddressBook.turn`. */
+export const TURN_MS = 1_000;
+/** Turns for which one address is tried; longer than a handshake may take by default. */
+const TURNS_PER_ADDRESS = 3;
+/** Turns for which a removed broker is still dialled, so that it can ask for the metadata. */
+const REMOVED_TURNS = 10;
+
+interface Entry {
+  dialled: PeerAddress;
+  /** The address at which the broker was last connected. */
+  proven?: PeerAddress;
+  configured?: PeerAddress;
+  registered?: PeerAddress;
+  /** From the last hello that was accepted. */
+  announced?: PeerAddress;
+  incarnation?: string;
+  downTurnCount: number;
+  isRemoved: boolean;
+}
+
+/**
+ * Where to dial each broker. Its address in `seeds`, its registered one and the one in its hello
+ * may differ, and each may be the only right one: a broker may advertise an address that others
+ * cannot reach, and one that has moved can register only once it is answered. An address is kept
+ * while it works; otherwise all are tried in turn. Created by `Peers`.
+ */
+export class AddressBook {
+  readonly #self: BrokerId;
+  readonly #isUp: (broker: BrokerId) => boolean;
+  readonly #entries = new Map<BrokerId, Entry>();
+
+  constructor(self: BrokerId, seeds: readonly Seed[], isUp: (broker: BrokerId) => boolean) {
+    this.#self = self;
+    this.#isUp = isUp;
+    for (const { brokerId: id, ...address } of seeds) {
+      if (id !== self) this.#entry(brokerId(id), address).configured = address;
+    }
+  }
+
+  addresses(): ReadonlyMap<BrokerId, PeerAddress> {
+    return new Map(Array.from(this.#entries, ([id, { dialled }]) => [id, dialled]));
+  }
+
+  /** Whether a broker is a seed or registered, and was not removed. */
+  isMember(broker: BrokerId): boolean {
+    return this.#entries.get(broker)?.isRemoved === false;
+  }
+
+  /** Takes the registered addresses. */
+  follow(image: MetadataImage): void {
+    for (const [id, { peerAddress }] of image.brokers) {
+      if (id === this.#self) continue;
+      const entry = this.#entry(id, peerAddress);
+      const hasMoved = entry.registered !== undefined && !isSame(entry.registered, peerAddress);
+      entry.registered = peerAddress;
+      if (hasMoved && !this.#isUp(id)) dial(entry, peerAddress);
+    }
+    for (const [id, entry] of this.#entries) {
+      entry.isRemoved = brokerStateOf(image, id).status === "removed";
+    }
+  }
+
+  /** Takes the address of an accepted hello. Returns whether `addresses` has changed. */
+  hear({ brokerId: id, address, incarnation }: PeerHello): boolean {
+    const entry = this.#entries.get(id);
+    if (entry === undefined || address === undefined) return false;
+    // While a broker is connected, a hello of another start comes from a copy of its directory.
+    if (incarnation === entry.incarnation || this.#isUp(id)) return false;
+    const before = entry.announced ?? entry.registered ?? address;
+    entry.announced = address;
+    entry.incarnation = incarnation;
+    return dial(entry, isSame(before, address) ? (entry.proven ?? entry.dialled) : address);
+  }
+
+  /**
+   * Goes on to the next address of unconnected brokers. Returns whether `addresses` has changed.
+   */
+  turn(): boolean {
+    let hasChanged = false;
+    for (const [id, entry] of this.#entries) {
+      if (this.#isUp(id)) {
+        entry.proven = entry.dialled;
+        entry.downTurnCount = 0;
+        continue;
+      }
+      entry.downTurnCount += 1;
+      if (entry.isRemoved && entry.downTurnCount >= REMOVED_TURNS) {
+        hasChanged = this.#entries.delete(id);
+      } else if (entry.downTurnCount % TURNS_PER_ADDRESS === 0) {
+        const next = nextAddress(entry);
+        hasChanged ||= !isSame(next, entry.dialled);
+        entry.dialled = next;
+      }
+    }
+    return hasChanged;
+  }
+
+  #entry(id: BrokerId, dialled: PeerAddress): Entry {
+    const entry = this.#entries.get(id) ?? { dialled, downTurnCount: 0, isRemoved: false };
+    this.#entries.set(id, entry);
+    return entry;
+  }
+}
+
+/** Gives an address its full time. Returns whether it is another one. */
+function dial(entry: Entry, address: PeerAddress): boolean {
+  const isOther = !isSame(entry.dialled, address);
+  entry.dialled = address;
+  entry.downTurnCount = 0;
+  return isOther;
+}
+
+function nextAddress({ dialled, configured, registered, announced }: Entry): PeerAddress {
+  const known = [announced, registered, configured]
+    .filter((address) => address !== undefined)
+    .filter((address, at, all) => all.findIndex((other) => isSame(other, address)) === at);
+  const position = known.findIndex((address) => isSame(address, dialled));
+  return known[(position + 1) % known.length] ?? dialled;
+}
+
+function isSame(a: PeerAddress, b: PeerAddress): boolean {
+  return a.host === b.host && a.port === b.port;
+}

@@ -1,0 +1,57 @@
+import type { BrokerId, DirectoryId } from "@stratalog/base";
+import {
+  awaitsDirectory,
+  brokerStateOf,
+  type MetadataImage,
+  refuseDirectory,
+} from "@stratalog/metadata";
+import type { PeerHello } from "@stratalog/raft-host";
+
+/** A data directory under a broker id. */
+type Directory = Pick<PeerHello, "brokerId" | "directoryId">;
+
+/** The `firstEpoch` of a directory's hello: present once it is registered in place of another. */
+export function firstEpochOf(
+  image: MetadataImage,
+  { brokerId, directoryId }: Directory,
+): number | undefined {
+  const { firstEpoch } = brokerStateOf(image, brokerId);
+  const isRegistered =
+    image.brokers.get(brokerId)?.directoryId === directoryId && !awaitsDirectory(image, brokerId);
+  return isRegistered && firstEpoch > 0 ? firstEpoch : undefined;
+}
+
+/** Why a directory can never take part again: it was replaced, or its broker was removed. */
+export function refuseForGood(
+  image: MetadataImage,
+  { brokerId, directoryId }: Directory,
+): string | undefined {
+  const { status, retiredDirectories } = brokerStateOf(image, brokerId);
+  const directory = directoryId as DirectoryId;
+  const isOver = status === "removed" || retiredDirectories.includes(directory);
+  return isOver ? refuseDirectory(image, brokerId, directory) : undefined;
+}
+
+/**
+ * Admits one data directory for each broker id. This broker may have missed a replacement, and the
+ * replacement may be the only broker that can tell it, so a hello with a later `firstEpoch` counts
+ * for more than the metadata. Created by `Peers`.
+ */
+export class DirectoryCheck {
+  /** The hello with the latest `firstEpoch` of each registered broker. */
+  readonly #successors = new Map<BrokerId, PeerHello>();
+
+  /** Why a hello is refused; undefined when it is accepted. */
+  check(image: MetadataImage, hello: PeerHello): string | undefined {
+    const { brokerId: id, directoryId, firstEpoch = 0 } = hello;
+    // A removed broker is no member any more, but may fetch the metadata that tells it so.
+    if (!image.brokers.has(id)) return undefined;
+    if (firstEpoch > (this.#successors.get(id)?.firstEpoch ?? 0)) this.#successors.set(id, hello);
+    const successor = this.#successors.get(id);
+    if ((successor?.firstEpoch ?? 0) <= brokerStateOf(image, id).firstEpoch) {
+      return refuseDirectory(image, id, directoryId as DirectoryId);
+    }
+    if (directoryId === successor?.directoryId) return undefined;
+    return `data directory ${directoryId} of broker ${id} was replaced and cannot take part again`;
+  }
+}
