@@ -2,7 +2,7 @@ import { maybeCampaign, usualCampaign } from "./election.ts";
 import type { StepOutcome } from "./follower.ts";
 import { handleSnapshotOutcome, handleUnreachable, startTransfer } from "./leader.ts";
 import { isMember } from "./membership/configuration.ts";
-import { applyConfChange } from "./membership/reconfigure.ts";
+import { applyConfChange, applyConfState } from "./membership/reconfigure.ts";
 import type { Message } from "./messages.ts";
 import { type RaftOptions, resolveOptions } from "./options.ts";
 import { type EntryDraft, proposeAsLeader, type ProposeResult } from "./proposals.ts";
@@ -141,6 +141,14 @@ export class RaftNode {
    */
   applyConfChange(change: ConfChange): ConfState {
     return applyConfChange(this.#state, change);
+  }
+
+  /**
+   * Replaces `applyConfChange` for applications whose changes carry their result, which the leader
+   * computed with `changeConfiguration`. A replica then need not know the configuration before.
+   */
+  applyConfState(confState: ConfState): void {
+    applyConfState(this.#state, confState);
   }
 
   /** Takes a message from the network, or a response from a local worker. */

@@ -52,6 +52,12 @@ export function confirmReads(
 ): void {
   if (response.readSequence === 0 || leader.reads === undefined) return;
   progress.ackedReads = Math.max(progress.ackedReads, response.readSequence);
+  answerConfirmedReads(state, leader);
+}
+
+/** Answers the reads that a quorum of the configuration in force has confirmed. */
+export function answerConfirmedReads(state: ReplicaState, leader: LeaderRole): void {
+  if (leader.reads === undefined) return;
   for (const read of leader.reads.takeConfirmed(state.confState)) answer(state, read, read.index);
 }
 

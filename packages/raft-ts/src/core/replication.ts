@@ -19,11 +19,12 @@ export function appendOwn(
 ): boolean {
   const bytes = totalPayloadBytes(entries);
   // Without uncommitted entries, an entry of any size is accepted. An empty payload is never
-  // refused.
+  // refused. Neither is a configuration change, which steady load would starve.
   if (
     leader.uncommittedBytes > 0 &&
     bytes > 0 &&
-    leader.uncommittedBytes + bytes > state.options.maxUncommittedBytes
+    leader.uncommittedBytes + bytes > state.options.maxUncommittedBytes &&
+    entries.some((entry) => entry.type === "normal")
   ) {
     return false;
   }

@@ -1,11 +1,12 @@
 import { assert } from "../assert.ts";
 import { maybeCommit } from "../commit.ts";
+import { answerConfirmedReads } from "../read-index.ts";
 import type { ReplicaState } from "../replica-state.ts";
 import { broadcastAppend, maybeSendAppend } from "../replication.ts";
 import { becomeFollower } from "../transitions.ts";
 import { type ConfChange, type ConfState, NO_REPLICA, type ReplicaId } from "../types.ts";
 import { changeConfiguration } from "./changer.ts";
-import { isVoter } from "./configuration.ts";
+import { isMember, isVoter, memberIds, restoreConfState } from "./configuration.ts";
 
 /**
  * Makes a committed change effective. An invalid change stops the replica: its log or its history
@@ -19,6 +20,17 @@ export function applyConfChange(state: ReplicaState, change: ConfChange): ConfSt
   );
   switchConfiguration(state, outcome.confState, outcome.added);
   return outcome.confState;
+}
+
+/** Makes the configuration that a committed change resulted in effective. */
+export function applyConfState(state: ReplicaState, result: ConfState): void {
+  const confState = restoreConfState(result);
+  const added = memberIds(confState).filter((id) => !isMember(state.confState, id));
+  // Followers must learn of the commit now: the change may remove them, or this leader.
+  if (state.role.name === "leader" && !state.options.announceCommits) {
+    broadcastAppend(state, state.role);
+  }
+  switchConfiguration(state, confState, added);
 }
 
 /** Switches to a configuration. `added` replicas start with an empty log. */
@@ -45,5 +57,7 @@ export function switchConfiguration(
       if (progress.id !== state.id) maybeSendAppend(state, progress, "if-not-empty");
     }
   }
+  // A leader that is the only voter now may never get another response.
+  answerConfirmedReads(state, leader);
   if (!isVoter(confState, leader.transferee)) leader.transferee = NO_REPLICA;
 }
