@@ -1,10 +1,11 @@
 import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
 import { type GroupDescriptor, isCount, parseGroupDescriptor } from "./group-descriptor.ts";
 import type { StoredHardState } from "./hard-state.ts";
+import { parseMembership, type StoredMembership } from "./membership.ts";
 import type { TermRun } from "./term-runs.ts";
 
 // Checkpoints are stored in the key-value store: one value per group, one per segment, one for the
-// WAL; JSON, version 1. The store protects each value with its own checksum. A checkpoint is
+// WAL; versioned JSON. The store protects each value with its own checksum. A checkpoint is
 // written only after the files that it names are synced.
 
 /** One segment according to its checkpoint: its first `sizeBytes` bytes are synced and trusted. */
@@ -40,6 +41,8 @@ export interface GroupCheckpoint {
   readonly termRuns: readonly TermRun[];
   /** Indexes of the membership changes in the log, so that a start need not scan for them. */
   readonly configIndexes: readonly number[];
+  /** Absent while the group has the members that it was founded with. */
+  readonly membership?: StoredMembership;
   readonly hardState: StoredHardState;
   /** Why the replica may not vote, lead or acknowledge. Stays set until the group is dropped. */
   readonly damage?: string;
@@ -57,6 +60,8 @@ export interface WalCheckpoint {
 export type Stored<T> = T | "later" | undefined;
 
 const VERSION = 1;
+/** A value with a membership. A release that would ignore the field must refuse the value. */
+const MEMBERSHIP_VERSION = 2;
 const GROUP_DIGITS = 10;
 const INDEX_DIGITS = 20;
 const PREFIX = "log/";
@@ -100,7 +105,19 @@ export function parseCheckpointKey(
 export function encodeCheckpoint(
   value: GroupCheckpoint | SegmentFacts | WalCheckpoint,
 ): Uint8Array {
-  return encodeUtf8(JSON.stringify({ version: VERSION, ...value }));
+  const hasMembership = "membership" in value && value.membership !== undefined;
+  const version = hasMembership ? MEMBERSHIP_VERSION : VERSION;
+  return encodeUtf8(JSON.stringify({ version, ...value }));
+}
+
+/** A membership by itself, as a WAL record holds it. */
+export function encodeMembership(membership: StoredMembership): Uint8Array {
+  return encodeUtf8(JSON.stringify({ version: VERSION, ...membership }));
+}
+
+export function decodeMembership(bytes: Uint8Array): Stored<StoredMembership> {
+  const fields = parseFields(bytes);
+  return fields === undefined || fields === "later" ? fields : parseMembership(fields);
 }
 
 export function decodeWalCheckpoint(bytes: Uint8Array): Stored<WalCheckpoint> {
@@ -133,8 +150,15 @@ export function decodeSegmentFacts(bytes: Uint8Array): Stored<SegmentFacts> {
 }
 
 export function decodeGroupCheckpoint(bytes: Uint8Array): Stored<GroupCheckpoint> {
-  const fields = parseFields(bytes);
+  const fields = parseFields(bytes, MEMBERSHIP_VERSION);
   if (fields === undefined || fields === "later") return fields;
+  const checkpoint = parseGroupCheckpoint(fields);
+  if (checkpoint === undefined || fields["version"] === VERSION) return checkpoint;
+  const membership = parseMembership(fields["membership"]);
+  return membership === undefined ? undefined : { ...checkpoint, membership };
+}
+
+function parseGroupCheckpoint(fields: Fields): GroupCheckpoint | undefined {
   const descriptor = parseGroupDescriptor(fields["descriptor"]);
   const hardState = parseHardState(fields["hardState"]);
   if (descriptor === undefined || hardState === undefined) return undefined;
@@ -167,15 +191,15 @@ export function decodeGroupCheckpoint(bytes: Uint8Array): Stored<GroupCheckpoint
 
 type Fields = Partial<Record<string, unknown>>;
 
-function parseFields(bytes: Uint8Array): Stored<Fields> {
+function parseFields(bytes: Uint8Array, versionMax = VERSION): Stored<Fields> {
   const text = decodeUtf8Strict(bytes);
   if (text === undefined) return undefined;
   const value = parseJson(text);
   if (typeof value !== "object" || value === null) return undefined;
   const fields: Fields = { ...value };
   const { version } = fields;
-  if (version === VERSION) return fields;
-  return isCount(version) && version > VERSION ? "later" : undefined;
+  if (!isCount(version) || version < VERSION) return undefined;
+  return version > versionMax ? "later" : fields;
 }
 
 function parseJson(text: string): unknown {

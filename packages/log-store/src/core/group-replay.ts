@@ -1,5 +1,6 @@
 import { type GroupCheckpoint, groupKey } from "./checkpoint-format.ts";
 import type { StoredHardState } from "./hard-state.ts";
+import type { StoredMembership } from "./membership.ts";
 import type { LogReset, WalRecord } from "./wal-records.ts";
 
 /**
@@ -46,6 +47,7 @@ export interface GroupPlan {
   readonly runs: readonly ReplayRun[];
   readonly lastIndex: number;
   readonly hardState: StoredHardState;
+  readonly membership: StoredMembership | undefined;
   /** Why the replica may not vote, lead or acknowledge. */
   readonly damage: string | undefined;
 }
@@ -65,6 +67,7 @@ export class GroupReplay {
   #lastIndex: number;
   #nextOffset: number;
   #hardState: StoredHardState;
+  #membership: StoredMembership | undefined;
   /** Frames from the WAL, in runs without a gap. */
   #runs: ReplayRun[] = [];
   /**
@@ -82,6 +85,7 @@ export class GroupReplay {
     this.#lastIndex = checkpoint.lastIndex;
     this.#nextOffset = checkpoint.nextOffset;
     this.#hardState = checkpoint.hardState;
+    this.#membership = checkpoint.membership;
     this.#damage = checkpoint.damage ?? walDamage;
   }
 
@@ -94,6 +98,9 @@ export class GroupReplay {
         break;
       case "hard-state":
         this.#hardState = record.hardState;
+        break;
+      case "membership":
+        this.#membership = record.membership;
         break;
       case "truncate":
         this.#applyTruncate(record.from, record.nextOffset);
@@ -175,6 +182,7 @@ export class GroupReplay {
       runs: this.#runs,
       lastIndex: this.#lastIndex,
       hardState: this.#hardState,
+      membership: this.#membership,
       damage: this.#damage,
     };
   }

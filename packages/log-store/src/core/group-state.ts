@@ -4,6 +4,7 @@ import type { Frame } from "./frame.ts";
 import { FrameTail } from "./frame-tail.ts";
 import type { StoredHardState } from "./hard-state.ts";
 import { LogShape } from "./log-shape.ts";
+import type { StoredMembership } from "./membership.ts";
 import type { PendingChange } from "./pending-changes.ts";
 import type { Evictable, TailBudget } from "./tail-budget.ts";
 import type { LogReset } from "./wal-records.ts";
@@ -15,6 +16,7 @@ export interface RecordSink {
   addHardState(group: number, hardState: StoredHardState): void;
   addTruncate(group: number, from: number, nextOffset: number): void;
   addReset(group: number, reset: LogReset): void;
+  addMembership(group: number, membership: StoredMembership): void;
 }
 
 /** All that one group stores in one turn, without the group's number. */
@@ -23,6 +25,7 @@ export interface GroupChange {
   readonly truncateFrom?: number | undefined;
   readonly frames: readonly Frame[];
   readonly hardState?: StoredHardState | undefined;
+  readonly membership?: StoredMembership | undefined;
 }
 
 /**
@@ -99,6 +102,12 @@ export class GroupState implements Evictable {
       const clamped = { term, vote, commit: Math.min(commit, this.shape.lastIndex) };
       this.hardState = clamped;
       sink.addHardState(this.group, clamped);
+    }
+    const { membership } = change;
+    if (membership !== undefined) {
+      sink.addMembership(this.group, membership);
+      this.shape.membership = membership;
+      this.#pending.push({ type: "membership", batch: sink.batch, membership });
     }
   }
 

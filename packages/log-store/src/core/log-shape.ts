@@ -1,6 +1,7 @@
 import { assert } from "@stratalog/base";
 import type { GroupCheckpoint } from "./checkpoint-format.ts";
 import type { Frame } from "./frame.ts";
+import type { StoredMembership } from "./membership.ts";
 import { TermRuns } from "./term-runs.ts";
 import type { LogReset } from "./wal-records.ts";
 
@@ -14,6 +15,7 @@ export type LogBounds = Pick<
   | "termBefore"
   | "termRuns"
   | "configIndexes"
+  | "membership"
 >;
 
 /**
@@ -26,6 +28,7 @@ export type LogBounds = Pick<
  */
 export class LogShape {
   readonly group: number;
+  membership: StoredMembership | undefined;
   #firstIndex: number;
   #firstOffset: number;
   #lastIndex: number;
@@ -35,6 +38,7 @@ export class LogShape {
 
   constructor(group: number, bounds: LogBounds) {
     this.group = group;
+    this.membership = bounds.membership;
     this.#firstIndex = bounds.firstIndex;
     this.#firstOffset = bounds.firstOffset;
     this.#lastIndex = bounds.lastIndex;
@@ -65,6 +69,12 @@ export class LogShape {
 
   get configIndexes(): readonly number[] {
     return this.#configIndexes;
+  }
+
+  /** Index of the first configuration frame that `membership` lacks; infinite for none. */
+  get unappliedConfigIndex(): number {
+    const appliedIndex = this.membership?.index ?? 0;
+    return this.#configIndexes.find((index) => index > appliedIndex) ?? Number.POSITIVE_INFINITY;
   }
 
   append(frame: Frame): void {
@@ -122,6 +132,7 @@ export class LogShape {
       termBefore: this.#runs.termBefore,
       termRuns: this.#runs.list,
       configIndexes: this.#configIndexes,
+      ...(this.membership !== undefined && { membership: this.membership }),
     };
   }
 }

@@ -24,6 +24,8 @@ function applied(log: Log, change: PendingChange): Log {
       return { ...log, frames: [...log.frames, ...change.frames] };
     case "truncate":
       return { ...log, frames: log.frames.filter(({ index }) => index < change.from) };
+    case "membership":
+      return log;
     case "reset":
       return { first: change.reset.index + 1, frames: [] };
   }

@@ -1,4 +1,5 @@
 import type { Frame } from "./frame.ts";
+import type { StoredMembership } from "./membership.ts";
 import type { LogReset } from "./wal-records.ts";
 
 /**
@@ -13,6 +14,7 @@ export type PendingChange =
       readonly from: number;
       readonly nextOffset: number;
     }
+  | { readonly type: "membership"; readonly batch: number; readonly membership: StoredMembership }
   | { readonly type: "reset"; readonly batch: number; readonly reset: LogReset };
 
 /** The combined effect of several changes on the segments, in the order reset, truncate, append. */
@@ -20,6 +22,7 @@ export interface NetChange {
   readonly reset: LogReset | undefined;
   readonly truncate: { readonly from: number; readonly nextOffset: number } | undefined;
   readonly frames: readonly Frame[];
+  readonly membership?: StoredMembership | undefined;
   /** Bytes of all frames among the changes, including those that a later change removed. */
   readonly frameBytes: number;
 }
@@ -32,6 +35,7 @@ export function netChange(changes: readonly PendingChange[]): NetChange {
   let reset: LogReset | undefined;
   let truncate: { from: number; nextOffset: number } | undefined;
   let frames: Frame[] = [];
+  let membership: StoredMembership | undefined;
   let frameBytes = 0;
   for (const change of changes) {
     switch (change.type) {
@@ -54,6 +58,9 @@ export function netChange(changes: readonly PendingChange[]): NetChange {
         }
         break;
       }
+      case "membership":
+        membership = change.membership;
+        break;
       case "reset":
         reset = change.reset;
         truncate = undefined;
@@ -61,5 +68,5 @@ export function netChange(changes: readonly PendingChange[]): NetChange {
         break;
     }
   }
-  return { reset, truncate, frames, frameBytes };
+  return { reset, truncate, frames, membership, frameBytes };
 }

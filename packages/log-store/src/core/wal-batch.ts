@@ -3,6 +3,7 @@ import { alignUp } from "./bytes.ts";
 import type { Frame } from "./frame.ts";
 import type { RecordSink } from "./group-state.ts";
 import type { StoredHardState } from "./hard-state.ts";
+import type { StoredMembership } from "./membership.ts";
 import {
   encodeWalBatchHeader,
   checksumSeed,
@@ -70,6 +71,10 @@ export class WalBatch implements RecordSink {
 
   addReset(group: number, reset: LogReset): void {
     this.#table.addReset(group, reset);
+  }
+
+  addMembership(group: number, membership: StoredMembership): void {
+    this.#table.addMembership(group, membership);
   }
 
   addDrop(group: number, replicaEpoch: number): void {

@@ -68,7 +68,7 @@ test("a type of a later release is reported as such, and an entry of another gro
   const table = new WalRecordTable();
   table.addDrop(6, 1);
   const unknown = table.bytes.slice();
-  unknown[3] = 6;
+  unknown[3] = 99;
   expect(decodeWalRecords(unknown)).toBe("later");
   const entries = new WalRecordTable();
   entries.addEntry(1, DATA);

@@ -1,10 +1,12 @@
 import { readUint32, writeInt32, writeInt64 } from "@stratalog/record-batch";
 import { assert } from "@stratalog/base";
 import { readUint64 } from "./bytes.ts";
+import { decodeMembership, encodeMembership } from "./checkpoint-format.ts";
 import type { Frame } from "./frame.ts";
 import { FRAME_HEADER_BYTES } from "./frame.ts";
 import { decodeFrameHeader, type FrameHeader, writeFrameHeader } from "./frame-codec.ts";
 import type { StoredHardState } from "./hard-state.ts";
+import type { StoredMembership } from "./membership.ts";
 
 // Records of a WAL batch's table, big-endian; each begins with {type u32, group u32}:
 //
@@ -13,11 +15,13 @@ import type { StoredHardState } from "./hard-state.ts";
 //   3 TRUNCATE    8   8  first index removed   16  8  next offset after it
 //   4 RESET       8   8  index   16  4  term   20  4  zero   24  8  next offset
 //   5 DROP        8   8  replica epoch
+//   6 MEMBERSHIP  8   4  length   12  the membership as JSON
 const ENTRY = 1;
 const HARD_STATE = 2;
 const TRUNCATE = 3;
 const RESET = 4;
 const DROP = 5;
+const MEMBERSHIP = 6;
 
 const RECORD_PREFIX_BYTES = 8;
 const ENTRY_BYTES = RECORD_PREFIX_BYTES + FRAME_HEADER_BYTES;
@@ -25,6 +29,7 @@ const HARD_STATE_BYTES = 32;
 const TRUNCATE_BYTES = 24;
 const RESET_BYTES = 32;
 const DROP_BYTES = 16;
+const MEMBERSHIP_PREFIX_BYTES = 12;
 
 /** The end of a snapshot that replaces a log. */
 export interface LogReset {
@@ -51,6 +56,7 @@ export type WalRecord =
       readonly nextOffset: number;
     }
   | { readonly type: "reset"; readonly group: number; readonly reset: LogReset }
+  | { readonly type: "membership"; readonly group: number; readonly membership: StoredMembership }
   | { readonly type: "drop"; readonly group: number; readonly replicaEpoch: number };
 
 /**
@@ -106,6 +112,13 @@ export class WalRecordTable {
     writeInt64(this.#bytes, at + 24, reset.nextOffset);
   }
 
+  addMembership(group: number, membership: StoredMembership): void {
+    const json = encodeMembership(membership);
+    const at = this.#begin(MEMBERSHIP, group, MEMBERSHIP_PREFIX_BYTES + json.length);
+    writeInt32(this.#bytes, at + 8, json.length);
+    this.#bytes.set(json, at + MEMBERSHIP_PREFIX_BYTES);
+  }
+
   addDrop(group: number, replicaEpoch: number): void {
     const at = this.#begin(DROP, group, DROP_BYTES);
     writeInt64(this.#bytes, at + 8, replicaEpoch);
@@ -146,11 +159,9 @@ export function decodeWalRecords(table: Uint8Array): readonly WalRecord[] | "lat
   return records;
 }
 
-function decodeRecord(
-  table: Uint8Array,
-  at: number,
-  payloadPosition: number,
-): { readonly record: WalRecord; readonly end: number } | "later" | undefined {
+type DecodedRecord = { readonly record: WalRecord; readonly end: number } | "later" | undefined;
+
+function decodeRecord(table: Uint8Array, at: number, payloadPosition: number): DecodedRecord {
   const room = table.length - at;
   if (room < DROP_BYTES) return undefined;
   const group = readUint32(table, at + 4);
@@ -190,7 +201,18 @@ function decodeRecord(
       const replicaEpoch = readUint64(table, at + 8);
       return { record: { type: "drop", group, replicaEpoch }, end: at + DROP_BYTES };
     }
+    case MEMBERSHIP:
+      return decodeMembershipRecord(table, at, group);
     default:
       return "later";
   }
+}
+
+function decodeMembershipRecord(table: Uint8Array, at: number, group: number): DecodedRecord {
+  const start = at + MEMBERSHIP_PREFIX_BYTES;
+  const end = start + readUint32(table, at + 8);
+  if (end > table.length) return undefined;
+  const membership = decodeMembership(table.subarray(start, end));
+  if (membership === undefined || membership === "later") return membership;
+  return { record: { type: "membership", group, membership }, end };
 }

@@ -4,6 +4,7 @@ import type { Frame } from "../core/frame.ts";
 import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import type { GroupState } from "../core/group-state.ts";
 import type { StoredHardState } from "../core/hard-state.ts";
+import type { StoredMembership } from "../core/membership.ts";
 import { GroupReader, type BatchRange, type BatchRead } from "./group-reader.ts";
 import type { GroupWriter } from "./group-writer.ts";
 import type { Segment } from "./segment.ts";
@@ -61,6 +62,11 @@ export class GroupLog {
   /** Offset of the next record. */
   get nextOffset(): number {
     return this.#state.shape.nextOffset;
+  }
+
+  /** The membership that was written last; undefined when the group's members never changed. */
+  get membership(): StoredMembership | undefined {
+    return this.#state.shape.membership;
   }
 
   /** Indexes of the membership changes in the log, ascending. */
@@ -192,6 +198,8 @@ export class GroupLog {
       const isBelowStart = nextOffset <= logStartOffset && baseOffset < logStartOffset;
       const isUnwanted = isBelowStart || lastIndex <= droppableIndex;
       if (!isSafe || !isUnwanted) break;
+      // A configuration frame is the only record of a change until its membership is stored.
+      if (lastIndex >= this.#writer.unappliedConfigIndex) break;
       first = (segments[at + 1] as Segment).facts;
     }
     // Segments from before a reset may still be in the list. They end below the log and are removed

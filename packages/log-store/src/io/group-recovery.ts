@@ -44,6 +44,7 @@ export async function cutGroup(
   const bounds = new LogShape(checkpoint.descriptor.group, checkpoint);
   if (plan.reset !== undefined) bounds.reset(plan.reset);
   else if (plan.cutIndex < bounds.lastIndex) bounds.truncateSuffix(cutFrom, plan.cutOffset);
+  bounds.membership = plan.membership;
   const start: GroupCheckpoint = {
     ...checkpoint,
     ...bounds.bounds(),

@@ -160,6 +160,12 @@ export class GroupWriter {
       shape.truncateSuffix(net.truncate.from, net.truncate.nextOffset);
     }
     for (const frame of net.frames) shape.append(frame);
+    if (net.membership !== undefined) shape.membership = net.membership;
+  }
+
+  /** The first configuration frame in the segments whose membership a checkpoint would lack. */
+  get unappliedConfigIndex(): number {
+    return this.#flushedShape.unappliedConfigIndex;
   }
 
   /** Bytes in segments that are not synced. */

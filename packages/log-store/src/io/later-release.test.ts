@@ -83,7 +83,7 @@ describe("a later release's", () => {
     const original = await keyValue.get(key);
     if (original === undefined) throw new Error("no checkpoint");
     const put = (value: Uint8Array): readonly KeyValueChange[] => [{ type: "put", key, value }];
-    const text = Buffer.from(original).toString().replace('"version":1', '"version":2');
+    const text = Buffer.from(original).toString().replace('"version":1', '"version":3');
     await keyValue.write(put(Buffer.from(text)), { sync: true });
     await expect(openFlipStore(disk, keyValue)).rejects.toMatchObject({
       code: "UNSUPPORTED_VERSION",

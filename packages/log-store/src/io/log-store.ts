@@ -25,7 +25,7 @@ const OVERLOAD_FILES_FACTOR = 4;
 
 /**
  * All that one group stores in one turn. Applied in the order reset, truncateFrom, frames,
- * hardState.
+ * hardState, membership.
  */
 export interface GroupWrite extends GroupChange {
   readonly group: GroupNumber;
@@ -150,7 +150,7 @@ export class LogStore {
       entry.state.apply(change, batch);
       const changesLog =
         change.frames.length > 0 || change.reset !== undefined || change.truncateFrom !== undefined;
-      if (changesLog) {
+      if (changesLog || change.membership !== undefined) {
         entry.writer.changed(batch.batch);
         this.#scheduler.changed(entry);
       }

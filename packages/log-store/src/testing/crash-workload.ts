@@ -4,6 +4,7 @@ import type { Frame, FrameKind } from "../core/frame.ts";
 import { createFrame } from "../core/frame-codec.ts";
 import type { GroupLog } from "../io/group-log.ts";
 import type { GroupWrite, LogStore } from "../io/log-store.ts";
+import { membershipAt } from "./frames.ts";
 import type { LogModel } from "./log-model.ts";
 
 const STEADY_GROUPS = [1, 2, 3];
@@ -38,9 +39,9 @@ function randomFrame(random: Random, draft: Draft): Frame {
 }
 
 /**
- * A seeded workload with several groups and all operations: appends, votes, truncations across
- * segments, resets, new segments, WAL recycling, removal of prefixes, created and dropped groups,
- * and a disk that is full for a while. The model receives every write.
+ * A seeded workload with several groups and all operations: appends, votes, memberships,
+ * truncations across segments, resets, new segments, WAL recycling, removal of prefixes, created
+ * and dropped groups, and a disk that is full for a while. The model receives every write.
  */
 export class CrashWorkload {
   readonly #store: LogStore;
@@ -175,7 +176,8 @@ export class CrashWorkload {
       vote: this.#random.below(4),
       commit: isFar ? lowest + step : lowest,
     };
-    return { group: groupNumber(group), ...change, frames, hardState };
+    const membership = hardState.commit > commit ? membershipAt(hardState.commit) : undefined;
+    return { group: groupNumber(group), ...change, frames, hardState, membership };
   }
 
   #reset(draft: Draft): Pick<GroupWrite, "reset"> {

@@ -1,6 +1,7 @@
 import { BatchBuilder, patchBaseOffset, patchLeaderEpoch } from "@stratalog/record-batch";
 import type { FrameKind, LogFrame } from "../core/frame.ts";
 import { createFrame } from "../core/frame-codec.ts";
+import type { StoredMembership } from "../core/membership.ts";
 
 /** Index, offset and term of a frame. */
 export interface FramePlace {
@@ -38,4 +39,11 @@ export function nextPlace(
   term: number,
 ): FramePlace {
   return { term, index: log.lastIndex + 1, baseOffset: log.nextOffset };
+}
+
+/** A joint membership that differs with its index. */
+export function membershipAt(index: number): StoredMembership {
+  const halves = { voters: [2 ** 40 + index, 1], votersOutgoing: [1, 2] };
+  const confState = { ...halves, learners: [3], learnersNext: [2], autoLeave: false };
+  return { confState, index, revision: index + 1 };
 }

@@ -11,6 +11,7 @@ interface GroupSnapshot {
   readonly frames: readonly string[];
   readonly nextOffset: number;
   readonly hardState: StoredHardState;
+  readonly membershipIndex?: number | undefined;
 }
 
 type Snapshot = ReadonlyMap<number, GroupSnapshot>;
@@ -150,7 +151,8 @@ function applied(before: GroupSnapshot, change: GroupWrite): GroupSnapshot {
     nextOffset = frame.baseOffset + frame.span;
   }
   if (change.hardState !== undefined) hardState = change.hardState;
-  return { baseIndex, frames, nextOffset, hardState };
+  const membershipIndex = change.membership?.index ?? before.membershipIndex;
+  return { baseIndex, frames, nextOffset, hardState, membershipIndex };
 }
 
 interface RecoveredLog {
@@ -158,6 +160,7 @@ interface RecoveredLog {
   readonly frames: readonly string[];
   readonly nextOffset: number;
   readonly hardState: StoredHardState;
+  readonly membershipIndex?: number | undefined;
 }
 
 /** Reads a whole log, like a follower that catches up. */
@@ -175,7 +178,7 @@ async function readLog(log: GroupLog): Promise<RecoveredLog | string> {
       index++;
     }
   }
-  return { firstIndex, frames, nextOffset, hardState };
+  return { firstIndex, frames, nextOffset, hardState, membershipIndex: log.membership?.index };
 }
 
 function differenceOf(expected: GroupSnapshot, log: RecoveredLog): string | undefined {
@@ -183,6 +186,7 @@ function differenceOf(expected: GroupSnapshot, log: RecoveredLog): string | unde
   const recoveredLast = log.firstIndex + log.frames.length - 1;
   if (lastIndex !== recoveredLast) return `ends at ${recoveredLast}, not ${lastIndex}`;
   if (log.nextOffset !== expected.nextOffset) return `next offset ${log.nextOffset}`;
+  if (log.membershipIndex !== expected.membershipIndex) return `membership ${log.membershipIndex}`;
   for (const key of ["term", "vote", "commit"] as const) {
     if (log.hardState[key] !== expected.hardState[key]) {
       return `${key} ${log.hardState[key]}, not ${expected.hardState[key]}`;
