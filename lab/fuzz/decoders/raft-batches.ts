@@ -12,6 +12,7 @@ import {
   decodeWireMessages,
   encodeConfChange,
   encodeWireMessages,
+  membershipContext,
   type WireMessage,
 } from "@stratalog/raft-host/testing";
 import { joined, mutated, oneOf, putUint32, spliced } from "../mutation.ts";
@@ -94,7 +95,7 @@ export function sampleMessages(fromEpoch = 9, toEpoch = 7): readonly WireMessage
   const part = {
     index: 8,
     snapshotTerm: 4,
-    confState,
+    membership: { confState, index: 11, revision: 6 },
     nextOffset: 2 ** 45,
     totalBytes: 9,
     position: 3,
@@ -116,14 +117,14 @@ export function sampleMessages(fromEpoch = 9, toEpoch = 7): readonly WireMessage
     bare({ type: "timeout-now", ...envelope }),
     bare({ type: "snapshot-part", ...envelope, ...part }),
     bare({ type: "link-heartbeat", ...envelope, isReset: true }),
-    appendOf(from, to),
+    appendOf(from, to, membershipContext({ confState, index: 9, revision: 6 })),
   ];
 }
 
 /** An append of frames of all kinds, a change of the configuration among them. */
-function appendOf(from: number, to: number): WireMessage {
+function appendOf(from: number, to: number, context: Uint8Array): WireMessage {
   const stored = sampleFrames();
-  const payload = encodeConfChange({ transition: "auto", changes: [] });
+  const payload = encodeConfChange({ transition: "auto", changes: [], context });
   const config = { kind: "config", term: 3, index: 9, baseOffset: 103, span: 0, payload } as const;
   const frames = [...stored, frameCodec.create(config)];
   const entries = frames.map(({ index, term }) => ({

@@ -98,8 +98,8 @@ const HOST: readonly Row[] = [
   [
     "a new group waits for an election timeout",
     "io/liveness/elections.ts",
-    "    if (campaignAtOnce === true || replicas.length === 1) {\n",
-    "    if (replicas.length === 1) {\n",
+    "    if (options.campaignAtOnce === true || members.candidates.length === 1) {\n",
+    "    if (members.candidates.length === 1) {\n",
   ],
   [
     "what a dead leader had sent brings it back",
@@ -146,7 +146,7 @@ const HOST: readonly Row[] = [
   [
     "a membership change is made twice after a restart",
     "io/applier.ts",
-    "      if (entry.index <= this.#options.membershipIndex) continue;\n",
+    "      if (entry.index <= members.current.index) continue;\n",
     "",
   ],
   [

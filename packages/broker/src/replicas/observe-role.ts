@@ -39,6 +39,5 @@ function optional(listener: GroupListener): Partial<GroupListener> {
     ...(listener.describeLogStart && {
       describeLogStart: listener.describeLogStart.bind(listener),
     }),
-    ...(listener.onMembership && { onMembership: (state) => listener.onMembership?.(state) }),
   };
 }

@@ -7,9 +7,12 @@ import type {
   ConfChangeTransition,
   Entry,
   EntryData,
+  Snapshot,
 } from "raft-ts";
 import type { Frame } from "../ports/frame.ts";
+import type { Membership } from "../ports/membership.ts";
 import { ByteReader, ByteWriter, laterMessage, MalformedMessageError } from "./bytes.ts";
+import { membershipAfter } from "./membership-codec.ts";
 
 /**
  * A configuration entry with the frame that it was read from. The core keeps entries as they are.
@@ -29,6 +32,8 @@ export function entryOf(frame: Frame): Entry {
   if (change === "later") throw laterMessage(`the configuration at index ${index}`);
   if (change === undefined) throw new MalformedMessageError(`configuration at index ${index}`);
   const entry: FramedConfChange = { type: "conf-change", index, term, change, frame };
+  // A malformed membership is refused here, before it enters a log.
+  membershipAfter(entry);
   return entry;
 }
 
@@ -51,29 +56,37 @@ function isFrame(data: EntryData): data is Frame {
   return "payload" in data && "baseOffset" in data;
 }
 
-/**
- * The bytes of a snapshot while the core holds it. Created by `createSnapshot` and
- * `snapshot-transfer.ts`.
- */
-export class SnapshotData implements EntryData {
+/** What a snapshot consists of besides its position in the log. */
+export interface SnapshotContent {
   readonly bytes: Uint8Array;
   /** Offset that the first record above the snapshot takes. */
   readonly nextOffset: number;
+  /** Contains every change up to the snapshot's index, and possibly later ones. */
+  readonly membership: Membership;
+}
 
-  constructor(bytes: Uint8Array, nextOffset: number) {
-    this.bytes = bytes;
-    this.nextOffset = nextOffset;
+/** The content of a snapshot while the core holds it. */
+class SnapshotData implements EntryData {
+  readonly content: SnapshotContent;
+
+  constructor(content: SnapshotContent) {
+    this.content = content;
   }
 
   get byteLength(): number {
-    return this.bytes.byteLength;
+    return this.content.bytes.byteLength;
   }
 }
 
-/** The data of a snapshot, which is always a SnapshotData here. */
-export function snapshotData(data: EntryData | undefined): SnapshotData {
+/** A snapshot as the core takes it. */
+export function snapshotAt(index: number, term: number, content: SnapshotContent): Snapshot {
+  return { index, term, confState: content.membership.confState, data: new SnapshotData(content) };
+}
+
+/** The content of a snapshot that `snapshotAt` made. */
+export function snapshotData(data: EntryData | undefined): SnapshotContent {
   assert(data instanceof SnapshotData, "a snapshot carries something else than snapshot data");
-  return data;
+  return data.content;
 }
 
 /**

@@ -5,6 +5,7 @@ import type { Frame } from "../ports/frame.ts";
 import { plainFrameCodec as codec } from "../testing/plain-frame-codec.ts";
 import { MalformedMessageError } from "./bytes.ts";
 import { encodeConfChange, entryOf } from "./entry-frames.ts";
+import { membershipContext } from "./membership-codec.ts";
 import { decodeWireMessages, encodeWireMessages } from "./wire-codec.ts";
 import type { WireMessage } from "./wire-message.ts";
 
@@ -38,10 +39,13 @@ const envelope = { from, to, term: 5 };
 const plain = (message: WireMessage["message"]): WireMessage => {
   return { group, message, frames: [], hibernates: false };
 };
+const founders = { confState, index: 0, revision: 0 };
+const newer = { confState, index: 1, revision: large };
+const leave = { transition: "auto", changes: [], context: membershipContext(newer) } as const;
 const part = {
   index: 8,
   snapshotTerm: 4,
-  confState,
+  membership: newer,
   nextOffset: large,
   totalBytes: 9,
   position: 3,
@@ -66,10 +70,7 @@ const samples: readonly WireMessage[] = [
   plain({ type: "pre-vote-response", ...envelope, reject: true }),
   plain({ type: "timeout-now", ...envelope }),
   plain({ type: "snapshot-part", ...envelope, ...part, bytes: new Uint8Array([1, 2]) }),
-  append(
-    [frame(1, { kind: "config", payload: encodeConfChange({ transition: "auto", changes: [] }) })],
-    0,
-  ),
+  append([frame(1, { kind: "config", payload: encodeConfChange(leave) })], 0),
 ];
 
 function encode(messages: readonly WireMessage[]): Uint8Array {
@@ -79,6 +80,21 @@ function encode(messages: readonly WireMessage[]): Uint8Array {
 describe("the codec of Raft batches", () => {
   it("carries every kind of message, in order, frames with their entries", () => {
     expect(decodeWireMessages(encode(samples), codec, ends)).toEqual(samples);
+  });
+
+  it("sends a snapshot of a group that never changed in the bytes of wire version 1", () => {
+    const fields = { ...part, membership: founders, bytes: Uint8Array.of(1, 2) };
+    const bytes = encode([plain({ type: "snapshot-part", ...envelope, ...fields })]);
+    expect(Buffer.from(bytes).toString("hex")).toBe(
+      "0101090c0907050804808080808080080281802482801c01030000010903020102",
+    );
+  });
+
+  it("refuses a configuration entry without the membership of its own index", () => {
+    for (const change of [leave, { ...leave, context: new Uint8Array(0) }]) {
+      const config = frame(2, { kind: "config", payload: encodeConfChange(change) });
+      expect(() => entryOf(config)).toThrow("membership at index 2");
+    }
   });
 
   it("passes payloads on without a copy", () => {
@@ -154,7 +170,8 @@ describe("the codec of Raft batches", () => {
     const endless = encode([plain({ ...bare, term: 2 ** 32 })]);
     expect(() => decodeWireMessages(endless, codec, ends)).toThrow("row of a Raft batch");
     const voters = Array.from({ length: 1_001 }, (_, index) => index + 1);
-    const crowd = { ...part, confState: { ...confState, voters }, bytes: new Uint8Array(0) };
+    const membership = { ...founders, confState: { ...confState, voters } };
+    const crowd = { ...part, membership, bytes: new Uint8Array(0) };
     const snapshot = encode([plain({ type: "snapshot-part", ...envelope, ...crowd })]);
     expect(() => decodeWireMessages(snapshot, codec, ends)).toThrow("1001 replicas");
   });

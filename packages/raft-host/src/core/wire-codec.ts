@@ -19,10 +19,11 @@ import {
   replicaNumber,
   unreachable,
 } from "@stratalog/base";
-import type { AppendMessage, ConfState } from "raft-ts";
+import type { AppendMessage } from "raft-ts";
 import type { Frame, FrameCodec } from "../ports/frame.ts";
 import { ByteReader, ByteWriter, laterMessage, MalformedMessageError } from "./bytes.ts";
 import { entryOf } from "./entry-frames.ts";
+import { readMembership, writeMembership } from "./membership-codec.ts";
 import { NO_FRAMES, type SnapshotPart, type WireMessage } from "./wire-message.ts";
 
 const VERSION = 1;
@@ -30,8 +31,6 @@ const GROUP_MAX = 0xffff_ffff;
 const EPOCH_MAX = 0xffff_ffff;
 /** A frame has four bytes for its term. The core could never exceed a larger one. */
 const TERM_MAX = 0xffff_ffff;
-/** Replicas of one group in a snapshot; no cluster has as many brokers. */
-const REPLICAS_MAX = 1_000;
 
 // The positions in this list are on the wire: append only.
 const TYPES = [
@@ -175,15 +174,8 @@ function readCommit(reader: ByteReader): KnownCommit {
 
 function writeSnapshotPart(writer: ByteWriter, part: SnapshotPart): void {
   writer.varint(part.index).varint(part.snapshotTerm).varint(part.nextOffset);
-  const { voters, learners, votersOutgoing, learnersNext, autoLeave } = part.confState;
-  for (const replicas of [voters, learners, votersOutgoing, learnersNext]) {
-    writer.varint(replicas.length);
-    for (const replica of replicas) writer.varint(replica);
-  }
-  writer
-    .uint8(autoLeave ? 1 : 0)
-    .varint(part.totalBytes)
-    .varint(part.position);
+  writeMembership(writer, part.membership);
+  writer.varint(part.totalBytes).varint(part.position);
   writer.block(part.bytes);
 }
 
@@ -264,24 +256,10 @@ function readMessage(
 
 function readSnapshotPart(reader: ByteReader, envelope: Envelope): SnapshotPart {
   const [index, snapshotTerm, nextOffset] = [reader.varint(), reader.varint(), reader.varint()];
-  const confState: ConfState = {
-    voters: readReplicas(reader),
-    learners: readReplicas(reader),
-    votersOutgoing: readReplicas(reader),
-    learnersNext: readReplicas(reader),
-    autoLeave: readFlag(reader),
-  };
+  const membership = readMembership(reader);
   const [totalBytes, position, bytes] = [reader.varint(), reader.varint(), reader.block()];
-  const part = { index, snapshotTerm, confState, nextOffset, totalBytes, position, bytes };
+  const part = { index, snapshotTerm, membership, nextOffset, totalBytes, position, bytes };
   return { type: "snapshot-part", ...envelope, ...part };
-}
-
-function readReplicas(reader: ByteReader): readonly number[] {
-  const count = reader.varint();
-  if (count > Math.min(reader.remaining, REPLICAS_MAX)) {
-    throw new MalformedMessageError(`${count} replicas`);
-  }
-  return Array.from({ length: count }, () => reader.varint());
 }
 
 function readReplica(reader: ByteReader, broker: BrokerId): number {

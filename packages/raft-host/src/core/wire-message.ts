@@ -1,6 +1,7 @@
 import { type GroupNumber, groupNumber } from "@stratalog/base";
-import type { ConfState, Message, PeerMessage } from "raft-ts";
+import type { Message, PeerMessage } from "raft-ts";
 import type { Frame } from "../ports/frame.ts";
+import type { Membership } from "../ports/membership.ts";
 
 /**
  * Messages of the core that travel in a batch. Forwarded proposals and reads are not used, since
@@ -26,7 +27,7 @@ export interface SnapshotPart {
   readonly term: number;
   readonly index: number;
   readonly snapshotTerm: number;
-  readonly confState: ConfState;
+  readonly membership: Membership;
   readonly nextOffset: number;
   /** Size of the whole snapshot. */
   readonly totalBytes: number;

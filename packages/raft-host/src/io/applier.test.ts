@@ -1,8 +1,9 @@
 import { CodedError } from "@stratalog/base";
 import type { ConfState, Entry, StorageApplyMessage } from "raft-ts";
 import { describe, expect, it } from "vitest";
+import { membershipContext } from "../core/membership-codec.ts";
 import type { Frame } from "../ports/frame.ts";
-import { Applier, Delivery, Memberships } from "./applier.ts";
+import { Applier, Delivery } from "./applier.ts";
 
 const THREE: ConfState = {
   voters: [1, 2, 3],
@@ -21,7 +22,9 @@ const normal = (index: number): Entry => ({ index, term: 1, type: "normal", data
 
 function change(index: number, replica: number): Entry {
   const changes = [{ kind: "add-learner", replica }] as const;
-  return { index, term: 1, type: "conf-change", change: { transition: "auto", changes } };
+  const confState = { ...THREE, learners: [replica] };
+  const context = membershipContext({ confState, index, revision: 1 });
+  return { index, term: 1, type: "conf-change", change: { transition: "auto", changes, context } };
 }
 
 function apply(
@@ -30,26 +33,20 @@ function apply(
   refusal?: Error,
 ): readonly string[] {
   const notes: string[] = [];
-  const memberships = new Memberships(appliedIndex, THREE);
   const applier = new Applier({
-    node: {
-      applyConfChange: ({ changes }) => {
-        notes.push(`change ${changes[0]?.replica}`);
-        return { ...THREE, learners: [changes[0]?.replica ?? 0] };
-      },
-    },
     listener: {
       onCommitted: (frames) => {
         if (refusal !== undefined) throw refusal;
         notes.push(`frames ${frames.map(({ index }) => index).join()}`);
       },
       onRole: () => {},
-      onMembership: ({ index }) => notes.push(`membership ${index}`),
     },
     storage: { frameOf: ({ index }) => frame(index) },
     delivery: new Delivery(appliedIndex),
-    memberships,
-    membershipIndex: appliedIndex,
+    members: { current: { confState: THREE, index: appliedIndex, revision: 1 } },
+    onMembership: ({ confState, index }) => {
+      notes.push(`change ${confState.learners.join()}`, `membership ${index}`);
+    },
     onDelivered: () => {},
   });
   const message: StorageApplyMessage = {
@@ -93,31 +90,5 @@ describe("Applier", () => {
       "change 8",
       "membership 4",
     ]);
-  });
-});
-
-const of = (...voters: number[]): ConfState => {
-  return { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
-};
-
-describe("Memberships", () => {
-  it("answer with the membership as of an index", () => {
-    const memberships = new Memberships(4, of(1));
-    memberships.add(7, of(1, 2));
-    memberships.add(9, of(1, 2, 3));
-    const at = [0, 4, 6, 7, 8, 9, 50].map((index) => memberships.at(index)?.voters.length);
-    expect(at).toEqual([1, 1, 1, 2, 2, 3, 3]);
-  });
-
-  it("keep what a snapshot may still need when they are trimmed", () => {
-    const memberships = new Memberships(0, of(1));
-    memberships.add(7, of(1, 2));
-    memberships.add(9, of(1, 2, 3));
-    memberships.trim(8);
-    expect(memberships.at(8)).toEqual(of(1, 2));
-    memberships.trim(100);
-    expect(memberships.at(100)).toEqual(of(1, 2, 3));
-    memberships.reset(200, of(5));
-    expect(memberships.at(201)).toEqual(of(5));
   });
 });

@@ -1,20 +1,19 @@
-import { assert, CodedError, present } from "@stratalog/base";
-import type { ConfState, RaftNode, StorageApplyMessage } from "raft-ts";
+import { assert, CodedError } from "@stratalog/base";
+import type { StorageApplyMessage } from "raft-ts";
+import { membershipAfter } from "../core/membership-codec.ts";
 import type { Frame } from "../ports/frame.ts";
+import type { Membership } from "../ports/membership.ts";
 import type { GroupListener } from "../ports/raft-group.ts";
 import type { GroupStorage } from "./group-storage.ts";
 import type { GroupFailure } from "./host-options.ts";
 
 export interface ApplierOptions {
-  readonly node: Pick<RaftNode, "applyConfChange">;
   readonly listener: GroupListener;
   readonly storage: Pick<GroupStorage, "frameOf">;
   readonly delivery: Delivery;
-  readonly memberships: Memberships;
-  /**
-   * The index of the membership that the group was opened with: it contains the changes up to here.
-   */
-  readonly membershipIndex: number;
+  readonly members: { readonly current: Membership };
+  /** Makes the membership of a configuration entry effective. */
+  readonly onMembership: (membership: Membership) => void;
   readonly onDelivered: (frame: Frame) => void;
 }
 
@@ -42,7 +41,7 @@ export class Applier {
   }
 
   #apply({ entries }: StorageApplyMessage): void {
-    const { node, listener, storage, delivery, memberships } = this.#options;
+    const { listener, storage, delivery, members } = this.#options;
     let frames: Frame[] = [];
     const tell = (): void => {
       const committed = frames;
@@ -57,14 +56,11 @@ export class Applier {
         frames.push(frame);
       }
       if (entry.type !== "conf-change") continue;
-      // The core returns the entries above the stored commit index again. A change that the
-      // membership contains must not be made twice.
-      if (entry.index <= this.#options.membershipIndex) continue;
+      // After a restart, a snapshot or a copy, the membership may be newer than the entry.
+      if (entry.index <= members.current.index) continue;
       // A new member may need a snapshot at once: the listener must have all frames up to here.
       tell();
-      const confState = node.applyConfChange(entry.change);
-      memberships.add(entry.index, confState);
-      listener.onMembership?.({ confState, index: entry.index });
+      this.#options.onMembership(membershipAfter(entry));
     }
     tell();
   }
@@ -122,52 +118,5 @@ export class Delivery {
     this.#index = snapshot.index;
     this.#nextOffset = snapshot.nextOffset;
     this.#term = snapshot.term;
-  }
-}
-
-interface Membership {
-  /** Index of the entry that made it effective. */
-  readonly index: number;
-  readonly confState: ConfState;
-}
-
-/**
- * The memberships of one group by index. A snapshot carries the membership of its own index, since
- * the replica that installs it then applies the configuration entries above. Ascending by index;
- * never empty. Created by `HostedGroup`.
- */
-export class Memberships {
-  #known: Membership[];
-
-  /** `confState` is valid as of `index`. */
-  constructor(index: number, confState: ConfState) {
-    this.#known = [{ index, confState }];
-  }
-
-  /** The membership in force. */
-  get current(): ConfState {
-    return present(this.#known[this.#known.length - 1], "membership").confState;
-  }
-
-  add(index: number, confState: ConfState): void {
-    this.#known.push({ index, confState });
-  }
-
-  /** A snapshot brought a membership, which replaces all earlier ones. */
-  reset(index: number, confState: ConfState): void {
-    this.#known = [{ index, confState }];
-  }
-
-  /** Drops memberships that no snapshot at `index` or above needs. */
-  trim(index: number): void {
-    const next = this.#known.findIndex((membership) => membership.index > index);
-    const keptFrom = next === -1 ? this.#known.length - 1 : next - 1;
-    if (keptFrom > 0) this.#known = this.#known.slice(keptFrom);
-  }
-
-  /** The membership at an index; the oldest known one for an earlier index. */
-  at(index: number): ConfState | undefined {
-    const found = this.#known.findLast((membership) => membership.index <= index);
-    return (found ?? this.#known[0])?.confState;
   }
 }

@@ -3,6 +3,7 @@ import type { Entry, Message, Snapshot, StorageAppendMessage } from "raft-ts";
 import { snapshotData } from "../core/entry-frames.ts";
 import type { Frame, FrameCodec } from "../ports/frame.ts";
 import type { GroupWrite, LogView, StoredHardState } from "../ports/log-storage.ts";
+import type { Membership } from "../ports/membership.ts";
 import { EntryFramer } from "./entry-framer.ts";
 import type { LogAdapter } from "./log-adapter.ts";
 
@@ -83,6 +84,7 @@ export class GroupStorage {
       hardState: newHardState,
       truncateFrom,
       reset: snapshot === undefined ? undefined : resetTo(snapshot),
+      membership: snapshot === undefined ? undefined : changedMembership(snapshot),
     };
     const goneFrom = snapshot === undefined ? truncateFrom : 1;
     if (goneFrom !== undefined) {
@@ -96,11 +98,15 @@ export class GroupStorage {
 
   /** A write of the commit index, if the stored one is older. No message depends on it. */
   takeCommitWrite(): GroupWrite | undefined {
+    return this.#unstoredCommit === undefined ? undefined : this.takeStateWrite(undefined);
+  }
+
+  /** A write without frames: of a commit index that is not stored yet, and of `membership`. */
+  takeStateWrite(membership: Membership | undefined): GroupWrite {
     const hardState = this.#unstoredCommit;
-    if (hardState === undefined) return undefined;
     this.#unstoredCommit = undefined;
     this.#writes.begin(this.#options.view.lastIndex);
-    return { group: this.#options.group, frames: [], hardState };
+    return { group: this.#options.group, frames: [], hardState, membership };
   }
 
   /** Called when the oldest write is durable. Returns whether that moved the durable index. */
@@ -112,6 +118,12 @@ export class GroupStorage {
     const { term, vote } = this.#options.view.hardState;
     return hardState !== undefined && (hardState.term !== term || hardState.vote !== vote);
   }
+}
+
+/** The founders are never stored, so that a release without membership changes reads the log. */
+function changedMembership({ data }: Snapshot): Membership | undefined {
+  const { membership } = snapshotData(data);
+  return membership.index === 0 ? undefined : membership;
 }
 
 function resetTo({ index, term, data }: Snapshot): GroupWrite["reset"] & object {

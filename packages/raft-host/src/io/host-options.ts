@@ -2,9 +2,11 @@ import type { BrokerId, Clock, GroupNumber, Logger, Random, Timers } from "@stra
 import type { RoleName, SnapshotMessage, Want } from "raft-ts";
 import type { WireMessage } from "../core/wire-message.ts";
 import type { FrameCodec } from "../ports/frame.ts";
-import type { GroupLogStorage } from "../ports/log-storage.ts";
+import type { GroupLogStorage, GroupWrite, LogView } from "../ports/log-storage.ts";
 import type { PeerLink } from "../ports/peer-link.ts";
+import type { AddGroupOptions } from "../ports/raft-group.ts";
 import type { HostedGroup } from "./hosted-group.ts";
+import type { ProposalBudget } from "./leadership.ts";
 
 /** Limits of a Raft host. Bytes count whole frames. */
 export interface HostLimits {
@@ -113,9 +115,27 @@ export interface GroupHost {
   onRole(from: RoleName, to: RoleName): void;
   /** This replica refused a candidate, whose log is shorter or whose term is old. */
   onCandidateRefused(group: HostedGroup): void;
+  /** Hands a write that no message depends on to the storage. */
+  store(group: HostedGroup, write: GroupWrite): void;
+  /** A change took the vote of the leader that this replica follows. */
+  onLeaderDemoted(group: HostedGroup): void;
   isAbsent(replica: number): boolean;
   /** This replica hibernates under its leader. */
   follow(group: HostedGroup): void;
   /** The replica stopped for good; the other groups continue. */
   onFailed(group: HostedGroup, failure: GroupFailure): void;
+}
+
+/** What a host gives a group that it adds. */
+export interface HostedGroupOptions extends AddGroupOptions {
+  readonly host: GroupHost;
+  readonly view: LogView;
+  readonly codec: FrameCodec;
+  readonly limits: HostLimits;
+  readonly budget: ProposalBudget;
+  readonly clock: Clock;
+  readonly electionMs: number;
+  readonly electionTicks: number;
+  readonly heartbeatTicks: number;
+  readonly random: (bound: number) => number;
 }

@@ -7,60 +7,34 @@ import {
   type RaftNode,
   type RoleName,
   type Snapshot,
-  type StorageAppendMessage,
   type Want,
 } from "raft-ts";
 import { snapshotData } from "../core/entry-frames.ts";
 import { isRaftWireMessage, NO_FRAMES } from "../core/wire-message.ts";
-import type { Frame, FrameCodec } from "../ports/frame.ts";
+import type { Frame } from "../ports/frame.ts";
 import type { GroupWrite, LogView } from "../ports/log-storage.ts";
+import type { Membership, MemberStep, WantedMembers } from "../ports/membership.ts";
 import type {
-  AddGroupOptions,
   GroupListener,
   GroupStatus,
   Proposal,
   ProposalResult,
   RaftGroup,
 } from "../ports/raft-group.ts";
-import { Applier, Delivery, Memberships } from "./applier.ts";
-import { createNode } from "./create-node.ts";
+import { Applier, Delivery } from "./applier.ts";
+import { createNode, electionDelayTicks } from "./create-node.ts";
 import { DivergenceError } from "./entry-framer.ts";
 import { GroupStorage, type GroupWork } from "./group-storage.ts";
-import type { GroupFailure, GroupHost, HostLimits } from "./host-options.ts";
-import { Leadership, type ProposalBudget } from "./leadership.ts";
+import type { GroupFailure, HostedGroupOptions } from "./host-options.ts";
+import { Leadership } from "./leadership.ts";
 import { GroupHibernation } from "./liveness/group-hibernation.ts";
 import { StoppedPeers } from "./liveness/stopped-replicas.ts";
 import { LogAdapter } from "./log-adapter.ts";
+import { GroupMembers } from "./membership/group-members.ts";
+import { MemberSteps } from "./membership/member-steps.ts";
 import { ReadRequests } from "./read-requests.ts";
 import { createSnapshot } from "./snapshot-source.ts";
-
-export interface HostedGroupOptions extends AddGroupOptions {
-  readonly host: GroupHost;
-  readonly view: LogView;
-  readonly codec: FrameCodec;
-  readonly limits: HostLimits;
-  readonly budget: ProposalBudget;
-  readonly electionTicks: number;
-  readonly heartbeatTicks: number;
-  readonly random: (bound: number) => number;
-}
-
-interface Turn {
-  readonly messages: readonly Message[];
-  readonly wants: readonly Want[];
-  readonly append: StorageAppendMessage | undefined;
-  /**
-   * The core's state when it made this turn's messages. The core may move on while a snapshot is
-   * being stored.
-   */
-  readonly state: {
-    readonly term: number;
-    readonly role: RoleName;
-    readonly leader: number;
-    readonly commitIndex: number;
-  };
-  truncatedFrom: number | undefined;
-}
+import type { Turn } from "./turns.ts";
 
 /**
  * One Raft group on a host. The host drives it in two steps per turn. `collect` takes the core's
@@ -72,7 +46,7 @@ interface Turn {
 export class HostedGroup implements RaftGroup {
   readonly group: GroupNumber;
   readonly self: number;
-  readonly replicas: readonly number[];
+  readonly members: GroupMembers;
   readonly listener: GroupListener;
   readonly node: RaftNode;
   readonly view: LogView;
@@ -83,9 +57,9 @@ export class HostedGroup implements RaftGroup {
   readonly #reads: ReadRequests;
   readonly #storage: GroupStorage;
   readonly #delivery: Delivery;
-  readonly #memberships: Memberships;
   readonly #leadership: Leadership;
   readonly #applier: Applier;
+  #steps: MemberSteps | undefined;
   #turn: Turn | undefined;
   #isInstalling = false;
   #failure: string | undefined;
@@ -99,7 +73,7 @@ export class HostedGroup implements RaftGroup {
     this.#options = options;
     this.group = group;
     this.self = self;
-    this.replicas = replicas;
+    this.members = new GroupMembers(self, replicas, view.membership);
     this.listener = listener;
     this.view = view;
     this.#reads = new ReadRequests(limits.readCountMax);
@@ -108,30 +82,27 @@ export class HostedGroup implements RaftGroup {
       appliedIndex >= view.firstIndex - 1,
       () => `group ${group}: the log starts at ${view.firstIndex}, after unapplied entries`,
     );
-    const voters = { voters: replicas, learners: [], votersOutgoing: [], learnersNext: [] };
-    const confState = options.confState ?? { ...voters, autoLeave: false };
-    this.#memberships = new Memberships(appliedIndex, confState);
     const snapshot = (): Snapshot | "pending" => this.#createSnapshot();
-    this.#adapter = new LogAdapter({ view, confState, appliedIndex, snapshot });
+    this.#adapter = new LogAdapter({ view, membership: this.membership, snapshot });
     this.#storage = new GroupStorage({ group, view, codec, adapter: this.#adapter });
-    const node = createNode(options, this.#adapter);
+    const node = createNode(options, this.#adapter, this.members);
     this.node = node;
     this.#leadership = new Leadership({ group, node, view, codec, budget: options.budget });
     this.#applier = new Applier({
-      node,
       listener,
       storage: this.#storage,
       delivery: this.#delivery,
-      memberships: this.#memberships,
-      membershipIndex: appliedIndex,
+      members: this.members,
+      onMembership: (membership) => this.#applyMembership(membership),
       onDelivered: (frame) => this.#leadership.settle(frame),
     });
     this.hibernation = new GroupHibernation({
       self,
       node,
       storage: this.#storage,
-      memberships: this.#memberships,
-      isAbsent: (id) => options.host.isAbsent(id) || this.stoppedPeers.has(id),
+      members: this.members,
+      isChanging: () => this.#steps?.isUnderWay === true,
+      isAbsent: (id) => this.isAbsent(id),
     });
     this.#term = node.term;
   }
@@ -168,6 +139,10 @@ export class HostedGroup implements RaftGroup {
     return this.#leadership.isHeld && this.#delivery.term === this.#leadership.term;
   }
 
+  get membership(): Membership {
+    return this.members.current;
+  }
+
   get hasFailed(): boolean {
     return this.#failure !== undefined;
   }
@@ -192,8 +167,20 @@ export class HostedGroup implements RaftGroup {
     return this.#reads.add((context) => this.node.readIndex(context).accepted);
   }
 
+  stepTowards(wanted: WantedMembers): MemberStep {
+    if (!this.#leadership.isHeld) return { type: "not-leader" };
+    this.#options.host.markDirty(this);
+    this.#steps ??= new MemberSteps(this, this.#options);
+    return this.#steps.take(wanted);
+  }
+
+  /** Whether another replica has stopped, or its host cannot be reached. */
+  isAbsent(replica: number): boolean {
+    return this.#options.host.isAbsent(replica) || this.stoppedPeers.has(replica);
+  }
+
   transferLeadership(to: number): void {
-    if (!this.#leadership.isHeld) return;
+    if (!this.#leadership.isHeld || !this.membership.confState.voters.includes(to)) return;
     this.node.transferLeadership(to);
     this.#options.host.markDirty(this);
   }
@@ -205,7 +192,7 @@ export class HostedGroup implements RaftGroup {
       nextOffset: this.nextOffset,
       durableIndex: this.#storage.durableIndex,
       failure: this.#failure,
-      stoppedReplicas: this.stoppedPeers.list(),
+      stoppedReplicas: this.members.others.filter((id) => this.stoppedPeers.has(id)),
     };
   }
 
@@ -308,7 +295,8 @@ export class HostedGroup implements RaftGroup {
   /** Takes the frames that were read from disk for the core. */
   acceptFetched(reader: Want["for"], frames: readonly Frame[] | "compacted"): void {
     if (this.#failure !== undefined) return;
-    const current = frames === "compacted" ? [] : frames.filter((frame) => this.#isCurrent(frame));
+    const isCurrent = ({ index, term }: Frame): boolean => this.view.term(index) === term;
+    const current = frames === "compacted" ? [] : frames.filter(isCurrent);
     // A truncation during the read leaves a valid prefix, or nothing.
     if (current.length > 0 && current.length === frames.length) this.#adapter.keep(reader, current);
     this.node.entriesAvailable(reader);
@@ -327,21 +315,31 @@ export class HostedGroup implements RaftGroup {
   /** Ends the leadership and rejects all pending reads. */
   close(): void {
     this.#leadership.end();
+    this.#steps = undefined;
     this.#reads.rejectAll();
   }
 
-  #isCurrent(frame: Frame): boolean {
-    return frame.index <= this.view.lastIndex && this.view.term(frame.index) === frame.term;
+  /** Nothing waits for the write: until it is durable, a restart applies the entry again. */
+  #applyMembership(membership: Membership): void {
+    const { node, members } = this;
+    const { host, electionTicks } = this.#options;
+    const followsVoter = node.role === "follower" && members.isVoter(node.leader);
+    members.apply(membership);
+    node.applyConfState(membership.confState);
+    node.setRandomizedElectionTimeout(electionTicks + electionDelayTicks(this.#options, members));
+    this.stoppedPeers.retain(members.others);
+    host.store(this, this.#storage.takeStateWrite(membership));
+    if (followsVoter && !members.isVoter(node.leader)) host.onLeaderDemoted(this);
   }
 
   /** Hands a snapshot to the listener; false while the listener stores it. */
   #install(snapshot: Snapshot): boolean {
     const { index, term } = snapshot;
-    const { bytes, nextOffset } = snapshotData(snapshot.data);
+    const { bytes, nextOffset, membership } = snapshotData(snapshot.data);
+    this.members.install(membership);
     if (index <= this.#delivery.index) return true;
     const stored = this.listener.onSnapshot?.({ index, term, data: bytes, nextOffset });
     this.#delivery.jump({ index, term, nextOffset });
-    this.#memberships.reset(index, snapshot.confState);
     if (!(stored instanceof Promise)) return true;
     this.#isInstalling = true;
     stored.then(
@@ -383,15 +381,15 @@ export class HostedGroup implements RaftGroup {
   }
 
   #createSnapshot(): Snapshot | "pending" {
-    const { view, listener } = this;
+    const { view, listener, membership } = this;
     if (this.#options.host.wasTooLarge(this.group)) return "pending";
     return createSnapshot({
       view,
       listener,
       log: this.#adapter,
       delivery: this.#delivery,
-      memberships: this.#memberships,
-      fetchFirst: (index) => {
+      membership,
+      fetch: (index) => {
         const want = { for: this.self, from: index, to: index + 1, maxBytes: 1 };
         this.#options.host.fetch(this, want);
       },

@@ -1,4 +1,5 @@
 import type { BrokerId, Clock, GroupNumber } from "@stratalog/base";
+import type { VoteRequest } from "raft-ts";
 import { frameIn } from "../core/entry-frames.ts";
 import type { HostLimits } from "./host-options.ts";
 import { decodeWireMessages } from "../core/wire-codec.ts";
@@ -71,10 +72,11 @@ export class Inbox {
       return;
     }
     if (hosted.stoppedPeers.wasSentBeforeStop(message.from, this.#nowMs)) return;
+    if (message.type === "pre-vote-request" && isOfFormerVoter(hosted, message)) return;
     if (hibernates === true && hosted.hibernation.isRepeatedAgreement(message)) return;
     if (message.type === "snapshot-part") {
       const whole = this.#snapshots.add(group, message);
-      if (whole !== undefined) hosted.receive(whole);
+      if (whole !== undefined) hosted.receive(hosted.members.withNewest(whole));
     } else {
       const isRefused =
         message.type === "append" &&
@@ -92,4 +94,16 @@ export class Inbox {
     if (message.type === "heartbeat") hosted.hibernation.handleRequest();
     else this.#options.hibernation.agree(hosted, message.from);
   }
+}
+
+/**
+ * A replica that missed its removal campaigns until its broker deletes it. It must neither wake the
+ * group nor delay its elections. A candidate that is no voter here may also be ahead of this
+ * replica, so it is ignored only when it lacks a committed entry.
+ */
+function isOfFormerVoter({ members, node, view }: HostedGroup, request: VoteRequest): boolean {
+  if (members.isVoter(request.from)) return false;
+  const appliedTerm = view.term(node.appliedIndex);
+  const isOfOlderTerm = typeof appliedTerm === "number" && request.lastTerm < appliedTerm;
+  return isOfOlderTerm || request.lastIndex < node.appliedIndex;
 }

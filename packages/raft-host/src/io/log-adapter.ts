@@ -1,8 +1,9 @@
 import { assert, type GroupNumber } from "@stratalog/base";
-import type { ConfState, Entry, InitialState, LogStorage, Snapshot, Want } from "raft-ts";
+import type { Entry, InitialState, LogStorage, Snapshot, Want } from "raft-ts";
 import { entryOf } from "../core/entry-frames.ts";
 import type { Frame } from "../ports/frame.ts";
 import type { LogView } from "../ports/log-storage.ts";
+import type { Membership } from "../ports/membership.ts";
 
 /**
  * For whom frames are fetched: for a follower, by its replica number, or to apply them here.
@@ -11,9 +12,8 @@ export type FrameReader = number | "apply";
 
 export interface LogAdapterOptions {
   readonly view: LogView;
-  readonly confState: ConfState;
-  /** The index at which `confState` is valid. */
-  readonly appliedIndex: number;
+  /** The membership that the replica starts with. */
+  readonly membership: Membership;
   readonly snapshot: () => Snapshot | "pending";
 }
 
@@ -38,13 +38,9 @@ export class LogAdapter implements LogStorage {
     // The commit index is stored without a sync of its own. So it may be below the log's start, or
     // above the end that survived a crash.
     const clamped = Math.min(Math.max(commit, firstIndex - 1), lastIndex);
-    const { confState, appliedIndex } = this.#options;
-    const configurationIndexes = this.#view.configIndexes?.filter((index) => index > appliedIndex);
-    return {
-      hardState: { term, vote, commit: clamped },
-      confState,
-      ...(configurationIndexes !== undefined && { configurationIndexes }),
-    };
+    const { confState, index } = this.#options.membership;
+    const configurationIndexes = this.#view.configIndexes.filter((each) => each > index);
+    return { hardState: { term, vote, commit: clamped }, confState, configurationIndexes };
   }
 
   firstIndex(): number {

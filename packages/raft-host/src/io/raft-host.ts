@@ -94,7 +94,6 @@ export class RaftHost {
       clock,
       timers,
       random: options.random,
-      peers,
       group: (group) => this.#groups.get(group),
       markDirty: (group) => this.#markDirty(group),
     });
@@ -122,7 +121,7 @@ export class RaftHost {
       elections: this.#elections,
       markDirty: (group) => this.#markDirty(group),
       takesRecords: options.takesRecords ?? (() => true),
-      onStray: (message) => this.#stopped.answer(message),
+      onStray: (message) => this.#stopped.answer(message, this.#groups.get(message.group)?.self),
     });
     const stallMs = Math.max(this.#electionMs() / 3, this.#tickMs * 4);
     const onTick = (): void => this.#tick();
@@ -165,6 +164,8 @@ export class RaftHost {
       codec: this.#options.codec,
       limits: this.#limits,
       budget: this.#budget,
+      clock: this.#options.clock,
+      electionMs: this.#electionMs(),
       electionTicks: this.#electionTicks(),
       heartbeatTicks: this.#heartbeatTicks(),
       random: (bound) => this.#options.random.below(bound),
@@ -173,7 +174,7 @@ export class RaftHost {
     this.#stopped.drop(group);
     this.#hibernation.add(hosted);
     this.#markDirty(hosted);
-    this.#elections.handleAdded(options);
+    this.#elections.handleAdded(hosted, options);
     return hosted;
   }
 
@@ -271,7 +272,11 @@ export class RaftHost {
 
   #groupHost(): GroupHost {
     return {
-      isAbsent: (replica) => !this.#options.peers.isUp(replicaIdentity(replica).brokerId),
+      isAbsent: (replica) => !this.#reaches(replicaIdentity(replica).brokerId),
+      store: (group, write) => {
+        if (this.#groups.get(group.group) === group) this.#turns.writeStates([[group, write]]);
+      },
+      onLeaderDemoted: (group) => this.#elections.handleStopped(group, group.node.leader),
       follow: (group) => this.#hibernation.follow(group),
       onRole: (from, to) => this.#elections.handleRole(from, to),
       onCandidateRefused: (group) => this.#elections.handleRefused(group),
@@ -286,7 +291,7 @@ export class RaftHost {
         this.#options.logger.error({ group: group.group, ...failure }, "stopped a replica");
         this.#elections.drop(group.group);
         this.#hibernation.drop(group);
-        this.#stopped.add(group.group, group.self, group.hibernation.others);
+        this.#stopped.add(group.group, group.self, group.members.others);
         this.#options.onGroupFailed?.(group.group, failure);
       },
     };
@@ -310,12 +315,17 @@ export class RaftHost {
       const write = group.takeCommitWrite();
       if (write !== undefined) commits.push([group, write]);
     }
-    if (isCommitTick) this.#turns.writeCommits(commits);
+    if (isCommitTick) this.#turns.writeStates(commits);
+  }
+
+  /** Another member on this broker is an earlier epoch of the replica here, and dead for good. */
+  #reaches(broker: BrokerId): boolean {
+    return broker !== this.#options.brokerId && this.#options.peers.isUp(broker);
   }
 
   #send(to: number, message: WireMessage): void {
     const { brokerId } = replicaIdentity(to);
-    if (this.#options.peers.isUp(brokerId)) this.#outbox.add(brokerId, message);
+    if (this.#reaches(brokerId)) this.#outbox.add(brokerId, message);
     else this.#handleUndelivered(brokerId, message);
   }
 

@@ -1,51 +1,64 @@
-import type { LogStorage, Snapshot } from "raft-ts";
-import { frameIn, SnapshotData } from "../core/entry-frames.ts";
+import type { Entry, LogStorage, Snapshot } from "raft-ts";
+import { frameIn, snapshotAt } from "../core/entry-frames.ts";
+import { membershipAfter } from "../core/membership-codec.ts";
 import type { LogView } from "../ports/log-storage.ts";
+import type { Membership } from "../ports/membership.ts";
 import type { GroupListener } from "../ports/raft-group.ts";
-import type { Delivery, Memberships } from "./applier.ts";
+import type { Delivery } from "./applier.ts";
 
 export interface SnapshotSource {
   readonly view: LogView;
   readonly log: LogStorage;
   readonly listener: GroupListener;
   readonly delivery: Delivery;
-  readonly memberships: Memberships;
-  /** Fetches the log's first frame, which is not in memory. */
-  readonly fetchFirst: (index: number) => void;
+  /** The membership in force. */
+  readonly membership: Membership;
+  /** Fetches a frame that is not in memory. */
+  readonly fetch: (index: number) => void;
 }
 
 /**
  * A snapshot for a follower whose next entries are no longer in the log. For a state machine it
  * holds the state as of the last delivered frame. For a plain log it marks this log's start, where
- * the follower begins.
+ * the follower begins. Both carry the newest membership: the follower may have joined after the
+ * snapshot's index, and the core sends no snapshot to a replica that is no member in it.
  */
 export function createSnapshot(source: SnapshotSource): Snapshot | "pending" {
-  const { view, listener, delivery, memberships } = source;
-  memberships.trim(view.firstIndex - 1);
-  if (listener.createSnapshot !== undefined) {
-    const { index } = delivery;
-    const [term, confState] = [view.term(index), memberships.at(index)];
-    if (typeof term !== "number" || confState === undefined) return "pending";
-    const data = new SnapshotData(listener.createSnapshot(), delivery.nextOffset);
-    return { index, term, confState, data };
-  }
-  const index = view.firstIndex - 1;
-  const [term, confState] = [view.term(index), memberships.at(index)];
-  const nextOffset = firstOffset(source);
-  if (typeof term !== "number" || confState === undefined || nextOffset === undefined) {
+  const { view, listener, delivery } = source;
+  const isPlainLog = listener.createSnapshot === undefined;
+  const index = isPlainLog ? view.firstIndex - 1 : delivery.index;
+  const nextOffset = isPlainLog ? firstOffset(source) : delivery.nextOffset;
+  const [term, membership] = [view.term(index), membershipThrough(source, index)];
+  if (typeof term !== "number" || membership === undefined || nextOffset === undefined) {
     return "pending";
   }
-  const bytes = listener.describeLogStart?.(nextOffset) ?? new Uint8Array(0);
-  return { index, term, confState, data: new SnapshotData(bytes, nextOffset) };
+  const bytes =
+    listener.createSnapshot?.() ?? listener.describeLogStart?.(nextOffset) ?? new Uint8Array(0);
+  return snapshotAt(index, term, { bytes, nextOffset, membership });
+}
+
+/**
+ * A membership with all changes up to `index`; undefined while it is being fetched. After a crash
+ * the listener's state may be ahead of the membership in force.
+ */
+function membershipThrough(source: SnapshotSource, index: number): Membership | undefined {
+  const configIndex = source.view.configIndexes.findLast((each) => each <= index) ?? 0;
+  if (configIndex <= source.membership.index) return source.membership;
+  const entry = entryAt(source, configIndex);
+  return entry?.type === "conf-change" ? membershipAfter(entry) : undefined;
 }
 
 /** Offset at which the log begins; undefined while its first frame is being fetched. */
-function firstOffset({ view, log, fetchFirst }: SnapshotSource): number | undefined {
-  const { firstIndex, lastIndex } = view;
-  if (firstIndex > lastIndex) return view.nextOffset;
-  const entries = log.entries(firstIndex, firstIndex + 1, 1);
-  const first = typeof entries === "string" ? undefined : entries[0];
-  const frame = first === undefined ? undefined : frameIn(first);
-  if (frame === undefined) fetchFirst(firstIndex);
-  return frame?.baseOffset;
+function firstOffset(source: SnapshotSource): number | undefined {
+  const { firstIndex, lastIndex, nextOffset } = source.view;
+  if (firstIndex > lastIndex) return nextOffset;
+  const first = entryAt(source, firstIndex);
+  return first === undefined ? undefined : frameIn(first)?.baseOffset;
+}
+
+function entryAt({ log, fetch }: SnapshotSource, index: number): Entry | undefined {
+  const entries = log.entries(index, index + 1, 1);
+  const entry = typeof entries === "string" ? undefined : entries[0];
+  if (entry === undefined) fetch(index);
+  return entry;
 }

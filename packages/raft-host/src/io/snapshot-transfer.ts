@@ -1,6 +1,6 @@
 import { type BrokerId, type GroupNumber, replicaIdentity } from "@stratalog/base";
 import type { SnapshotMessage } from "raft-ts";
-import { snapshotData, SnapshotData } from "../core/entry-frames.ts";
+import { snapshotAt, snapshotData } from "../core/entry-frames.ts";
 import { encodeWireMessages } from "../core/wire-codec.ts";
 import { NO_FRAMES, type SnapshotPart } from "../core/wire-message.ts";
 import type { FrameCodec } from "../ports/frame.ts";
@@ -83,9 +83,9 @@ export class SnapshotSender {
       term,
       index: snapshot.index,
       snapshotTerm: snapshot.term,
-      confState: snapshot.confState,
+      membership: data.membership,
       nextOffset: data.nextOffset,
-      totalBytes: data.byteLength,
+      totalBytes: data.bytes.length,
       position,
       bytes,
     };
@@ -180,13 +180,7 @@ function toMessage({ first, pieces, receivedBytes }: Assembly): SnapshotMessage 
     bytes.set(piece, position);
     position += piece.length;
   }
-  const { from, to, term, index, snapshotTerm, confState, nextOffset } = first;
-  const data = new SnapshotData(bytes, nextOffset);
-  return {
-    type: "snapshot",
-    from,
-    to,
-    term,
-    snapshot: { index, term: snapshotTerm, confState, data },
-  };
+  const { from, to, term, index, snapshotTerm, membership, nextOffset } = first;
+  const snapshot = snapshotAt(index, snapshotTerm, { bytes, nextOffset, membership });
+  return { type: "snapshot", from, to, term, snapshot };
 }

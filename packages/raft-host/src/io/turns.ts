@@ -1,9 +1,27 @@
 import type { Timers } from "@stratalog/base";
-import type { Message } from "raft-ts";
+import type { Message, RoleName, StorageAppendMessage, Want } from "raft-ts";
 import type { GroupWrite, GroupLogStorage } from "../ports/log-storage.ts";
 import type { HostedGroup } from "./hosted-group.ts";
 import type { Outbox } from "./outbox.ts";
 import { WriteBatches } from "./write-batches.ts";
+
+/** One group's work of a turn, between its `collect` and its `finish`. */
+export interface Turn {
+  readonly messages: readonly Message[];
+  readonly wants: readonly Want[];
+  readonly append: StorageAppendMessage | undefined;
+  /**
+   * The core's state when it made this turn's messages. The core may move on while a snapshot is
+   * being stored.
+   */
+  readonly state: {
+    readonly term: number;
+    readonly role: RoleName;
+    readonly leader: number;
+    readonly commitIndex: number;
+  };
+  truncatedFrom: number | undefined;
+}
 
 export interface TurnsOptions {
   readonly storage: GroupLogStorage;
@@ -57,9 +75,9 @@ export class Turns {
     this.#options.timers.endOfTurn(() => this.#drain());
   }
 
-  /** Stores commit indexes that changed without any other write of their groups. */
-  writeCommits(commits: Iterable<readonly [HostedGroup, GroupWrite]>): void {
-    for (const [group, write] of commits) this.#batches.add(group, write, []);
+  /** Stores state that no message depends on: commit indexes and memberships. */
+  writeStates(states: Iterable<readonly [HostedGroup, GroupWrite]>): void {
+    for (const [group, write] of states) this.#batches.add(group, write, []);
     this.#batches.write();
   }
 

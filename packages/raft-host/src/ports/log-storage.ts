@@ -1,5 +1,6 @@
 import type { GroupNumber } from "@stratalog/base";
 import type { Frame } from "./frame.ts";
+import type { Membership } from "./membership.ts";
 
 /**
  * What a replica must remember across restarts besides its log. `commit` is a hint, clamped to the
@@ -21,7 +22,7 @@ export interface LogReset {
 
 /**
  * One group's storage request of a turn. Applied in the order reset, truncateFrom, frames,
- * hardState.
+ * hardState, membership. A crash keeps all of it or nothing.
  */
 export interface GroupWrite {
   readonly group: GroupNumber;
@@ -32,6 +33,8 @@ export interface GroupWrite {
   /** Contiguous; the first frame follows the log's last one. */
   readonly frames: readonly Frame[];
   readonly hardState?: StoredHardState | undefined;
+  /** Replaces the stored membership. */
+  readonly membership?: Membership | undefined;
 }
 
 /**
@@ -64,11 +67,13 @@ export interface LogView {
   readonly nextOffset: number;
   /** Term at an index in [firstIndex - 1, lastIndex], from memory; never reads the disk. */
   term(index: number): number | "compacted" | "unavailable";
+  /** The membership that was written last; undefined when the group's members never changed. */
+  readonly membership: Membership | undefined;
   /**
-   * Ascending indexes of the configuration frames in the log, if the storage keeps them. Without
-   * them a replica campaigns only after it has applied all entries that it knows to be committed.
+   * Ascending indexes of the configuration frames in the log. A storage drops such a frame with a
+   * prefix of the log only after a membership of that index or above is durable.
    */
-  readonly configIndexes?: readonly number[];
+  readonly configIndexes: readonly number[];
   /**
    * Frames [from, to) from memory: at least one, and more up to `maxBytes`. "pending" when they
    * must be fetched. The result may stop short where memory ends.

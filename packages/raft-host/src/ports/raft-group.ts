@@ -1,6 +1,7 @@
 import type { GroupNumber } from "@stratalog/base";
-import type { ConfState, ReplicaId, RoleName, Status } from "raft-ts";
+import type { ReplicaId, RoleName, Status } from "raft-ts";
 import type { Frame } from "./frame.ts";
+import type { Membership, MemberStep, WantedMembers } from "./membership.ts";
 
 /** A replica's role in its group, and the leader that it knows. */
 export interface GroupRole {
@@ -60,13 +61,14 @@ export interface GroupListener {
    * the records below. Its listener gets it as the data of the snapshot. Default: empty.
    */
   describeLogStart?(nextOffset: number): Uint8Array;
-  /** A membership change took effect. Store it before `index` counts as applied. */
-  onMembership?(state: { readonly confState: ConfState; readonly index: number }): void;
 }
 
 export interface AddGroupOptions {
   readonly group: GroupNumber;
-  /** Voters in their configured order; the first is preferred. `confState` overrides them. */
+  /**
+   * The founders: the voters at index 0, the preferred one first. A replica that joins later is not
+   * among them. A membership that is stored with the log overrides them.
+   */
   readonly replicas: readonly ReplicaId[];
   readonly self: ReplicaId;
   /**
@@ -88,8 +90,6 @@ export interface AddGroupOptions {
    * followers serve no reads. Default true.
    */
   readonly announceCommits?: boolean;
-  /** Membership as of `appliedIndex`, if it ever changed. */
-  readonly confState?: ConfState;
 }
 
 /** An entry to replicate. */
@@ -156,7 +156,17 @@ export interface RaftGroup extends Replication {
   readonly group: GroupNumber;
   readonly commitIndex: number;
   readonly lastIndex: number;
-  /** Asks a follower to take over; does nothing when this replica does not lead. */
+  /** The membership in force at this replica. */
+  readonly membership: Membership;
+  /**
+   * Takes at most one safe step towards the wanted replicas. Call it on the leader several times
+   * per election timeout until it returns "settled"; the group does not hibernate meanwhile.
+   */
+  stepTowards(wanted: WantedMembers): MemberStep;
+  /**
+   * Asks a voter to take over. Does nothing when this replica does not lead, or when `to` is a
+   * learner or about to become one.
+   */
   transferLeadership(to: ReplicaId): void;
   status(): GroupStatus;
 }

@@ -15,6 +15,7 @@ export {
   encodeResponse,
 } from "../core/call-codec.ts";
 export { encodeConfChange } from "../core/entry-frames.ts";
+export { membershipContext } from "../core/membership-codec.ts";
 export { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
 export { MessageAssembler, MessageBatch } from "../core/message-framing.ts";
 export { RIG_BROKERS, RIG_HOST, TcpRig } from "./tcp-rig.ts";

@@ -1,4 +1,5 @@
 import { assert, type GroupNumber, groupNumber } from "@stratalog/base";
+import { EMPTY_CONF_STATE } from "raft-ts";
 import { encodeConfChange } from "../core/entry-frames.ts";
 import type { Frame, FrameCodec, FrameKind } from "../ports/frame.ts";
 import type { GroupWrite, GroupLogStorage, LogView } from "../ports/log-storage.ts";
@@ -145,6 +146,7 @@ export function logStorageContract(create: () => Promise<LogStorageRig>): readon
     scenario("a reset leaves nothing of the log, and what follows it is one write", reset),
     scenario("a restart finds frames, terms and the hard state", restart),
     scenario("a restart finds truncations and resets", restartAfterCuts),
+    scenario("a restart finds the last membership and the configuration frames", memberships),
   ];
 }
 
@@ -308,4 +310,20 @@ const restartAfterCuts: Scenario = async (scene) => {
   assert(cut.nextOffset === 0, `the records are gone, not at offset ${cut.nextOffset}`);
   assert(replaced.firstIndex === 10 && replaced.lastIndex === 9, "nothing before the reset");
   assert(replaced.nextOffset === 20 && replaced.term(9) === 3, "its place is remembered");
+};
+
+const memberships: Scenario = async (scene) => {
+  await scene.append(["noop", "config", "data", "config"], 1);
+  const confState = { ...EMPTY_CONF_STATE, voters: [3, 1] };
+  for (const index of [2, 9]) {
+    scene.write({ group: GROUP, frames: [], membership: { confState, index, revision: 5 } });
+    assert(scene.view().membership?.index === index, "a membership is visible at once");
+  }
+  await scene.durable();
+  await scene.rig.restart();
+  const { membership, configIndexes } = scene.view();
+  assert(membership?.index === 9 && membership.revision === 5, "also one above the log's end");
+  assert(membership.confState.voters.join() === "3,1", "the voters keep their order");
+  assert(configIndexes.join() === "2,4", `configuration frames at ${configIndexes.join()}`);
+  assert(scene.view(OTHER).membership === undefined, "a group that never changed has none");
 };

@@ -87,10 +87,23 @@ export class MemoryLogStorage implements GroupLogStorage {
     for (let count = this.#pending.length; count > 0; count--) this.completeNext();
   }
 
-  /** Drops every frame up to `index`, durably, as after a snapshot. */
+  /**
+   * Drops the frames up to `index`, durably, as after a snapshot. Stops before a configuration frame
+   * whose membership is not durable.
+   */
   dropPrefix(group: GroupNumber, index: number): void {
-    this.durableLog(group).dropPrefix(index);
-    this.visibleLog(group).dropPrefix(index);
+    const durable = this.durableLog(group);
+    const kept = durable.configIndexes.filter((each) => each > (durable.membership?.index ?? 0));
+    const lastDropped = Math.min(index + 1, ...kept) - 1;
+    if (lastDropped < durable.firstIndex) return;
+    durable.dropPrefix(lastDropped);
+    this.visibleLog(group).dropPrefix(lastDropped);
+  }
+
+  /** Deletes a log that has no pending write, durably. */
+  dropGroup(group: GroupNumber): void {
+    this.#durable.delete(group);
+    this.#visible.delete(group);
   }
 
   /** Ends this run. The first `survivors` of the pending writes reached the disk. */
@@ -119,6 +132,14 @@ class MemoryLogView implements LogView {
 
   get hardState(): LogView["hardState"] {
     return this.#log.hardState;
+  }
+
+  get membership(): LogView["membership"] {
+    return this.#log.membership;
+  }
+
+  get configIndexes(): readonly number[] {
+    return this.#log.configIndexes;
   }
 
   get firstIndex(): number {

@@ -1,6 +1,7 @@
 import { assert } from "@stratalog/base";
 import type { Frame } from "../ports/frame.ts";
 import type { GroupWrite, StoredHardState } from "../ports/log-storage.ts";
+import type { Membership } from "../ports/membership.ts";
 
 /**
  * One group's log and hard state as plain memory. Checks that writes leave no gap in index or
@@ -9,6 +10,7 @@ import type { GroupWrite, StoredHardState } from "../ports/log-storage.ts";
 export class MemoryLog {
   hardState: StoredHardState = { term: 0, vote: 0, commit: 0 };
   frames: Frame[] = [];
+  membership: Membership | undefined;
   #baseIndex = 0;
   #baseTerm = 0;
   #baseOffset = 0;
@@ -24,6 +26,10 @@ export class MemoryLog {
   get nextOffset(): number {
     const last = this.frames[this.frames.length - 1];
     return last === undefined ? this.#baseOffset : last.baseOffset + last.span;
+  }
+
+  get configIndexes(): readonly number[] {
+    return this.frames.filter(({ kind }) => kind === "config").map(({ index }) => index);
   }
 
   frame(index: number): Frame | undefined {
@@ -57,6 +63,7 @@ export class MemoryLog {
       assert(write.hardState.term >= this.hardState.term, "a stored term never goes back");
       this.hardState = write.hardState;
     }
+    this.membership = write.membership ?? this.membership;
   }
 
   /** Drops every frame up to `index`. */
@@ -72,6 +79,7 @@ export class MemoryLog {
   copy(): MemoryLog {
     const copy = new MemoryLog();
     copy.hardState = this.hardState;
+    copy.membership = this.membership;
     copy.frames = [...this.frames];
     copy.#baseIndex = this.#baseIndex;
     copy.#baseTerm = this.#baseTerm;

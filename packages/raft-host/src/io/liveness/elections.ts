@@ -8,7 +8,6 @@ import {
 } from "@stratalog/base";
 import type { RoleName } from "raft-ts";
 import type { RaftWireMessage } from "../../core/wire-message.ts";
-import type { PeerLink } from "../../ports/peer-link.ts";
 import type { AddGroupOptions } from "../../ports/raft-group.ts";
 import { CampaignSchedule } from "./campaign-schedule.ts";
 import type { HostedGroup } from "../hosted-group.ts";
@@ -17,7 +16,6 @@ export interface ElectionsOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  readonly peers: PeerLink;
   readonly group: (group: GroupNumber) => HostedGroup | undefined;
   readonly markDirty: (group: HostedGroup) => void;
 }
@@ -86,10 +84,11 @@ export class Elections {
     });
   }
 
-  handleAdded({ group, replicas, priority, campaignAtOnce }: AddGroupOptions): void {
-    if (campaignAtOnce === true || replicas.length === 1) {
+  handleAdded({ group, self, members }: HostedGroup, options: AddGroupOptions): void {
+    if (!members.isVoter(self)) return;
+    if (options.campaignAtOnce === true || members.candidates.length === 1) {
       this.#schedule.plan(group, 0);
-    } else if (priority === "preferred") {
+    } else if (options.priority === "preferred") {
       const spreadMs = this.#options.random.below(PREFERRED_SPREAD_MS);
       this.#schedule.plan(group, PREFERRED_START_MS + spreadMs);
     }
@@ -116,9 +115,7 @@ export class Elections {
     }
   }
 
-  /**
-   * A host reported that its replica stopped. If that replica led, the group needs a new leader.
-   */
+  /** A replica stopped or lost its vote. If it led, the group needs a new leader. */
   handleStopped(hosted: HostedGroup, replica: number): void {
     if (hosted.node.leader !== replica) return;
     hosted.node.forgetLeader();
@@ -196,13 +193,8 @@ export class Elections {
 
   /** This replica's position among the live ones, in the configured order. */
   #rankWithout(hosted: HostedGroup, isDead: (replica: number) => boolean): number {
-    const { replicas, self, stoppedPeers } = hosted;
-    const { peers } = this.#options;
-    const isLive = (replica: number): boolean => {
-      if (replica === self) return true;
-      if (isDead(replica) || stoppedPeers.has(replica)) return false;
-      return peers.isUp(replicaIdentity(replica).brokerId);
-    };
-    return Math.max(0, replicas.filter(isLive).indexOf(self));
+    const { members, self } = hosted;
+    const isLive = (id: number): boolean => id === self || !(isDead(id) || hosted.isAbsent(id));
+    return Math.max(0, members.candidates.filter(isLive).indexOf(self));
   }
 }

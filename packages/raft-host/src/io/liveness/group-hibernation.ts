@@ -1,13 +1,15 @@
 import type { RaftNode } from "raft-ts";
 import type { RaftWireMessage, WireMessage } from "../../core/wire-message.ts";
 import type { GroupStorage } from "../group-storage.ts";
-import type { Memberships } from "../applier.ts";
+import type { GroupMembers } from "../membership/group-members.ts";
 
 export interface GroupHibernationOptions {
   readonly self: number;
   readonly node: RaftNode;
   readonly storage: GroupStorage;
-  readonly memberships: Memberships;
+  readonly members: GroupMembers;
+  /** Whether this leader is on the way to other members. */
+  readonly isChanging: () => boolean;
   /** Whether the replica's host cannot be reached. */
   readonly isAbsent: (replica: number) => boolean;
 }
@@ -31,14 +33,14 @@ export class GroupHibernation {
 
   /** No work is pending here, nor, on a leader, at the followers that can be reached. */
   get isSettled(): boolean {
-    const { node, storage, isAbsent } = this.#options;
-    return storage.isIdle && !node.hasReady() && node.isSettled(isAbsent);
+    const { node, storage, isAbsent, isChanging } = this.#options;
+    return storage.isIdle && !node.hasReady() && node.isSettled(isAbsent) && !isChanging();
   }
 
   /** A leader without other members hibernates as soon as no work is pending. */
   get mayHibernateAlone(): boolean {
-    const { self, node, memberships } = this.#options;
-    const { voters, learners, votersOutgoing } = memberships.current;
+    const { self, node, members } = this.#options;
+    const { voters, learners, votersOutgoing } = members.current.confState;
     if (voters.length !== 1 || voters[0] !== self) return false;
     if (learners.length > 0 || votersOutgoing.length > 0) return false;
     return node.role === "leader" && this.isSettled;
@@ -67,14 +69,14 @@ export class GroupHibernation {
    * reached have agreed, undefined before. Never hibernates without a majority of the voters.
    */
   agree(follower: number): readonly number[] | undefined {
-    const { self, node, memberships, isAbsent } = this.#options;
+    const { self, node, members, isAbsent } = this.#options;
     if (node.role !== "leader" || !this.isSettled) {
       this.#agreed = [];
       return undefined;
     }
     if (!this.#agreed.includes(follower)) this.#agreed.push(follower);
-    const { voters, learners } = memberships.current;
-    const reached = [...voters, ...learners].filter((id) => id !== self && !isAbsent(id));
+    const { voters } = members.current.confState;
+    const reached = members.others.filter((id) => !isAbsent(id));
     if (!reached.every((id) => this.#agreed.includes(id))) return undefined;
     const votes = voters.filter((id) => id === self || reached.includes(id)).length;
     return votes * 2 > voters.length ? reached : undefined;
@@ -95,11 +97,5 @@ export class GroupHibernation {
     this.isHibernating = false;
     this.#agreed = [];
     this.#isAsked = false;
-  }
-
-  /** All members but this replica. */
-  get others(): readonly number[] {
-    const { voters, learners } = this.#options.memberships.current;
-    return [...voters, ...learners].filter((id) => id !== this.#options.self);
   }
 }

@@ -74,8 +74,10 @@ export class Hibernation {
    * followers that hibernate under it.
    */
   drop(group: HostedGroup): void {
-    for (const link of this.#links.values()) {
-      if (!link.led.has(group)) continue;
+    // A follower hibernates once it has agreed, so also under a leader that is still awake.
+    const followers = group.node.role === "leader" ? group.members.others : [];
+    for (const [broker, link] of this.#links) {
+      if (!followers.some((id) => replicaIdentity(id).brokerId === broker)) continue;
       link.isReset = true;
       this.#wakeAll(link.led);
     }
@@ -143,7 +145,7 @@ export class Hibernation {
     for (const [broker, { led }] of this.#links) {
       if (broker === peer) continue;
       for (const group of led) {
-        if (group.hibernation.others.some((id) => replicaIdentity(id).brokerId === peer)) {
+        if (group.members.others.some((id) => replicaIdentity(id).brokerId === peer)) {
           waiting.add(group);
         }
       }

@@ -27,10 +27,14 @@ export class StoppedReplicas {
     this.#stopped.delete(group);
   }
 
-  /** Answers a message for a replica that does not run here. */
-  answer({ group, message }: WireMessage): void {
+  /**
+   * Answers a message for a replica that does not run here. `hosted` is this host's replica of the
+   * group. Its earlier epochs, which have lower numbers, stopped for good. A later one may come.
+   */
+  answer({ group, message }: WireMessage, hosted: number | undefined): void {
     this.strayCount++;
-    if (message.type === "stopped" || this.#stopped.get(group) !== message.to) return;
+    const hasStopped = message.to <= (this.#stopped.get(group) ?? 0) || message.to < (hosted ?? 0);
+    if (message.type === "stopped" || !hasStopped) return;
     this.#tell(group, message.to, message.from);
   }
 
@@ -74,7 +78,10 @@ export class StoppedPeers {
     return false;
   }
 
-  list(): readonly number[] {
-    return [...(this.#untilMs?.keys() ?? [])];
+  /** Forgets the replicas that are no longer members. */
+  retain(members: readonly number[]): void {
+    for (const replica of this.#untilMs?.keys() ?? []) {
+      if (!members.includes(replica)) this.#untilMs?.delete(replica);
+    }
   }
 }

@@ -1,0 +1,79 @@
+import {
+  type ConfState,
+  EMPTY_CONF_STATE,
+  isJoint,
+  isVoter,
+  memberIds,
+  type ReplicaId,
+  type SnapshotMessage,
+} from "raft-ts";
+import { snapshotAt, snapshotData } from "../../core/entry-frames.ts";
+import type { Membership } from "../../ports/membership.ts";
+
+/**
+ * The membership in force at one replica. Invariant: its index never falls. Created by
+ * `HostedGroup`.
+ */
+export class GroupMembers {
+  readonly #self: ReplicaId;
+  #current: Membership;
+  #areVotersConfirmed = false;
+
+  constructor(self: ReplicaId, founders: readonly ReplicaId[], stored: Membership | undefined) {
+    this.#self = self;
+    const confState = { ...EMPTY_CONF_STATE, voters: founders };
+    this.#current = stored ?? { confState, index: 0, revision: 0 };
+  }
+
+  get current(): Membership {
+    return this.#current;
+  }
+
+  /** The last entry was applied in this run and left the voters as they were; see `LeaderView`. */
+  get areVotersConfirmed(): boolean {
+    return this.#areVotersConfirmed;
+  }
+
+  /** The voters in the order in which they campaign: outgoing ones last. */
+  get candidates(): readonly ReplicaId[] {
+    const { voters, learnersNext } = this.#current.confState;
+    return [...voters, ...learnersNext];
+  }
+
+  /** All members but this replica. */
+  get others(): readonly ReplicaId[] {
+    return memberIds(this.#current.confState).filter((id) => id !== this.#self);
+  }
+
+  isVoter(replica: ReplicaId): boolean {
+    return isVoter(this.#current.confState, replica);
+  }
+
+  /** Takes the membership of the next configuration entry. */
+  apply(membership: Membership): void {
+    this.#areVotersConfirmed = haveSameVoters(this.#current.confState, membership.confState);
+    this.#current = membership;
+  }
+
+  /** Takes the membership of a snapshot that passed `withNewest`. */
+  install(membership: Membership): void {
+    this.#areVotersConfirmed = false;
+    this.#current = membership;
+  }
+
+  /**
+   * A received snapshot with the newer one of its membership and this replica's. A new leader may
+   * not have applied the change that an earlier leader's snapshot brought here.
+   */
+  withNewest(message: SnapshotMessage): SnapshotMessage {
+    const { index, term, data } = message.snapshot;
+    const [content, membership] = [snapshotData(data), this.#current];
+    if (content.membership.index >= membership.index) return message;
+    return { ...message, snapshot: snapshotAt(index, term, { ...content, membership }) };
+  }
+}
+
+function haveSameVoters(a: ConfState, b: ConfState): boolean {
+  if (isJoint(a) || isJoint(b)) return false;
+  return a.voters.length === b.voters.length && a.voters.every((id) => b.voters.includes(id));
+}

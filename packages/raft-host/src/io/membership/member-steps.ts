@@ -1,0 +1,119 @@
+import { assert, type Clock, present } from "@stratalog/base";
+import {
+  changeConfiguration,
+  type ConfChange,
+  type Message,
+  NO_REPLICA,
+  type RaftNode,
+  type ReplicaId,
+} from "raft-ts";
+import { type LeaderView, planMemberStep } from "../../core/member-plan.ts";
+import { membershipContext } from "../../core/membership-codec.ts";
+import type { MemberStep, WantedMembers } from "../../ports/membership.ts";
+import type { GroupMembers } from "./group-members.ts";
+
+/** What the steps need from their group. */
+export interface SteppedGroup {
+  readonly node: RaftNode;
+  readonly members: GroupMembers;
+  readonly isLeaderReady: boolean;
+  isAbsent(replica: ReplicaId): boolean;
+  deliver(message: Message): void;
+}
+
+/** Samples of the commit index per election timeout, however often a step is asked for. */
+const SAMPLE_COUNT_MAX = 16;
+
+/**
+ * Carries out what `planMemberStep` decides, during one leadership. Created by `HostedGroup` with
+ * the first step, so a group whose members never change has none.
+ */
+export class MemberSteps {
+  readonly #group: SteppedGroup;
+  readonly #clock: Clock;
+  readonly #electionMs: number;
+  #commits: { readonly atMs: number; readonly index: number }[] = [];
+  #proposedIndex = 0;
+  #underWayUntilMs = 0;
+
+  constructor(group: SteppedGroup, time: { readonly clock: Clock; readonly electionMs: number }) {
+    this.#group = group;
+    this.#clock = time.clock;
+    this.#electionMs = time.electionMs;
+  }
+
+  /** Whether a step was asked for lately, and the members were not settled then. */
+  get isUnderWay(): boolean {
+    return this.#clock.monotonicMs() < this.#underWayUntilMs;
+  }
+
+  take(wanted: WantedMembers): MemberStep {
+    const { replicas, revision } = wanted;
+    assert(
+      revision > 0 && replicas.length > 0 && new Set(replicas).size === replicas.length,
+      () => `replicas [${replicas.join()}] of revision ${revision} cannot be wanted`,
+    );
+    const nowMs = this.#clock.monotonicMs();
+    const view = this.#view(nowMs);
+    const { step, propose, transferTo } = planMemberStep(view, wanted);
+    this.#underWayUntilMs = step.type === "settled" ? 0 : nowMs + this.#electionMs;
+    if (transferTo !== undefined) this.#handOver(view, transferTo);
+    if (propose !== undefined && !this.#propose(propose, wanted)) return { type: "applying" };
+    return step;
+  }
+
+  #view(nowMs: number): LeaderView {
+    const { node, members, isLeaderReady } = this.#group;
+    const { progress } = node.status();
+    return {
+      self: node.id,
+      membership: members.current,
+      isApplying: !isLeaderReady || node.appliedIndex < this.#proposedIndex,
+      areVotersConfirmed: members.areVotersConfirmed,
+      lastIndex: node.lastIndex,
+      recentCommitIndex: this.#sampleCommit(nowMs),
+      progressOf: (member) => {
+        const found = progress.find(({ id }) => id === member);
+        const { match, recentActive } = present(found, "progress of a member");
+        return { match, isLive: recentActive && !this.#group.isAbsent(member) };
+      },
+    };
+  }
+
+  /** Notes the commit index, and returns the oldest one of the last election timeout. */
+  #sampleCommit(nowMs: number): number {
+    this.#commits = this.#commits.filter(({ atMs }) => nowMs - atMs <= this.#electionMs);
+    const last = this.#commits.at(-1);
+    if (last === undefined || nowMs - last.atMs >= this.#electionMs / SAMPLE_COUNT_MAX) {
+      this.#commits.push({ atMs: nowMs, index: this.#group.node.commitIndex });
+    }
+    return present(this.#commits[0], "sample of the commit index").index;
+  }
+
+  /** Proposes a change together with its result. False when the core cannot take it now. */
+  #propose(change: ConfChange, { replicas, revision }: WantedMembers): boolean {
+    const { node, members } = this.#group;
+    const outcome = changeConfiguration(members.current.confState, change);
+    assert(outcome.ok, "a planned change does not fit the membership");
+    const { voters } = outcome.confState;
+    const ordered = new Set([...replicas.filter((id) => voters.includes(id)), ...voters]);
+    const confState = { ...outcome.confState, voters: [...ordered] };
+    const context = membershipContext({ confState, index: node.lastIndex + 1, revision });
+    const result = node.proposeConfChange({ ...change, context });
+    if (!result.accepted || result.index === undefined) return false;
+    this.#proposedIndex = result.index;
+    return result.refusedChange === undefined;
+  }
+
+  #handOver(view: LeaderView, to: ReplicaId): void {
+    const { node } = this.#group;
+    const { transferee, term } = node.basicStatus();
+    if (transferee === NO_REPLICA || this.#group.isAbsent(transferee)) {
+      node.transferLeadership(to);
+    } else if (view.progressOf(transferee).match === view.lastIndex) {
+      // A replica ignores the request until it has applied its promotion. The core asks only once,
+      // and would refuse proposals for a whole election timeout.
+      this.#group.deliver({ type: "timeout-now", from: node.id, to: transferee, term });
+    }
+  }
+}
