@@ -33,6 +33,8 @@ export class ProducerTable {
   /** In the order of last use: the first producer is the next to be evicted. */
   readonly #committed = new Map<number, ProducerEntry>();
   readonly #proposed = new Map<number, ProposedBatches>();
+  /** The earliest refused batch of producers without a history, the oldest producer first. */
+  readonly #refused = new Map<number, BatchIdentity>();
 
   constructor(producersMax: number) {
     assert(producersMax > 0, () => `producersMax ${producersMax}`);
@@ -44,7 +46,27 @@ export class ProducerTable {
   }
 
   check(identity: BatchIdentity): SequenceVerdict {
-    return checkSequence(this.#known(identity.producerId), identity);
+    const known = this.#known(identity.producerId);
+    const missing = known === undefined ? this.#refusedBefore(identity) : undefined;
+    if (missing === undefined) return checkSequence(known, identity);
+    return { kind: "out-of-order", expectedSequence: missing.firstSequence };
+  }
+
+  /**
+   * Notes a batch that was not proposed. An unknown producer may begin with any sequence, so the
+   * batches in flight behind this one would overtake it, and its retry would be out of order.
+   */
+  refuse(identity: BatchIdentity): void {
+    const { producerId } = identity;
+    if (this.#known(producerId) !== undefined || this.#refusedBefore(identity) !== undefined)
+      return;
+    this.#refused.set(producerId, identity);
+    if (this.#refused.size > this.#producersMax) forgetOldest(this.#refused);
+  }
+
+  #refusedBefore({ producerId, epoch, firstSequence }: BatchIdentity): BatchIdentity | undefined {
+    const refused = this.#refused.get(producerId);
+    return refused?.epoch === epoch && refused.firstSequence < firstSequence ? refused : undefined;
   }
 
   #known(producerId: number): KnownBatches | undefined {
@@ -82,7 +104,8 @@ export class ProducerTable {
     this.#committed.delete(producerId);
     this.#committed.set(producerId, { history, seenWallMs });
     this.#forgetProposed(producerId, epoch, baseOffset);
-    if (this.#committed.size > this.#producersMax) this.#forgetOldest();
+    this.#refused.delete(producerId);
+    if (this.#committed.size > this.#producersMax) forgetOldest(this.#committed);
   }
 
   /** Leadership ended: the log will show which of the proposed batches are stored. */
@@ -123,6 +146,7 @@ export class ProducerTable {
     seenWallMs: number,
   ): void {
     this.#committed.clear();
+    this.#refused.clear();
     this.#proposed.clear();
     for (const [producerId, { history }] of entries) {
       this.#committed.set(producerId, { history, seenWallMs });
@@ -135,13 +159,11 @@ export class ProducerTable {
     proposed.dropThrough(baseOffset);
     if (proposed.isEmpty) this.#proposed.delete(producerId);
   }
+}
 
-  #forgetOldest(): void {
-    for (const producerId of this.#committed.keys()) {
-      this.#committed.delete(producerId);
-      return;
-    }
-  }
+function forgetOldest(byProducer: Map<number, unknown>): void {
+  const [oldest] = byProducer.keys();
+  if (oldest !== undefined) byProducer.delete(oldest);
 }
 
 function toBatch(identity: BatchIdentity, baseOffset: number): ProducerBatch {

@@ -12,6 +12,7 @@ import type { BatchIdentity } from "../core/producer-history.ts";
 import type { ProducerTable } from "../core/producer-table.ts";
 import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
 import type { ProduceRequest, ProduceResult } from "../ports/partition-service.ts";
+import { DelayedAppends } from "./delayed-appends.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { checkLeader, notLeader, outcomeUnknown } from "./partition-errors.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
@@ -31,7 +32,7 @@ interface Reply {
 /**
  * The write path of a leader. Everything up to the proposal happens synchronously in `produce`. So
  * the calls of one connection are stored in their order, and base offset and epoch are exact when
- * they are written into the batch.
+ * they are written into the batch. Calls that wait for room keep their order in a queue.
  *
  * After the proposal a call has three possible outcomes: stored, unknown (leadership moved or the
  * timeout expired), or the process died.
@@ -49,6 +50,7 @@ export class Appender {
   readonly #pressure: () => StoragePressure;
   readonly #compressions: () => readonly Compression[];
   readonly #queue = new AppendQueue();
+  readonly #delayed: DelayedAppends;
   config: PartitionConfig;
 
   constructor(options: {
@@ -68,6 +70,7 @@ export class Appender {
     this.#deadlines = options.deadlines;
     this.#clock = options.clock;
     this.#limits = options.limits;
+    this.#delayed = new DelayedAppends(options.clock, options.deadlines);
     this.config = options.config;
   }
 
@@ -81,14 +84,30 @@ export class Appender {
 
   produce(request: ProduceRequest): Promise<ProduceResult> {
     return new Promise((resolve, reject) => {
-      // An exception here, always before the proposal, rejects the promise.
-      this.#produce(request, { resolve, reject });
+      const reply = { resolve, reject };
+      // An exception always comes before the proposal.
+      const refuse = (error: unknown): void => {
+        this.#noteRefused(request.batch);
+        reject(error);
+      };
+      if (request.waitsForRoom === true) {
+        const attempt = (timeoutMs: number): void =>
+          this.#produce({ ...request, timeoutMs }, reply);
+        this.#delayed.enter({ attempt, refuse }, request.timeoutMs);
+        return;
+      }
+      try {
+        this.#produce(request, reply);
+      } catch (error) {
+        refuse(error);
+      }
     });
   }
 
   /** The batch at `index` is committed and applied here: it leaves the queue. */
   onCommitted(index: number, term: number): void {
     if (this.#queue.count > 0) this.#queue.commit(index, term);
+    this.#delayed.wake();
   }
 
   /**
@@ -108,6 +127,7 @@ export class Appender {
   loseLeadership(): void {
     this.#producers.dropProposed();
     this.#queue.loseAll();
+    this.#delayed.wake();
   }
 
   #produce(request: ProduceRequest, reply: Reply): void {
@@ -131,6 +151,12 @@ export class Appender {
     this.#checkExpectedOffset(request.expectedOffset);
     this.#checkPressure();
     this.#propose({ request, header, identity, reply });
+  }
+
+  #noteRefused(batch: Uint8Array): void {
+    const validation = validateBatch(batch, { maxBytes: batch.length });
+    const identity = validation.ok ? identityOf(validation.header) : undefined;
+    if (identity !== undefined) this.#producers.refuse(identity);
   }
 
   #validate(batch: Uint8Array): BatchHeader {

@@ -282,6 +282,20 @@ describe("produce is refused", () => {
     await expect(retry).resolves.toMatchObject({ baseOffset: 0, duplicate: true });
   });
 
+  it.each([0, 40])("behind a new producer's refused first batch, at sequence %i", async (first) => {
+    let pressure: StoragePressure = "busy";
+    const { replica, raft } = await openLeader({ pressure: () => pressure });
+    const send = (at: number) => replica.produce({ ...acksAll, batch: from(first + at) });
+    await expect(send(0)).rejects.toMatchObject({ code: "THROTTLED" });
+    pressure = "none";
+    for (const at of [1, 2, 1]) {
+      await expect(send(at)).rejects.toMatchObject({ code: "OUT_OF_ORDER_SEQUENCE" });
+    }
+    const retries = Promise.all([send(0), send(1)]);
+    raft.commit();
+    expect(await retries).toMatchObject([{ baseOffset: 0 }, { baseOffset: 1 }]);
+  });
+
   it("once the replica is closed, and what was in flight is unknown", async () => {
     const { replica } = await openLeader();
     const open = watch(replica.produce({ ...acksAll, batch: testBatch() }));
@@ -291,5 +305,36 @@ describe("produce is refused", () => {
     await expect(replica.produce({ ...acksAll, batch: testBatch() })).rejects.toMatchObject({
       code: "NOT_LEADER",
     });
+  });
+});
+
+describe("a call that waits for room", () => {
+  const patient = () => ({ ...acksAll, waitsForRoom: true, batch: testBatch() });
+
+  it("is not overtaken by one that comes when there is room again", async () => {
+    let pressure: StoragePressure = "busy";
+    const { replica, raft, time } = await openLeader({ pressure: () => pressure });
+    const first = replica.produce(patient());
+    await time.advanceAsync(500);
+    pressure = "none";
+    const second = replica.produce(patient());
+    await time.advanceAsync(10);
+    raft.commit();
+    expect([await first, await second]).toMatchObject([{ baseOffset: 0 }, { baseOffset: 1 }]);
+  });
+
+  it("is refused at its timeout, and when the replica closes", async () => {
+    const { replica, time } = await openLeader({ pressure: () => "busy" });
+    const early = watch(replica.produce(patient()));
+    await time.advanceAsync(990);
+    expect(early.state).toBe("open");
+    const late = watch(replica.produce(patient()));
+    await time.advanceAsync(10);
+    await replica.close();
+    await turn();
+    expect([early.state, late.state]).toMatchObject([
+      { code: "THROTTLED" },
+      { code: "NOT_LEADER" },
+    ]);
   });
 });

@@ -42,6 +42,8 @@ export interface ProduceRequest {
   /** One RecordBatch v2, uncompressed or not. */
   readonly batch: Uint8Array;
   readonly acks: Acks;
+  /** Whether a busy partition or disk delays the call, up to its timeout, before THROTTLED. */
+  readonly waitsForRoom?: boolean;
   /** The call fails with WRONG_EXPECTED_OFFSET when the partition does not end at this offset. */
   readonly expectedOffset?: number | undefined;
   /** The client's leader epoch. */

@@ -8,6 +8,7 @@ import type { PartitionFinder, PartitionName } from "../topics/partition-finder.
 /** Options of an append. */
 export interface AppendOptions extends PartitionName {
   readonly acks: Acks;
+  readonly waitsForRoom?: boolean;
   readonly expectedOffset?: number | undefined;
   readonly leaderEpoch?: number | undefined;
   readonly timeoutMs: number;
