@@ -58,6 +58,15 @@ export function kafkaErrorOf(error: unknown, { logger }: { readonly logger: Logg
 }
 
 /**
+ * Kafka's error code for a partition in Produce or Fetch. Kafka never answers these with
+ * LEADER_NOT_AVAILABLE, and its Java consumer throws when it gets that.
+ */
+export function partitionErrorOf(error: unknown, call: { readonly logger: Logger }): number {
+  const code = kafkaErrorOf(error, call);
+  return code === KAFKA_ERRORS.LEADER_NOT_AVAILABLE ? KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER : code;
+}
+
+/**
  * Kafka's error code for a failed change of topics or settings. Clients try again, at once or after
  * they have looked for the controller, when it is this error and few others.
  */

@@ -2,7 +2,7 @@ import type { TopicId } from "@stratalog/base";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseTo } from "@stratalog/kafka-protocol";
 import { compressionTypeOf } from "@stratalog/record-batch";
 import type { PolledResult } from "@stratalog/services";
-import { kafkaErrorOf } from "../error-codes.ts";
+import { partitionErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 import { FetchSessions, TOPIC_IDS_SINCE } from "./fetch-session.ts";
 
@@ -92,5 +92,5 @@ function errorOf({ topicId }: PolledResult, error: unknown, call: KafkaCall): nu
   const isById = call.version >= TOPIC_IDS_SINCE;
   // An id that is none is not in the map.
   const isKnown = call.services.metadata.image.topics.has(topicId as TopicId);
-  return isById && !isKnown ? KAFKA_ERRORS.UNKNOWN_TOPIC_ID : kafkaErrorOf(error, call);
+  return isById && !isKnown ? KAFKA_ERRORS.UNKNOWN_TOPIC_ID : partitionErrorOf(error, call);
 }

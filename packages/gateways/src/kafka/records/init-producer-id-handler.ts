@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import { initProducerIdApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { kafkaErrorOf } from "../error-codes.ts";
 import { kafkaHandler } from "../handler.ts";
@@ -13,6 +14,9 @@ export const initProducerIdHandler = kafkaHandler(initProducerIdApi, async (requ
     const producerId = await call.services.cluster.nextProducerId(call);
     return { errorCode: KAFKA_ERRORS.NONE, producerId, producerEpoch: 0 };
   } catch (error) {
+    // Kafka's answer while it has no ids. Several clients give up after other retriable errors.
+    const mayPass = CodedError.is(error) && (error.retriable || error.code === "ABORTED");
+    if (mayPass) return { ...failed, errorCode: KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS };
     return { ...failed, errorCode: kafkaErrorOf(error, call) };
   }
 });

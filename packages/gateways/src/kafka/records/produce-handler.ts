@@ -12,7 +12,7 @@ import {
   magicOf,
   totalBytesOf,
 } from "@stratalog/record-batch";
-import { kafkaErrorOf } from "../error-codes.ts";
+import { partitionErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler, noteTopic } from "../handler.ts";
 
 type Request = RequestOf<typeof produceApi>;
@@ -72,13 +72,14 @@ async function append(
   try {
     const timeoutMs = Math.min(Math.max(0, request.timeoutMs), call.timeoutMs);
     const { baseOffset, logStartOffset } = await call.services.produce.append(
-      { topic, partition, batch: records, acks, timeoutMs },
+      // Without idempotence, the batches in flight behind a refused one would overtake it.
+      { topic, partition, batch: records, acks, timeoutMs, waitsForRoom: true },
       call.principal,
     );
     return { index: partition, errorCode: KAFKA_ERRORS.NONE, baseOffset, logStartOffset };
   } catch (error) {
     const errorMessage = CodedError.is(error) ? error.message : null;
-    const code = kafkaErrorOf(error, call);
+    const code = partitionErrorOf(error, call);
     // The request is well formed; what is wrong with it is the batch.
     const errorCode = code === KAFKA_ERRORS.INVALID_REQUEST ? KAFKA_ERRORS.INVALID_RECORD : code;
     return { ...failed, errorCode, errorMessage };
