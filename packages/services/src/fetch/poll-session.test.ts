@@ -128,4 +128,34 @@ describe("a poll of several partitions", () => {
     expect(listening).toHaveBeenCalledTimes(1);
     expect(session.partitionCount).toBe(1);
   });
+
+  it("does not wait when no bytes are asked for, or when a partition has more than fits", async () => {
+    const { session, append, want } = await setUp();
+    const patient = { ...limits, maxWaitMs: LONG_MS };
+    want(0, 0, 100);
+    expect(shown(await session.poll({ ...patient, minBytes: 0 }, "all"))).toEqual([[0, 0]]);
+    await append(0, "a");
+    await append(0, "b");
+    expect(shown(await session.poll({ ...patient, minBytes: 100 }, "all"))).toEqual([[0, 1]]);
+  });
+
+  it("tells the end of a partition for which the answer had no room", async () => {
+    const { session, append, want } = await setUp();
+    for (const partition of [0, 1]) {
+      await append(partition, "a");
+      want(partition);
+    }
+    const [, second] = await session.poll({ ...limits, maxBytes: 10 }, "all");
+    expect(second).toMatchObject({ result: { bytes: 0, highWatermark: 1, logStartOffset: 0 } });
+  });
+
+  it("listens to no further partition when it is closed during a read", async () => {
+    const { cluster, session, want } = await setUp();
+    for (const partition of [0, 1]) want(partition);
+    const listening = vi.spyOn(cluster.harness("orders", 1).replica, "onAvailable");
+    const poll = session.poll(limits, "all");
+    session.close();
+    await poll;
+    expect(listening).not.toHaveBeenCalled();
+  });
 });

@@ -28,7 +28,7 @@ export type PolledResult = PolledPartition &
 
 /** Limits of one poll, over all partitions. */
 export interface PollLimits {
-  /** The poll waits until this much can be returned, or until a partition fails. */
+  /** The poll waits until this much can be returned, a partition fills its limit, or one fails. */
   readonly minBytes: number;
   /** Soft limit: the first batch of all is returned at any size. */
   readonly maxBytes: number;
@@ -146,18 +146,19 @@ export class PollSession {
 
   /** Reads what is due. Returns whether the poll can be answered. */
   async #readDue({ minBytes, maxBytes }: PollLimits): Promise<boolean> {
-    let hasFailed = false;
+    let isEnough = false;
     // Entries that become due during the reads have their turn afterwards.
     const turns = [...this.#due];
     for (const entry of turns) {
       if (this.#readBytes > 0 && this.#readBytes >= maxBytes) return true;
-      this.#due.delete(entry);
+      // The session may have been closed during the read before.
+      if (!this.#due.delete(entry)) continue;
       this.#drop(entry);
       const outcome = await this.#read(entry, maxBytes - this.#readBytes);
       if ("error" in outcome) {
-        hasFailed = true;
+        isEnough = true;
       } else {
-        const { bytes, release } = outcome.result;
+        const { bytes, nextOffset, highWatermark, release } = outcome.result;
         if (this.#readBytes > 0 && this.#readBytes + bytes > maxBytes) {
           // A first batch is returned at any size, but only one may exceed the limit.
           release?.();
@@ -165,10 +166,12 @@ export class PollSession {
           return true;
         }
         this.#readBytes += bytes;
+        // Whole batches stay below the partition's limit, so a backlog may never reach `minBytes`.
+        if (bytes > 0 && nextOffset < highWatermark) isEnough = true;
       }
       this.#outcomes.set(entry, outcome);
     }
-    return hasFailed || this.#readBytes >= Math.max(1, minBytes);
+    return isEnough || this.#readBytes >= minBytes;
   }
 
   async #read(entry: Entry, roomBytes: number): Promise<Outcome> {
@@ -222,6 +225,17 @@ export class PollSession {
     outcome.result.release?.();
   }
 
+  /** A partition that had no turn: its bounds, from which clients compute their lag. */
+  #boundsOf(entry: Entry): Outcome {
+    try {
+      const { highWatermark, logStartOffset, leaderEpoch } = this.#replicaOf(entry);
+      const nothing = { batches: NO_BATCHES, bytes: 0, nextOffset: entry.partition.offset };
+      return { result: { ...nothing, highWatermark, logStartOffset, leaderEpoch } };
+    } catch (error) {
+      return { error: CodedError.from(error) };
+    }
+  }
+
   #take(answer: "all" | "changed"): readonly PolledResult[] {
     const results: PolledResult[] = [];
     const { metrics } = this.#options;
@@ -242,7 +256,8 @@ export class PollSession {
     }
     if (answer === "all") {
       for (const entry of this.#entries.values()) {
-        if (!this.#outcomes.has(entry)) results.push({ ...entry.partition, ...boundsOf(entry) });
+        if (!this.#outcomes.has(entry))
+          results.push({ ...entry.partition, ...this.#boundsOf(entry) });
       }
     }
     this.#outcomes.clear();
@@ -253,18 +268,4 @@ export class PollSession {
 
 function keyOf({ topic, topicId, partition }: PolledPlace): string {
   return `${topic}/${topicId}/${partition}`;
-}
-
-/** A partition that had no turn: its bounds without batches. */
-function boundsOf({ partition, replica }: Entry): { readonly result: FetchResult } {
-  return {
-    result: {
-      batches: NO_BATCHES,
-      bytes: 0,
-      nextOffset: partition.offset,
-      highWatermark: replica?.highWatermark ?? -1,
-      logStartOffset: replica?.logStartOffset ?? -1,
-      leaderEpoch: replica?.leaderEpoch ?? -1,
-    },
-  };
 }
