@@ -1,7 +1,9 @@
+import { getEventListeners } from "node:events";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type RequestTo } from "@stratalog/kafka-protocol";
 import { testBatch } from "@stratalog/partition/testing";
 import { describe, expect, it, vi } from "vitest";
 import { type RunningKafkaPort, startKafkaPort } from "../../testing/running-kafka-port.ts";
+import type { KafkaClient } from "../handler.ts";
 
 type Request = RequestTo<typeof fetchApi>;
 
@@ -118,5 +120,38 @@ describe("Fetch", () => {
       UNKNOWN_TOPIC_OR_PARTITION,
       UNKNOWN_TOPIC_ID,
     ]);
+  });
+
+  it("answers for a partition without a leader with an error that consumers retry", async () => {
+    await using port = await startKafkaPort();
+    vi.spyOn(port.cluster, "lookup").mockReturnValue({
+      kind: "elsewhere",
+      leader: undefined,
+      leaderEpoch: undefined,
+    });
+    const answer = await (await port.connect()).call(fetchApi, 11, fetchOf([0, -1], { 0: 0 }));
+    expect(answer.responses[0]?.partitions[0]?.errorCode).toBe(KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER);
+  });
+
+  it("keeps nothing of the sessions that a client has forgotten", async () => {
+    await using port = await startKafkaPort();
+    const added = vi.spyOn(port.services.clients, "add");
+    const client = await port.connect();
+    const opening = fetchOf([0, 0], { 0: 0 }, { maxWaitMs: 0 });
+    for (let count = 0; count < 5; count++) await client.call(fetchApi, 11, opening);
+    const { closed } = added.mock.calls[0]![0] as KafkaClient;
+    expect(getEventListeners(closed, "abort")).toHaveLength(1);
+  });
+
+  it("has no session of more than 10,000 partitions", async () => {
+    await using port = await startKafkaPort();
+    const client = await port.connect();
+    const most = Object.fromEntries(Array.from({ length: 10_000 }, (_, at) => [at, 0]));
+    const { sessionId } = await client.call(fetchApi, 11, fetchOf([0, 0], most));
+    expect(sessionId).toBeGreaterThan(0);
+    const grown = await client.call(fetchApi, 11, fetchOf([sessionId, 1], { 10_000: 0 }));
+    expect(grown.errorCode).toBe(KAFKA_ERRORS.FETCH_SESSION_ID_NOT_FOUND);
+    const again = await client.call(fetchApi, 11, fetchOf([0, 0], { ...most, 10_000: 0 }));
+    expect([again.errorCode, again.sessionId]).toEqual([NONE, 0]);
   });
 });

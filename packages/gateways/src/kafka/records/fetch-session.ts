@@ -8,6 +8,8 @@ type Request = RequestOf<typeof fetchApi>;
 /** First version that names topics by their ids. */
 export const TOPIC_IDS_SINCE = 13;
 const SESSION_ID_MAX = 0x7fff_ffff;
+/** Partitions of one session. A client with more gets none, and names them in each request. */
+const SESSION_PARTITIONS_MAX = 10_000;
 
 /** The partitions of a fetch, and how it is answered. */
 export interface FetchTurn {
@@ -23,6 +25,8 @@ interface Session {
   readonly id: number;
   readonly usesTopicIds: boolean;
   readonly poll: PollSession;
+  /** Listens for the end of the connection. */
+  readonly onClosed: () => void;
   /** Epoch of the next request. */
   nextEpoch: number;
 }
@@ -44,12 +48,15 @@ export class FetchSessions {
     if (sessionId !== 0) this.#close(client, sessionId);
     const poll = call.services.fetch.openPollSession(call.principal);
     update(poll, request, call);
-    if (sessionEpoch < 0) return { poll, sessionId: 0, answer: "all", end: () => poll.close() };
+    if (sessionEpoch < 0 || poll.partitionCount > SESSION_PARTITIONS_MAX) {
+      return { poll, sessionId: 0, answer: "all", end: () => poll.close() };
+    }
     this.#close(client);
     const id = this.#nextId();
     const usesTopicIds = call.version >= TOPIC_IDS_SINCE;
-    this.#byClient.set(client, { id, usesTopicIds, poll, nextEpoch: 1 });
-    client.closed.addEventListener("abort", () => poll.close(), { once: true });
+    const onClosed = (): void => this.#close(client);
+    this.#byClient.set(client, { id, usesTopicIds, poll, onClosed, nextEpoch: 1 });
+    client.closed.addEventListener("abort", onClosed);
     return { poll, sessionId: id, answer: "all", end: () => {} };
   }
 
@@ -66,6 +73,10 @@ export class FetchSessions {
     }
     session.nextEpoch = session.nextEpoch === SESSION_ID_MAX ? 1 : session.nextEpoch + 1;
     update(session.poll, request, call);
+    if (session.poll.partitionCount > SESSION_PARTITIONS_MAX) {
+      this.#close(call.client);
+      return { errorCode: KAFKA_ERRORS.FETCH_SESSION_ID_NOT_FOUND };
+    }
     return { poll: session.poll, sessionId: session.id, answer: "changed", end: () => {} };
   }
 
@@ -73,6 +84,7 @@ export class FetchSessions {
     const session = this.#byClient.get(client);
     if (session === undefined || (id !== undefined && session.id !== id)) return;
     this.#byClient.delete(client);
+    client.closed.removeEventListener("abort", session.onClosed);
     session.poll.close();
   }
 
