@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { describeConfigsApi, type RequestOf, type ResponseTo } from "@stratalog/kafka-protocol";
+import { distinct } from "../distinct.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
 import type { KafkaSettings } from "../handlers.ts";
 import { kafkaBrokerSettings } from "./broker-settings.ts";
@@ -13,7 +14,7 @@ type Setting = ResponseTo<typeof describeConfigsApi>["results"][number]["configs
 /** Describes the settings of topics and of this broker. Called by `adminHandlers`. */
 export function describeConfigsHandler(settings: KafkaSettings): KafkaHandler {
   return kafkaHandler(describeConfigsApi, (request, call) => ({
-    results: request.resources.map((resource) => {
+    results: distinct(request.resources, keyOf).map((resource) => {
       const { resourceType, resourceName, configurationKeys } = resource;
       const asked = { resourceType, resourceName };
       try {
@@ -26,6 +27,10 @@ export function describeConfigsHandler(settings: KafkaSettings): KafkaHandler {
       }
     }),
   }));
+}
+
+function keyOf({ resourceType, resourceName, configurationKeys }: Resource): string {
+  return JSON.stringify([resourceType, resourceName, configurationKeys]);
 }
 
 function settingsOf(

@@ -9,6 +9,7 @@ import {
 import type { BrokerRegistration, PartitionImage, TopicImage } from "@stratalog/metadata";
 import { isInternal } from "@stratalog/services";
 import { addressOn } from "../../leader-address.ts";
+import { distinct } from "../distinct.ts";
 import { kafkaErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
 import type { KafkaSettings } from "../handlers.ts";
@@ -62,7 +63,8 @@ function wantedTopics(
   { version }: KafkaCall,
 ): readonly Wanted[] | "all" {
   if (topics === null || (version === 0 && topics.length === 0)) return "all";
-  return topics.map(({ name, topicId }) => ({ name: name ?? undefined, topicId }));
+  const wanted = topics.map(({ name, topicId }) => ({ name: name ?? undefined, topicId }));
+  return distinct(wanted, ({ name, topicId }) => name ?? topicId);
 }
 
 async function answerTopic(

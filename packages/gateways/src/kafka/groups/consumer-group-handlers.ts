@@ -8,6 +8,7 @@ import {
 } from "@stratalog/kafka-protocol";
 import { topicByName } from "@stratalog/metadata";
 import type { GroupDetails, MemberPoll, NamedPartitions } from "@stratalog/services";
+import { distinct } from "../distinct.ts";
 import { coordinatorErrorOf, groupErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 import { stateToWire } from "./group-admin-handlers.ts";
@@ -48,7 +49,7 @@ export const consumerGroupHeartbeatHandler = kafkaHandler(
 export const consumerGroupDescribeHandler = kafkaHandler(
   consumerGroupDescribeApi,
   async (request, call) => {
-    const groups = request.groupIds.map(async (groupId): Promise<Described> => {
+    const groups = distinct(request.groupIds).map(async (groupId): Promise<Described> => {
       try {
         const classic = await call.services.polledGroups.describeClassic(groupId, call);
         if (classic !== undefined) {

@@ -6,6 +6,7 @@ import {
   type ResponseTo,
 } from "@stratalog/kafka-protocol";
 import type { ClassicDetails, GroupListing } from "@stratalog/services";
+import { distinct } from "../distinct.ts";
 import { coordinatorErrorOf } from "../error-codes.ts";
 import { kafkaHandler } from "../handler.ts";
 import { fromBase64, hostToWire } from "./member-fields.ts";
@@ -41,7 +42,7 @@ export const listGroupsHandler = kafkaHandler(listGroupsApi, async (request, cal
 
 /** Describes classic groups. Used by `groupHandlers`. */
 export const describeGroupsHandler = kafkaHandler(describeGroupsApi, async (request, call) => {
-  const groups = request.groups.map(async (groupId): Promise<DescribedGroup> => {
+  const groups = distinct(request.groups).map(async (groupId): Promise<DescribedGroup> => {
     try {
       const details = await call.services.polledGroups.describeClassic(groupId, call);
       // A group that is unknown, or no classic one, has this state and no error.

@@ -6,6 +6,7 @@ import {
   type ResponseTo,
 } from "@stratalog/kafka-protocol";
 import type { GroupOffset } from "@stratalog/services";
+import { distinct } from "../distinct.ts";
 import { coordinatorErrorOf, groupErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 
@@ -27,7 +28,7 @@ export const offsetFetchHandler = kafkaHandler(offsetFetchApi, async (request, c
     }
     return { topics: failedTopics(request.topics, errorCode) };
   }
-  const groups = request.groups.map(async (group) => {
+  const groups = distinct(request.groups, ({ groupId }) => groupId).map(async (group) => {
     return { groupId: group.groupId, ...(await fetchGroup(group, call)) };
   });
   return { groups: await Promise.all(groups) };
@@ -45,9 +46,7 @@ async function fetchGroup(
   { groupId, topics, memberId = null, memberEpoch = -1 }: WantedGroup,
   call: KafkaCall,
 ): Promise<{ readonly topics: FetchedTopics; readonly errorCode: number }> {
-  const partitions =
-    topics?.map(({ name, partitionIndexes }) => ({ topic: name, partitions: partitionIndexes })) ??
-    "all";
+  const partitions = topics === null ? "all" : partitionsOf(topics);
   const member = { memberId: (memberId ?? "") as MemberId, generation: memberEpoch };
   try {
     const answer = await call.services.polledGroups.fetchOffsets(
@@ -59,6 +58,17 @@ async function fetchGroup(
   } catch (error) {
     return { topics: [], errorCode: coordinatorErrorOf(error, call) };
   }
+}
+
+/** Each partition once, because each may be answered with kilobytes of metadata. */
+function partitionsOf(topics: NonNullable<Topics>) {
+  const byTopic = new Map<string, Set<number>>();
+  for (const { name, partitionIndexes } of topics) {
+    const numbers = byTopic.get(name) ?? new Set();
+    for (const number of partitionIndexes) numbers.add(number);
+    byTopic.set(name, numbers);
+  }
+  return Array.from(byTopic, ([topic, numbers]) => ({ topic, partitions: [...numbers] }));
 }
 
 function topicsToWire(offsets: readonly GroupOffset[]): FetchedTopics {
