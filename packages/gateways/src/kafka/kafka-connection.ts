@@ -35,9 +35,8 @@ export interface KafkaEnvironment {
   refuse(client: KafkaClient, reason: string): void;
 }
 
-/** Requests of one connection that are read and not answered, and their bytes, at which reading pauses. */
+/** Requests of one connection that are read and not answered, at which reading pauses. */
 const REQUESTS_MAX = 128;
-const REQUEST_BYTES_MAX = 32 * 1024 * 1024;
 
 interface Request {
   readonly header: RequestHeader;
@@ -65,6 +64,7 @@ export class KafkaConnection {
   readonly #principal: Principal;
   readonly #guard: CallGuard;
   readonly #environment: KafkaEnvironment;
+  readonly #splitter: FrameSplitter;
   readonly #closed = new AbortController();
   /** Aborts when the connection closes or drains. */
   readonly #waiting = new AbortController();
@@ -73,7 +73,7 @@ export class KafkaConnection {
   /** Bytes of the requests that are not answered. */
   #heldBytes = 0;
   #runningCount = 0;
-  /** Whether all running requests belong to pipelined APIs. */
+  /** Whether the last request that was started belongs to a pipelined API. */
   #isPipelining = false;
   #isDraining = false;
   #isCorked = false;
@@ -99,21 +99,22 @@ export class KafkaConnection {
       closed: this.#closed.signal,
     };
     this.#lastRequestMs = environment.steadyClock.monotonicMs();
-    const splitter = new FrameSplitter({
+    this.#splitter = new FrameSplitter({
       maxBytes: environment.requestBytesMax,
       onFrame: (frame) => this.#receive(frame),
     });
     socket.on("data", (chunk) => {
-      const problem = splitter.push(chunk);
+      const problem = this.#splitter.push(chunk);
       if (problem !== undefined) {
         this.#refuse(`it sent ${problem}`);
-      } else if (!this.#guard.setRequestBytes(splitter.heldBytes)) {
+      } else if (!this.#guard.setRequestBytes(this.#splitter.heldBytes) && this.isIdle) {
+        // With requests in flight the connection pauses instead: their answers make room.
         this.#refuse("requests that are not whole yet take all room");
       } else {
         this.#pump();
       }
     });
-    socket.on("drain", () => this.#pace());
+    socket.on("drain", () => this.#pump());
     socket.once("close", () => this.#close());
   }
 
@@ -156,7 +157,7 @@ export class KafkaConnection {
         const bytes = frame.length;
         this.#lastRequestMs = this.#environment.steadyClock.monotonicMs();
         this.#requests.push({ header, reader, handler, bytes });
-        this.#hold(bytes);
+        this.#heldBytes += bytes;
       }
     } catch (error) {
       this.#fail(error);
@@ -168,6 +169,8 @@ export class KafkaConnection {
     for (;;) {
       const next = this.#requests[0];
       if (next === undefined || this.#socket.destroyed) break;
+      // Short requests can have long answers, which must not heap up before a slow reader.
+      if (this.#socket.writableNeedDrain) break;
       const isPipelined = next.handler.isPipelined === true;
       if (this.#runningCount > 0 && !(this.#isPipelining && isPipelined)) break;
       this.#requests.shift();
@@ -193,16 +196,11 @@ export class KafkaConnection {
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
         answer.isReady = true;
-        this.#hold(-bytes);
+        this.#heldBytes -= bytes;
         this.#runningCount--;
         this.#send();
         this.#pump();
       });
-  }
-
-  #hold(bytes: number): void {
-    this.#heldBytes += bytes;
-    this.#guard.setStateBytes(this.#heldBytes);
   }
 
   #callOf({ apiVersion }: RequestHeader, answer: Answer): KafkaCall {
@@ -265,19 +263,31 @@ export class KafkaConnection {
   #pace(): void {
     if (this.#socket.destroyed) return;
     const { budget } = this.#environment.services.produce;
-    if (budget.isExhausted && this.#stopWaitingForRoom === undefined) {
+    // Only producers wait for the budget: heartbeats and fetches go on while a disk is slow.
+    const lacksBudget = this.#isPipelining && budget.isExhausted;
+    if (lacksBudget && this.#stopWaitingForRoom === undefined) {
       this.#stopWaitingForRoom = budget.onRoom(() => {
         this.#stopWaitingForRoom = undefined;
         this.#pace();
       });
     }
+    this.#account();
     const isFull =
       this.#requests.length + this.#answers.length >= REQUESTS_MAX ||
-      this.#heldBytes >= REQUEST_BYTES_MAX ||
+      (this.#guard.isCrowded && !this.isIdle) ||
       this.#socket.writableNeedDrain ||
-      budget.isExhausted;
+      lacksBudget;
+    if (isFull === this.#socket.isPaused()) return;
     if (isFull) this.#socket.pause();
-    else if (this.#socket.isPaused()) this.#socket.resume();
+    else this.#socket.resume();
+    this.#guard.setRequestBytes(isFull ? 0 : this.#splitter.heldBytes);
+    this.#account();
+  }
+
+  /** An incomplete request counts as state while reading pauses, because its client is not late. */
+  #account(): void {
+    const pausedBytes = this.#socket.isPaused() ? this.#splitter.heldBytes : 0;
+    this.#guard.setStateBytes(this.#heldBytes + pausedBytes);
   }
 
   #fail(error: unknown): void {

@@ -1,9 +1,22 @@
-import { apiVersionsApi, KAFKA_ERRORS, metadataApi, produceApi } from "@stratalog/kafka-protocol";
+import { CodedError } from "@stratalog/base";
+import {
+  apiVersionsApi,
+  describeConfigsApi,
+  describeGroupsApi,
+  fetchApi,
+  initProducerIdApi,
+  NO_UUID,
+  KAFKA_ERRORS,
+  metadataApi,
+  produceApi,
+} from "@stratalog/kafka-protocol";
 import { testBatch } from "@stratalog/partition/testing";
 import { ANONYMOUS } from "@stratalog/services";
 import { describe, expect, it, vi } from "vitest";
+import { CallMemory } from "../sockets/call-memory.ts";
 import { startKafkaPort } from "../testing/running-kafka-port.ts";
 
+const MIB = 1024 * 1024;
 const noTopics = {
   topics: [],
   includeClusterAuthorizedOperations: false,
@@ -35,6 +48,28 @@ describe("ApiVersions", () => {
     expect(apiKeys).toContainEqual({ apiKey: produceApi.key, minVersion: 0, maxVersion: 9 });
     expect(apiKeys).toContainEqual({ apiKey: metadataApi.key, minVersion: 0, maxVersion: 12 });
   });
+});
+
+it("InitProducerId asks for patience while there is no controller", async () => {
+  await using port = await startKafkaPort();
+  const failure = new CodedError("CONTROLLER_NOT_AVAILABLE", "an election");
+  vi.spyOn(port.services.cluster, "nextProducerId").mockRejectedValue(failure);
+  const request = { transactionalId: null, transactionTimeoutMs: 0 };
+  const { errorCode } = await (await port.connect()).call(initProducerIdApi, 4, request);
+  expect(errorCode).toBe(KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS);
+});
+
+it("what a request names twice is described once", async () => {
+  await using port = await startKafkaPort();
+  const client = await port.connect();
+  const topic = { name: "orders", topicId: NO_UUID };
+  const metadata = await client.call(metadataApi, 9, { ...noTopics, topics: [topic, topic] });
+  expect(metadata.topics).toHaveLength(1);
+  const resource = { resourceType: 2, resourceName: "orders", configurationKeys: null };
+  const configs = await client.call(describeConfigsApi, 4, { resources: [resource, resource] });
+  expect(configs.results).toHaveLength(1);
+  const { groups } = await client.call(describeGroupsApi, 5, { groups: ["a", "a"] });
+  expect(groups).toHaveLength(1);
 });
 
 describe("a connection", () => {
@@ -97,5 +132,60 @@ describe("a connection", () => {
   it("ends after its idle time", async () => {
     await using port = await startKafkaPort({ idleMs: 10 });
     await (await port.connect()).closed;
+  });
+
+  it("pauses a producer whose batches fill its memory, and does not take it for slow", async () => {
+    const callMemory = new CallMemory({
+      connectionBytes: MIB,
+      totalBytes: 8 * MIB,
+      stalledMs: 60_000,
+    });
+    const guards = vi.spyOn(callMemory, "add");
+    await using port = await startKafkaPort({ callMemory });
+    port.cluster.commits = "by-hand";
+    const client = await port.connect();
+    const { raft, replica } = port.cluster.harness("orders", 0);
+    const request = batches(-1, [testBatch({ values: ["x".repeat(0.4 * MIB)] })]);
+    for (let count = 0; count < 4; count++) client.send(produceApi, 9, request);
+    await vi.waitFor(() => expect(guards.mock.lastCall?.[0].isCrowded).toBe(true));
+    expect(guards.mock.lastCall?.[0].stalledMs).toBe(0);
+    expect(replica.describe().pendingAppendCount).toBe(2);
+    await vi.waitFor(() => {
+      raft.commit();
+      expect(client.answered).toEqual([1, 2, 3, 4]);
+    });
+  });
+
+  it("makes no answer while the one before waits for its reader", async () => {
+    const callMemory = new CallMemory({
+      connectionBytes: 32 * MIB,
+      totalBytes: 32 * MIB,
+      stalledMs: 60_000,
+    });
+    const guards = vi.spyOn(callMemory, "add");
+    await using port = await startKafkaPort({ callMemory });
+    const client = await port.connect();
+    await client.call(produceApi, 9, batches(-1, [testBatch({ values: ["x".repeat(MIB / 2)] })]));
+    const owedBytes: number[] = [];
+    const { replica } = port.cluster.harness("orders", 0);
+    const read = replica.read.bind(replica);
+    vi.spyOn(replica, "read").mockImplementation((request) => {
+      owedBytes.push(guards.mock.lastCall![0].owedBytes);
+      return read(request);
+    });
+    const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: MIB }];
+    const topics = [{ topic: "orders", topicId: NO_UUID, partitions }];
+    const fetch = () => client.call(fetchApi, 11, { maxWaitMs: 0, minBytes: 1, topics });
+    await Promise.all(Array.from({ length: 20 }, fetch));
+    expect(Math.max(...owedBytes)).toBeLessThan(MIB);
+  });
+
+  it("is served while the producers of other connections have used up the budget", async () => {
+    await using port = await startKafkaPort();
+    const { budget } = port.services.produce;
+    budget.take(budget.limitBytes);
+    const client = await port.connect();
+    for (let count = 0; count < 3; count++) await client.call(metadataApi, 9, noTopics);
+    expect(client.answered).toEqual([1, 2, 3]);
   });
 });

@@ -26,7 +26,7 @@ export interface RunningKafkaPort extends AsyncDisposable {
 /** Starts a port whose listener has the name that the brokers of `FakeCluster` have addresses for. */
 export async function startKafkaPort(
   options: Partial<KafkaPortOptions["limits"]> &
-    Pick<Partial<KafkaPortOptions>, "autoCreateTopics"> = {},
+    Pick<Partial<KafkaPortOptions>, "autoCreateTopics" | "callMemory"> = {},
 ): Promise<RunningKafkaPort> {
   const { cluster, coordinator, services } = await fakeServices();
   const warnings: LogFields[] = [];
@@ -47,11 +47,13 @@ export async function startKafkaPort(
     services,
     logger,
     metrics: { kafkaAnswered: () => {}, watchConnections: () => {} },
-    callMemory: new CallMemory({
-      connectionBytes: 32 * 1024 * 1024,
-      totalBytes: 256 * 1024 * 1024,
-      stalledMs: 60_000,
-    }),
+    callMemory:
+      options.callMemory ??
+      new CallMemory({
+        connectionBytes: 32 * 1024 * 1024,
+        totalBytes: 256 * 1024 * 1024,
+        stalledMs: 60_000,
+      }),
     limits: {
       connections: 100,
       connectionsPerAddress: 100,
