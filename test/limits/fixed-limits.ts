@@ -348,6 +348,24 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     proof: { file: CLASSIC, claim: "may send each other so many bytes, and no more" },
   },
   {
+    what: "protocols that one of them offers",
+    bound: "16",
+    beyond: "INVALID_REQUEST",
+    proof: {
+      file: CLASSIC,
+      claim: "offers at most 16 protocols, and has names of at most 255 characters",
+    },
+  },
+  {
+    what: "partitions in the fetch session of a Kafka client",
+    bound: "10,000",
+    beyond: "the client fetches without a session",
+    proof: {
+      file: "packages/gateways/src/kafka/records/fetch-handler.test.ts",
+      claim: "has no session of more than 10,000 partitions",
+    },
+  },
+  {
     what: "regular expression of topics in a subscription of a Kafka client",
     bound: "1,000 characters",
     beyond: "INVALID_REGULAR_EXPRESSION",

@@ -9,6 +9,8 @@ export const MEMBERS_PER_GROUP_MAX = 1_000;
  * the leader assigns: each is one entry of the log.
  */
 export const CLASSIC_TEXT_LENGTH_MAX = 16_777_216;
+/** Maximum protocols that a member of a classic group offers. */
+export const PROTOCOLS_PER_MEMBER_MAX = 16;
 /** Maximum topic names and prefixes in one member's subscription. */
 export const TOPICS_PER_MEMBER_MAX = 1_000;
 /** Maximum length of instance id, client id and rack. */

@@ -181,6 +181,18 @@ describe("JoinGroup", () => {
     expect(codeOf(join({ sessionTimeoutMs: 1_800_001 }))).toBe("INVALID_SESSION_TIMEOUT");
   });
 
+  it("offers at most 16 protocols, and has names of at most 255 characters", () => {
+    const offer = (length: number, name: string) => {
+      return { protocols: Array.from({ length }, () => ({ name, metadata: bytesOf("") })) };
+    };
+    const long = "x".repeat(256);
+    const names = [{ clientId: long }, { instanceId: long }, { protocolType: long }];
+    for (const beyond of [offer(17, "range"), offer(1, long), ...names]) {
+      expect(codeOf(join(beyond))).toBe("INVALID_REQUEST");
+    }
+    expect(stableGroup(offer(16, long.slice(1)))).toHaveLength(1);
+  });
+
   it("is refused in a full group", () => {
     for (let member = 0; member < 1_000; member++) join({ canJoinTwice: true });
     expect(codeOf(join())).toBe("GROUP_MAX_SIZE_REACHED");

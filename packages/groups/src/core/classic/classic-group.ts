@@ -11,7 +11,7 @@ import {
   type SyncClassic,
   type Ticket,
 } from "./classic-requests.ts";
-import { CLASSIC_TEXT_LENGTH_MAX } from "../limits.ts";
+import { CLASSIC_TEXT_LENGTH_MAX, NAME_LENGTH_MAX, PROTOCOLS_PER_MEMBER_MAX } from "../limits.ts";
 import { isSameOffer, type LiveMember } from "./roster.ts";
 
 /** Time without a heartbeat after which a classic member is removed: the range that Kafka has. */
@@ -175,6 +175,7 @@ export class ClassicGroup {
     if (sessionTimeoutMs < min || sessionTimeoutMs > max) {
       return refuseClassic("INVALID_SESSION_TIMEOUT");
     }
+    if (!isWithinLimits(request)) return refuseClassic("INVALID_REQUEST");
     const { roster } = this.#barrier;
     const holder = memberId === "" ? roster.holderOf(instanceId) : undefined;
     const misfit = roster.accepts(
@@ -301,6 +302,18 @@ export class ClassicGroup {
   #touch({ profile, join, sync }: LiveMember): void {
     if (join === undefined && sync === undefined) this.#barrier.startSession(profile);
   }
+}
+
+/** Names are stored with every generation, and protocols are compared each with each. */
+function isWithinLimits({
+  clientId,
+  instanceId = "",
+  protocolType,
+  protocols,
+}: JoinClassic): boolean {
+  if (protocols.length > PROTOCOLS_PER_MEMBER_MAX) return false;
+  const names = [clientId, instanceId, protocolType, ...protocols.map(({ name }) => name)];
+  return names.every((name) => name.length <= NAME_LENGTH_MAX);
 }
 
 function profileOf(request: JoinClassic, memberId: MemberId): ClassicMember {
