@@ -150,6 +150,9 @@ importers:
 
   bench:
     dependencies:
+      '@platformatic/kafka':
+        specifier: 'catalog:'
+        version: 1.34.0
       '@stratalog/base':
         specifier: workspace:*
         version: link:../packages/base
@@ -195,6 +198,9 @@ importers:
       '@stratalog/testing':
         specifier: workspace:*
         version: link:../packages/testing
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
       raft-ts:
         specifier: workspace:*
         version: link:../packages/raft-ts

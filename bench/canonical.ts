@@ -14,7 +14,7 @@ import process from "node:process";
 import { toolOptions } from "../scripts/tool-options.ts";
 import { type PhaseRecord, runOnce, type Volumes } from "./canonical/run.ts";
 import { type Figure, table } from "./report/figure.ts";
-import { machine } from "./report/machine.ts";
+import { describeMachine, machine } from "./report/machine.ts";
 import { svgPlot } from "./report/svg-plot.ts";
 
 const MB = 1_000_000;
@@ -112,9 +112,7 @@ for (let run = 1; run <= runCount; run++) {
   });
 }
 const figures = [...rateFigures(records, volumes), ...latencyFigures(records)];
-const about =
-  `${where.cores} cores (${where.cpu}), ${where.memoryGiB} GiB, Node ${where.node}, ` +
-  `commit ${where.commit}, ${runCount} runs`;
+const about = `${describeMachine(where)}, ${runCount} runs`;
 const text = `${about}\n\n${table(figures)}`;
 await mkdir(RESULTS, { recursive: true });
 const name = options.quick ? "canonical-quick" : "canonical";

@@ -5,7 +5,12 @@ import { recordPool } from "./records.ts";
 const WINDOW_BYTES = 24 * 1024 * 1024;
 const WINDOW_COUNT = 90_000;
 /** Records of one call: what a program has at hand when it reads a file or a table. */
-const CALL_COUNT = 500;
+export const CALL_COUNT = 500;
+
+/** How many records of a size may be without their result. */
+export function windowCountOf(valueBytes: number): number {
+  return Math.min(WINDOW_COUNT, Math.ceil(WINDOW_BYTES / valueBytes));
+}
 
 /** What to send. */
 export interface ProduceLoad {
@@ -22,7 +27,7 @@ export async function produceLoad(client: Stratalog, load: ProduceLoad): Promise
   const { topic, valueBytes, totalBytes } = load;
   const { keys, values } = recordPool(valueBytes);
   const recordCount = Math.ceil(totalBytes / valueBytes);
-  const windowCount = Math.min(WINDOW_COUNT, Math.ceil(WINDOW_BYTES / valueBytes));
+  const windowCount = windowCountOf(valueBytes);
   await using producer = client.producer();
   let sentCount = 0;
   let placedCount = 0;

@@ -26,6 +26,12 @@ export function machine(): Machine {
   };
 }
 
+/** The line above a table of figures. */
+export function describeMachine(where: Machine): string {
+  const hardware = `${where.cores} cores (${where.cpu}), ${where.memoryGiB} GiB`;
+  return `${hardware}, Node ${where.node}, commit ${where.commit}`;
+}
+
 function commit(): string {
   try {
     const name = git("rev-parse", "--short", "HEAD").trim();

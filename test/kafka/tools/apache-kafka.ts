@@ -8,55 +8,73 @@ import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "../../integration/free-ports.ts";
 
 const CLUSTER_ID = "c3RyYXRhbG9nLXRvb2xzMQ";
-const JVM = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+const QUICK_START_JVM = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 const START_MS_MAX = 120_000;
 
-/** One broker of Apache Kafka, in a directory that goes with it. */
+interface ApacheKafkaOptions {
+  /** Default: 1. Each broker is also a controller. */
+  readonly brokers?: 1 | 3;
+  /** Default: flags for a quick start, which cost speed later. */
+  readonly jvmFlags?: readonly string[];
+  readonly settings?: Readonly<Record<string, string | number>>;
+}
+
+/** Brokers of Apache Kafka on loopback, in a directory that goes with them. */
 export class ApacheKafka implements AsyncDisposable {
   readonly bootstrap: string;
+  readonly brokers: readonly ChildProcess[];
   readonly #directory: string;
-  readonly #process: ChildProcess;
 
-  private constructor(bootstrap: string, directory: string, process: ChildProcess) {
+  private constructor(bootstrap: string, directory: string, brokers: readonly ChildProcess[]) {
     this.bootstrap = bootstrap;
+    this.brokers = brokers;
     this.#directory = directory;
-    this.#process = process;
   }
 
-  /** Starts a broker from a folder of jars, and waits until it listens. */
-  static async start(jars: string): Promise<ApacheKafka> {
+  /** Starts the brokers from a folder of jars, and waits until they listen. */
+  static async start(jars: string, options: ApacheKafkaOptions = {}): Promise<ApacheKafka> {
+    const { brokers: count = 1, jvmFlags = QUICK_START_JVM } = options;
     const directory = await mkdtemp(join(tmpdir(), "apache-kafka-"));
-    const [port = 0, controllerPort = 0] = await freePorts(2);
-    const properties = {
-      "process.roles": "broker,controller",
-      "node.id": 1,
-      "controller.quorum.voters": `1@127.0.0.1:${controllerPort}`,
-      "controller.listener.names": "CONTROLLER",
-      listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`,
-      "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "log.dirs": join(directory, "data"),
-      "offsets.topic.replication.factor": 1,
+    const ports = await freePorts(2 * count);
+    const [clientPorts, controllerPorts] = [ports.slice(0, count), ports.slice(count)];
+    const voters = controllerPorts.map((port, at) => `${at + 1}@127.0.0.1:${port}`);
+    const java = (flags: readonly string[], ...args: readonly string[]): ChildProcess => {
+      return spawn("java", [...flags, "-cp", join(jars, "*"), ...args], { stdio: "ignore" });
     };
-    const lines = Object.entries(properties).map(([name, value]) => `${name}=${value}\n`);
-    const config = join(directory, "server.properties");
-    await writeFile(config, lines.join(""));
-    const java = (...args: readonly string[]): ChildProcess => {
-      return spawn("java", [...JVM, "-cp", join(jars, "*"), ...args], { stdio: "ignore" });
-    };
-    await once(java("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", config), "exit");
-    const server = new ApacheKafka(`127.0.0.1:${port}`, directory, java("kafka.Kafka", config));
+    const brokers = clientPorts.map(async (port, at) => {
+      const config = join(directory, `broker-${at + 1}.properties`);
+      const lines = Object.entries({
+        "process.roles": "broker,controller",
+        "node.id": at + 1,
+        "controller.quorum.voters": voters.join(","),
+        "controller.listener.names": "CONTROLLER",
+        listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPorts[at]}`,
+        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+        "log.dirs": join(directory, `broker-${at + 1}`),
+        "offsets.topic.replication.factor": count,
+        ...options.settings,
+      }).map(([name, value]) => `${name}=${value}\n`);
+      await writeFile(config, lines.join(""));
+      const format = ["kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", config];
+      await once(java(QUICK_START_JVM, ...format), "exit");
+      return java(jvmFlags, "kafka.Kafka", config);
+    });
+    const bootstrap = clientPorts.map((port) => `127.0.0.1:${port}`).join(",");
+    const cluster = new ApacheKafka(bootstrap, directory, await Promise.all(brokers));
     const untilMs = performance.now() + START_MS_MAX;
-    while (!(await isListening(port))) {
-      if (performance.now() > untilMs) throw new Error("Apache Kafka does not start");
+    while ((await Promise.all(clientPorts.map(isListening))).includes(false)) {
+      if (performance.now() > untilMs) {
+        await cluster[Symbol.asyncDispose]();
+        throw new Error("Apache Kafka does not start");
+      }
       await delay(200);
     }
-    return server;
+    return cluster;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const ended = once(this.#process, "exit");
-    this.#process.kill("SIGKILL");
-    await ended;
+    const killed = this.brokers.filter((broker) => broker.kill("SIGKILL"));
+    await Promise.all(killed.map((broker) => once(broker, "exit")));
     await rm(this.#directory, { recursive: true, force: true });
   }
 }

@@ -1,0 +1,36 @@
+import { median, shown } from "../report/figure.ts";
+import type { Measured } from "./workload.ts";
+
+/** What one client got from one target in one step. */
+export interface Sample {
+  readonly client: string;
+  readonly target: string;
+  readonly measured: Measured;
+}
+
+/** Markdown: a table for each client, a column for each target, medians with their spread. */
+export function comparison(samples: readonly Sample[]): string {
+  const clients = [...new Set(samples.map(({ client }) => client))];
+  const targets = [...new Set(samples.map(({ target }) => target))];
+  const figures = [...new Set(samples.flatMap(({ measured }) => Object.keys(measured)))];
+  const tables = clients.map((client) => {
+    const cellsOf = (figure: string): string[] => {
+      return targets.map((target) => {
+        const own = samples.filter((one) => one.client === client && one.target === target);
+        return cell(own.flatMap(({ measured }) => measured[figure] ?? []));
+      });
+    };
+    const head = [
+      [client, ...targets],
+      ["---", ...targets.map(() => "---:")],
+    ];
+    const rows = [...head, ...figures.map((figure) => [figure].concat(cellsOf(figure)))];
+    return rows.map((cells) => `| ${cells.join(" | ")} |\n`).join("");
+  });
+  return tables.join("\n");
+}
+
+function cell(values: readonly number[]): string {
+  const spread = ` (${shown(Math.min(...values))} – ${shown(Math.max(...values))})`;
+  return `${shown(median(values))}${values.length > 1 ? spread : ""}`;
+}

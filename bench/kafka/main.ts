@@ -1,0 +1,127 @@
+/**
+ * The canonical workload through Kafka's clients, against Stratalog and Apache Kafka in turn:
+ * `npm run bench -- kafka [--runs 5] [--warm-runs 3] [--latency-seconds 5] [--client NAME] [--alone]`.
+ *
+ * The clients are java, kafkajs and platformatic. The first one and Apache Kafka need Java 17 and
+ * Maven, and are left out without them; `--alone` leaves out Apache Kafka. Progress goes to standard
+ * error and the tables to standard output, those of a full comparison also to bench/results/kafka.md.
+ */
+import { spawnSync } from "node:child_process";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import process from "node:process";
+import { toolOptions } from "../../scripts/tool-options.ts";
+import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { ApacheKafka } from "../../test/kafka/tools/apache-kafka.ts";
+import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
+import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
+import { CpuMeter } from "../process-cpu.ts";
+import { describeMachine, machine } from "../report/machine.ts";
+import { comparison, type Sample } from "./comparison.ts";
+import { LoadClient } from "./load-client.ts";
+import type { Target } from "./target.ts";
+import { measureLatency, measureRates } from "./workload.ts";
+
+/** Records of 1 KiB and of 100 B, which each client produces in about two seconds. */
+const CLIENTS = [
+  { name: "java", largeCount: 250_000, smallCount: 1_000_000 },
+  { name: "kafkajs", largeCount: 50_000, smallCount: 80_000 },
+  { name: "platformatic", largeCount: 80_000, smallCount: 120_000 },
+];
+const SETTINGS = { "group.initial.rebalance.delay.ms": 0 };
+/** Heap and collector as Kafka's start scripts set them. */
+const KAFKA_JVM = [
+  "-Xms1G",
+  "-Xmx1G",
+  "-XX:+UseG1GC",
+  "-XX:MaxGCPauseMillis=20",
+  "-XX:InitiatingHeapOccupancyPercent=35",
+];
+
+function startKafka(jars: string): Promise<ApacheKafka> {
+  // Files that were deleted later would be deleted during another target's turn.
+  const settings = {
+    ...SETTINGS,
+    "log.segment.delete.delay.ms": 100,
+    "auto.create.topics.enable": "false",
+  };
+  return ApacheKafka.start(jars, { brokers: 3, jvmFlags: KAFKA_JVM, settings });
+}
+
+function targetsOf(stratalog: ProcessCluster, kafka: ApacheKafka | undefined): readonly Target[] {
+  const ours = {
+    name: "Stratalog",
+    bootstrap: stratalog.kafkaAddresses.join(","),
+    meter: new CpuMeter(stratalog.brokers),
+    topicSettings: {},
+  };
+  if (kafka === undefined) return [ours];
+  const theirs = { bootstrap: kafka.bootstrap, meter: new CpuMeter(kafka.brokers) };
+  return [
+    ours,
+    { ...theirs, name: "Kafka, synced", topicSettings: { "flush.messages": "1" } },
+    { ...theirs, name: "Kafka, not synced", topicSettings: {} },
+  ];
+}
+
+function startClient(name: string, jars = ""): LoadClient {
+  const here = import.meta.dirname;
+  return name === "java"
+    ? new LoadClient("java", ["-cp", join(jars, "*"), join(here, "JavaLoad.java")])
+    : new LoadClient(process.execPath, ["--import", "tsx", join(here, "node-load.ts"), name]);
+}
+
+const options = toolOptions({
+  runs: 5,
+  "warm-runs": 3,
+  "latency-seconds": 5,
+  client: String,
+  alone: false,
+});
+const where = machine();
+const jars = spawnSync("mvn", ["--version"]).status === 0 ? await kafkaJars() : undefined;
+if (jars === undefined) console.error("no Maven: Apache Kafka and the Java client are left out");
+const clients = CLIENTS.filter(({ name }) => {
+  return name === (options.client ?? name) && (name !== "java" || jars !== undefined);
+});
+if (clients.length === 0) throw new Error(`there is no client "${options.client}"; see --help`);
+
+await using kafka = jars === undefined || options.alone ? undefined : await startKafka(jars);
+const settings = { ...PRODUCTION_SETTINGS, ...SETTINGS };
+await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
+const targets = targetsOf(stratalog, kafka);
+const samples: Sample[] = [];
+
+/** Runs below 1 only compile code. */
+function note(run: number, sample: Sample): void {
+  console.error(JSON.stringify({ run, ...sample }));
+  if (run >= 1) samples.push(sample);
+}
+
+for (const [at, { name, largeCount, smallCount }] of clients.entries()) {
+  using client = startClient(name, jars);
+  const large = { valueBytes: 1_024, recordCount: largeCount };
+  const small = { valueBytes: 100, recordCount: smallCount };
+  // The brokers are warm after the first client.
+  const warmCount = at === 0 ? options["warm-runs"] : 1;
+  for (let run = 1 - warmCount; run <= options.runs; run++) {
+    for (const target of run % 2 === 0 ? targets.toReversed() : targets) {
+      const measured = {
+        ...(await measureRates(client, target, large)),
+        ...(await measureRates(client, target, small)),
+      };
+      note(run, { client: name, target: target.name, measured });
+    }
+  }
+  const paced = { ...large, recordCount: 2 * options["latency-seconds"] * 1_000 };
+  for (const target of paced.recordCount > 0 ? targets : []) {
+    const measured = await measureLatency(client, target, paced);
+    note(1, { client: name, target: target.name, measured });
+  }
+}
+
+const text = `${describeMachine(where)}, ${options.runs} runs\n\n${comparison(samples)}`;
+process.stdout.write(text);
+if (kafka !== undefined && clients.length === CLIENTS.length) {
+  await writeFile(join(import.meta.dirname, "../results/kafka.md"), `# Kafka's clients\n\n${text}`);
+}
