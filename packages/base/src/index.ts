@@ -16,6 +16,7 @@ export { type Deferred, deferred } from "./deferred.ts";
 export { type ErrorCode, isErrorCode } from "./error-codes.ts";
 export { FIRST_FEATURE_LEVELS, type FeatureLevels } from "./feature-levels.ts";
 export * from "./ids.ts";
+export { formatBytes } from "./format-bytes.ts";
 export {
   decodeJson,
   encodeJson,

@@ -32,3 +32,15 @@ export {
   type UpgradeReadiness,
   upgradeReadiness,
 } from "./core/upgrade-readiness.ts";
+export { refuseBeforeUpgrade } from "./core/commands/change-replicas.ts";
+export { brokerIdShape, groupShape, reasonShape, replicaShape } from "./core/fields.ts";
+export { Tally } from "./core/repair/broker-loads.ts";
+export {
+  type BrokerCondition,
+  type ClusterHealth,
+  hasMajority,
+  type ReplicaTrouble,
+} from "./core/repair/cluster-health.ts";
+export { planRepairs, type RepairPlan, type RepairPolicy } from "./core/repair/repair-plan.ts";
+export { waitingChange, wantCommand } from "./core/repair/replica-change.ts";
+export { requestedMove } from "./core/repair/requested-move.ts";

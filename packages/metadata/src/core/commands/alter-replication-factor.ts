@@ -1,7 +1,7 @@
 import { accept, type Done, shape, type Shaped } from "@stratalog/base";
 import type { MetadataImage } from "../image.ts";
 import { refuseBeforeUpgrade } from "./change-replicas.ts";
-import { existingTopic } from "./change-topic.ts";
+import { namedTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 import { refuseConfig, refuseReplicationFactor } from "./create-topic.ts";
 
@@ -16,7 +16,7 @@ export function handleAlterReplicationFactor(
   image: MetadataImage,
   { name, replicationFactor }: Shaped<typeof alterReplicationFactorShape>,
 ): CommandResult<Done> {
-  const topic = existingTopic(image, name);
+  const topic = namedTopic(image, name);
   if ("code" in topic) return topic;
   const wrong =
     refuseBeforeUpgrade(image) ??

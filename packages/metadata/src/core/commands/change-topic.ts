@@ -3,7 +3,7 @@ import type { MetadataImage, TopicImage } from "../image.ts";
 import { topicByName } from "../image.ts";
 
 /** Finds a topic, internal or not. */
-export function existingTopic(image: MetadataImage, name: string): TopicImage | Refusal {
+export function namedTopic(image: MetadataImage, name: string): TopicImage | Refusal {
   const shown = JSON.stringify(name.slice(0, 249));
   return (
     topicByName(image, name) ?? refuse("UNKNOWN_TOPIC_OR_PARTITION", `there is no topic ${shown}`)
@@ -12,7 +12,7 @@ export function existingTopic(image: MetadataImage, name: string): TopicImage | 
 
 /** Finds the topic that a command changes. Users cannot change internal topics. */
 export function changeableTopic(image: MetadataImage, name: string): TopicImage | Refusal {
-  const topic = existingTopic(image, name);
+  const topic = namedTopic(image, name);
   if ("code" in topic) return topic;
   if (topic.kind !== "clients") {
     return refuse("INVALID_TOPIC", `topic ${name} is internal and cannot be changed`);

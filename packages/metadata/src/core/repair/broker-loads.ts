@@ -1,0 +1,102 @@
+import type { BrokerId } from "@stratalog/base";
+import { brokerStateOf, stayingBrokers } from "../broker-state.ts";
+import type { MetadataImage, TopicImage } from "../image.ts";
+import type { PlacedGroup } from "../placed-group.ts";
+import { brokersOf, joiningReplicas, targetReplicas } from "../replica-set.ts";
+import type { ClusterHealth } from "./cluster-health.ts";
+import { receiversOf, type ReplicaChange } from "./replica-change.ts";
+
+/** A replica grows while it is copied. */
+const GROWTH_FACTOR = 1.1;
+
+/** A number for each broker, 0 at first. */
+export class Tally {
+  readonly #counts = new Map<BrokerId, number>();
+
+  of(broker: BrokerId): number {
+    return this.#counts.get(broker) ?? 0;
+  }
+
+  add(brokers: readonly BrokerId[], amount: number): void {
+    for (const broker of brokers) this.#counts.set(broker, this.of(broker) + amount);
+  }
+}
+
+/** Replicas and preferred leaders on each broker. */
+interface Counts {
+  readonly replicas: Tally;
+  readonly leaders: Tally;
+}
+
+/**
+ * What each broker will hold once the changes under way and those of one plan have settled. The
+ * controller's group is not counted: it stays where it is.
+ */
+export class BrokerLoads {
+  readonly image: MetadataImage;
+  readonly health: ClusterHealth;
+  /** Brokers that stay in the cluster and are not lost. */
+  readonly brokers: readonly BrokerId[];
+  readonly total: Counts = { replicas: new Tally(), leaders: new Tally() };
+  readonly #topics = new Map<TopicImage | undefined, Counts>();
+  readonly #reservedBytes = new Tally();
+
+  constructor(image: MetadataImage, health: ClusterHealth, groups: readonly PlacedGroup[]) {
+    this.image = image;
+    this.health = health;
+    this.brokers = stayingBrokers(image)
+      .map(({ brokerId }) => brokerId)
+      .filter((id) => health.brokerOf(id).state !== "lost");
+    for (const placed of groups) {
+      this.#count(placed, brokersOf(targetReplicas(placed.set)), 1);
+      if (placed.set.wanted === undefined) continue;
+      const leftBytes = this.neededBytes(placed) - health.copiedBytesOf(placed.group);
+      this.#reservedBytes.add(brokersOf(joiningReplicas(placed.set)), Math.max(0, leftBytes));
+    }
+  }
+
+  /** The counts of a group's topic alone. */
+  ofTopic({ topic }: PlacedGroup): Counts {
+    const counts = this.#topics.get(topic) ?? { replicas: new Tally(), leaders: new Tally() };
+    this.#topics.set(topic, counts);
+    return counts;
+  }
+
+  /** Whether a broker can begin to copy now. */
+  isAvailable(broker: BrokerId): boolean {
+    const { state } = this.health.brokerOf(broker);
+    const isFenced = this.image.brokers.get(broker)?.isFenced ?? true;
+    return !isFenced && (state === "up" || state === "steady");
+  }
+
+  /** Room that a new replica of the group needs. */
+  neededBytes({ group }: PlacedGroup): number {
+    return Math.ceil(this.health.sizeBytesOf(group) * GROWTH_FACTOR);
+  }
+
+  /** Room that is left on a broker after the changes so far. */
+  roomBytes(broker: BrokerId): number {
+    if (brokerStateOf(this.image, broker).isFull) return 0;
+    return Math.max(0, this.health.brokerOf(broker).roomBytes - this.#reservedBytes.of(broker));
+  }
+
+  hasRoom(broker: BrokerId, placed: PlacedGroup): boolean {
+    return this.roomBytes(broker) > this.neededBytes(placed);
+  }
+
+  /** Counts a change as done; at most one for each group. */
+  apply(change: ReplicaChange): void {
+    const { placed, brokers } = change;
+    this.#count(placed, brokersOf(targetReplicas(placed.set)), -1);
+    this.#count(placed, brokers, 1);
+    this.#reservedBytes.add(receiversOf(change), this.neededBytes(placed));
+  }
+
+  #count(placed: PlacedGroup, brokers: readonly BrokerId[], amount: number): void {
+    if (placed.topic === undefined) return;
+    for (const { replicas, leaders } of [this.total, this.ofTopic(placed)]) {
+      replicas.add(brokers, amount);
+      leaders.add(brokers.slice(0, 1), amount);
+    }
+  }
+}

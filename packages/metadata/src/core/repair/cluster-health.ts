@@ -1,0 +1,57 @@
+import type { BrokerId, GroupNumber, ReplicaIdentity } from "@stratalog/base";
+
+/** Why a replica does not keep up with its group. */
+export interface ReplicaTrouble {
+  /**
+   * away: its broker does not answer. behind: its broker answers, and it gets no records. damaged:
+   * its files cannot be trusted. retired: its data directory has been replaced.
+   */
+  readonly kind: "away" | "behind" | "damaged" | "retired";
+  /** Why it is not replaced yet, for people; undefined when it is to be replaced now. */
+  readonly delay: string | undefined;
+}
+
+/** A broker as the controller sees it. */
+export interface BrokerCondition {
+  /**
+   * steady: up for long enough to take part in balancing. drained: up, and about to be stopped.
+   * lost: away for so long that the cluster does not wait for it.
+   */
+  readonly state: "steady" | "up" | "drained" | "away" | "lost";
+  /** Bytes that new replicas may take on its disk. */
+  readonly roomBytes: number;
+}
+
+/** What the controller knows besides the metadata. Nothing of it is stored. */
+export interface ClusterHealth {
+  brokerOf(broker: BrokerId): BrokerCondition;
+  /** Undefined for a replica that keeps up, or is on its way to. */
+  troubleOf(group: GroupNumber, replica: ReplicaIdentity): ReplicaTrouble | undefined;
+  /** Size of the group's largest replica; 0 when unknown. */
+  sizeBytesOf(group: GroupNumber): number;
+  /** Bytes that the new replicas of a group have on their disks already. */
+  copiedBytesOf(group: GroupNumber): number;
+}
+
+/** Whether a replica never runs again, so that a successor may take its place on its broker. */
+export function isBeyondUse(trouble: ReplicaTrouble | undefined): boolean {
+  return trouble?.kind === "damaged" || trouble?.kind === "retired";
+}
+
+/** Whether a replica is to be replaced now. */
+export function isDue(trouble: ReplicaTrouble | undefined): boolean {
+  return trouble !== undefined && trouble.delay === undefined;
+}
+
+/** Whether most of these replicas can vote. */
+export function hasMajority(
+  health: ClusterHealth,
+  group: GroupNumber,
+  replicas: readonly ReplicaIdentity[],
+): boolean {
+  const voting = replicas.filter((replica) => {
+    const trouble = health.troubleOf(group, replica);
+    return trouble === undefined || trouble.kind === "behind";
+  });
+  return 2 * voting.length > replicas.length;
+}

@@ -1,0 +1,69 @@
+import type { MetadataImage } from "../image.ts";
+import { allGroups } from "../placed-group.ts";
+import { balance } from "./balance.ts";
+import { BrokerLoads } from "./broker-loads.ts";
+import type { ClusterHealth } from "./cluster-health.ts";
+import { findFaults } from "./findings.ts";
+import { MoveSlots } from "./move-slots.ts";
+import { remedy } from "./remedy.ts";
+import { type DeferredChange, type ReplicaChange, waitingChange } from "./replica-change.ts";
+
+/** What a plan may do. */
+export interface RepairPolicy {
+  /** Copies into one broker, and out of one, at a time. */
+  readonly movesMax: number;
+  /** steady: once all brokers are steady. now: once all are up. */
+  readonly balancing: "off" | "steady" | "now";
+}
+
+/** The changes to begin now, and those that are left. Both are in the order of their urgency. */
+export interface RepairPlan {
+  readonly changes: readonly ReplicaChange[];
+  readonly pending: readonly DeferredChange[];
+}
+
+/**
+ * Compares the replicas of all groups with what they should be. A plan depends on no earlier one,
+ * so a new controller continues where the last one stopped.
+ */
+export function planRepairs(
+  image: MetadataImage,
+  health: ClusterHealth,
+  { movesMax, balancing }: RepairPolicy,
+): RepairPlan {
+  const groups = allGroups(image);
+  const loads = new BrokerLoads(image, health, groups);
+  const slots = new MoveSlots(health, groups, movesMax);
+  const changes: ReplicaChange[] = [];
+  const pending: DeferredChange[] = [];
+  const schedule = (change: ReplicaChange): void => {
+    const busy = slots.reserve(change);
+    if (busy === undefined) changes.push(change);
+    else pending.push(waitingChange(change, `broker ${busy} finishes other moves first`));
+  };
+
+  const findings = findFaults(image, health, groups);
+  for (const finding of findings) {
+    const outcome = remedy(loads, finding);
+    if ("state" in outcome) {
+      pending.push(outcome);
+      continue;
+    }
+    loads.apply(outcome);
+    schedule(outcome);
+  }
+
+  const isMending = changes.length > 0 || pending.some(({ state }) => state === "waiting");
+  if (balancing === "off" || isMending) return { changes, pending };
+  const faulty = new Set(findings.map(({ placed }) => placed));
+  const unready = loads.brokers.find(
+    (id) =>
+      !loads.isAvailable(id) || (balancing === "steady" && health.brokerOf(id).state === "up"),
+  );
+  const healthy = groups.filter((placed) => !faulty.has(placed));
+  for (const change of balance(loads, healthy)) {
+    if (unready === undefined) schedule(change);
+    else pending.push(waitingChange(change, `broker ${unready} is away, drained or just started`));
+  }
+  return { changes, pending };
+}
