@@ -89,6 +89,17 @@ export class SimNetwork {
     this.#end(this.#connection(from, to), "closed");
   }
 
+  /** Ends the connections with brokers that a process refuses by now. */
+  checkAgain(link: SimPeerLink): void {
+    const self = link.node.id;
+    for (const [id, peer] of this.#links) {
+      const isConnected = this.isUp(self, id) || this.isUp(id, self);
+      if (!isConnected || link.check(peer.hello) === undefined) continue;
+      this.breakConnection(self, id);
+      this.breakConnection(id, self);
+    }
+  }
+
   isUp(from: number, to: number): boolean {
     return this.#connection(from, to).state === "up";
   }
@@ -129,11 +140,13 @@ export class SimNetwork {
     if (isReachable && target !== undefined && target.node.state === "running") {
       const [refusal, welcome] = [target.check(link.hello), link.check(target.hello)];
       if (refusal === undefined && welcome === undefined) {
+        const isUnlisted = !target.knows(connection.from);
         connection.open();
         link.handleUp(target);
+        if (isUnlisted) this.dial(connection.to, connection.from);
         return;
       }
-      link.handleDown(connection.to, "rejected");
+      link.handleDown(connection.to, "rejected", refusal ?? welcome);
     } else if (isReachable && target === undefined) {
       link.handleDown(connection.to, "refused");
     }

@@ -23,7 +23,7 @@ export class SimPeerLink implements PeerLink {
   #peers = new Set<number>();
   #handler: PeerHandler | undefined;
   #hello: PeerHello | undefined;
-  #reported = new Map<number, PeerDownReason | "up">();
+  #reported = new Map<number, string>();
 
   constructor(network: SimNetwork, node: SimNode) {
     this.#network = network;
@@ -52,6 +52,7 @@ export class SimPeerLink implements PeerLink {
     this.#peers = new Set([...peers.keys()].filter((peer) => peer !== this.broker));
     if (this.#handler === undefined) return;
     for (const peer of this.#peers) this.#network.dial(this.node.id, peer);
+    this.#network.checkAgain(this);
   }
 
   setHello(hello: PeerHello): void {
@@ -67,9 +68,9 @@ export class SimPeerLink implements PeerLink {
     return this.#handler !== undefined && this.#network.isUp(this.node.id, peer);
   }
 
-  /** Whether this side dials the peer. */
+  /** Whether this side dials the peer: a listed one, or one that is connected to it. */
   knows(peer: number): boolean {
-    return this.#peers.has(peer);
+    return this.#peers.has(peer) || this.#network.isUp(peer, this.node.id);
   }
 
   /** Returns why this side refuses a connection with this hello, or undefined to accept it. */
@@ -82,10 +83,10 @@ export class SimPeerLink implements PeerLink {
     this.#handler?.onPeerUp(target.broker, target.hello);
   }
 
-  handleDown(peer: number, reason: PeerDownReason): void {
-    if (this.#reported.get(peer) === reason) return;
-    this.#reported.set(peer, reason);
-    this.#handler?.onPeerDown(brokerId(peer), reason);
+  handleDown(peer: number, reason: PeerDownReason, problem?: string): void {
+    if (this.#reported.get(peer) === (problem ?? reason)) return;
+    this.#reported.set(peer, problem ?? reason);
+    this.#handler?.onPeerDown(brokerId(peer), reason, problem);
   }
 
   handleDrained(peer: number, lane: Lane): void {
