@@ -189,11 +189,12 @@ class RunningBroker implements Broker {
     await controller.start();
     const { node } = controller;
     const upgrade = await openUpgrade(parts, node);
-    const { replicas, coordinator, drains } = await hostReplicas({ ...parts, controller });
+    const hosted = await hostReplicas({ ...parts, controller });
+    const { replicas } = hosted;
     this.#replicas = replicas;
     await replicas.start();
     const { view: metadata, client } = node;
-    this.#gate.open({ metadata, controller: client, coordinator, replicas, upgrade, drains });
+    this.#gate.open({ metadata, controller: client, upgrade, ...hosted });
     this.#status.watch(() => (replicas.isComplete ? [] : ["replicas are being opened"]));
     node.start();
     stops.add("announcement", () => node.announceStop());

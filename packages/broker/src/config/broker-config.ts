@@ -87,6 +87,18 @@ interface LeaderRebalanceConfig {
   readonly delayMs: number;
 }
 
+/** How replicas are replaced and moved. */
+export interface RepairConfig {
+  /** Length of an outage after which replicas are replaced; -1 for never. */
+  readonly afterMs: number;
+  /** Copies into one broker, and out of one, at a time. */
+  readonly movesMax: number;
+  /** How long the files of a replica that has moved away are kept. */
+  readonly keepFilesMs: number;
+  /** Whether the controller evens out replicas and preferred leaders by itself. */
+  readonly isBalancing: boolean;
+}
+
 /** Settings of consumer groups. */
 interface GroupsConfig {
   /** Partitions of the internal topic for groups and their offsets; fixed when it is created. */
@@ -157,6 +169,7 @@ export interface BrokerConfig {
   readonly topicDefaults: TopicDefaults;
   readonly liveness: LivenessConfig;
   readonly leaderRebalance: LeaderRebalanceConfig;
+  readonly repair: RepairConfig;
   readonly groups: GroupsConfig;
   readonly limits: LimitsConfig;
   /** Whether a topic is created when a Kafka client asks for it by name. */

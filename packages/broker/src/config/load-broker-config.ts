@@ -152,6 +152,12 @@ function toBrokerConfig(values: SettingValues): BrokerConfig {
       isEnabled: values["auto.leader.rebalance.enable"],
       delayMs: values["leader.rebalance.delay.ms"],
     },
+    repair: {
+      afterMs: values["repair.after.ms"],
+      movesMax: values["repair.concurrent.moves"],
+      keepFilesMs: values["repair.keep.files.ms"],
+      isBalancing: values["auto.replica.rebalance.enable"],
+    },
     groups: {
       partitions: values["groups.topic.num.partitions"],
       heartbeatIntervalMs: values["group.heartbeat.interval.ms"],

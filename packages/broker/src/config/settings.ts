@@ -224,8 +224,33 @@ export const brokerSettings = z.object({
   "leader.rebalance.delay.ms": whole(0, DAY_MS)
     .default(30 * SECOND_MS)
     .describe(
-      "How long a broker must be up before it gets its leaderships back; longer when it was lost " +
-        "repeatedly.",
+      "How long a broker must be up before it gets its leaderships back, longer when it was lost " +
+        "repeatedly, and before it gets replicas for balance.",
+    ),
+  "auto.replica.rebalance.enable": z
+    .preprocess(parseScalar, z.boolean())
+    .default(true)
+    .describe(
+      "Whether the controller spreads replicas over racks and evens out replicas and preferred " +
+        "leaders, so that a new broker fills up.",
+    ),
+  "repair.after.ms": wholeOrUnlimited(SECOND_MS, 365 * DAY_MS)
+    .default(900 * SECOND_MS)
+    .describe(
+      "How long a broker may be away, or a replica behind, before the controller replaces its " +
+        "replicas. Damaged ones are replaced at once. -1: both only on command.",
+    ),
+  "repair.concurrent.moves": whole(1, 64)
+    .default(2)
+    .describe(
+      "Replicas that the controller lets move to one broker, and from one, at a time. Those " +
+        "below 1 MiB count an eighth.",
+    ),
+  "repair.keep.files.ms": whole(0, 365 * DAY_MS)
+    .default(3_600 * SECOND_MS)
+    .describe(
+      "How long a broker keeps the files of a replica that has moved away or was replaced, " +
+        "unless it needs the room.",
     ),
 
   "groups.topic.num.partitions": whole(1, 256)

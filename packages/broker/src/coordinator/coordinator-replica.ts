@@ -15,7 +15,7 @@ import {
 import type { GroupRecord, GroupsExpired, TopicsFollowed, TopicsView } from "@stratalog/groups";
 import type { MetadataImage } from "@stratalog/metadata";
 import type { Replication } from "@stratalog/raft-host";
-import { ReplicatedStateMachine } from "@stratalog/state-machine";
+import { ReplicatedStateMachine, StateSnapshotStore } from "@stratalog/state-machine";
 import type { ClusterView } from "../controller/metadata-view.ts";
 import type { StateLog } from "../controller/state-log.ts";
 import { ClassicGroups } from "./classic-groups.ts";
@@ -126,7 +126,7 @@ export class CoordinatorReplica {
     const machine = await ReplicatedStateMachine.open({
       definition: groupsMachine(`coordinator ${place.partition}`, topicsView(view)),
       store,
-      keyPrefix: `coordinator/${place.group}`,
+      keyPrefix: snapshotPrefix(place.group),
       clock,
       timers,
       random,
@@ -332,4 +332,13 @@ export class CoordinatorReplica {
       logger.debug({ error: CodedError.from(error) }, "expiry of groups failed");
     }
   }
+}
+
+function snapshotPrefix(group: number): string {
+  return `coordinator/${group}`;
+}
+
+/** Removes the snapshot of a replica that does not run. Called by `hostReplicas`. */
+export function forgetCoordinator(store: KeyValueStore, group: number): Promise<void> {
+  return new StateSnapshotStore(store, snapshotPrefix(group)).clear();
 }

@@ -46,7 +46,7 @@ export interface GroupCoordinatorsOptions extends CoordinatorReplicaContext {
   /** Partitions of the groups' topic, fixed when it is created. Default of the configuration: 8. */
   readonly partitionCount: number;
   /** Replicas of each partition; creation waits for as many brokers. */
-  readonly replicationFactor: number;
+  readonly replicationFactor: number | undefined;
   /** Interval between a member's pings. */
   readonly pingIntervalMs: number;
   /** Timeout of a command or a confirmed read. Default 10,000. */

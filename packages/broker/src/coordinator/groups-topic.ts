@@ -22,11 +22,8 @@ export interface GroupsTopicOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly partitionCount: number;
-  /**
-   * Follows the intended size of the cluster: a topic created while one broker was up would keep
-   * one replica. Creation waits for the brokers it needs.
-   */
-  readonly replicationFactor: number;
+  /** Undefined: the cluster's default, which grows with it. Creation waits for the brokers. */
+  readonly replicationFactor: number | undefined;
 }
 
 /** Creates the groups' topic on first use. Created by `GroupCoordinators`. */
@@ -73,7 +70,7 @@ export class GroupsTopic {
           name: GROUPS_TOPIC,
           kind: "coordinator",
           partitionCount,
-          replicationFactor,
+          ...(replicationFactor !== undefined && { replicationFactor }),
         },
         { timeoutMs },
       );

@@ -22,6 +22,7 @@ function neighbours() {
             if (state.isConnected) ears.get(broker === one ? two : one)?.(broker, body);
           },
         },
+        incarnationOf: () => "start",
         leaderships: () => ({ leaderCount: broker === one ? state.leads : 0, stuck: [] }),
         handOver: () => {
           if (state.leads > 0) state.offers++;

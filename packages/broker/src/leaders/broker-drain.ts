@@ -14,6 +14,8 @@ const PAUSE_ROUNDS = 10;
 export interface BrokerDrainOptions {
   readonly broker: BrokerId;
   readonly channel: GossipChannel;
+  /** The registered start of a broker. */
+  readonly incarnationOf: (broker: BrokerId) => string | undefined;
   /** The leaderships of this broker. */
   leaderships(): Omit<DrainView, "untilMs">;
   /**
@@ -29,8 +31,8 @@ export interface BrokerDrainOptions {
 }
 
 /**
- * Keeps this broker without leaderships for some time. Only this process knows until when, so a
- * restart ends it, and a broker that never comes back holds nothing up. Created by
+ * Keeps this broker without leaderships for some time. Nothing stores until when, so a restart ends
+ * it, and a broker that never comes back delays its repair for that time at most. Created by
  * `moveLeaderships`.
  */
 export class BrokerDrain implements Drains {
@@ -43,12 +45,17 @@ export class BrokerDrain implements Drains {
 
   constructor(options: BrokerDrainOptions) {
     this.#options = options;
-    this.#others = new DrainedBrokers(options.channel, options.clock);
+    this.#others = new DrainedBrokers(options.channel, options.clock, options.incarnationOf);
   }
 
   /** Whether a broker is drained; it must not get leaderships. */
   isDrained(broker: BrokerId): boolean {
     return this.#leftMs(broker) > 0;
+  }
+
+  /** For how long the replicas of a drained broker are not replaced, whether it runs or not. */
+  maintenanceLeftMs(broker: BrokerId): number {
+    return Math.max(this.#leftMs(broker), this.#others.maintenanceLeftMs(broker));
   }
 
   untilMs(broker: BrokerId): number | undefined {

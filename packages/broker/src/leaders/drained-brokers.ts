@@ -13,6 +13,8 @@ const reportShape = shape.object({
 interface Report {
   readonly endsMs: number;
   readonly reportedMs: number;
+  /** The registered start of the broker at that time. */
+  readonly incarnation: string | undefined;
 }
 
 /**
@@ -22,9 +24,15 @@ interface Report {
 export class DrainedBrokers {
   readonly #channel: GossipChannel;
   readonly #clock: Clock;
+  readonly #incarnationOf: (broker: BrokerId) => string | undefined;
   readonly #reports = new Map<BrokerId, Report>();
 
-  constructor(channel: GossipChannel, clock: Clock) {
+  constructor(
+    channel: GossipChannel,
+    clock: Clock,
+    incarnationOf: (broker: BrokerId) => string | undefined,
+  ) {
+    this.#incarnationOf = incarnationOf;
     this.#channel = channel;
     this.#clock = clock;
     channel.on(TOPIC, (from, body) => this.#receive(from, body));
@@ -43,11 +51,22 @@ export class DrainedBrokers {
     return Math.max(0, report.endsMs - nowMs);
   }
 
+  /** The same, also for a broker that was stopped while drained and has not started again. */
+  maintenanceLeftMs(broker: BrokerId): number {
+    const report = this.#reports.get(broker);
+    if (report === undefined || report.incarnation !== this.#incarnationOf(broker)) return 0;
+    return Math.max(0, report.endsMs - this.#clock.monotonicMs());
+  }
+
   #receive(from: BrokerId, body: Uint8Array): void {
     const report = decodeJson(body, reportShape);
     // Invalid bytes are ignored; the next report comes within a second.
     if (!report.ok) return;
     const nowMs = this.#clock.monotonicMs();
-    this.#reports.set(from, { endsMs: nowMs + report.value.leftMs, reportedMs: nowMs });
+    this.#reports.set(from, {
+      endsMs: nowMs + report.value.leftMs,
+      reportedMs: nowMs,
+      incarnation: this.#incarnationOf(from),
+    });
   }
 }

@@ -25,6 +25,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     replicas: fake,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
+    repairs: new ClusterGate().repairs,
   });
   const time = new ManualTime();
   const { finder, cluster } = createServices({

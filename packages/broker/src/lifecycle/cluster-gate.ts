@@ -8,6 +8,7 @@ import type {
   GroupCoordinator,
   MemberSession,
   CommitRequest,
+  Repairs,
   ReplicaLookup,
   ReplicaPlace,
   NamedPartitions,
@@ -21,6 +22,7 @@ export interface ClusterServices {
   readonly replicas: ReplicaLookup;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
+  readonly repairs: Repairs;
 }
 
 /**
@@ -39,6 +41,7 @@ export class ClusterGate {
   readonly replicas: ReplicaLookup;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
+  readonly repairs: Repairs;
 
   constructor() {
     const empty = emptyImage();
@@ -94,6 +97,7 @@ export class ClusterGate {
       change: (durationMs) => formed().drains.change(durationMs),
       untilMs: (broker) => services()?.drains.untilMs(broker),
     };
+    this.repairs = { request: async (...request) => formed().repairs.request(...request) };
     this.coordinator = new CoordinatorGate(() => services()?.coordinator);
   }
 

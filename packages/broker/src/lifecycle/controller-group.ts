@@ -7,7 +7,7 @@ import {
   type Timer,
 } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
-import { foundersOf, replicaOn, targetReplicas } from "@stratalog/metadata";
+import { foundersOf, replicaOn } from "@stratalog/metadata";
 import type { RaftGroup } from "@stratalog/raft-host";
 import { ControllerNode } from "../controller/controller-node.ts";
 import { controllerVoters } from "../controller/controller-voters.ts";
@@ -23,8 +23,6 @@ export interface OpenController {
   readonly node: ControllerNode;
   /** The Raft group of the replica that runs here now. */
   readonly group: RaftGroup | undefined;
-  /** The voters once a change has settled, the preferred leader first. */
-  readonly replicas: readonly ReplicaIdentity[];
   /** The replica that is placed here and cannot run: it needs a successor. */
   readonly damagedReplica: ReplicaIdentity | undefined;
 }
@@ -75,11 +73,6 @@ export class ControllerGroup implements OpenController {
 
   get group(): RaftGroup | undefined {
     return this.#group;
-  }
-
-  get replicas(): readonly ReplicaIdentity[] {
-    const replicas = targetReplicas(this.#parts.storedMetadata.image.controller);
-    return replicas.length === 0 ? this.#founders : replicas;
   }
 
   get damagedReplica(): ReplicaIdentity | undefined {
@@ -171,7 +164,9 @@ export class ControllerGroup implements OpenController {
     const log = await storage.logs.createGroup({ group, kind: "controller", replicaEpoch });
     const replica = await this.node.openReplica(log);
     if (this.#isStopped) return;
-    const isPreferred = this.replicas[0]?.brokerId === self.brokerId;
+    const isPreferred =
+      (this.#parts.storedMetadata.image.controller.replicas[0] ?? this.#founders[0])?.brokerId ===
+      self.brokerId;
     this.#damagedReplica = undefined;
     this.#group = peers.raftHost.addGroup({
       group,

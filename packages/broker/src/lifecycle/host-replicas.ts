@@ -1,7 +1,7 @@
 import { type BrokerId, CONTROLLER_GROUP, type DirectoryId } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
-import type { BrokerConfig } from "../config/broker-config.ts";
+import { forgetCoordinator } from "../coordinator/coordinator-replica.ts";
 import { GroupCoordinators } from "../coordinator/group-coordinators.ts";
 import { FullDisks } from "../replicas/full-disks.ts";
 import { LeaderGossip } from "../replicas/leader-gossip.ts";
@@ -10,11 +10,12 @@ import { LeadershipLog } from "../replicas/leadership-log.ts";
 import { LogStartGossip } from "../replicas/log-start-gossip.ts";
 import { forgetPartition, partitionOpener } from "../replicas/open-partition.ts";
 import { ReplicaRegistry } from "../replicas/replica-registry.ts";
-import { type Drains, underReplicatedCount } from "@stratalog/services";
+import { type Drains, type Repairs, underReplicatedCount } from "@stratalog/services";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 import type { OpenController } from "./controller-group.ts";
 import { moveLeaderships } from "./move-leaderships.ts";
+import { openRepairs } from "./open-repairs.ts";
 import { addPartitionGauges } from "./partition-gauges.ts";
 
 /** The replicas of this broker and the coordinator that runs on them. */
@@ -22,6 +23,7 @@ export interface HostedReplicas {
   readonly replicas: ReplicaRegistry;
   readonly coordinator: GroupCoordinators;
   readonly drains: Drains;
+  readonly repairs: Repairs;
 }
 
 /**
@@ -30,32 +32,12 @@ export interface HostedReplicas {
  */
 export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> {
   const { brokerId, environment, config, storage, peers, leaders, stops, controller } = parts;
-  const { clock, timers, steadyTime, random, logger } = environment;
+  const { clock, timers, steadyTime, logger } = environment;
   const { keyValue, identity } = storage.directory;
-  const { view, client } = controller.node;
+  const { view } = controller.node;
   const deadlines = new Deadlines(steadyTime.clock, steadyTime.timers);
   stops.add("deadlines", () => deadlines.close());
-  const coordinator = new GroupCoordinators({
-    brokerId,
-    client,
-    leaders,
-    view,
-    isCurrent: () => view.image.brokers.get(brokerId)?.incarnation === peers.incarnation,
-    store: keyValue,
-    clock,
-    timers,
-    random,
-    logger: logger.child({ part: "groups" }),
-    partitionCount: config.groups.partitions,
-    replicationFactor: meantReplicationFactor(config),
-    pingIntervalMs: config.groups.heartbeatIntervalMs,
-    heartbeatIntervalMs: config.groups.heartbeatIntervalMs,
-    reconnectMs: config.groups.reconnectMs,
-    initialRebalanceDelayMs: config.groups.initialRebalanceDelayMs,
-    offsetsRetentionMs: config.groups.offsetsRetentionMs,
-    requestTimeoutMs: config.limits.requestTimeoutMs,
-    onFatal: (error) => environment.onFatal("the state of groups cannot be trusted", error),
-  });
+  const coordinator = createCoordinators(parts);
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const clients = partitionOpener({
     clock,
@@ -76,7 +58,8 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     logs: storage.logs,
     host: peers.raftHost,
     openers: { clients, coordinator: (place) => coordinator.openReplica(place) },
-    forgetState: (group) => forgetPartition(keyValue, group),
+    forgetState: ({ group, kind }) =>
+      (kind === "coordinator" ? forgetCoordinator : forgetPartition)(keyValue, group),
     leaders,
     isUp: (broker) => peers.isUp(broker),
     onLedGroupsChange: () => announceLeaders(),
@@ -89,7 +72,36 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   addGauges(parts, { replicas, coordinator });
   stops.add("replicas", () => replicas.stop());
   const drains = moveLeaderships(parts, { replicas, fullDisks });
-  return { replicas, coordinator, drains };
+  const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
+  return { replicas, coordinator, drains, repairs };
+}
+
+function createCoordinators(parts: JoinedParts): GroupCoordinators {
+  const { brokerId, environment, config, storage, peers, leaders, controller } = parts;
+  const { clock, timers, random, logger } = environment;
+  const { view, client } = controller.node;
+  const { replicationFactor } = config.topicDefaults;
+  return new GroupCoordinators({
+    brokerId,
+    client,
+    leaders,
+    view,
+    isCurrent: () => view.image.brokers.get(brokerId)?.incarnation === peers.incarnation,
+    store: storage.directory.keyValue,
+    clock,
+    timers,
+    random,
+    logger: logger.child({ part: "groups" }),
+    partitionCount: config.groups.partitions,
+    replicationFactor: replicationFactor === "auto" ? undefined : replicationFactor,
+    pingIntervalMs: config.groups.heartbeatIntervalMs,
+    heartbeatIntervalMs: config.groups.heartbeatIntervalMs,
+    reconnectMs: config.groups.reconnectMs,
+    initialRebalanceDelayMs: config.groups.initialRebalanceDelayMs,
+    offsetsRetentionMs: config.groups.offsetsRetentionMs,
+    requestTimeoutMs: config.limits.requestTimeoutMs,
+    onFatal: (error) => environment.onFatal("the state of groups cannot be trusted", error),
+  });
 }
 
 /**
@@ -125,7 +137,7 @@ async function publishLeaders(parts: JoinedParts, replicas: ReplicaRegistry): Pr
 /** Adds the metrics of replicas, groups and peers. */
 function addGauges(
   parts: JoinedParts,
-  { replicas, coordinator }: Omit<HostedReplicas, "drains">,
+  { replicas, coordinator }: Pick<HostedReplicas, "replicas" | "coordinator">,
 ): void {
   const { brokerId, config, storage, peers, leaders, metrics, controller } = parts;
   const { raftHost } = peers;
@@ -176,15 +188,6 @@ function watchFullDisks(parts: JoinedParts, onFull: (broker: BrokerId) => void):
 function pressureOf(logs: LogStore): StoragePressure {
   if (!logs.isOverloaded) return "none";
   return logs.stats().isDiskFull ? "full" : "busy";
-}
-
-/**
- * Replication factor of internal topics. It follows the seeds and not the brokers that are up: a
- * topic created early would keep one replica for good.
- */
-function meantReplicationFactor({ seeds, topicDefaults }: BrokerConfig): number {
-  if (topicDefaults.replicationFactor !== "auto") return topicDefaults.replicationFactor;
-  return seeds.length >= 3 ? 3 : 1;
 }
 
 function ledControllerGroup({ group }: OpenController): readonly LedGroup[] {

@@ -1,10 +1,11 @@
-import type { BrokerId, ReplicaIdentity } from "@stratalog/base";
+import { type BrokerId, type ReplicaIdentity, replicaIdentity } from "@stratalog/base";
 import type { RaftGroup } from "@stratalog/raft-host";
 import type { DrainView } from "@stratalog/services";
 import type { AwayGroup } from "../leaders/leader-returns.ts";
 import type { BrokerSight } from "../leaders/settled-brokers.ts";
 import { caughtUpFollowers } from "../replicas/follower-progress.ts";
 import type { FullDisks } from "../replicas/full-disks.ts";
+import { nameOf } from "../replicas/replica-plan.ts";
 import type { ReplicaRegistry } from "../replicas/replica-registry.ts";
 import { type TransferOutcome, transferLeaderships } from "../replicas/transfer-leaderships.ts";
 import type { JoinedParts } from "./broker-parts.ts";
@@ -21,6 +22,7 @@ export interface LeadershipParts {
 interface LedGroup {
   /** For people. */
   readonly name: string;
+  /** Its voters. */
   readonly replicas: readonly ReplicaIdentity[];
   readonly group: RaftGroup;
 }
@@ -64,6 +66,8 @@ export class LeadershipMoves {
   awayGroups(): readonly AwayGroup[] {
     const self = this.#parts.brokerId;
     return Array.from(this.#leaderships.replicas.running()).flatMap(({ wanted, group }) => {
+      // A change of replicas moves the leadership itself where it has to.
+      if (wanted.partition.wanted !== undefined) return [];
       const brokers = wanted.partition.replicas.map(({ brokerId }) => brokerId);
       const [preferred] = brokers;
       if (preferred === undefined || preferred === self || group.role !== "leader") return [];
@@ -130,15 +134,16 @@ export class LeadershipMoves {
 
   /** Groups that this broker leads, the controller's included. */
   #ledGroups(): readonly LedGroup[] {
-    const { group, replicas } = this.#parts.controller;
-    const own = group === undefined ? [] : [{ name: "controller", replicas, group }];
+    const { group: controller } = this.#parts.controller;
+    const own = controller === undefined ? [] : [{ name: "controller", group: controller }];
     const running = this.#leaderships.replicas.running();
-    const hosted = Array.from(running, ({ wanted: { topic, partition }, group: raftGroup }) => ({
-      name: `${topic.name}/${partition.partition}`,
-      replicas: partition.replicas,
-      group: raftGroup,
-    }));
-    return [...own, ...hosted].filter((led) => led.group.role === "leader");
+    const hosted = Array.from(running, ({ wanted, group }) => ({ name: nameOf(wanted), group }));
+    return [...own, ...hosted]
+      .filter(({ group }) => group.role === "leader")
+      .map((led) => ({
+        ...led,
+        replicas: led.group.membership.confState.voters.map(replicaIdentity),
+      }));
   }
 
   /** Replicas of a group that could lead it after a moment, on brokers that may. */

@@ -1,4 +1,3 @@
-import type { Drains } from "@stratalog/services";
 import { startNumberOf } from "../directory/incarnation.ts";
 import { BrokerDrain } from "../leaders/broker-drain.ts";
 import { PreferredLeaders } from "../leaders/preferred-leaders.ts";
@@ -16,7 +15,7 @@ const HAND_OVER_SHARE = 0.4;
 export function moveLeaderships(
   parts: JoinedParts,
   { replicas, fullDisks }: Omit<LeadershipParts, "isDrained">,
-): Drains {
+): BrokerDrain {
   const { brokerId, environment, config, peers, stops } = parts;
   const { logger, steadyTime, clock: wallClock } = environment;
   const { electionMs } = config.raft;
@@ -28,6 +27,7 @@ export function moveLeaderships(
   const drain = new BrokerDrain({
     broker: brokerId,
     channel: peers.hub.gossip,
+    incarnationOf: (broker) => parts.controller.node.view.image.brokers.get(broker)?.incarnation,
     leaderships: () => moves.describe(),
     handOver: () => moves.handOverReady(electionMs),
     wallClock,

@@ -6,6 +6,8 @@
 export const STOP_ORDER = [
   "announcement",
   "upgrade",
+  "repairs",
+  "old files",
   "preferred leaders",
   "drain",
   "disk watch",

@@ -11,21 +11,30 @@ type LedGroupStatus = Pick<RaftGroup, "self" | "status">;
  */
 const LAG_ENTRIES_MAX = 100;
 
-/** Progress of the other replicas of a group led here. `isUp` tells whether a broker is connected. */
+/**
+ * Whether a follower gets new records directly. Nothing is sent to one that has every record, so
+ * without new records only the connection shows that it is gone.
+ */
+export function isFed(
+  { match, state }: { readonly match: number; readonly state: string },
+  commit: number,
+): boolean {
+  return state === "replicate" || match >= commit;
+}
+
+/** Progress of the other voters of a group led here. `isUp` tells whether a broker is connected. */
 export function followerProgress(
   group: LedGroupStatus,
   isUp: (broker: BrokerId) => boolean,
 ): readonly FollowerProgress[] {
-  const { commit, progress } = group.status();
+  const { commit, progress, stoppedReplicas } = group.status();
   return progress
-    .filter(({ id }) => id !== group.self)
-    .map(({ id, match, state }) => {
-      const { brokerId } = replicaIdentity(id);
-      const lagEntries = Math.max(0, commit - match);
-      // Nothing is sent to a follower that has every record, so Raft cannot see that it is gone.
-      // Without new records only the connection shows it.
-      const isFed = state === "replicate" || lagEntries === 0;
-      return { brokerId, lagEntries, isReplicating: isFed && isUp(brokerId) };
+    .filter(({ id, isLearner }) => id !== group.self && !isLearner)
+    .map((follower) => {
+      const { brokerId } = replicaIdentity(follower.id);
+      const isRunning = isUp(brokerId) && !stoppedReplicas.includes(follower.id);
+      const lagEntries = Math.max(0, commit - follower.match);
+      return { brokerId, lagEntries, isReplicating: isRunning && isFed(follower, commit) };
     });
 }
 
@@ -34,12 +43,8 @@ export function caughtUpFollowers(
   group: LedGroupStatus,
   isUp: (broker: BrokerId) => boolean,
 ): ReadonlySet<BrokerId> {
-  const stopped = new Set(
-    group.status().stoppedReplicas.map((replica) => replicaIdentity(replica).brokerId),
-  );
   const caughtUp = followerProgress(group, isUp).filter(
-    ({ brokerId, lagEntries, isReplicating }) =>
-      isReplicating && lagEntries <= LAG_ENTRIES_MAX && !stopped.has(brokerId),
+    ({ lagEntries, isReplicating }) => isReplicating && lagEntries <= LAG_ENTRIES_MAX,
   );
   return new Set(caughtUp.map(({ brokerId }) => brokerId));
 }

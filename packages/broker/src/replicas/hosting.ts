@@ -20,7 +20,8 @@ export interface LogHost {
   groups(): readonly RecoveredGroup[];
   /** Resolves when the group is durable. Does nothing when it exists. */
   createGroup(descriptor: GroupDescriptor): Promise<HostedLog>;
-  dropGroup(group: GroupNumber): Promise<void>;
+  /** With `setAside` the files are renamed, and deleted later. */
+  dropGroup(group: GroupNumber, options?: { readonly setAside: boolean }): Promise<void>;
 }
 
 /**

@@ -26,7 +26,7 @@ function leading(followers: readonly { id: number; match: number; state: string 
       role: "leader",
       term: 4,
       self: replicaNumber({ brokerId: brokerId(1), replicaEpoch: EPOCH }),
-      status: () => ({ commit: 10, progress }),
+      status: () => ({ stoppedReplicas: [], commit: 10, progress }),
     },
   } as unknown as RunningReplica;
 }

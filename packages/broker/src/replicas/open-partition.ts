@@ -59,10 +59,7 @@ function snapshotKey(group: GroupNumber): string {
   return `partition/${group}`;
 }
 
-/**
- * Removes the snapshot of a replica whose topic was deleted while the replica did not run. Called
- * by `hostReplicas`.
- */
+/** Removes the snapshot of a replica that does not run. Called by `hostReplicas`. */
 export function forgetPartition(keyValue: KeyValueStore, group: GroupNumber): Promise<void> {
   return keyValue.write([{ type: "delete", key: snapshotKey(group) }], { sync: false });
 }

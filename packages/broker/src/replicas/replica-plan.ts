@@ -4,7 +4,17 @@ import {
   type GroupNumber,
   type ReplicaIdentity,
 } from "@stratalog/base";
-import type { MetadataImage, PartitionImage, TopicImage } from "@stratalog/metadata";
+import type { GroupDescriptor } from "@stratalog/log-store";
+import {
+  hasReplica,
+  isRetiredReplica,
+  joiningReplicas,
+  type MetadataImage,
+  partitionGroup,
+  type PartitionImage,
+  replicaOn,
+  type TopicImage,
+} from "@stratalog/metadata";
 
 /** A replica that the metadata places on this broker. */
 export interface WantedReplica {
@@ -13,19 +23,64 @@ export interface WantedReplica {
   readonly self: ReplicaIdentity;
 }
 
-/** All replicas of some topics that the metadata places on a broker. */
+/**
+ * All replicas of some topics that the metadata places on a broker. Those of a data directory that
+ * was replaced are left out: with empty logs they would vote again.
+ */
 export function wantedReplicas(
-  topics: Iterable<TopicImage>,
+  image: MetadataImage,
   broker: BrokerId,
+  topics: Iterable<TopicImage> = image.topics.values(),
 ): ReadonlyMap<GroupNumber, WantedReplica> {
   const wanted = new Map<GroupNumber, WantedReplica>();
   for (const topic of topics) {
     for (const partition of topic.partitions) {
-      const self = partition.replicas.find((replica) => replica.brokerId === broker);
-      if (self !== undefined) wanted.set(partition.group, { topic, partition, self });
+      const self = replicaOn(partition, broker);
+      if (self === undefined || isRetiredReplica(image, self)) continue;
+      wanted.set(partition.group, { topic, partition, self });
     }
   }
   return wanted;
+}
+
+/** Whether a replica is among the settled ones of its partition. */
+export function isSettledReplica({ partition, self }: WantedReplica): boolean {
+  return hasReplica(partition.replicas, self);
+}
+
+/** Whether a replica is wanted and not settled yet. */
+export function isJoining({ partition, self }: WantedReplica): boolean {
+  return hasReplica(joiningReplicas(partition), self);
+}
+
+/** The partition of a replica, for people. */
+export function nameOf({ topic, partition }: WantedReplica): string {
+  return partitionGroup(topic, partition).name;
+}
+
+/** What the log store keeps about a replica. */
+export function descriptorOf({ topic, partition, self }: WantedReplica): GroupDescriptor {
+  return {
+    group: partition.group,
+    kind: topic.kind === "coordinator" ? "coordinator" : "partition",
+    topicId: topic.topicId,
+    topic: topic.name,
+    partition: partition.partition,
+    replicaEpoch: self.replicaEpoch,
+  };
+}
+
+/**
+ * Whether a stored replica has moved away or got a successor, so that its files can go. Metadata
+ * that is behind does not have newer epochs, and their replicas must stay.
+ */
+export function isObsoleteReplica(
+  image: MetadataImage,
+  { group, replicaEpoch }: GroupDescriptor,
+  wanted: ReadonlyMap<GroupNumber, WantedReplica>,
+): boolean {
+  if (group === CONTROLLER_GROUP || replicaEpoch >= image.nextEpoch) return false;
+  return wanted.get(group)?.self.replicaEpoch !== replicaEpoch;
 }
 
 /** The groups of all partitions in the metadata. */

@@ -5,13 +5,20 @@ import {
   groupNumber,
   type PartitionNumber,
   type ReplicaEpoch,
+  type ReplicaIdentity,
   replicaNumber,
   silentLogger,
   type TopicId,
 } from "@stratalog/base";
 import { ManualTime, settle } from "@stratalog/base/testing";
 import type { GroupDescriptor, RecoveredGroup } from "@stratalog/log-store";
-import { emptyImage, type MetadataImage, type TopicImage } from "@stratalog/metadata";
+import {
+  brokerStateOf,
+  emptyImage,
+  type MetadataImage,
+  type ReplicaSet,
+  type TopicImage,
+} from "@stratalog/metadata";
 import { openReplica } from "@stratalog/partition/testing";
 import type { RaftGroup } from "@stratalog/raft-host";
 import { describe, expect, it } from "vitest";
@@ -140,7 +147,7 @@ async function createFixture(found: readonly RecoveredGroup[] = []) {
       refuseGroup: (group, self) => void notes.push(`refuse ${group} ${self}`),
     },
     openers: { clients: open, coordinator: open },
-    forgetState: (group) => Promise.resolve(void notes.push(`forget ${group}`)),
+    forgetState: ({ group }) => Promise.resolve(void notes.push(`forget ${group}`)),
     leaders,
     isUp: () => true,
     onLedGroupsChange: () => {},
@@ -300,5 +307,71 @@ describe("ReplicaRegistry", () => {
     expect(stored.size).toBe(1);
     await metadata.become(image(6));
     expect(stored.size).toBe(1);
+  });
+});
+
+describe("replicas that change", () => {
+  const on = (id: number, epoch: number) => ({
+    brokerId: brokerId(id),
+    replicaEpoch: epoch as ReplicaEpoch,
+  });
+
+  /** The metadata with one partition at a revision. */
+  function withSet(revision: number, set: ReplicaSet): MetadataImage {
+    const orders = topic("orders", [1]);
+    const partitions = orders.partitions.map((partition) => ({ ...partition, revision, ...set }));
+    return { ...image(2, { ...orders, partitions }), nextEpoch: revision + 1 };
+  }
+
+  const moving = (
+    from: ReplicaIdentity,
+    to: ReplicaIdentity,
+    ...superseded: ReplicaIdentity[]
+  ): ReplicaSet => ({
+    replicas: [from],
+    wanted: { replicas: [to], reason: "moved", superseded },
+  });
+
+  it("keep their files until the move has settled", async () => {
+    const { registry, metadata, notes, stored } = await createFixture();
+    await registry.start();
+    await metadata.become(withSet(7, { replicas: [on(1, 7)] }));
+    await metadata.become(withSet(8, moving(on(1, 7), on(2, 8))));
+    expect(stored.size).toBe(1);
+    await metadata.become(withSet(8, { replicas: [on(2, 8)] }));
+    expect(notes.slice(-4)).toEqual(["remove 1", "close stop", "drop 1", "forget 1"]);
+  });
+
+  it("go on running when their revision is superseded, and are not made for one", async () => {
+    const superseded = withSet(9, moving(on(2, 7), on(3, 9), on(1, 8)));
+    const [early, late] = [await createFixture(), await createFixture()];
+    for (const { registry } of [early, late]) await registry.start();
+    await early.metadata.become(withSet(8, moving(on(2, 7), on(1, 8))));
+    for (const { metadata } of [early, late]) await metadata.become(superseded);
+    expect([early, late].map(({ registry }) => registry.isHosted(groupNumber(1)))).toEqual([
+      true,
+      false,
+    ]);
+  });
+
+  it("are neither opened nor removed by metadata that is older than they are", async () => {
+    const group = groupNumber(1);
+    const descriptor = { group, kind: "partition", replicaEpoch: 9 } as const;
+    const { registry, metadata, notes } = await createFixture([
+      { group, descriptor, state: "ready" },
+    ]);
+    await registry.start();
+    await metadata.become(withSet(7, { replicas: [on(1, 7)] }));
+    await metadata.become(withSet(8, { replicas: [on(2, 8)] }));
+    expect(notes).toEqual([]);
+  });
+
+  it("are not made again on a directory that replaces theirs", async () => {
+    const { registry, metadata, notes } = await createFixture();
+    await registry.start();
+    const before = withSet(7, { replicas: [on(1, 7)] });
+    const state = { ...brokerStateOf(before, SELF), firstEpoch: 8 };
+    await metadata.become({ ...before, brokerStates: new Map([[SELF, state]]) });
+    expect([notes, registry.isComplete]).toEqual([[], true]);
   });
 });

@@ -2,27 +2,24 @@ import {
   type BrokerId,
   type DirectoryId,
   type GroupNumber,
-  type Logger,
   type ReplicaEpoch,
   replicaNumber,
   type Startable,
   type Timer,
-  type Timers,
 } from "@stratalog/base";
-import { type MetadataImage, topicByName, type TopicImage } from "@stratalog/metadata";
-import type { RaftHost } from "@stratalog/raft-host";
-import type { LogHost, ReplicaOpener, RunningReplica } from "./hosting.ts";
-import { ledPartition } from "./led-partition.ts";
-import type { LedGroup } from "./led-groups.ts";
-import { leaderOfRole, observeRole } from "./observe-role.ts";
-import type { LeaderTable } from "./leader-table.ts";
-import type { LedPartition, ReplicaLookup, ReplicaPlace } from "@stratalog/services";
 import {
-  isDeletedGroup,
-  placedGroups,
-  type WantedReplica,
-  wantedReplicas,
-} from "./replica-plan.ts";
+  awaitsDirectory,
+  type MetadataImage,
+  refuseDirectory,
+  topicByName,
+} from "@stratalog/metadata";
+import type { LedPartition, ReplicaLookup, ReplicaPlace } from "@stratalog/services";
+import type { RunningReplica } from "./hosting.ts";
+import type { IncomingCopies } from "./incoming-copies.ts";
+import type { LedGroup } from "./led-groups.ts";
+import { ledPartition } from "./led-partition.ts";
+import { isSettledReplica, type WantedReplica, wantedReplicas } from "./replica-plan.ts";
+import { type ReconcilerOptions, ReplicaReconciler } from "./replica-reconciler.ts";
 
 /** The cluster's metadata as this broker knows it. */
 interface MetadataSource {
@@ -30,61 +27,43 @@ interface MetadataSource {
   onChange(callback: () => void): () => void;
 }
 
-export interface ReplicaRegistryOptions {
-  readonly broker: BrokerId;
+export interface ReplicaRegistryOptions extends ReconcilerOptions {
   /** The data directory of the logs. */
   readonly directoryId: DirectoryId;
   /** Identifies this start of the broker; its registration contains it. */
   readonly incarnation: string;
   readonly metadata: MetadataSource;
-  readonly logs: LogHost;
-  readonly host: Pick<RaftHost, "addGroup" | "removeGroup" | "failGroup" | "refuseGroup">;
-  readonly openers: {
-    readonly clients: ReplicaOpener;
-    readonly coordinator: ReplicaOpener;
-  };
-  /**
-   * Removes state outside the log of a replica that does not run. A running replica removes its
-   * own.
-   */
-  forgetState(group: GroupNumber): Promise<void>;
-  readonly leaders: LeaderTable;
   /** Whether another broker is connected. */
   isUp(broker: BrokerId): boolean;
-  /** Called when a replica here gained or lost the leadership of its group. */
-  onLedGroupsChange(): void;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
 
-/** Replicas opened or closed at the same time; each creates and syncs a few files. */
-const PARALLEL_MAX = 8;
 const RETRY_MS = 1_000;
 const MAINTENANCE_MS = 1_000;
 
 /**
- * Makes the replicas on this broker match the metadata. It compares the two after each change and
- * each failure instead of following events, so it works from any state. One comparison runs at a
- * time. After a complete comparison without a failure the next one covers only changed topics;
- * otherwise the cost of each new topic would grow with the number of topics. Created by
- * `hostReplicas`.
+ * The replicas on this broker. It has them compared with the metadata after each change and each
+ * failure, one comparison at a time. Created by `hostReplicas`.
  */
 export class ReplicaRegistry implements ReplicaLookup, Startable {
   readonly name = "replicas";
   readonly #options: ReplicaRegistryOptions;
-  readonly #running = new Map<GroupNumber, RunningReplica>();
-  readonly #damaged = new Map<GroupNumber, string>();
+  readonly #reconciler: ReplicaReconciler;
+  readonly #running: Map<GroupNumber, RunningReplica>;
+  readonly #damaged: Map<GroupNumber, string>;
+  /** Failed replicas that are being closed. Their files cannot go before. */
+  readonly #closing = new Set<Promise<void>>();
   #state: "new" | "running" | "stopped" = "new";
   #reconciling: Promise<void> | undefined;
   #isStale = false;
-  /** Topics of the last complete comparison; undefined when it had a failure. */
-  #settledTopics: MetadataImage["topics"] | undefined;
   #stopWatching: (() => void) | undefined;
   #retryTimer: Timer | undefined;
   #maintenanceTimer: Timer | undefined;
 
   constructor(options: ReplicaRegistryOptions) {
     this.#options = options;
+    this.#reconciler = new ReplicaReconciler(options, () => this.#wake());
+    this.#running = this.#reconciler.running;
+    this.#damaged = this.#reconciler.damaged;
   }
 
   /** Opens the replicas of the current metadata. Later changes are followed automatically. */
@@ -111,6 +90,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     this.#retryTimer?.cancel();
     this.#maintenanceTimer?.cancel();
     await this.#reconciling;
+    await this.#reconciler.copies.retain(() => false);
     await Promise.all([...this.#running.values()].map(({ replica }) => replica.close("stop")));
     this.#running.clear();
   }
@@ -162,12 +142,23 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     return this.#damaged;
   }
 
-  /** Whether every replica that the metadata places here runs or is damaged. */
+  /** The copies for new replicas that are not open yet. */
+  get copies(): IncomingCopies["all"] {
+    return this.#reconciler.copies.all;
+  }
+
+  /** Replicas whose opening or copy keeps failing. */
+  get unopened(): readonly WantedReplica[] {
+    const failing = [...this.copies.values()].filter(({ failure }) => failure !== undefined);
+    return [...this.#reconciler.unopened.values(), ...failing.map(({ replica }) => replica)];
+  }
+
+  /** Whether every settled replica that the metadata places here runs or is damaged. */
   get isComplete(): boolean {
     const { metadata, broker } = this.#options;
     if (this.#hasOtherDirectory) return false;
-    for (const group of wantedReplicas(metadata.image.topics.values(), broker).keys()) {
-      if (!this.#running.has(group) && !this.#damaged.has(group)) return false;
+    for (const [group, replica] of wantedReplicas(metadata.image, broker)) {
+      if (!this.isHosted(group) && isSettledReplica(replica)) return false;
     }
     return true;
   }
@@ -188,8 +179,9 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
       "a replica failed; the other replicas of this broker continue",
     );
     this.#options.host.failGroup(group, reason);
-    await this.#options.host.removeGroup(group);
-    await running.replica.close("stop");
+    const closing = this.#options.host.removeGroup(group).then(() => running.replica.close("stop"));
+    this.#closing.add(closing);
+    await closing.finally(() => this.#closing.delete(closing));
   }
 
   /**
@@ -200,17 +192,8 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   get #hasOtherDirectory(): boolean {
     const { metadata, broker, directoryId } = this.#options;
     const known = metadata.image.brokers.get(broker);
-    return known !== undefined && known.directoryId !== directoryId;
-  }
-
-  /**
-   * Whether the metadata has everything committed before this start. Until then a replica without
-   * files may belong to a deleted topic: created again with an empty log, it could lead replicas
-   * that still exist on a broker that was away.
-   */
-  get #isCurrent(): boolean {
-    const { metadata, broker, incarnation } = this.#options;
-    return metadata.image.brokers.get(broker)?.incarnation === incarnation;
+    if (known === undefined) return false;
+    return known.directoryId !== directoryId || awaitsDirectory(metadata.image, broker);
   }
 
   #wake(): void {
@@ -234,135 +217,19 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
 
   /** Compares once. Resolves with the number of replicas that could not be opened or closed. */
   async #reconcile(): Promise<number> {
-    const { metadata, broker, logs, logger } = this.#options;
+    const { metadata, broker, directoryId, incarnation, logger } = this.#options;
+    if (this.#closing.size > 0) await Promise.allSettled(this.#closing);
     const { image } = metadata;
     if (this.#hasOtherDirectory) {
       const message =
         "the cluster has another data directory for this broker: no replica is opened";
-      logger.error({ broker }, message);
+      if (refuseDirectory(image, broker, directoryId) !== undefined)
+        logger.error({ broker }, message);
       return 0;
     }
-    const changes = this.#settledTopics && [...image.topics.changesSince(this.#settledTopics)];
-    const changed = changes?.flatMap(([, topic]) => topic ?? []);
-    const isCurrent = this.#isCurrent;
-    this.#settledTopics = undefined;
-    let failures: number;
-    if (changed !== undefined && changed.length === changes?.length) {
-      failures = await this.#runAll(this.#openings(changed, () => isCurrent));
-    } else {
-      // A topic was deleted, or this is the first comparison.
-      failures = await this.#compareAll(image);
-      // Groups newer than the metadata may turn out to be deleted, so the next comparison must be
-      // complete as well.
-      if (logs.groups().some(({ group }) => group >= image.nextGroup)) return failures;
-    }
-    if (failures === 0 && isCurrent) this.#settledTopics = image.topics;
-    return failures;
-  }
-
-  /** Opens missing replicas and removes those of deleted topics. */
-  async #compareAll(image: MetadataImage): Promise<number> {
-    const { logs, leaders, logger } = this.#options;
-    const placed = placedGroups(image);
-    const stored = logs.groups();
-    const here = new Set(stored.map(({ group }) => group));
-    const mayOpen = (group: GroupNumber): boolean => here.has(group) || this.#isCurrent;
-    const tasks = this.#openings(image.topics.values(), mayOpen);
-    const removed = new Map<string, number>();
-    for (const { group, descriptor } of stored) {
-      if (!isDeletedGroup(image, group, placed)) continue;
-      tasks.push(async () => {
-        await this.#delete(group);
-        const { topic = "without a name" } = descriptor;
-        removed.set(topic, (removed.get(topic) ?? 0) + 1);
-      });
-    }
-    const failures = await this.#runAll(tasks);
-    for (const [topic, replicas] of removed) {
-      const noun = replicas === 1 ? "replica" : "replicas";
-      logger.info({ topic, replicas }, `removed ${replicas} ${noun} of topic ${topic}`);
-    }
-    leaders.retain((group) => !isDeletedGroup(image, group, placed));
-    return failures;
-  }
-
-  /** Updates the running replicas of some topics. Returns tasks that open the missing ones. */
-  #openings(
-    topics: Iterable<TopicImage>,
-    mayOpen: (group: GroupNumber) => boolean,
-  ): (() => Promise<void>)[] {
-    const tasks: (() => Promise<void>)[] = [];
-    for (const [group, replica] of wantedReplicas(topics, this.#options.broker)) {
-      const running = this.#running.get(group);
-      if (running !== undefined) running.replica.updateTopic?.(replica.topic);
-      else if (this.#damaged.has(group)) continue;
-      else if (mayOpen(group)) tasks.push(() => this.#open(group, replica));
-    }
-    return tasks;
-  }
-
-  async #runAll(tasks: readonly (() => Promise<void>)[]): Promise<number> {
-    let failures = 0;
-    const pending = tasks[Symbol.iterator]();
-    const work = async (): Promise<void> => {
-      for (const task of pending) {
-        try {
-          await task();
-        } catch (error) {
-          failures++;
-          this.#options.logger.error(
-            { error },
-            "a replica could not be opened or removed; retrying",
-          );
-        }
-      }
-    };
-    await Promise.all(Array.from({ length: PARALLEL_MAX }, work));
-    return failures;
-  }
-
-  async #open(group: GroupNumber, wanted: WantedReplica): Promise<void> {
-    const { logs, host, openers, leaders } = this.#options;
-    const { topic, partition, self } = wanted;
-    const log = await logs.createGroup({
-      group,
-      kind: topic.kind === "coordinator" ? "coordinator" : "partition",
-      topicId: topic.topicId,
-      topic: topic.name,
-      partition: partition.partition,
-      replicaEpoch: self.replicaEpoch,
-    });
-    const replica = await openers[topic.kind]({ topic, partition, log });
-    const isPreferred = partition.replicas[0]?.brokerId === self.brokerId;
-    const raftGroup = host.addGroup({
-      group,
-      replicas: partition.replicas.map(replicaNumber),
-      self: replicaNumber(self),
-      appliedIndex: replica.appliedIndex,
-      listener: observeRole(replica.listener, (role) => {
-        const leader = leaderOfRole(role);
-        if (leader !== undefined) leaders.learn(group, leader);
-        this.#options.onLedGroupsChange();
-      }),
-      priority: isPreferred ? "preferred" : "normal",
-      // Only for a new group: later the preferred replica may be behind the others.
-      campaignAtOnce: isPreferred && log.lastIndex === 0,
-      // Followers serve no clients, so they can learn of commits with the next records.
-      announceCommits: false,
-    });
-    replica.attach(raftGroup);
-    this.#running.set(group, { wanted, replica, group: raftGroup });
-  }
-
-  async #delete(group: GroupNumber): Promise<void> {
-    const { logs, host } = this.#options;
-    const running = this.#running.get(group);
-    this.#running.delete(group);
-    await host.removeGroup(group);
-    if (running === undefined) await this.#options.forgetState(group);
-    else await running.replica.close("deleted");
-    await logs.dropGroup(group);
-    this.#damaged.delete(group);
+    // The registration of this start comes after everything that was committed before it.
+    const isCurrent = image.brokers.get(broker)?.incarnation === incarnation;
+    return this.#reconciler.reconcile(image, isCurrent);
   }
 
   #scheduleMaintenance(): void {

@@ -153,7 +153,7 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
     logs,
     host,
     openers: { clients: opener, coordinator: opener },
-    forgetState: (group) => forgetPartition(keyValue, group),
+    forgetState: ({ group }) => forgetPartition(keyValue, group),
     leaders: new LeaderTable(clock),
     isUp: (broker) => options.link.isUp(broker),
     onLedGroupsChange: () => {},

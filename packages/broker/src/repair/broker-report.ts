@@ -1,0 +1,45 @@
+import { shape, type Shaped } from "@stratalog/base";
+import { groupShape, replicaShape } from "@stratalog/metadata";
+import { jsonCall } from "./json-call.ts";
+
+const count = shape.integer(0);
+
+const reportShape = shape.object({
+  /** Bytes that new replicas may take on its disk. */
+  roomBytes: count,
+  /** Whether its disk refuses producers. */
+  isFull: shape.flag,
+  /** Logs in its data directory, the controller's included. */
+  logCount: count,
+  /** Replicas here that cannot run, and followers of its leaders that get no records. */
+  troubles: shape.list(
+    shape.object({
+      group: groupShape,
+      replica: replicaShape,
+      kind: shape.oneOf(["behind", "damaged"]),
+    }),
+  ),
+  /** The step of each changing group that it leads. */
+  steps: shape.list(shape.object({ group: groupShape, text: shape.text })),
+  /** Its new replicas, until their group has settled. */
+  copies: shape.list(
+    shape.object({
+      group: groupShape,
+      copiedBytes: count,
+      isOpen: shape.flag,
+      failure: shape.optional(shape.text),
+    }),
+  ),
+  /** Empty unless asked for. */
+  sizes: shape.list(shape.object({ group: groupShape, sizeBytes: count })),
+});
+
+/** What a broker knows of its disk and its replicas. That of a healthy one is a few bytes. */
+export type BrokerReport = Shaped<typeof reportShape>;
+
+/** Peer call by which the controller asks a broker for its report. */
+export const REPAIR_REPORT = jsonCall(
+  "repair.report",
+  shape.object({ withSizes: shape.flag }),
+  reportShape,
+);

@@ -1,0 +1,193 @@
+import {
+  type BrokerId,
+  type GroupNumber,
+  type ReplicaIdentity,
+  replicaNumber,
+} from "@stratalog/base";
+import {
+  awaitsDirectory,
+  type BrokerCondition,
+  type ClusterHealth,
+  emptyImage,
+  isRetiredReplica,
+  type MetadataImage,
+  type ReplicaTrouble,
+  stayingBrokers,
+} from "@stratalog/metadata";
+import type { BrokerReport } from "./broker-report.ts";
+import { Outages } from "./outages.ts";
+
+/** When a broker or a replica counts as lost. */
+export interface HealthRules {
+  /** Length of an outage after which replicas are replaced; Infinity for never. */
+  readonly lostAfterMs: number;
+  /** How long a broker must answer before it takes part in balancing. */
+  readonly steadyAfterMs: number;
+  /** How long a broker is still drained, whether it runs or was stopped meanwhile. */
+  maintenanceLeftMs(broker: BrokerId): number;
+}
+
+const MINUTE_MS = 60_000;
+/** A follower is behind for a moment after each election. */
+const BEHIND_AFTER_MS = 2_000;
+const NOT_AUTOMATIC = "repair.after.ms is -1; `strata cluster repairs --now` replaces it";
+const BRAKED =
+  "so many are away that it looks like a network fault; `strata cluster repairs --now` goes on";
+
+/**
+ * Judges brokers and replicas by the brokers' reports. Its clocks begin with the controller's term:
+ * a late repair is cheap, and a repair of everything after a failover is not. Created by
+ * `RepairTerm`.
+ */
+export class HealthWatch implements ClusterHealth {
+  readonly #rules: HealthRules;
+  readonly #brokerOutages: Outages<BrokerId>;
+  /** By `keyOf`. They run only while the replica's broker answers. */
+  readonly #replicaOutages: Outages<string>;
+  readonly #upSinceMs = new Map<BrokerId, number>();
+  readonly #kinds = new Map<string, "behind" | "damaged">();
+  /** The last replica of each group that was replaced for damage, for a minute. */
+  readonly #lastDamage = new Map<GroupNumber, { readonly epoch: number; readonly atMs: number }>();
+  readonly #sizeBytes = new Map<GroupNumber, number>();
+  readonly #copiedBytes = new Map<GroupNumber, number>();
+  #reports: ReadonlyMap<BrokerId, BrokerReport> = new Map();
+  #image = emptyImage();
+  #isBraked = false;
+  #nowMs = 0;
+
+  constructor(rules: HealthRules) {
+    this.#rules = rules;
+    const recoveryMs = Math.min(MINUTE_MS, rules.lostAfterMs / 4);
+    this.#brokerOutages = new Outages(recoveryMs);
+    this.#replicaOutages = new Outages(recoveryMs);
+  }
+
+  /** Whether every broker answered and none reported trouble. */
+  get isCalm(): boolean {
+    return this.#kinds.size === 0 && knownBrokers(this.#image).every((id) => this.#reports.has(id));
+  }
+
+  /** Takes the reports of the brokers that answered. */
+  update(image: MetadataImage, reports: ReadonlyMap<BrokerId, BrokerReport>, nowMs: number): void {
+    this.#image = image;
+    this.#reports = reports;
+    this.#nowMs = nowMs;
+    const away = new Set(knownBrokers(image).filter((id) => !reports.has(id)));
+    this.#brokerOutages.update(away, nowMs);
+    for (const id of away) this.#upSinceMs.delete(id);
+    for (const id of reports.keys()) this.#upSinceMs.set(id, this.#upSinceMs.get(id) ?? nowMs);
+    const staying = stayingBrokers(image).map(({ brokerId }) => brokerId);
+    const missed = staying.filter((id) => away.has(id) && !awaitsDirectory(image, id)).length;
+    this.#isBraked = missed >= 2 && 3 * missed >= staying.length;
+    this.#noteTroubles();
+    this.#noteSizes();
+  }
+
+  /** Ends the wait for brokers and replicas that are out now. */
+  giveUp(): void {
+    this.#brokerOutages.giveUp();
+    this.#replicaOutages.giveUp();
+  }
+
+  brokerOf(broker: BrokerId): BrokerCondition {
+    const report = this.#reports.get(broker);
+    if (report === undefined) {
+      return { state: this.lostInMs(broker) === 0 ? "lost" : "away", roomBytes: 0 };
+    }
+    const { roomBytes } = report;
+    if (this.#rules.maintenanceLeftMs(broker) > 0) return { state: "drained", roomBytes };
+    const upMs = this.#nowMs - (this.#upSinceMs.get(broker) ?? this.#nowMs);
+    return { state: upMs >= this.#rules.steadyAfterMs ? "steady" : "up", roomBytes };
+  }
+
+  /** Time until a broker that is away counts as lost; Infinity when that takes an operator. */
+  lostInMs(broker: BrokerId): number {
+    if (this.#brokerOutages.isGivenUp(broker) || awaitsDirectory(this.#image, broker)) return 0;
+    if (this.#isBraked) return Number.POSITIVE_INFINITY;
+    const leftMs = this.#rules.lostAfterMs - (this.#brokerOutages.lengthMs(broker) ?? 0);
+    return Math.max(leftMs, this.#rules.maintenanceLeftMs(broker));
+  }
+
+  troubleOf(group: GroupNumber, replica: ReplicaIdentity): ReplicaTrouble | undefined {
+    const { brokerId } = replica;
+    if (isRetiredReplica(this.#image, replica)) return { kind: "retired", delay: undefined };
+    if (!this.#reports.has(brokerId)) {
+      const delay = this.#delay(`broker ${brokerId} is away`, this.lostInMs(brokerId));
+      return { kind: "away", delay };
+    }
+    if (this.#kinds.size === 0) return undefined;
+    const key = keyOf(group, replica);
+    const kind = this.#kinds.get(key);
+    const lengthMs = this.#replicaOutages.lengthMs(key) ?? 0;
+    if (kind === undefined || (kind === "behind" && lengthMs < BEHIND_AFTER_MS)) return undefined;
+    if (this.#replicaOutages.isGivenUp(key)) return { kind, delay: undefined };
+    const { lostAfterMs } = this.#rules;
+    const needsNoTimer = kind === "damaged" && Number.isFinite(lostAfterMs);
+    const leftMs = needsNoTimer ? this.#damagePauseMs(group, replica) : lostAfterMs - lengthMs;
+    return { kind, delay: this.#delay(`the replica on broker ${brokerId} is ${kind}`, leftMs) };
+  }
+
+  sizeBytesOf(group: GroupNumber): number {
+    return this.#sizeBytes.get(group) ?? 0;
+  }
+
+  copiedBytesOf(group: GroupNumber): number {
+    return this.#copiedBytes.get(group) ?? 0;
+  }
+
+  #delay(fault: string, leftMs: number): string | undefined {
+    if (leftMs <= 0) return undefined;
+    if (!Number.isFinite(leftMs)) return `${fault}, and ${this.#isBraked ? BRAKED : NOT_AUTOMATIC}`;
+    const left =
+      leftMs < MINUTE_MS ? `${Math.ceil(leftMs / 1000)} s` : `${Math.ceil(leftMs / MINUTE_MS)} min`;
+    return `${fault}; repaired in ${left}`;
+  }
+
+  /** A successor that fails too waits, or a bad disk would be filled with one after the other. */
+  #damagePauseMs(group: GroupNumber, { replicaEpoch }: ReplicaIdentity): number {
+    const last = this.#lastDamage.get(group);
+    return last === undefined || replicaEpoch <= last.epoch
+      ? 0
+      : last.atMs + MINUTE_MS - this.#nowMs;
+  }
+
+  #noteTroubles(): void {
+    this.#kinds.clear();
+    for (const [group, { atMs }] of this.#lastDamage) {
+      if (this.#nowMs - atMs >= MINUTE_MS) this.#lastDamage.delete(group);
+    }
+    for (const { troubles } of this.#reports.values()) {
+      for (const { group, replica, kind } of troubles) {
+        const key = keyOf(group, replica);
+        if (!this.#reports.has(replica.brokerId) || this.#kinds.get(key) === "damaged") continue;
+        this.#kinds.set(key, kind);
+        if (kind !== "damaged" || this.#lastDamage.has(group)) continue;
+        this.#lastDamage.set(group, { epoch: replica.replicaEpoch, atMs: this.#nowMs });
+      }
+    }
+    this.#replicaOutages.update(new Set(this.#kinds.keys()), this.#nowMs);
+  }
+
+  #noteSizes(): void {
+    this.#sizeBytes.clear();
+    this.#copiedBytes.clear();
+    for (const { sizes, copies } of this.#reports.values()) {
+      for (const { group, sizeBytes } of sizes) {
+        this.#sizeBytes.set(group, Math.max(sizeBytes, this.sizeBytesOf(group)));
+      }
+      for (const { group, copiedBytes } of copies) {
+        this.#copiedBytes.set(group, copiedBytes + this.copiedBytesOf(group));
+      }
+    }
+  }
+}
+
+/** The registered brokers, and voters that have never registered. */
+export function knownBrokers(image: MetadataImage): readonly BrokerId[] {
+  const voters = image.controller.replicas.map(({ brokerId }) => brokerId);
+  return [...new Set([...image.brokers.keys(), ...voters])];
+}
+
+function keyOf(group: GroupNumber, replica: ReplicaIdentity): string {
+  return `${group}/${replicaNumber(replica)}`;
+}

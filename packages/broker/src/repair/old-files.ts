@@ -1,0 +1,64 @@
+import type { Clock, Logger, Timer, Timers } from "@stratalog/base";
+import type { LogStore } from "@stratalog/log-store";
+import { allGroups, type PlacedGroup } from "@stratalog/metadata";
+import type { ClusterView } from "../controller/metadata-view.ts";
+
+const INTERVAL_MS = { min: 1_000, max: 10_000 };
+
+interface OldFilesOptions {
+  readonly logs: Pick<LogStore, "purgeSetAside">;
+  readonly view: ClusterView;
+  readonly keepMs: number;
+  /** Whether the disk is too full to keep anything that it can do without. */
+  needsRoom(): boolean;
+  /** The clock of the log store. */
+  readonly wallClock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+/**
+ * Deletes the files of replicas that were set aside. Those of a group that has not settled stay:
+ * a damaged replica may hold the last copy of a record. Created by `openRepairs`.
+ */
+export class OldFiles {
+  readonly #options: OldFilesOptions;
+  #timer: Timer | undefined;
+  #purging: Promise<void> | undefined;
+
+  constructor(options: OldFilesOptions) {
+    this.#options = options;
+    this.#schedule();
+  }
+
+  async stop(): Promise<void> {
+    await this.#purging;
+    this.#timer?.cancel();
+  }
+
+  #schedule(): void {
+    const { timers, keepMs, logger } = this.#options;
+    const delayMs = Math.min(INTERVAL_MS.max, Math.max(INTERVAL_MS.min, keepMs));
+    this.#timer = timers.after(delayMs, () => {
+      this.#purging = this.#purge()
+        .catch((error: unknown) => logger.warn({ error }, "old files could not be deleted"))
+        .finally(() => this.#schedule());
+    });
+  }
+
+  async #purge(): Promise<void> {
+    const { logs, view, keepMs, wallClock, logger } = this.#options;
+    let groups: ReadonlyMap<number, PlacedGroup> | undefined;
+    const purged = await logs.purgeSetAside(({ group, setAsideMs }) => {
+      groups ??= new Map(allGroups(view.image).map((placed) => [placed.group, placed]));
+      const placed = groups.get(group);
+      if (placed === undefined) return group < view.image.nextGroup;
+      const isOld = wallClock.wallMs() - setAsideMs >= keepMs;
+      return placed.set.wanted === undefined && (isOld || this.#options.needsRoom());
+    });
+    for (const { group } of purged) {
+      const name = groups?.get(group)?.name ?? "a deleted topic";
+      logger.info({ group, name, step: "deleted" }, `deleted the old files of ${name}`);
+    }
+  }
+}

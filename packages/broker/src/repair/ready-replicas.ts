@@ -1,0 +1,46 @@
+import { type BrokerId, type Clock, type GroupNumber, replicaIdentity } from "@stratalog/base";
+import { decodeGroupValues, encodeGroupValues } from "../replicas/group-values.ts";
+import type { GossipChannel } from "../replicas/leader-gossip.ts";
+
+const TOPIC = "ready-replicas";
+/** A report expires after this time: the broker may be gone. */
+const KEPT_MS = 2_000;
+
+interface Report {
+  /** The number of the replica that runs, by group. */
+  readonly replicas: ReadonlyMap<GroupNumber, number>;
+  readonly reportedMs: number;
+}
+
+/**
+ * The replicas of changing groups that other brokers run. A leader adds no learner that could not
+ * answer. Created by `MemberChanges`.
+ */
+export class ReadyReplicas {
+  readonly #channel: GossipChannel;
+  readonly #clock: Clock;
+  readonly #reports = new Map<BrokerId, Report>();
+
+  constructor(channel: GossipChannel, clock: Clock) {
+    this.#channel = channel;
+    this.#clock = clock;
+    channel.on(TOPIC, (from, body) => {
+      // Invalid bytes count as an empty list; the next report comes in a moment.
+      const values = decodeGroupValues(body) ?? [];
+      const replicas = new Map(values.map(({ group, value }) => [group, value]));
+      this.#reports.set(from, { replicas, reportedMs: clock.monotonicMs() });
+    });
+  }
+
+  /** Reports all such replicas of this broker. */
+  report(running: readonly { readonly group: GroupNumber; readonly self: number }[]): void {
+    const values = running.map(({ group, self }) => ({ group, value: self }));
+    if (values.length > 0) this.#channel.broadcast(TOPIC, encodeGroupValues(values));
+  }
+
+  has(group: GroupNumber, replica: number): boolean {
+    const report = this.#reports.get(replicaIdentity(replica).brokerId);
+    if (report?.replicas.get(group) !== replica) return false;
+    return this.#clock.monotonicMs() - report.reportedMs < KEPT_MS;
+  }
+}

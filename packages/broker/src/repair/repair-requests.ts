@@ -1,0 +1,92 @@
+import {
+  type Clock,
+  CodedError,
+  CONTROLLER_GROUP,
+  refusalError,
+  shape,
+  sleep,
+  type Timers,
+} from "@stratalog/base";
+import { brokerIdShape, reasonShape, refuseBeforeUpgrade } from "@stratalog/metadata";
+import type { Leaders, RepairRequest, Repairs, RepairsView } from "@stratalog/services";
+import type { ClusterView } from "../controller/metadata-view.ts";
+import type { Calls } from "../controller/peer-calls.ts";
+import { jsonCall } from "./json-call.ts";
+
+const count = shape.integer(0);
+const brokers = shape.list(brokerIdShape);
+const partitionFields = { topic: shape.text, partition: shape.integer() };
+
+/** Peer call that carries an operator's request to the controller. */
+export const REPAIR_REQUEST = jsonCall<RepairRequest, RepairsView>(
+  "repair.request",
+  shape.tagged({
+    describe: shape.object({}),
+    "repair-now": shape.object({}),
+    rebalance: shape.object({ isDryRun: shape.flag }),
+    move: shape.object({ ...partitionFields, brokers }),
+    "cancel-move": shape.object(partitionFields),
+  }),
+  shape.object({
+    repairs: shape.list(
+      shape.object({
+        name: shape.text,
+        reason: reasonShape,
+        state: shape.oneOf(["moving", "waiting", "blocked"]),
+        from: brokers,
+        to: brokers,
+        detail: shape.text,
+        copiedBytes: count,
+        totalBytes: count,
+        ageMs: count,
+      }),
+    ),
+    counts: shape.object({ moving: count, waiting: count, blocked: count }),
+    bytesLeft: count,
+    brokers: shape.list(
+      shape.object({
+        brokerId: brokerIdShape,
+        state: shape.oneOf(["up", "away", "lost"]),
+        lostInMs: shape.optional(count),
+        replicaCount: count,
+        replicaBytes: count,
+        movingCount: count,
+      }),
+    ),
+  }),
+);
+
+const RETRY_MS = 100;
+/** A controller that is cut off does not answer, and another may have taken over. */
+const ATTEMPT_MS = 5_000;
+
+/** The controller's repairs from any broker. Every request can be repeated without harm. */
+export function repairsAtController(parts: {
+  readonly view: ClusterView;
+  readonly leaders: Pick<Leaders, "leaderOf">;
+  readonly calls: Calls;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}): Repairs {
+  const { view, leaders, calls, clock, timers } = parts;
+  return {
+    async request(request, { timeoutMs }) {
+      const tooEarly = refuseBeforeUpgrade(view.image);
+      if (tooEarly !== undefined) throw refusalError(tooEarly);
+      const deadlineMs = clock.monotonicMs() + timeoutMs;
+      for (let leftMs = timeoutMs; leftMs > 0; leftMs = deadlineMs - clock.monotonicMs()) {
+        const controller = leaders.leaderOf(CONTROLLER_GROUP)?.leader;
+        try {
+          const attemptMs = Math.min(leftMs, ATTEMPT_MS);
+          if (controller) return await REPAIR_REQUEST.ask(calls, controller, request, attemptMs);
+        } catch (error) {
+          const { retriable, code } = CodedError.from(error);
+          if (!retriable || code === "UNKNOWN_TOPIC_OR_PARTITION") throw error;
+        }
+        await sleep(timers, RETRY_MS);
+      }
+      const message = `no controller answered within ${timeoutMs} ms`;
+      throw new CodedError("CONTROLLER_NOT_AVAILABLE", message);
+    },
+  };
+}

@@ -1,0 +1,189 @@
+import {
+  type BrokerId,
+  type Clock,
+  type GroupNumber,
+  type Logger,
+  refusalError,
+} from "@stratalog/base";
+import {
+  allGroups,
+  type ControllerCommand,
+  type MetadataImage,
+  planRepairs,
+  type RepairPlan,
+  type RepairPolicy,
+  requestedMove,
+  waitingChange,
+  wantCommand,
+} from "@stratalog/metadata";
+import type { RepairRequest, RepairsView } from "@stratalog/services";
+import type { RepairConfig } from "../config/broker-config.ts";
+import type { ControllerClient } from "../controller/controller-client.ts";
+import type { ClusterView } from "../controller/metadata-view.ts";
+import type { Calls } from "../controller/peer-calls.ts";
+import { type BrokerReport, REPAIR_REPORT } from "./broker-report.ts";
+import { type HealthRules, HealthWatch, knownBrokers } from "./health-watch.ts";
+import { type RepairFacts, repairsView } from "./repairs-view.ts";
+import { upkeepCommands } from "./upkeep.ts";
+
+/** What the controller repairs with. */
+export interface RepairTermOptions {
+  readonly config: RepairConfig;
+  readonly rules: HealthRules;
+  readonly view: ClusterView;
+  readonly client: ControllerClient;
+  readonly calls: Calls;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const REPORT_TIMEOUT_MS = 1_500;
+const SUBMIT_TIMEOUT_MS = 3_000;
+
+/**
+ * The repairs during one term of this broker as the controller. A round asks all brokers for their
+ * reports, plans, and commits the wanted replicas. One call runs at a time. Created by `Repairer`.
+ */
+export class RepairTerm {
+  readonly #options: RepairTermOptions;
+  readonly #health: HealthWatch;
+  #reports: ReadonlyMap<BrokerId, BrokerReport> = new Map();
+  #pending: RepairPlan["pending"] = [];
+  /** Since when each group has been changing or in need of a change. */
+  #sinceMs: ReadonlyMap<GroupNumber, number> = new Map();
+  /** The image of the last plan, if that found nothing to do in a calm cluster. */
+  #idleImage: MetadataImage | undefined;
+  #isRebalancing = false;
+  #planningMs = 0;
+
+  constructor(options: RepairTermOptions) {
+    this.#options = options;
+    this.#health = new HealthWatch(options.rules);
+  }
+
+  /** Whether any group changes or needs a change. */
+  get isBusy(): boolean {
+    return this.#sinceMs.size > 0;
+  }
+
+  /** For how long the last plan held up the event loop. */
+  get planningMs(): number {
+    return this.#planningMs;
+  }
+
+  get facts(): RepairFacts {
+    const nowMs = this.#options.clock.monotonicMs();
+    return {
+      image: this.#options.view.image,
+      health: this.#health,
+      reports: this.#reports,
+      pending: this.#pending,
+      ageMsOf: (group) => Math.round(nowMs - (this.#sinceMs.get(group) ?? nowMs)),
+    };
+  }
+
+  async round(): Promise<void> {
+    const { view } = this.#options;
+    // Sizes make a report as long as the list of replicas, so an idle cluster goes without them.
+    const withSizes = this.isBusy;
+    await this.#survey(withSizes);
+    const upkeep = upkeepCommands(view.image, this.#reports);
+    await this.#submitAll(upkeep.map((command) => this.#submit(command)));
+    if (this.#health.isCalm && this.#idleImage === view.image) return;
+    const changes = this.#plan();
+    if (withSizes) await this.#submitAll(changes.map((change) => this.#begin(change)));
+    else if (changes.length > 0) await this.round();
+  }
+
+  /** Does what an operator asks for. Rejects with the reason of a refusal. */
+  async handle(request: RepairRequest): Promise<RepairsView> {
+    await this.#survey(true);
+    const { image } = this.#options.view;
+    if (request.type === "rebalance" && request.isDryRun) {
+      const { changes, pending } = this.#planWith("now");
+      const first = changes.map((change) => waitingChange(change, "would begin now"));
+      return repairsView({ ...this.facts, pending: [...first, ...pending] });
+    }
+    if (request.type === "repair-now") this.#health.giveUp();
+    if (request.type === "rebalance") this.#isRebalancing = true;
+    if (request.type === "move" || request.type === "cancel-move") {
+      const change = requestedMove(image, this.#health, request);
+      if (change !== undefined && "code" in change) throw refusalError(change);
+      if (change !== undefined) await this.#begin(change);
+    }
+    await this.#submitAll(this.#plan().map((change) => this.#begin(change)));
+    return repairsView(this.facts);
+  }
+
+  async #survey(withSizes: boolean): Promise<void> {
+    const { view, calls, clock, logger } = this.#options;
+    const reports = new Map<BrokerId, BrokerReport>();
+    const ask = async (broker: BrokerId): Promise<void> => {
+      try {
+        reports.set(
+          broker,
+          await REPAIR_REPORT.ask(calls, broker, { withSizes }, REPORT_TIMEOUT_MS),
+        );
+      } catch (error) {
+        logger.debug({ peer: broker, error }, "a broker sent no report");
+      }
+    };
+    await Promise.all(knownBrokers(view.image).map(ask));
+    this.#reports = reports;
+    this.#health.update(view.image, reports, clock.monotonicMs());
+  }
+
+  /** Plans, notes what waits, and returns the changes to begin. */
+  #plan(): RepairPlan["changes"] {
+    const { view, config, clock } = this.#options;
+    const startMs = clock.monotonicMs();
+    const automatic = config.isBalancing ? "steady" : "off";
+    const { changes, pending } = this.#planWith(this.#isRebalancing ? "now" : automatic);
+    this.#warnOfBlocked(pending);
+    this.#pending = pending;
+    const changing = allGroups(view.image).filter(({ set }) => set.wanted !== undefined);
+    const open = [...changing, ...[...changes, ...pending].map(({ placed }) => placed)];
+    this.#sinceMs = new Map(open.map(({ group }) => [group, this.#sinceMs.get(group) ?? startMs]));
+    const isDone = changing.length + changes.length === 0 && pending.every(isBlocked);
+    if (isDone) this.#isRebalancing = false;
+    this.#idleImage = open.length === 0 && this.#health.isCalm ? view.image : undefined;
+    this.#planningMs = clock.monotonicMs() - startMs;
+    return changes;
+  }
+
+  #planWith(balancing: RepairPolicy["balancing"]): RepairPlan {
+    const { view, config } = this.#options;
+    return planRepairs(view.image, this.#health, { movesMax: config.movesMax, balancing });
+  }
+
+  #warnOfBlocked(pending: RepairPlan["pending"]): void {
+    const first = pending.find(isBlocked);
+    if (first === undefined || this.#pending.some(isBlocked)) return;
+    const message = `the replicas of ${first.placed.name} cannot be repaired: ${first.detail}`;
+    this.#options.logger.warn({ blockedCount: pending.filter(isBlocked).length }, message);
+  }
+
+  async #begin(change: RepairPlan["changes"][number]): Promise<void> {
+    await this.#submit(wantCommand(change));
+    const { placed, brokers, reason } = change;
+    const { group, name } = placed;
+    const message = `replicas of ${name} are wanted on ${brokers.join(", ")}: ${reason}`;
+    this.#options.logger.info({ group, name, step: "wanted", brokers, reason }, message);
+  }
+
+  async #submit(command: ControllerCommand): Promise<void> {
+    await this.#options.client.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS });
+  }
+
+  /** Waits for commands of the controller's own. The next round repeats one that failed. */
+  async #submitAll(submitted: readonly Promise<void>[]): Promise<void> {
+    for (const result of await Promise.allSettled(submitted)) {
+      if (result.status === "fulfilled") continue;
+      this.#options.logger.debug({ error: result.reason }, "a command for a repair failed");
+    }
+  }
+}
+
+function isBlocked({ state }: { readonly state: string }): boolean {
+  return state === "blocked";
+}

@@ -1,0 +1,110 @@
+import { CodedError, type Timer, type Timers } from "@stratalog/base";
+import { LEVEL } from "@stratalog/metadata";
+import type { RepairRequest, RepairsView } from "@stratalog/services";
+import { RepairTerm, type RepairTermOptions } from "./repair-term.ts";
+import type { RepairFacts } from "./repairs-view.ts";
+
+interface RepairerOptions extends RepairTermOptions {
+  /** The Raft term in which this broker is the controller; undefined while it is not. */
+  controllerTerm(): number | undefined;
+  readonly timers: Timers;
+}
+
+const ROUND_MS = 1_000;
+/** A change that settles frees a slot, so the next round comes early. */
+const EARLY_ROUND_MS = 100;
+/** Planning takes at most this share of the controller's time, however large the cluster is. */
+const PLANNING_SHARE = 0.05;
+const QUEUED_MAX = 100;
+
+/**
+ * Runs rounds of repair and the requests of operators, one at a time, while this broker is the
+ * controller. Created by `openRepairs`.
+ */
+export class Repairer {
+  readonly #options: RepairerOptions;
+  readonly #stopWatching: () => void;
+  #current: { readonly term: number; readonly repairs: RepairTerm } | undefined;
+  #queue: Promise<unknown> = Promise.resolve();
+  #queuedCount = 0;
+  /** A description that has not begun, which later callers share. */
+  #nextDescription: Promise<RepairsView> | undefined;
+  #timer: Timer | undefined;
+  #isEarly = false;
+  #isStopped = false;
+
+  constructor(options: RepairerOptions) {
+    this.#options = options;
+    this.#stopWatching = options.view.onChange(() => {
+      if (this.#isEarly || this.#current?.repairs.isBusy !== true) return;
+      this.#isEarly = true;
+      if (this.#timer !== undefined) this.#schedule();
+    });
+    this.#schedule();
+  }
+
+  /** What the last round found; undefined when that was nothing, and on other brokers. */
+  get facts(): RepairFacts | undefined {
+    const repairs = this.#repairs();
+    return repairs?.isBusy === true ? repairs.facts : undefined;
+  }
+
+  /** Rejects with NOT_CONTROLLER, THROTTLED or the reason of a refusal. */
+  async handle(request: RepairRequest): Promise<RepairsView> {
+    const isShared = request.type === "describe";
+    if (isShared && this.#nextDescription !== undefined) return this.#nextDescription;
+    if (this.#queuedCount >= QUEUED_MAX) {
+      throw new CodedError("THROTTLED", `${QUEUED_MAX} requests for repairs wait; try again`);
+    }
+    const answer = this.#inTurn(() => {
+      if (isShared) this.#nextDescription = undefined;
+      const repairs = this.#repairs();
+      if (repairs !== undefined) return repairs.handle(request);
+      throw new CodedError("NOT_CONTROLLER", "this broker is not the controller");
+    });
+    if (isShared) this.#nextDescription = answer;
+    return answer;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#stopWatching();
+    this.#timer?.cancel();
+  }
+
+  #repairs(): RepairTerm | undefined {
+    const isAllowed = this.#options.view.image.featureLevel >= LEVEL.replicaChanges;
+    const term = isAllowed && !this.#isStopped ? this.#options.controllerTerm() : undefined;
+    if (term === undefined) this.#current = undefined;
+    else if (term !== this.#current?.term) {
+      this.#current = { term, repairs: new RepairTerm(this.#options) };
+    }
+    return this.#current?.repairs;
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    this.#queuedCount++;
+    const result = this.#queue.then(work).finally(() => this.#queuedCount--);
+    this.#queue = result.catch(() => {});
+    return result;
+  }
+
+  #schedule(): void {
+    if (this.#isStopped) return;
+    const pauseMs = (this.#current?.repairs.planningMs ?? 0) / PLANNING_SHARE;
+    const delayMs = Math.max(pauseMs, this.#isEarly ? EARLY_ROUND_MS : ROUND_MS);
+    this.#timer?.cancel();
+    this.#timer = this.#options.timers.after(delayMs, () => void this.#round());
+  }
+
+  async #round(): Promise<void> {
+    this.#timer = undefined;
+    this.#isEarly = false;
+    try {
+      await this.#inTurn(async () => this.#repairs()?.round());
+    } catch (error) {
+      this.#options.logger.error({ error }, "a round of repairs failed");
+    }
+    this.#schedule();
+  }
+}

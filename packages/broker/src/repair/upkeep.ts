@@ -1,0 +1,59 @@
+import type { BrokerId } from "@stratalog/base";
+import {
+  allGroups,
+  brokerStateOf,
+  type ControllerCommand,
+  type MetadataImage,
+  replicaOn,
+  stayingBrokers,
+} from "@stratalog/metadata";
+import type { BrokerReport } from "./broker-report.ts";
+
+const GROWN_FACTOR = 3;
+/** Topics whose factor one round raises. */
+const TOPICS_MAX = 100;
+
+/**
+ * What the controller commits by itself besides wanted replicas: factors that grow with the
+ * cluster, full disks, and the end of a decommission.
+ */
+export function upkeepCommands(
+  image: MetadataImage,
+  reports: ReadonlyMap<BrokerId, BrokerReport>,
+): readonly ControllerCommand[] {
+  const ofBrokers = [...image.brokers.keys()].flatMap(
+    (id) => brokerCommand(image, id, reports.get(id)) ?? [],
+  );
+  return [...ofBrokers, ...factorCommands(image)];
+}
+
+function brokerCommand(
+  image: MetadataImage,
+  brokerId: BrokerId,
+  report: BrokerReport | undefined,
+): ControllerCommand | undefined {
+  const { status, isFull } = brokerStateOf(image, brokerId);
+  const isEmptied =
+    status === "leaving" &&
+    (report?.logCount ?? 0) === 0 &&
+    allGroups(image).every(({ set }) => replicaOn(set, brokerId) === undefined);
+  if (isEmptied) return { type: "remove-broker", brokerId };
+  if (report === undefined) return undefined;
+  // The mark goes only with room to spare, so a disk at its reserve does not fill the log.
+  const shouldBeFull = report.isFull || (isFull && report.roomBytes === 0);
+  return shouldBeFull === isFull
+    ? undefined
+    : { type: "mark-disk", brokerId, isFull: shouldBeFull };
+}
+
+function factorCommands(image: MetadataImage): readonly ControllerCommand[] {
+  if (stayingBrokers(image).length < GROWN_FACTOR) return [];
+  return [...image.topics.values()]
+    .filter(({ growsWithCluster }) => growsWithCluster === true)
+    .slice(0, TOPICS_MAX)
+    .map(({ name }) => ({
+      type: "alter-replication-factor",
+      name,
+      replicationFactor: GROWN_FACTOR,
+    }));
+}

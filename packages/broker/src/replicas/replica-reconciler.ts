@@ -1,0 +1,221 @@
+import type { BrokerId, GroupNumber, Logger, Timers } from "@stratalog/base";
+import type { GroupDescriptor } from "@stratalog/log-store";
+import type { MetadataImage, TopicImage } from "@stratalog/metadata";
+import type { RunningReplica } from "./hosting.ts";
+import { IncomingCopies, type LogCopier } from "./incoming-copies.ts";
+import {
+  isDeletedGroup,
+  isJoining,
+  isObsoleteReplica,
+  isSettledReplica,
+  nameOf,
+  placedGroups,
+  type WantedReplica,
+  wantedReplicas,
+} from "./replica-plan.ts";
+import { type ReplicaParts, startReplica } from "./start-replica.ts";
+
+export interface ReconcilerOptions extends ReplicaParts {
+  readonly broker: BrokerId;
+  /** Without it Raft brings a new replica all of its log. */
+  readonly copier?: LogCopier;
+  /** Removes the state outside the log of a replica that does not run. */
+  forgetState(replica: GroupDescriptor): Promise<void>;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+type Task = () => Promise<void>;
+type Wanted = ReadonlyMap<GroupNumber, WantedReplica>;
+
+/** Replicas opened or closed at the same time; each creates and syncs a few files. */
+const PARALLEL_MAX = 8;
+
+/**
+ * Makes the replicas on this broker match an image of the metadata. It compares the two instead of
+ * following events, so it works from any state. After a comparison that left nothing open the next
+ * one covers only changed topics; otherwise the cost of each new topic would grow with the number
+ * of topics. Created by `ReplicaRegistry`.
+ */
+export class ReplicaReconciler {
+  readonly running = new Map<GroupNumber, RunningReplica>();
+  /** Replicas that stay closed, with the reason. */
+  readonly damaged = new Map<GroupNumber, string>();
+  readonly copies: IncomingCopies;
+  /** Replicas that the last attempt could not open. */
+  readonly unopened = new Map<GroupNumber, WantedReplica>();
+  readonly #options: ReconcilerOptions;
+  /** Topics of the last comparison, if that left nothing open. */
+  #matchedTopics: MetadataImage["topics"] | undefined;
+
+  /** `onCopied` asks for another comparison. */
+  constructor(options: ReconcilerOptions, onCopied: () => void) {
+    this.#options = options;
+    this.copies = new IncomingCopies({ ...options, onDone: onCopied });
+  }
+
+  /**
+   * Compares once; one call at a time. Logs are created only from a current image: in an older one
+   * a replica without files may have been deleted, and with an empty log it would vote again.
+   * Resolves with the number of replicas that could not be opened or removed.
+   */
+  async reconcile(image: MetadataImage, isCurrent: boolean): Promise<number> {
+    const { broker, logs } = this.#options;
+    const changed = this.#changedTopics(image);
+    this.#matchedTopics = undefined;
+    let failures: number;
+    if (changed === undefined) {
+      failures = await this.#compareAll(image, isCurrent);
+      // Groups newer than the metadata may turn out to be deleted.
+      if (logs.groups().some(({ group }) => group >= image.nextGroup)) return failures;
+    } else {
+      const wanted = wantedReplicas(image, broker, changed);
+      failures = await this.#runAll(this.#openings(wanted, () => isCurrent));
+    }
+    const isMatched = failures === 0 && isCurrent && this.copies.all.size === 0;
+    if (isMatched) this.#matchedTopics = image.topics;
+    return failures;
+  }
+
+  /** The topics that changed; undefined when replicas may have to go, or to be copied. */
+  #changedTopics(image: MetadataImage): readonly TopicImage[] | undefined {
+    if (this.#matchedTopics === undefined) return undefined;
+    const changed: TopicImage[] = [];
+    for (const [, topic] of image.topics.changesSince(this.#matchedTopics)) {
+      if (topic?.partitions.every(({ revision }) => revision === undefined) !== true)
+        return undefined;
+      changed.push(topic);
+    }
+    return changed;
+  }
+
+  /** Removes first, since a successor takes the place of an obsolete replica. */
+  async #compareAll(image: MetadataImage, isCurrent: boolean): Promise<number> {
+    const { broker, logs, copier } = this.#options;
+    const wanted = wantedReplicas(image, broker);
+    const needsCopy = (group: GroupNumber, replicaEpoch: number): boolean => {
+      const replica = wanted.get(group);
+      return replica?.self.replicaEpoch === replicaEpoch && isJoining(replica);
+    };
+    await this.copies.retain(needsCopy);
+    for (const group of this.unopened.keys()) {
+      if (!wanted.has(group)) this.unopened.delete(group);
+    }
+    let failures = await this.#removeUnwanted(image, wanted);
+    if (isCurrent) failures += await this.#runAll([async () => copier?.discardExcept(needsCopy)]);
+    const epochs = new Map(logs.groups().map((log) => [log.group, log.descriptor.replicaEpoch]));
+    const mayOpen = (replica: WantedReplica): boolean => {
+      const { group } = replica.partition;
+      if (epochs.has(group) && !this.copies.all.has(group)) {
+        return epochs.get(group) === replica.self.replicaEpoch;
+      }
+      // A superseded replica without a log has never been a member, and is not needed.
+      return (
+        isCurrent && (isJoining(replica) ? this.copies.ensure(replica) : isSettledReplica(replica))
+      );
+    };
+    return failures + (await this.#runAll(this.#openings(wanted, mayOpen)));
+  }
+
+  /** Deletes the replicas of deleted topics, and sets obsolete ones aside. */
+  async #removeUnwanted(image: MetadataImage, wanted: Wanted): Promise<number> {
+    const { logs, leaders, logger } = this.#options;
+    const placed = placedGroups(image);
+    const tasks: Task[] = [];
+    const deleted = new Map<string, number>();
+    for (const { group, descriptor } of logs.groups()) {
+      if (isDeletedGroup(image, group, placed)) {
+        tasks.push(async () => {
+          await this.#delete(descriptor);
+          const { topic = "without a name" } = descriptor;
+          deleted.set(topic, (deleted.get(topic) ?? 0) + 1);
+        });
+      } else if (placed.has(group) && isObsoleteReplica(image, descriptor, wanted)) {
+        tasks.push(() => this.#setAside(descriptor));
+      }
+    }
+    const failures = await this.#runAll(tasks);
+    for (const [topic, replicas] of deleted) {
+      const noun = replicas === 1 ? "replica" : "replicas";
+      logger.info({ topic, replicas }, `removed ${replicas} ${noun} of topic ${topic}`);
+    }
+    leaders.retain((group) => !isDeletedGroup(image, group, placed));
+    return failures;
+  }
+
+  /** Updates the running replicas. Returns tasks that open the missing ones. */
+  #openings(replicas: Wanted, mayOpen: (replica: WantedReplica) => boolean): readonly Task[] {
+    const tasks: Task[] = [];
+    for (const [group, wanted] of replicas) {
+      const running = this.running.get(group);
+      if (running === undefined) {
+        if (!this.damaged.has(group) && mayOpen(wanted)) tasks.push(() => this.#open(wanted));
+      } else if (running.wanted.topic !== wanted.topic) {
+        this.running.set(group, { ...running, wanted });
+        running.replica.updateTopic?.(wanted.topic);
+      }
+    }
+    return tasks;
+  }
+
+  async #runAll(tasks: readonly Task[]): Promise<number> {
+    const { logger } = this.#options;
+    let failures = 0;
+    const pending = tasks[Symbol.iterator]();
+    const work = async (): Promise<void> => {
+      for (const task of pending) {
+        try {
+          await task();
+        } catch (error) {
+          failures++;
+          logger.error({ error }, "a replica could not be opened or removed; retrying");
+        }
+      }
+    };
+    await Promise.all(Array.from({ length: PARALLEL_MAX }, work));
+    return failures;
+  }
+
+  async #open(wanted: WantedReplica): Promise<void> {
+    const { group } = wanted.partition;
+    this.unopened.set(group, wanted);
+    this.running.set(group, await startReplica(this.#options, wanted));
+    this.unopened.delete(group);
+    this.copies.forget(group);
+    if (!isJoining(wanted)) return;
+    const name = nameOf(wanted);
+    this.#options.logger.info({ group, name, step: "opened" }, `opened a new replica of ${name}`);
+  }
+
+  async #delete(descriptor: GroupDescriptor): Promise<void> {
+    const { group } = descriptor;
+    const running = await this.#leaveGroup(group);
+    if (running === undefined) await this.#options.forgetState(descriptor);
+    else await running.replica.close("deleted");
+    await this.#options.logs.dropGroup(group);
+    this.damaged.delete(group);
+  }
+
+  /**
+   * The log goes before the state beside it: after a crash older metadata may open the log once
+   * more, and a log that was trimmed is of no use without that state.
+   */
+  async #setAside(descriptor: GroupDescriptor): Promise<void> {
+    const { logs, logger } = this.#options;
+    const { group, topic, partition } = descriptor;
+    const running = await this.#leaveGroup(group);
+    await running?.replica.close("stop");
+    await logs.dropGroup(group, { setAside: true });
+    this.damaged.delete(group);
+    await this.#options.forgetState(descriptor);
+    const name = `${topic}/${partition}`;
+    logger.info({ group, name, step: "set-aside" }, `set the old replica of ${name} aside`);
+  }
+
+  async #leaveGroup(group: GroupNumber): Promise<RunningReplica | undefined> {
+    const running = this.running.get(group);
+    this.running.delete(group);
+    await this.#options.host.removeGroup(group);
+    return running;
+  }
+}
