@@ -24,18 +24,21 @@ const PROMISES_NOTHING: ReadonlySet<string> = new Set(["beat", "beat-answer", "s
 /** Brokers of one cluster in a world of their own, with time that passes as fast as it can. */
 export class SimulatedCluster {
   readonly kernel: SimKernel;
+  readonly network: SimNetwork;
   readonly machines: readonly SimulatedMachine[];
   /** What damaged replicas said to others though they must be silent. */
   readonly promises: string[] = [];
 
-  constructor(seed: number, count: number) {
+  /** The first `count` machines form the cluster; the others join it when they are started. */
+  constructor(seed: number, count: number, joinerCount = 0) {
     this.kernel = new SimKernel(seed);
     const network = new SimNetwork(this.kernel);
+    this.network = network;
     network.tap = (from, to, kind, payload) => {
       if (kind === PEER_MESSAGE.raft) this.#hear(from, to, payload);
     };
     this.machines = Array.from(
-      { length: count },
+      { length: count + joinerCount },
       (_, at) => new SimulatedMachine({ id: at + 1, count, kernel: this.kernel, network }),
     );
   }
@@ -82,14 +85,15 @@ export class SimulatedCluster {
   async leader(partition: number): Promise<Partition> {
     let found: Partition | undefined;
     const isThere = await this.until(() => {
-      found = this.#leaderNow(partition);
+      found = this.leaderNow(partition);
       return found !== undefined;
     });
     if (!isThere || found === undefined) throw new Error(`nobody leads partition ${partition}`);
     return found;
   }
 
-  #leaderNow(partition: number): Partition | undefined {
+  /** The replica that leads a partition now. */
+  leaderNow(partition: number): Partition | undefined {
     return this.#led(partition)?.replica;
   }
 
@@ -99,8 +103,8 @@ export class SimulatedCluster {
   }
 
   #led(partition: number): { readonly id: number; readonly replica: Partition } | undefined {
-    for (const { id, services, isReady } of this.machines) {
-      if (!isReady || services === undefined) continue;
+    for (const { id, services, isReady, node } of this.machines) {
+      if (!isReady || node.state === "paused" || services === undefined) continue;
       try {
         const replica = services.finder.find({ topic: TOPIC, partition }, "read", ANONYMOUS);
         if (replica.isLeader) return { id, replica };

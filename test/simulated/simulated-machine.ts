@@ -29,15 +29,16 @@ export interface MachineDisk {
 }
 
 /** Small files, so that a few records fill several of them. */
-function configOf(id: number, count: number): BrokerConfig {
+function configOf(id: number, count: number, settings: readonly string[]): BrokerConfig {
   const all = Array.from({ length: count }, (_, at) => `${at + 1}@127.0.0.1:${9_100 + at}`);
   const config = loadBrokerConfig({
     flags: [
       `node.id=${id}`,
       `data.dir=${DATA_DIRECTORY}`,
-      ...(count > 1 ? [`seeds=${all.join(",")}`] : []),
+      ...(count > 1 || id > count ? [`seeds=${all.join(",")}`] : []),
       "segment.ms=1000",
       "disk.reserve.bytes=0",
+      ...settings,
     ],
   });
   const storage = {
@@ -67,8 +68,12 @@ export class SimulatedMachine {
   featureLevels: FeatureLevels = BUILD_FEATURE_LEVELS;
   /** How far the time of its state is ahead of the machine's clock. */
   aheadMs = 0;
+  /** Settings as `name=value`, from the next start on. */
+  settings: readonly string[] = [];
+  /** Called with each line of its log above the level debug. */
+  onLine: ((fields: object, message: string) => void) | undefined;
   readonly #network: SimNetwork;
-  readonly #config: BrokerConfig;
+  readonly #founderCount: number;
   #broker: Broker | undefined;
   #link: SimPeerLink | undefined;
 
@@ -81,13 +86,13 @@ export class SimulatedMachine {
     this.id = options.id;
     this.node = new SimNode(options.kernel, options.id);
     this.#network = options.network;
-    this.#config = configOf(options.id, options.count);
+    this.#founderCount = options.count;
   }
 
   /** The process begins on a disk. */
   boot(disk: MachineDisk): void {
     this.node.boot();
-    startBroker(this.#environment(disk), this.#config).then(
+    startBroker(this.#environment(disk), configOf(this.id, this.#founderCount, this.settings)).then(
       (broker) => this.#started(broker),
       (error: unknown) => this.#end(messageOf(error)),
     );
@@ -161,14 +166,16 @@ export class SimulatedMachine {
 
   /** Keeps the reasons of what is said about damage. */
   #logger(): Logger {
-    const hear = (fields: object): void => {
+    const info = (fields: object, message: string): void => this.onLine?.(fields, message);
+    const hear = (fields: object, message: string): void => {
+      info(fields, message);
       if ("reason" in fields && typeof fields.reason === "string") this.damage.push(fields.reason);
       if ("reason" in fields && "group" in fields && typeof fields.group === "number") {
         this.damagedGroups.set(fields.group, this.node.clock.monotonicMs());
       }
       if ("error" in fields && isDamage(fields.error)) this.damage.push(fields.error.message);
     };
-    const logger: Logger = { ...silentLogger, warn: hear, error: hear, child: () => logger };
+    const logger: Logger = { ...silentLogger, info, warn: hear, error: hear, child: () => logger };
     return logger;
   }
 }

@@ -1,0 +1,39 @@
+import { brokerId } from "@stratalog/base";
+import { allGroups, brokerStateOf, isRetiredReplica, replicaOn } from "@stratalog/metadata";
+import type { ChangingCluster } from "./changing-cluster.ts";
+import { DATA_DIRECTORY } from "./simulated-machine.ts";
+
+/**
+ * What keeps a cluster from being whole: changes that have not settled, replicas that do not run,
+ * brokers that are still leaving, and files that the metadata does not name.
+ */
+export function leftovers(cluster: ChangingCluster): readonly string[] {
+  const serving = cluster.serving.map(({ id }) => brokerId(id));
+  if (serving.length === 0) return ["no broker serves"];
+  const { image } = cluster;
+  const groups = allGroups(image);
+  const found: string[] = [];
+  for (const { name, topic, set } of groups) {
+    const running = set.replicas.filter(
+      (replica) => serving.includes(replica.brokerId) && !isRetiredReplica(image, replica),
+    );
+    const factor = topic?.replicationFactor ?? (image.brokers.size >= 3 ? 3 : 1);
+    if (set.wanted !== undefined) found.push(`${name} has not settled`);
+    else if (running.length !== factor || set.replicas.length !== factor)
+      found.push(`${name} runs ${running.length} of ${factor} replicas`);
+    if (topic?.growsWithCluster === true && image.brokers.size >= 3)
+      found.push(`${name} has not grown`);
+  }
+  for (const id of image.brokers.keys()) {
+    if (brokerStateOf(image, id).status === "leaving") found.push(`broker ${id} is leaving`);
+  }
+  if (found.length > 0) return found;
+  for (const id of serving) {
+    const named = groups.map(({ group, set }) => `${group}-${replicaOn(set, id)?.replicaEpoch}`);
+    for (const path of cluster.diskOf(id).fileSystem.files().keys()) {
+      const [, folder] = new RegExp(`^${DATA_DIRECTORY}/\\w+/(\\d+-[^/]+)/`).exec(path) ?? [];
+      if (folder !== undefined && !named.includes(folder)) found.push(`broker ${id} has ${path}`);
+    }
+  }
+  return found;
+}
