@@ -21,6 +21,7 @@ export type {
   ProduceStreamResponse,
 } from "./gen/produce.ts";
 export type * from "./gen/record.ts";
+export type * from "./gen/repairs.ts";
 export { keepAlive } from "./keepalive.ts";
 export { Malformed } from "./malformed.ts";
 export { transferMs } from "./slow-line.ts";

@@ -4,6 +4,7 @@ import { BrokerService } from "./cluster/broker-service.ts";
 import { ConnectedClients } from "./cluster/connected-clients.ts";
 import { DrainService } from "./cluster/drain-service.ts";
 import { ClusterService } from "./cluster/cluster-service.ts";
+import { RepairService } from "./cluster/repair-service.ts";
 import { FetchService } from "./fetch/fetch-service.ts";
 import { OffsetsService } from "./fetch/offsets-service.ts";
 import { RecodedReads } from "./fetch/recoded-reads.ts";
@@ -15,6 +16,7 @@ import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
 import type { ClusterUpgrade } from "./ports/cluster-upgrade.ts";
 import type { Drains } from "./ports/drains.ts";
 import type { GroupCoordinator } from "./ports/group-coordinator.ts";
+import type { Repairs } from "./ports/repairs.ts";
 import type { ReplicaLookup } from "./ports/replica-lookup.ts";
 import type { ServiceMetrics } from "./ports/service-metrics.ts";
 import { ProduceService } from "./produce/produce-service.ts";
@@ -38,7 +40,7 @@ export interface ServicesOptions {
   readonly brokerFacts: BrokerFacts;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
-  readonly controllerVoters: readonly BrokerId[];
+  readonly repairs: Repairs;
   readonly topicDefaults: TopicCreationDefaults;
   /** Bytes of unanswered batches over all clients at which their streams are paused. */
   readonly produceInflightBytes: number;
@@ -64,6 +66,7 @@ export interface Services {
   readonly topicConfig: TopicConfigService;
   readonly cluster: ClusterService;
   readonly drains: DrainService;
+  readonly repairs: RepairService;
   readonly broker: BrokerService;
   readonly clients: ConnectedClients;
   readonly metrics: ServiceMetrics;
@@ -101,6 +104,7 @@ export function createServices(options: ServicesOptions): Services {
       producerIds: new ProducerIds(brokerId, controller),
     }),
     drains: new DrainService({ brokerId, access, drains: options.drains }),
+    repairs: new RepairService({ ...options, access }),
     clients,
     metrics,
   };

@@ -136,9 +136,8 @@ export function advertisedListeners(
 function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
   const { environment, config, cluster, leaders, metrics } = parts;
   const { clock, timers, random } = environment;
-  const { replicas, metadata, controller, coordinator, upgrade, drains } = cluster;
+  const { replicas, metadata, controller, coordinator, upgrade, drains, repairs } = cluster;
   const self = brokerId(config.nodeId);
-  const seeds = config.seeds.map((seed) => brokerId(seed.brokerId));
   const { partitions, replicationFactor } = config.topicDefaults;
   return createServices({
     brokerId: self,
@@ -154,7 +153,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     brokerFacts: brokerFacts(config, environment.fileSystem),
     upgrade,
     drains,
-    controllerVoters: seeds.length === 0 ? [self] : seeds,
+    repairs,
     topicDefaults: {
       partitionCount: partitions,
       ...(replicationFactor === "auto" ? {} : { replicationFactor }),

@@ -42,7 +42,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     drains: late.drains,
     leaders: fake,
     brokerFacts: fakeBrokerFacts,
-    controllerVoters: [],
+    repairs: late.repairs,
     topicDefaults: { partitionCount: 1, config: {} },
     produceInflightBytes: 1,
     recoder: { recode: recodeBatch },

@@ -24,7 +24,7 @@ export const REPAIR_REQUEST = jsonCall<RepairRequest, RepairsView>(
     describe: shape.object({}),
     "repair-now": shape.object({}),
     rebalance: shape.object({ isDryRun: shape.flag }),
-    move: shape.object({ ...partitionFields, brokers }),
+    move: shape.object({ ...partitionFields, brokers, isDryRun: shape.optional(shape.flag) }),
     "cancel-move": shape.object(partitionFields),
   }),
   shape.object({

@@ -109,7 +109,8 @@ export class RepairTerm {
     if (request.type === "move" || request.type === "cancel-move") {
       const change = requestedMove(image, this.#health, request);
       if (change !== undefined && "code" in change) throw refusalError(change);
-      if (change !== undefined) await this.#begin(change);
+      const isDryRun = request.type === "move" && request.isDryRun === true;
+      if (change !== undefined && !isDryRun) await this.#begin(change);
     }
     await this.#submitAll(this.#plan().map((change) => this.#begin(change)));
     return repairsView(this.facts);

@@ -16,6 +16,7 @@ import {
   FakeCluster,
   FakeCoordinator,
   FakeDrains,
+  FakeRepairs,
   FakeUpgrade,
 } from "@stratalog/services/testing";
 import type { ClientPort } from "../client-port.ts";
@@ -87,7 +88,7 @@ export async function fakeServices(
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
-    controllerVoters: [brokerId(1)],
+    repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },
     produceInflightBytes: 64 * 1024 * 1024,
     recoder: { recode: recodeBatch },

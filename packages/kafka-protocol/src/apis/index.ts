@@ -1,4 +1,5 @@
 export { alterConfigsApi } from "./alter-configs.ts";
+export { alterPartitionReassignmentsApi } from "./alter-partition-reassignments.ts";
 export { apiVersionsApi } from "./api-versions.ts";
 export { NO_OPERATIONS } from "./authorized-operations.ts";
 export { consumerGroupDescribeApi } from "./consumer-group-describe.ts";

@@ -2,6 +2,7 @@
 // Do not edit; a test compares.
 import type { UnaryMethod } from "../method.ts";
 import type { Latest, OffsetAnswer } from "./fetch.ts";
+import type { AlterReplicationFactorRequest, AlterReplicationFactorResponse, CancelMoveRequest, CancelMoveResponse, DecommissionBrokersRequest, DecommissionBrokersResponse, DescribeRepairsRequest, DescribeRepairsResponse, MovePartitionRequest, MovePartitionResponse, RebalanceRequest, RebalanceResponse, RepairNowRequest, RepairNowResponse, ReplaceBrokerRequest, ReplaceBrokerResponse } from "./repairs.ts";
 
 /**
  * Changes and describes the cluster. Any broker answers and forwards changes to the controller. A
@@ -59,6 +60,31 @@ export interface AdminService {
    * gets none back. A restart ends it too. Only the broker itself answers.
    */
   readonly changeDrain: UnaryMethod<ChangeDrainRequest, ChangeDrainResponse>;
+  /**
+   * Which replicas move, which wait, and why. This method and the next seven answer
+   * UNSUPPORTED_VERSION below feature level 2. Those that change replicas answer before these have moved.
+   */
+  readonly describeRepairs: UnaryMethod<DescribeRepairsRequest, DescribeRepairsResponse>;
+  /** Replaces the replicas that are away or damaged now, without waiting for repair.after.ms. */
+  readonly repairNow: UnaryMethod<RepairNowRequest, RepairNowResponse>;
+  /** Evens out replicas and preferred leaders, also when automatic balancing is off. */
+  readonly rebalance: UnaryMethod<RebalanceRequest, RebalanceResponse>;
+  /**
+   * Moves a partition to other brokers: UNKNOWN_BROKER, INVALID_REQUEST or REASSIGNMENT_IN_PROGRESS tell
+   * why it is refused.
+   */
+  readonly movePartition: UnaryMethod<MovePartitionRequest, MovePartitionResponse>;
+  /** Takes the move of a partition back. */
+  readonly cancelMove: UnaryMethod<CancelMoveRequest, CancelMoveResponse>;
+  /**
+   * Moves all replicas away from brokers and then removes them for good. INVALID_REPLICATION_FACTOR when
+   * too few brokers would be left.
+   */
+  readonly decommissionBrokers: UnaryMethod<DecommissionBrokersRequest, DecommissionBrokersResponse>;
+  /** Gives up the data directory of a broker for good, so that it may join with an empty one. */
+  readonly replaceBroker: UnaryMethod<ReplaceBrokerRequest, ReplaceBrokerResponse>;
+  /** Raises or lowers the replication factor of a topic. */
+  readonly alterReplicationFactor: UnaryMethod<AlterReplicationFactorRequest, AlterReplicationFactorResponse>;
   /**
    * Clients of a topic that are connected to the answering broker and name their software, as those of
    * Kafka do. For all clients, ask every broker.
@@ -192,8 +218,22 @@ export interface PartitionDescription {
   readonly leaderId?: number;
   /** Leader epoch (Raft term) of that leader; 0 when unknown. */
   readonly leaderEpoch: number;
-  /** Brokers that have a replica, the preferred leader first. */
+  /**
+   * Brokers that have a replica, the preferred leader first. During a move the old and the new ones.
+   */
   readonly replicaIds: readonly number[];
+  /** Present while its replicas change. */
+  readonly move: PartitionMove | null;
+}
+
+/** A change of a partition's replicas that is under way. */
+export interface PartitionMove {
+  /** As in Repair. */
+  readonly reason: string;
+  /** Its brokers before the change. */
+  readonly beforeIds: readonly number[];
+  /** Its brokers after the change, the preferred leader first. */
+  readonly afterIds: readonly number[];
 }
 
 /** Which topics to list. */
@@ -283,6 +323,8 @@ export interface DescribeClusterResponse {
   readonly partitionCount: number;
   /** Number of the broker that answers. */
   readonly answeringBrokerId: number;
+  /** Numbers of decommissioned brokers, which cannot be used again. */
+  readonly removedBrokerIds: readonly number[];
 }
 
 /** One broker. */
@@ -310,6 +352,24 @@ export interface BrokerDescription {
   readonly controllerVoter: boolean;
   /** Until when it is drained, in milliseconds since 1970; absent when it is not. */
   readonly drainedUntilMs?: number;
+  /** True while it is being decommissioned. */
+  readonly leaving: boolean;
+  /** True when it was replaced and has not joined with a new data directory yet. */
+  readonly replaced: boolean;
+  /** True when its disk has no room for more replicas. */
+  readonly full: boolean;
+  /** Its advertised addresses: those for clients, and "peer" for other brokers. */
+  readonly listeners: readonly BrokerListener[];
+}
+
+/** One advertised address of a broker. */
+export interface BrokerListener {
+  /** Name, as in the settings listeners.NAME.port. */
+  readonly name: string;
+  /** Host name or address. */
+  readonly host: string;
+  /** Port. */
+  readonly port: number;
 }
 
 /** Asks one broker about the partitions that it leads. */

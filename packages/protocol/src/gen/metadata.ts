@@ -83,6 +83,8 @@ export interface PartitionMetadata {
   readonly leaderId?: number;
   /** Leader epoch (Raft term) of that leader; 0 when unknown. */
   readonly leaderEpoch: number;
-  /** Brokers that have a replica, the preferred leader first. */
+  /**
+   * Brokers that have a replica, the preferred leader first. During a move the old and the new ones.
+   */
   readonly replicaIds: readonly number[];
 }

@@ -8,6 +8,7 @@ import { fakeBrokerFacts } from "../testing/fake-broker-facts.ts";
 import { FakeCluster } from "../testing/fake-cluster.ts";
 import { FakeCoordinator } from "../testing/fake-coordinator.ts";
 import { FakeDrains } from "../testing/fake-drains.ts";
+import { FakeRepairs } from "../testing/fake-repairs.ts";
 import { FakeUpgrade } from "../testing/fake-upgrade.ts";
 import type { Access } from "./access.ts";
 import type { Principal } from "./principal.ts";
@@ -45,7 +46,7 @@ async function refusing(): Promise<{ readonly services: Services; readonly asked
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
-    controllerVoters: [],
+    repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },
     produceInflightBytes: 1_000,
     recoder: { recode: recodeBatch },
@@ -56,6 +57,7 @@ async function refusing(): Promise<{ readonly services: Services; readonly asked
 const place = { topic: "orders", partition: 0 };
 const append = { ...place, acks: "all", timeoutMs: 1_000 } as const;
 const read = { offset: 0, maxRecords: 1, maxBytes: 1, minBytes: 1, maxWaitMs: 0 };
+const change = { broker: 1, brokers: [1], isLeaving: true, acceptsLoss: false, isDryRun: true };
 const join = { type: "join", groupId: "billing" } as never;
 
 describe("access", () => {
@@ -121,6 +123,19 @@ describe("access", () => {
       "drain a broker",
       "manage cluster",
       async (s) => s.drains.change({ broker: 1, durationMs: 1 }, call),
+    ],
+    ["describe repairs", "describe cluster", (s) => s.repairs.describe(call)],
+    ["repair now", "manage cluster", (s) => s.repairs.repairNow(call)],
+    ["rebalance", "manage cluster", (s) => s.repairs.rebalance(change, call)],
+    ["move", "manage cluster", (s) => s.repairs.move({ ...place, ...change }, call)],
+    ["cancel a move", "manage cluster", (s) => s.repairs.cancelMove(place, call)],
+    ["decommission", "manage cluster", (s) => s.repairs.decommission(change, call)],
+    ["replace", "manage cluster", (s) => s.repairs.replace(change, call)],
+    [
+      "alter the factor",
+      "manage topic orders",
+      (s) =>
+        s.repairs.alterReplicationFactor({ ...change, name: "orders", replicationFactor: 1 }, call),
     ],
     ["change the upgrade", "manage cluster", (s) => s.cluster.changeUpgrade("finish", call)],
     [

@@ -1,6 +1,9 @@
 import { type BrokerId, type ClusterId, type CodedError, CONTROLLER_GROUP } from "@stratalog/base";
 import {
+  awaitsDirectory,
   type BrokerRegistration,
+  brokersOf,
+  brokerStateOf,
   type TopicImage,
   topicByName,
   topicsByName,
@@ -14,7 +17,7 @@ import type { Drains } from "../ports/drains.ts";
 import type { ReplicaLookup } from "../ports/replica-lookup.ts";
 import type { ProducerIds } from "../produce/producer-ids.ts";
 import { unknownTopic } from "../topics/partition-finder.ts";
-import { isInternal } from "../topics/topic-view.ts";
+import { holdersOf, isInternal } from "../topics/topic-view.ts";
 import type { ConnectedClient, ConnectedClients } from "./connected-clients.ts";
 import { checkFormed } from "./metadata-wait.ts";
 import { replicationView, type ReplicationView } from "./replication-view.ts";
@@ -44,6 +47,12 @@ export interface BrokerLoad {
   readonly isControllerVoter: boolean;
   /** Until when it is drained, in milliseconds since 1970. */
   readonly drainedUntilMs: number | undefined;
+  /** Whether it is being decommissioned. */
+  readonly isLeaving: boolean;
+  /** Whether it was replaced and has not joined with a new data directory yet. */
+  readonly isReplaced: boolean;
+  /** Whether its disk has no room for more replicas. */
+  readonly isFull: boolean;
 }
 
 /** The cluster and its brokers. */
@@ -51,6 +60,8 @@ export interface ClusterOverview {
   readonly clusterId: ClusterId | undefined;
   readonly controllerId: BrokerId | undefined;
   readonly brokers: readonly BrokerLoad[];
+  /** Decommissioned brokers, sorted. */
+  readonly removedBrokerIds: readonly BrokerId[];
   /** Without internal topics. */
   readonly topicCount: number;
   readonly partitionCount: number;
@@ -63,7 +74,6 @@ export interface ClusterServiceOptions {
   readonly replicas: ReplicaLookup;
   readonly producerIds: ProducerIds;
   readonly clients: ConnectedClients;
-  readonly controllerVoters: readonly BrokerId[];
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
 }
@@ -98,17 +108,19 @@ export class ClusterService {
   }
 
   describe({ principal }: Pick<Call, "principal">): ClusterOverview {
-    const { access, metadata, leaders, controllerVoters, drains } = this.#options;
+    const { access, metadata, leaders, drains } = this.#options;
     checkFormed(metadata);
     access.demand(principal, "describe", "cluster", "");
+    const { image } = metadata;
+    const voters = brokersOf(image.controller.replicas);
     const leaderCounts = new Map<BrokerId, number>();
     const replicaCounts = new Map<BrokerId, number>();
     const clientTopics = [...metadata.image.topics.values()].filter((topic) => !isInternal(topic));
     for (const topic of metadata.image.topics.values()) {
-      for (const { group, replicas } of topic.partitions) {
-        const leader = leaders.currentLeaderOf(group)?.leader;
+      for (const partition of topic.partitions) {
+        const leader = leaders.currentLeaderOf(partition.group)?.leader;
         if (leader !== undefined) increment(leaderCounts, leader);
-        for (const { brokerId } of replicas) increment(replicaCounts, brokerId);
+        for (const brokerId of holdersOf(partition)) increment(replicaCounts, brokerId);
       }
     }
     return {
@@ -117,9 +129,16 @@ export class ClusterService {
         registration,
         leaderCount: leaderCounts.get(registration.brokerId) ?? 0,
         replicaCount: replicaCounts.get(registration.brokerId) ?? 0,
-        isControllerVoter: controllerVoters.includes(registration.brokerId),
+        isControllerVoter: voters.includes(registration.brokerId),
         drainedUntilMs: drains.untilMs(registration.brokerId),
+        isLeaving: brokerStateOf(image, registration.brokerId).status === "leaving",
+        isReplaced: awaitsDirectory(image, registration.brokerId),
+        isFull: brokerStateOf(image, registration.brokerId).isFull,
       })),
+      removedBrokerIds: [...image.brokerStates.values()]
+        .filter(({ status }) => status === "removed")
+        .map(({ brokerId }) => brokerId)
+        .toSorted((a, b) => a - b),
       topicCount: clientTopics.length,
       partitionCount: clientTopics.reduce((sum, topic) => sum + topic.partitions.length, 0),
     };

@@ -63,6 +63,7 @@ export type RepairRequest =
       readonly topic: string;
       readonly partition: number;
       readonly brokers: readonly BrokerId[];
+      readonly isDryRun?: boolean;
     }
   /** Takes a partition back to its settled replicas; does nothing when none is changing. */
   | { readonly type: "cancel-move"; readonly topic: string; readonly partition: number };

@@ -45,21 +45,27 @@ export class FakeCluster implements ClusterMetadata, Controller, Leaders, Replic
   /** A formed cluster of three brokers whose listener "client" is on port 9000 + 10 * id. */
   static formed(): FakeCluster {
     const cluster = new FakeCluster();
-    cluster.apply({ type: "cluster-formed", clusterId: `${UUID}c` as ClusterId });
-    for (const id of [1, 2, 3]) {
-      cluster.apply({
-        type: "broker-registered",
-        brokerId: brokerId(id),
-        directoryId: `${UUID}${id}` as DirectoryId,
-        incarnation: `${UUID}${id}`,
-        brokerEpoch: id,
-        rack: `r${id}`,
-        clientListeners: [{ name: "client", host: `b${id}.test`, port: 9000 + 10 * id }],
-        peerAddress: { host: `b${id}.test`, port: 1 },
-        isFenced: false,
-      });
-    }
+    cluster.apply({
+      type: "cluster-formed",
+      clusterId: `${UUID}c` as ClusterId,
+      voters: [brokerId(1)],
+    });
+    for (const id of [1, 2, 3]) cluster.register(id);
     return cluster;
+  }
+
+  register(id: number): void {
+    this.apply({
+      type: "broker-registered",
+      brokerId: brokerId(id),
+      directoryId: `${UUID}${id}` as DirectoryId,
+      incarnation: `${UUID}${id}`,
+      brokerEpoch: id,
+      rack: `r${id}`,
+      clientListeners: [{ name: "client", host: `b${id}.test`, port: 9000 + 10 * id }],
+      peerAddress: { host: `b${id}.test`, port: 1 },
+      isFenced: false,
+    });
   }
 
   /** Creates a topic that this broker leads, with replicas that accept records immediately. */

@@ -8,6 +8,7 @@ import { createServices, type Services } from "../services.ts";
 import { fakeBrokerFacts } from "../testing/fake-broker-facts.ts";
 import { FakeCluster } from "../testing/fake-cluster.ts";
 import { FakeDrains } from "../testing/fake-drains.ts";
+import { FakeRepairs } from "../testing/fake-repairs.ts";
 import { FakeUpgrade } from "../testing/fake-upgrade.ts";
 import { FakeCoordinator } from "../testing/fake-coordinator.ts";
 import { noServiceMetrics } from "../testing/no-service-metrics.ts";
@@ -34,7 +35,7 @@ async function ordersCluster(): Promise<{ cluster: FakeCluster; services: Servic
     leaders: cluster,
     controller: cluster,
     coordinator: new FakeCoordinator(),
-    controllerVoters: [],
+    repairs: new FakeRepairs(cluster),
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),

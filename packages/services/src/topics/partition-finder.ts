@@ -1,5 +1,10 @@
 import { CodedError, type ErrorDetails } from "@stratalog/base";
-import { checkTopicName, type TopicImage, topicByName } from "@stratalog/metadata";
+import {
+  checkTopicName,
+  type PartitionImage,
+  type TopicImage,
+  topicByName,
+} from "@stratalog/metadata";
 import type { PartitionService } from "@stratalog/partition";
 import type { Access, Right } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
@@ -99,6 +104,17 @@ export function existingTopic(metadata: ClusterMetadata, topic: string): TopicIm
   return known;
 }
 
+/** A partition of a topic, internal or not. Throws a CodedError. */
+export function existingPartition(
+  metadata: ClusterMetadata,
+  { topic, partition }: PartitionName,
+): PartitionImage {
+  const known = existingTopic(metadata, topic);
+  const found = known.partitions[partition];
+  if (found === undefined) throw partitionOutOfRange(known, partition);
+  return found;
+}
+
 function notHeardOfYet(topic: string): CodedError {
   const message = `this broker has just started and may not have heard of all of topic ${topic} yet`;
   return new CodedError("CONTROLLER_NOT_AVAILABLE", message, { details: { topic } });
@@ -111,7 +127,14 @@ function unknownPartition(metadata: ClusterMetadata, topic: string, partition: n
     return new CodedError("INVALID_TOPIC", `topic ${topic} is the cluster's own`);
   }
   if (!metadata.isCurrent) return notHeardOfYet(topic);
-  const partitionCount = known.partitions.length;
+  return partitionOutOfRange(known, partition);
+}
+
+function partitionOutOfRange(
+  { name: topic, partitions }: TopicImage,
+  partition: number,
+): CodedError {
+  const partitionCount = partitions.length;
   return new CodedError(
     "UNKNOWN_TOPIC_OR_PARTITION",
     `topic ${topic} has partitions 0 to ${partitionCount - 1}, not ${partition}`,

@@ -1,6 +1,9 @@
 import type { BrokerId, TopicId } from "@stratalog/base";
 import {
+  brokersOf,
+  type ChangeReason,
   type PartitionImage,
+  placedReplicas,
   TOPIC_CONFIG_NAMES,
   type TopicConfigOverrides,
   type TopicImage,
@@ -13,8 +16,16 @@ export interface PartitionView {
   readonly partition: number;
   /** Undefined while this broker knows no leader. */
   readonly leader: GroupLeader | undefined;
-  /** The first is the preferred leader. */
+  /** The first is the preferred leader. During a move the old and the new ones, since any may lead. */
   readonly replicaIds: readonly BrokerId[];
+  readonly move?: PartitionMove;
+}
+
+/** A change of a partition's replicas that is under way. */
+interface PartitionMove {
+  readonly reason: ChangeReason;
+  readonly beforeIds: readonly BrokerId[];
+  readonly afterIds: readonly BrokerId[];
 }
 
 /** One setting of a topic, and whether it was set on the topic or is a default. */
@@ -42,11 +53,21 @@ export function partitionView(
   partition: PartitionImage,
   leader: GroupLeader | undefined,
 ): PartitionView {
-  return {
-    partition: partition.partition,
-    leader,
-    replicaIds: partition.replicas.map((replica) => replica.brokerId),
+  const { replicas, wanted } = partition;
+  const view = { partition: partition.partition, leader, replicaIds: holdersOf(partition) };
+  if (wanted === undefined) return view;
+  const move = {
+    reason: wanted.reason,
+    beforeIds: brokersOf(replicas),
+    afterIds: brokersOf(wanted.replicas),
   };
+  return { ...view, move };
+}
+
+/** The brokers that have a replica of a partition, each once. */
+export function holdersOf(partition: PartitionImage): readonly BrokerId[] {
+  const brokers = brokersOf(placedReplicas(partition));
+  return partition.wanted === undefined ? brokers : [...new Set(brokers)];
 }
 
 /**

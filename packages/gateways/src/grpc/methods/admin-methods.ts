@@ -25,6 +25,7 @@ import {
 import { drainMethods } from "./drain-methods.ts";
 import { brokerToWire, partitionToWire } from "./metadata-methods.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
+import { repairMethods } from "./repair-methods.ts";
 import { upgradeMethods } from "./upgrade-methods.ts";
 
 const DELETIONS = { name: "deletions", min: 1, max: 1_000 };
@@ -79,6 +80,7 @@ export function adminMethods(
     }),
     ...upgradeMethods(cluster),
     ...drainMethods(services.drains),
+    ...repairMethods(services.repairs),
     listTopicClients: unary(({ topic }, call) => ({
       clients: cluster.clientsOf(topic, call).map(({ clientId, address, software }) => ({
         clientId,
@@ -102,12 +104,17 @@ function progressToWire({ followers, ...partition }: LedPartitionView): Input<Le
 }
 
 function loadToWire(
-  { registration, isControllerVoter, drainedUntilMs, ...counts }: BrokerLoad,
+  { registration, isControllerVoter, drainedUntilMs, ...load }: BrokerLoad,
   listener: string,
 ): Input<BrokerDescription> {
   return {
     ...brokerToWire(registration, listener),
-    ...counts,
+    leaderCount: load.leaderCount,
+    replicaCount: load.replicaCount,
+    leaving: load.isLeaving,
+    replaced: load.isReplaced,
+    full: load.isFull,
+    listeners: [...registration.clientListeners, { name: "peer", ...registration.peerAddress }],
     brokerEpoch: registration.brokerEpoch,
     controllerVoter: isControllerVoter,
     ...(drainedUntilMs !== undefined && { drainedUntilMs }),
@@ -175,7 +182,7 @@ function topicToWire(topic: TopicDetails): Input<WireTopic> {
     topicId: topic.topicId,
     internal: topic.isInternal,
     replicationFactor: topic.replicationFactor,
-    partitions: topic.partitions.map(partitionToWire),
+    partitions: topic.partitions.map((view) => ({ ...partitionToWire(view), move: view.move })),
     config: topic.config.map(({ name, value, source }) => ({
       name,
       value,

@@ -1,17 +1,7 @@
-import {
-  describeAclsApi,
-  KAFKA_ERRORS,
-  listPartitionReassignmentsApi,
-} from "@stratalog/kafka-protocol";
+import { describeAclsApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { kafkaHandler } from "../handler.ts";
 
 // Tools and consoles ask about these features and stop when they get no answer.
-
-/** Lists no moves, because replicas stay where they were created. Used by `adminHandlers`. */
-export const listPartitionReassignmentsHandler = kafkaHandler(
-  listPartitionReassignmentsApi,
-  () => ({ errorCode: KAFKA_ERRORS.NONE, errorMessage: null, topics: [] }),
-);
 
 /** Answers that there are no rules of access. Used by `adminHandlers`. */
 export const describeAclsHandler = kafkaHandler(describeAclsApi, () => ({

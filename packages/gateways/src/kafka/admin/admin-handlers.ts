@@ -1,9 +1,6 @@
 import type { KafkaHandler } from "../handler.ts";
 import type { KafkaSettings } from "../handlers.ts";
-import {
-  describeAclsHandler,
-  listPartitionReassignmentsHandler,
-} from "./absent-feature-handlers.ts";
+import { describeAclsHandler } from "./absent-feature-handlers.ts";
 import { alterConfigsHandler, incrementalAlterConfigsHandler } from "./alter-configs-handlers.ts";
 import { createPartitionsHandler } from "./create-partitions-handler.ts";
 import { createTopicsHandler } from "./create-topics-handler.ts";
@@ -13,6 +10,10 @@ import { describeClusterHandler } from "./describe-cluster-handler.ts";
 import { describeConfigsHandler } from "./describe-configs-handler.ts";
 import { describeLogDirsHandler } from "./describe-log-dirs-handler.ts";
 import { offsetForLeaderEpochHandler } from "./offset-for-leader-epoch-handler.ts";
+import {
+  alterPartitionReassignmentsHandler,
+  listPartitionReassignmentsHandler,
+} from "./reassignment-handlers.ts";
 
 /** The handlers of the APIs for administration. Called by `kafkaHandlers`. */
 export function adminHandlers(settings: KafkaSettings): readonly KafkaHandler[] {
@@ -26,6 +27,7 @@ export function adminHandlers(settings: KafkaSettings): readonly KafkaHandler[] 
     incrementalAlterConfigsHandler,
     describeClusterHandler,
     describeLogDirsHandler,
+    alterPartitionReassignmentsHandler,
     listPartitionReassignmentsHandler,
     describeAclsHandler,
     offsetForLeaderEpochHandler,

@@ -7,7 +7,7 @@ import {
   type ResponseTo,
 } from "@stratalog/kafka-protocol";
 import type { BrokerRegistration, PartitionImage, TopicImage } from "@stratalog/metadata";
-import { isInternal } from "@stratalog/services";
+import { isInternal, partitionView } from "@stratalog/services";
 import { addressOn } from "../../leader-address.ts";
 import { distinct } from "../distinct.ts";
 import { kafkaErrorOf } from "../error-codes.ts";
@@ -132,8 +132,13 @@ function topicToWire(topic: TopicImage, call: KafkaCall): Topic {
 
 function partitionToWire(partition: PartitionImage, { services, listener }: KafkaCall): Partition {
   const { brokers } = services.metadata.image;
-  const replicaNodes = partition.replicas.map((replica) => replica.brokerId);
   const leader = services.leaders.leaderOf(partition.group);
+  const { replicaIds: replicaNodes, move } = partitionView(partition, leader);
+  // Only the leader knows how far a new replica is, so it is out of sync until it leads or settles.
+  const caughtUp =
+    move === undefined
+      ? replicaNodes
+      : replicaNodes.filter((id) => move.beforeIds.includes(id) || id === leader?.leader);
   // A broker of an earlier release has no port for Kafka's clients.
   const isReachable =
     leader !== undefined && addressOn(brokers.get(leader.leader), listener) !== undefined;
@@ -146,7 +151,7 @@ function partitionToWire(partition: PartitionImage, { services, listener }: Kafk
     leaderId: isReachable ? leader.leader : -1,
     leaderEpoch: leader?.term ?? -1,
     replicaNodes,
-    isrNodes: replicaNodes.filter(isLive),
+    isrNodes: caughtUp.filter(isLive),
     offlineReplicas: replicaNodes.filter((id) => !isLive(id)),
   };
 }

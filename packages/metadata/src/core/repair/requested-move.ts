@@ -1,4 +1,5 @@
 import { type BrokerId, formatBytes, type Refusal, refuse } from "@stratalog/base";
+import { brokerStateOf } from "../broker-state.ts";
 import { namedTopic } from "../commands/change-topic.ts";
 import type { MetadataImage } from "../image.ts";
 import { allGroups, partitionGroup, type PlacedGroup } from "../placed-group.ts";
@@ -43,6 +44,9 @@ export function requestedMove(
         `${brokers.length}; \`strata topic alter --replication-factor\` changes it`,
     );
   }
+  if (new Set(brokers).size < brokers.length) {
+    return refuse("INVALID_REQUEST", "each replica needs a broker of its own");
+  }
   const loads = new BrokerLoads(image, health, allGroups(image));
   const refusals = receiversOf(change).flatMap((id) => refuseTarget(loads, placed, id) ?? []);
   return refusals[0] ?? change;
@@ -50,6 +54,9 @@ export function requestedMove(
 
 function refuseTarget(loads: BrokerLoads, placed: PlacedGroup, id: BrokerId): Refusal | undefined {
   if (!loads.image.brokers.has(id)) return refuse("UNKNOWN_BROKER", `there is no broker ${id}`);
+  if (brokerStateOf(loads.image, id).status !== "in") {
+    return refuse("INVALID_REQUEST", `broker ${id} is being decommissioned`);
+  }
   if (!loads.isAvailable(id)) return refuse("INVALID_REQUEST", `broker ${id} is away or drained`);
   if (loads.hasRoom(id, placed)) return undefined;
   return refuse(

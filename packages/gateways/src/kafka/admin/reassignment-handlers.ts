@@ -1,0 +1,85 @@
+import {
+  alterPartitionReassignmentsApi,
+  KAFKA_ERRORS,
+  listPartitionReassignmentsApi,
+} from "@stratalog/kafka-protocol";
+import type { PartitionImage } from "@stratalog/metadata";
+import { partitionView } from "@stratalog/services";
+import { type KafkaCall, kafkaHandler } from "../handler.ts";
+import { answerEach, DONE, failure, limitedBy, type PartOutcome } from "./resource-calls.ts";
+
+const NOT_MOVING: PartOutcome = {
+  errorCode: KAFKA_ERRORS.NO_REASSIGNMENT_IN_PROGRESS,
+  errorMessage: "the partition is not moving",
+};
+
+/** Lists the partitions whose replicas change, for whatever reason. Used by `adminHandlers`. */
+export const listPartitionReassignmentsHandler = kafkaHandler(
+  listPartitionReassignmentsApi,
+  (request, call) => {
+    const asked = new Map(
+      request.topics?.map((topic) => [topic.name, new Set(topic.partitionIndexes)]),
+    );
+    try {
+      const topics = call.services.cluster.routing("all", call).topics.flatMap((answer) => {
+        const { name } = answer;
+        const partitions = ("topic" in answer ? answer.topic.partitions : [])
+          .filter(({ partition }) => request.topics === null || asked.get(name)?.has(partition))
+          .flatMap(reassignmentOf);
+        return partitions.length === 0 ? [] : [{ name, partitions }];
+      });
+      return { ...DONE, topics };
+    } catch (error) {
+      return { ...failure(error, call), topics: [] };
+    }
+  },
+);
+
+/** Begins and cancels moves; the replication factor stays. Used by `adminHandlers`. */
+export const alterPartitionReassignmentsHandler = kafkaHandler(
+  alterPartitionReassignmentsApi,
+  async (request, call) => {
+    const limited = limitedBy(call, request.timeoutMs);
+    const responses = [];
+    for (const { name, partitions: parts } of request.topics) {
+      const partitions = await answerEach(parts, {
+        key: ({ partitionIndex }) => `${name}/${partitionIndex}`,
+        refuse: ({ partitionIndex }, error) => ({ partitionIndex, ...failure(error, call) }),
+        answer: async ({ partitionIndex, replicas }) => ({
+          partitionIndex,
+          ...(await reassign({ topic: name, partition: partitionIndex }, replicas, limited)),
+        }),
+      });
+      responses.push({ name, partitions });
+    }
+    return { ...DONE, responses };
+  },
+);
+
+async function reassign(
+  place: { readonly topic: string; readonly partition: number },
+  brokers: readonly number[] | null,
+  call: KafkaCall,
+): Promise<PartOutcome> {
+  const { repairs } = call.services;
+  try {
+    if (brokers === null) return (await repairs.cancelMove(place, call)) ? DONE : NOT_MOVING;
+    await repairs.move({ ...place, brokers, isDryRun: false }, call);
+    return DONE;
+  } catch (error) {
+    return failure(error, call);
+  }
+}
+
+/** Kafka lists the target first, then the replicas that go. */
+function reassignmentOf(partition: PartitionImage) {
+  const { move, replicaIds } = partitionView(partition, undefined);
+  if (move === undefined) return [];
+  const removingReplicas = replicaIds.filter((id) => !move.afterIds.includes(id));
+  return {
+    partitionIndex: partition.partition,
+    replicas: [...move.afterIds, ...removingReplicas],
+    addingReplicas: move.afterIds.filter((id) => !move.beforeIds.includes(id)),
+    removingReplicas,
+  };
+}

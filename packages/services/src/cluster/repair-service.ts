@@ -1,0 +1,193 @@
+import { type BrokerId, CodedError, type Random, refusalError, type Timers } from "@stratalog/base";
+import {
+  awaitsDirectory,
+  brokersOf,
+  brokerStateOf,
+  type ControllerCommand,
+  handleControllerCommand,
+  type MetadataImage,
+  refuseBeforeUpgrade,
+  targetReplicas,
+  topicByName,
+} from "@stratalog/metadata";
+import type { Access, Right } from "../access/access.ts";
+import type { Call } from "../call.ts";
+import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
+import type { RepairRequest, Repairs, RepairsView } from "../ports/repairs.ts";
+import { existingPartition, type PartitionName } from "../topics/partition-finder.ts";
+import { checkFormed, followChange } from "./metadata-wait.ts";
+
+/** A change that may be checked without being made. */
+interface Change {
+  readonly isDryRun: boolean;
+}
+
+export interface RepairServiceOptions {
+  readonly access: Access;
+  readonly metadata: ClusterMetadata;
+  readonly controller: Controller;
+  readonly repairs: Repairs;
+  readonly random: Random;
+  readonly timers: Timers;
+}
+
+/**
+ * Changes where replicas are. A call resolves when the change is wanted, before anything has moved,
+ * and may be repeated. Rejects with CodedErrors. Created by `createServices`.
+ */
+export class RepairService {
+  readonly #options: RepairServiceOptions;
+
+  constructor(options: RepairServiceOptions) {
+    this.#options = options;
+  }
+
+  async describe(call: Call): Promise<RepairsView> {
+    this.#admit("describe", call);
+    return await this.#request({ type: "describe" }, call);
+  }
+
+  /** Replaces the replicas that are away or damaged now. */
+  async repairNow(call: Call): Promise<RepairsView> {
+    this.#admit("manage", call);
+    return await this.#request({ type: "repair-now" }, call);
+  }
+
+  async rebalance({ isDryRun }: Change, call: Call): Promise<RepairsView> {
+    this.#admit("manage", call);
+    return await this.#request({ type: "rebalance", isDryRun }, call);
+  }
+
+  /** Moves a partition to some brokers, the preferred leader first. */
+  async move(
+    move: PartitionName & Change & { readonly brokers: readonly number[] },
+    call: Call,
+  ): Promise<void> {
+    this.#admit("manage", call);
+    const { topic, partition, isDryRun } = move;
+    existingPartition(this.#options.metadata, move);
+    const brokers = move.brokers.map((id) => this.#knownBroker(id));
+    await this.#request({ type: "move", topic, partition, brokers, isDryRun }, call);
+    if (!isDryRun) await this.#followTarget(move, brokers, call);
+  }
+
+  /** Takes a partition back to its settled replicas. Resolves with whether it was moving. */
+  async cancelMove({ topic, partition }: PartitionName, call: Call): Promise<boolean> {
+    this.#admit("manage", call);
+    const before = existingPartition(this.#options.metadata, { topic, partition });
+    // The controller is asked in any case, because this broker's copy may lack the move.
+    await this.#request({ type: "cancel-move", topic, partition }, call);
+    if (before.wanted === undefined) return false;
+    await this.#followTarget({ topic, partition }, brokersOf(before.replicas), call);
+    return true;
+  }
+
+  /** Marks brokers as leaving, or takes the mark back. */
+  async decommission(
+    change: Change & { readonly brokers: readonly number[]; readonly isLeaving: boolean },
+    call: Call,
+  ): Promise<void> {
+    this.#admit("manage", call);
+    const { isLeaving } = change;
+    const brokerIds = [...new Set(change.brokers)].map((id) => this.#knownBroker(id));
+    await this.#submit(
+      { type: "decommission-brokers", brokerIds, isLeaving },
+      change,
+      call,
+      (image) => brokerIds.every((id) => (brokerStateOf(image, id).status !== "in") === isLeaving),
+    );
+  }
+
+  /** Gives up the data directory of a broker. */
+  async replace(
+    change: Change & { readonly broker: number; readonly acceptsLoss: boolean },
+    call: Call,
+  ): Promise<void> {
+    this.#admit("manage", call);
+    const brokerId = this.#knownBroker(change.broker);
+    const { firstEpoch } = brokerStateOf(this.#options.metadata.image, brokerId);
+    const command = { type: "replace-broker", brokerId, acceptsLoss: change.acceptsLoss } as const;
+    await this.#submit(command, change, call, (image) => {
+      return (
+        awaitsDirectory(image, brokerId) || brokerStateOf(image, brokerId).firstEpoch > firstEpoch
+      );
+    });
+  }
+
+  /** Sets the replication factor of a topic, internal or not. */
+  async alterReplicationFactor(
+    change: Change & { readonly name: string; readonly replicationFactor: number },
+    call: Call,
+  ): Promise<void> {
+    const { name, replicationFactor } = change;
+    this.#options.access.demand(call.principal, "manage", "topic", name);
+    this.#checkLevel();
+    const command = { type: "alter-replication-factor", name, replicationFactor } as const;
+    await this.#submit(command, change, call, (image) => {
+      return topicByName(image, name)?.replicationFactor === replicationFactor;
+    });
+  }
+
+  #admit(right: Right, { principal }: Call): void {
+    this.#options.access.demand(principal, right, "cluster", "");
+    this.#checkLevel();
+  }
+
+  /** A controller of the first release must not get requests that it cannot decode. */
+  #checkLevel(): void {
+    const { metadata } = this.#options;
+    checkFormed(metadata);
+    if (!metadata.isCurrent) {
+      const message = "this broker has just started and has not heard from the controller yet";
+      throw new CodedError("CONTROLLER_NOT_AVAILABLE", message);
+    }
+    const refusal = refuseBeforeUpgrade(metadata.image);
+    if (refusal !== undefined) throw refusalError(refusal);
+  }
+
+  /** A broker that is or was in the cluster. */
+  #knownBroker(id: number): BrokerId {
+    const { brokers, brokerStates } = this.#options.metadata.image;
+    // A number that is no id is in neither map.
+    const known = brokers.get(id as BrokerId) ?? brokerStates.get(id as BrokerId);
+    if (known !== undefined) return known.brokerId;
+    throw new CodedError("UNKNOWN_BROKER", `there is no broker ${id}`);
+  }
+
+  #request(request: RepairRequest, { timeoutMs }: Call): Promise<RepairsView> {
+    return this.#options.repairs.request(request, { timeoutMs });
+  }
+
+  /** A dry run is decided by this broker's copy of the metadata. */
+  async #submit(
+    command: ControllerCommand,
+    { isDryRun }: Change,
+    call: Call,
+    isApplied: (image: MetadataImage) => boolean,
+  ): Promise<void> {
+    const { metadata, controller, random } = this.#options;
+    if (isDryRun) {
+      const verdict = handleControllerCommand(metadata.image, command, { random });
+      if (!verdict.ok) throw refusalError(verdict);
+      return;
+    }
+    await controller.submit(command, { timeoutMs: call.timeoutMs });
+    await this.#follow(call, isApplied);
+  }
+
+  #followTarget(
+    { topic, partition }: PartitionName,
+    brokers: readonly BrokerId[],
+    call: Call,
+  ): Promise<void> {
+    return this.#follow(call, (image) => {
+      const set = topicByName(image, topic)?.partitions[partition];
+      return set === undefined || brokersOf(targetReplicas(set)).join() === brokers.join();
+    });
+  }
+
+  #follow({ timeoutMs }: Call, isApplied: (image: MetadataImage) => boolean): Promise<void> {
+    const { metadata, timers } = this.#options;
+    return followChange(metadata, { timers, timeoutMs }, () => isApplied(metadata.image));
+  }
+}
