@@ -17,6 +17,7 @@ export type { ClientTls } from "./grpc/client-tls.ts";
 export { type ConnectOptions, connect } from "./grpc/connect.ts";
 export { Admin } from "./io/admin/admin.ts";
 export type * from "./io/admin/admin-types.ts";
+export type * from "./io/admin/repair-types.ts";
 export type {
   FollowerDescription,
   PartitionReplication,

@@ -25,8 +25,20 @@ export interface PartitionDescription {
   readonly leader: number | undefined;
   /** Grows with every leader; 0 before the first one. */
   readonly leaderEpoch: number;
-  /** Brokers that hold it, the preferred leader first. */
+  /** Brokers that hold it, the preferred leader first. During a move the old and the new ones. */
   readonly replicas: readonly number[];
+  /** Present while its replicas change. */
+  readonly move?: PartitionMove;
+}
+
+/** A change of a partition's replicas that is under way. */
+export interface PartitionMove {
+  /** As in `Repair`. */
+  readonly reason: string;
+  /** Its brokers before the change. */
+  readonly before: readonly number[];
+  /** Its brokers after the change, the preferred leader first. */
+  readonly after: readonly number[];
 }
 
 /** One effective configuration value. */
@@ -100,6 +112,18 @@ export interface BrokerDescription {
   readonly isControllerVoter: boolean;
   /** Until when it is drained, in milliseconds since 1970; absent when it is not. */
   readonly drainedUntilMs?: number;
+  /** True while it is being decommissioned. */
+  readonly isLeaving?: boolean;
+  /** True when it was replaced and has not joined with a new data directory yet. */
+  readonly isReplaced?: boolean;
+  /** True when its disk has no room for more replicas. */
+  readonly isFull?: boolean;
+  /** Its advertised addresses, "peer" among them; none from a broker of the first release. */
+  readonly listeners?: readonly {
+    readonly name: string;
+    readonly host: string;
+    readonly port: number;
+  }[];
 }
 
 /** The cluster. */
@@ -108,8 +132,10 @@ export interface ClusterDescription {
   readonly clusterId: string;
   /** Broker that is the controller; undefined while the cluster has none. */
   readonly controller: number | undefined;
-  /** All brokers that ever registered, by number. */
+  /** All brokers that have registered and were not decommissioned, by number. */
   readonly brokers: readonly BrokerDescription[];
+  /** Numbers of decommissioned brokers, which cannot be used again. */
+  readonly removedBrokers?: readonly number[];
   readonly topicCount: number;
   readonly partitionCount: number;
 }

@@ -32,6 +32,7 @@ import { deleteRecords } from "./delete-records.ts";
 import { changeDrain, describeDrain } from "./drain.ts";
 import { groupLag, planReset, refuseMembers } from "./group-offsets.ts";
 import { NEW_TOPIC_OPTIONS } from "./new-topic-options.ts";
+import { RepairAdmin } from "./repair-admin.ts";
 import { replicationOf, type ReplicationDescription } from "./replication.ts";
 import { listTopicClients } from "./topic-clients.ts";
 import { changeUpgrade, describeUpgrade } from "./upgrade.ts";
@@ -46,10 +47,11 @@ const PAGES_MAX = 100;
  * Creates, changes and describes topics, groups and the cluster, through any broker. It need not be
  * closed. Made by `Stratalog.admin`.
  */
-export class Admin {
+export class Admin extends RepairAdmin {
   readonly #cluster: Cluster;
 
   constructor(cluster: Cluster) {
+    super(cluster);
     this.#cluster = cluster;
   }
 
@@ -155,6 +157,7 @@ export class Admin {
       clusterId: response.clusterId,
       controller: response.controllerId,
       brokers: response.brokers.map(brokerDescription),
+      removedBrokers: response.removedBrokerIds,
       topicCount: response.topicCount,
       partitionCount: response.partitionCount,
     };

@@ -1,6 +1,7 @@
 import type {
   BrokerDescription as WireBroker,
   DescribeGroupResponse,
+  DescribeRepairsResponse,
   TopicDescription as WireTopic,
 } from "@stratalog/protocol";
 import { CodedError } from "@stratalog/base";
@@ -8,6 +9,7 @@ import { joinAddress } from "../../core/metadata-cache.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import type { BrokerDescription, GroupDescription, TopicDescription } from "./admin-types.ts";
+import type { RepairsDescription } from "./repair-types.ts";
 
 /** The public form of a described topic; INTERNAL when the broker sent none. Called by `Admin`. */
 export function topicDescription(topic: WireTopic | null): TopicDescription {
@@ -17,11 +19,12 @@ export function topicDescription(topic: WireTopic | null): TopicDescription {
     topicId: topic.topicId,
     isInternal: topic.internal,
     replicationFactor: topic.replicationFactor,
-    partitions: topic.partitions.map(({ partition, leaderId, leaderEpoch, replicaIds }) => ({
+    partitions: topic.partitions.map(({ partition, leaderId, leaderEpoch, replicaIds, move }) => ({
       partition,
       leader: leaderId,
       leaderEpoch,
       replicas: replicaIds,
+      ...(move && { move: { reason: move.reason, before: move.beforeIds, after: move.afterIds } }),
     })),
     config: topic.config.map(({ name, value, source }) => ({
       name,
@@ -43,6 +46,10 @@ export function brokerDescription(broker: WireBroker): BrokerDescription {
     replicaCount,
     isControllerVoter: broker.controllerVoter,
     ...(broker.drainedUntilMs !== undefined && { drainedUntilMs: broker.drainedUntilMs }),
+    isLeaving: broker.leaving,
+    isReplaced: broker.replaced,
+    isFull: broker.full,
+    listeners: broker.listeners,
   };
 }
 
@@ -60,5 +67,23 @@ export function groupDescription(group: DescribeGroupResponse): GroupDescription
       .map(({ topic, partition, offset, metadata }) =>
         publicResult({ topic, partition, offset: toPublicOffset(offset), metadata }),
       ),
+  };
+}
+
+/** The public form of the controller's repairs; INTERNAL when the broker sent none. */
+export function repairsDescription({ repairs: view }: DescribeRepairsResponse): RepairsDescription {
+  if (view === null) throw new CodedError("INTERNAL", "the broker's answer has no repairs");
+  return {
+    repairs: view.repairs.map(({ fromIds: from, toIds: to, ...repair }) => ({
+      ...repair,
+      from,
+      to,
+    })),
+    counts: { moving: view.movingCount, waiting: view.waitingCount, blocked: view.blockedCount },
+    bytesLeft: view.bytesLeft,
+    brokers: view.brokers.map((broker) => {
+      const { brokerId, state, lostInMs, replicaCount, replicaBytes, movingCount } = broker;
+      return { brokerId, state, lostInMs, replicaCount, replicaBytes, movingCount };
+    }),
   };
 }

@@ -1,0 +1,149 @@
+import { CodedError } from "@stratalog/base";
+import type { TopicPartition } from "../../core/topic-partition.ts";
+import type { MethodRequest, MethodResponse, UnaryName } from "../../ports/transport.ts";
+import type { Cluster } from "../cluster.ts";
+import type { AdminCallOptions } from "./admin-types.ts";
+import { repairsDescription } from "./describe.ts";
+import type { RepairsDescription, ReplicaChangeOptions } from "./repair-types.ts";
+
+const UINT32_MAX = 2 ** 32 - 1;
+
+/**
+ * The calls of `Admin` that change where replicas are. Each resolves when the controller has
+ * accepted the change, before anything has moved, and may be repeated. Below feature level 2 all
+ * reject with UNSUPPORTED_VERSION.
+ */
+export class RepairAdmin {
+  readonly #cluster: Cluster;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Which replicas move, which wait, and why. */
+  async describeRepairs(options: AdminCallOptions = {}): Promise<RepairsDescription> {
+    return repairsDescription(await this.#call("describeRepairs", {}, options));
+  }
+
+  /** Replaces the replicas that are away or damaged now, without waiting for `repair.after.ms`. */
+  async repairNow(options: AdminCallOptions = {}): Promise<RepairsDescription> {
+    return repairsDescription(await this.#call("repairNow", {}, options));
+  }
+
+  /** Evens out replicas and preferred leaders. `validateOnly` lists the changes as waiting. */
+  async rebalance(options: ReplicaChangeOptions = {}): Promise<RepairsDescription> {
+    const { validateOnly } = options;
+    return repairsDescription(await this.#call("rebalance", { validateOnly }, options));
+  }
+
+  /**
+   * Moves a partition to as many brokers as its replication factor, the preferred leader first.
+   * Balancing leaves it there. Rejects with REASSIGNMENT_IN_PROGRESS while it moves elsewhere.
+   */
+  async movePartition(
+    move: TopicPartition & { readonly brokers: readonly number[] },
+    options: ReplicaChangeOptions = {},
+  ): Promise<void> {
+    const request = {
+      topic: move.topic,
+      partition: wholeNumber("partition", move.partition),
+      brokerIds: brokerList(move.brokers),
+      validateOnly: options.validateOnly,
+    };
+    await this.#call("movePartition", request, options);
+  }
+
+  /** Takes a partition back to the replicas that it had. Resolves with whether it was moving. */
+  async cancelMove(
+    { topic, partition }: TopicPartition,
+    options: AdminCallOptions = {},
+  ): Promise<boolean> {
+    const request = { topic, partition: wholeNumber("partition", partition) };
+    return (await this.#call("cancelMove", request, options)).wasMoving;
+  }
+
+  /**
+   * Moves all replicas away from brokers and removes them for good: `describeCluster` then lists
+   * them in `removedBrokers`. Rejects with INVALID_REPLICATION_FACTOR when too few would be left.
+   */
+  async decommissionBrokers(
+    brokerIds: readonly number[],
+    options: ReplicaChangeOptions = {},
+  ): Promise<void> {
+    const request = { brokerIds: brokerList(brokerIds), validateOnly: options.validateOnly };
+    await this.#call("decommissionBrokers", request, options);
+  }
+
+  /** Lets brokers stay that are being decommissioned. */
+  async cancelDecommission(
+    brokerIds: readonly number[],
+    options: AdminCallOptions = {},
+  ): Promise<void> {
+    const request = { brokerIds: brokerList(brokerIds), cancel: true };
+    await this.#call("decommissionBrokers", request, options);
+  }
+
+  /**
+   * Gives up the data directory of a fenced broker for good, so that it may join with an empty one.
+   * Rejects when a partition has no majority without that directory, unless `acceptLoss` is set.
+   */
+  async replaceBroker(
+    brokerId: number,
+    options: ReplicaChangeOptions & { readonly acceptLoss?: boolean } = {},
+  ): Promise<void> {
+    const { acceptLoss, validateOnly } = options;
+    const request = { brokerId: wholeNumber("brokerId", brokerId), acceptLoss, validateOnly };
+    await this.#call("replaceBroker", request, options);
+  }
+
+  /** Raises or lowers the replication factor of a topic, also of an internal one. */
+  async alterReplicationFactor(
+    name: string,
+    replicationFactor: number,
+    options: ReplicaChangeOptions = {},
+  ): Promise<void> {
+    const request = {
+      name,
+      replicationFactor: wholeNumber("replicationFactor", replicationFactor),
+      validateOnly: options.validateOnly,
+    };
+    await this.#call("alterReplicationFactor", request, options);
+  }
+
+  async #call<M extends UnaryName<"AdminService">>(
+    method: M,
+    request: MethodRequest<"AdminService", M>,
+    { signal }: AdminCallOptions,
+  ): Promise<MethodResponse<"AdminService", M>> {
+    const effect = method === "describeRepairs" ? "read" : "change";
+    // The change may remove the only broker that this client knows.
+    if (effect === "change") await this.#cluster.refresh([], signal);
+    try {
+      return await this.#cluster.callAny({
+        service: "AdminService",
+        method,
+        request,
+        effect,
+        signal,
+      });
+    } catch (cause) {
+      if (!CodedError.is(cause) || cause.code !== "UNSUPPORTED_VERSION") throw cause;
+      // A broker of the first release only says that it lacks the method.
+      const message =
+        "replicas can change from feature level 2 on: upgrade every broker, then run " +
+        "`strata cluster upgrade finish`";
+      throw new CodedError(cause.code, message, { cause });
+    }
+  }
+}
+
+function brokerList(ids: readonly number[]): readonly number[] {
+  if (Array.isArray(ids)) return ids.map((id: number) => wholeNumber("a broker's id", id));
+  throw new CodedError("INVALID_REQUEST", "give the brokers as a list of their ids");
+}
+
+/** Protobuf would turn 2.5 into broker 2, and a missing number into partition 0. */
+function wholeNumber(name: string, value: number): number {
+  if (Number.isInteger(value) && value >= 0 && value <= UINT32_MAX) return value;
+  throw new CodedError("INVALID_REQUEST", `${name} must be a whole number, not ${value}`);
+}
