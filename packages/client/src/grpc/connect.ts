@@ -1,4 +1,10 @@
-import { type Logger, machineClock, machineRandom, machineTimers } from "@stratalog/base";
+import {
+  backgroundTimers,
+  type Logger,
+  machineClock,
+  machineRandom,
+  machineTimers,
+} from "@stratalog/base";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
   aFunction,
@@ -71,6 +77,7 @@ export function connect(options: ConnectOptions): Stratalog {
     {
       clock: now === undefined ? machineClock : { ...machineClock, wallMs: now },
       timers: machineTimers,
+      backgroundTimers,
       random: machineRandom,
       transport,
       logger,

@@ -8,6 +8,7 @@ import {
   MetadataCache,
   unknownPartition,
 } from "../core/metadata-cache.ts";
+import { brief, unreachableError } from "../core/unreachable-error.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection, MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import { ConnectionPool } from "./connection-pool.ts";
@@ -158,6 +159,16 @@ export class Cluster {
   /** Refreshes the metadata of topics; calls within a short time share one request. */
   refresh(topics: readonly string[], signal?: AbortSignal): Promise<void> {
     return this.scope.race(this.#refresher.refresh(topics), signal);
+  }
+
+  /** Asks once for the list of brokers, without retries or warnings; never the first contact. */
+  async refreshBrokers(): Promise<void> {
+    if (!this.#wasReached) return;
+    const { clock } = this.environment;
+    const limits = { attempt: 1, deadlineMs: clock.monotonicMs() + READ_TIMEOUT_MS_MAX };
+    const call = { ...HELLO, order: "rotate", attemptTimeoutMs: READ_TIMEOUT_MS } as const;
+    const round = await this.#askRound(call, limits);
+    if (round.ok) this.cache.apply(round.value, clock.monotonicMs());
   }
 
   /** Refreshes a topic whose metadata is old: it may have more partitions now. */
@@ -382,17 +393,4 @@ export class Cluster {
       ...addresses.filter((address) => isSuspect(address)),
     ];
   }
-}
-
-/** Shortens an error message to the operating system's error code, where it has one. */
-function brief(message: string): string {
-  return /\bE[A-Z]{4,}\b/.exec(message)?.[0] ?? message;
-}
-
-function unreachableError(failures: readonly string[]): CodedError {
-  return new CodedError(
-    "BROKER_NOT_AVAILABLE",
-    `no broker answered: ${failures.join(", ")}. Is the cluster running, and are these its ` +
-      "client addresses?",
-  );
 }

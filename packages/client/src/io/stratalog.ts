@@ -14,6 +14,7 @@ import { REPLAY_OPTIONS, type ReplayOptions } from "./replay/replay-options.ts";
 import { Scope } from "./scope.ts";
 import type { ClientMetrics } from "./telemetry.ts";
 import { takeOptions } from "./take-options.ts";
+import { watchBrokers } from "./watch-brokers.ts";
 
 /** How a client reaches its cluster. */
 export interface ClientOptions {
@@ -55,6 +56,8 @@ export class Stratalog implements AsyncDisposable {
       },
       this.#scope,
     );
+    const { backgroundTimers } = environment;
+    if (backgroundTimers !== undefined) watchBrokers(new WeakRef(this.#cluster), backgroundTimers);
   }
 
   /** Makes a producer. Close it, or the client, so that every record is stored. */

@@ -5,6 +5,8 @@ import type { Transport } from "./transport.ts";
 export interface ClientEnvironment {
   readonly clock: Clock;
   readonly timers: Timers;
+  /** Timers that keep no process running. Without them an idle client learns of no new broker. */
+  readonly backgroundTimers?: Timers;
   readonly random: Random;
   readonly transport: Transport;
   readonly logger: Logger;
