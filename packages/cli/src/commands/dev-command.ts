@@ -7,6 +7,7 @@ const EXAMPLES = `
 Examples:
   strata dev                              three brokers over ./.stratalog, until Ctrl-C
   strata dev --brokers 1 --data ./mine    one broker over ./mine
+  strata dev --brokers 3 --data ./mine    the same cluster, grown to three
   strata dev --tour                       the same as npm start: a tour of a minute, then it stays
   strata dev --tour --exit                ends after the tour: 0 only if every comparison held
   strata dev --tour --exit --events kafka.jsonl.gz`;
@@ -20,7 +21,11 @@ export function addDevCommand(program: Command, context: CliContext): void {
       "Runs a cluster of broker processes on loopback, without TLS, until Ctrl-C. Its data is in " +
         "one directory; the next start over the same directory resumes it.",
     )
-    .option("--brokers <count>", "brokers of a new cluster (default: 3)", wholeNumber(1, 9))
+    .option(
+      "--brokers <count>",
+      "brokers (default: 3); an existing cluster grows",
+      wholeNumber(1, 9),
+    )
     .option("--data <dir>", "data directory", DEV_DIRECTORY_NAME)
     .option("--set <key=value>", "a setting for every broker; may be given again", collect, [])
     .option("--tour", "show what the cluster does, on real input, and check it")

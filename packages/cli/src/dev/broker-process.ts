@@ -35,12 +35,19 @@ export class BrokerProcess {
   readonly ended: Promise<ProcessEnd>;
   readonly #child: ChildProcess;
   readonly #logPath: string;
+  /** Where the lines of this process begin in the log. */
+  readonly #logStartBytes: number;
   #end: ProcessEnd | undefined;
 
-  private constructor(plan: BrokerPlan, child: ChildProcess, logPath: string) {
+  private constructor(
+    plan: BrokerPlan,
+    child: ChildProcess,
+    log: { readonly path: string; readonly startBytes: number },
+  ) {
     this.plan = plan;
     this.#child = child;
-    this.#logPath = logPath;
+    this.#logPath = log.path;
+    this.#logStartBytes = log.startBytes;
     this.ended = new Promise((resolve) => {
       const finish = (end: ProcessEnd): void => {
         this.#end ??= end;
@@ -61,6 +68,7 @@ export class BrokerProcess {
     await rotateLog(logPath);
     const log = await open(logPath, "a");
     try {
+      const startBytes = (await log.stat()).size;
       const flags = program.settings.flatMap((setting) => ["--set", setting]);
       const args = [...program.args, "--config", directory.configPath(plan.id), ...flags];
       const child = spawn(process.execPath, args, {
@@ -68,7 +76,7 @@ export class BrokerProcess {
         detached: true,
         env: environmentOfBrokers(),
       });
-      return new BrokerProcess(plan, child, logPath);
+      return new BrokerProcess(plan, child, { path: logPath, startBytes });
     } finally {
       await log.close();
     }
@@ -121,6 +129,14 @@ export class BrokerProcess {
     if (this.isRunning) this.#child.kill("SIGKILL");
     if (await this.#endsWithin(KILL_MS_MAX)) return;
     throw new CodedError("INTERNAL", `broker ${this.plan.id} (process ${this.pid}) does not die`);
+  }
+
+  /** Whether the process has ended because its broker is no member of the cluster any more. */
+  async wasDecommissioned(): Promise<boolean> {
+    if (this.isRunning) return false;
+    const log = await readFile(this.#logPath).catch(() => Buffer.alloc(0));
+    const names = ["this broker", `broker ${this.plan.id}`];
+    return names.some((name) => log.includes(`${name} was decommissioned`, this.#logStartBytes));
   }
 
   /** Last lines of the broker's log. */

@@ -21,6 +21,7 @@ const text = readFileSync(process.argv[process.argv.indexOf("--config") + 1], "u
 const port = Number(/listeners.http.port: (\\d+)/.exec(text)[1]);
 if (process.argv.includes("fail=true")) { console.error("cannot start, on purpose"); process.exit(3); }
 if (process.argv.includes("held=true")) { console.error("strata: DIRECTORY_IN_USE"); process.exit(6); }
+if (process.argv.includes("out=2") && text.includes("node.id: 2")) { console.error("broker 2 was decommissioned"); process.exit(1); }
 if (process.argv.includes("silent=true")) setInterval(() => {}, 1000);
 else createServer((_, response) => response.end("ok")).listen(port, "127.0.0.1");
 const stop = () => { console.error("stopped gracefully"); process.exit(0); };
@@ -54,6 +55,7 @@ function options(brokerCount?: number, settings: readonly string[] = []) {
     program: { args: [programPath], settings },
     signal: new AbortController().signal,
     onUnexpectedEnd: (id: number) => ends.push(`broker ${id}`),
+    onDecommissioned: (id: number) => ends.push(`broker ${id} is out`),
   };
 }
 
@@ -112,13 +114,20 @@ describe("DevCluster", () => {
     expect(ends).toEqual(["broker 3"]);
   });
 
-  it("resumes a directory with its brokers, and refuses another number", async () => {
+  it("resumes a directory with its brokers, and refuses a lower number", async () => {
     const first = await start(2);
     await first.stop();
     cluster = undefined;
-    await expect(DevCluster.start(options(3))).rejects.toThrow("a cluster of 2 brokers, not 3");
+    await expect(DevCluster.start(options(1))).rejects.toThrow("a cluster of 2 brokers, not 1");
     const second = await start();
     expect(second.plan.brokers.map(({ id }) => id)).toEqual([1, 2]);
+  });
+
+  it("goes on without a decommissioned broker, and grows by numbers that were never used", async () => {
+    cluster = await DevCluster.start(options(2, ["out=2"]));
+    expect(ends).toEqual(["broker 2 is out"]);
+    await cluster.stop();
+    expect((await start(3)).plan.brokers.map(({ id }) => id)).toEqual([1, 3, 4]);
   });
 
   it("leaves nothing behind when a broker cannot start, and shows why", async () => {

@@ -10,13 +10,15 @@ import { claimDirectory } from "./run-claim.ts";
 /** Options of a development cluster. */
 export interface DevClusterOptions {
   readonly directory: DevDirectory;
-  /** Number of brokers of a new cluster. An existing cluster refuses a different number. */
+  /** Number of brokers. An existing cluster grows to it, and refuses a lower one. */
   readonly brokerCount: number | undefined;
   readonly program: BrokerProgram;
   /** Aborts a start; brokers that already run are stopped. */
   readonly signal: AbortSignal;
   /** Called when a broker ends that this cluster did not stop or kill. */
   readonly onUnexpectedEnd: (id: number, end: ProcessEnd) => void;
+  /** Called when a broker has left the cluster for good, and with it the plan. */
+  readonly onDecommissioned: (id: number) => void;
 }
 
 const BROKERS_DEFAULT = 3;
@@ -24,15 +26,17 @@ const BROKERS_DEFAULT = 3;
 /** Broker processes on loopback over one data directory. Created by `runDev`. */
 export class DevCluster {
   readonly directory: DevDirectory;
-  readonly plan: ClusterPlan;
   readonly #options: DevClusterOptions;
   readonly #processes = new Map<number, BrokerProcess>();
   /** Brokers that are being stopped or killed. */
   readonly #leaving = new Set<number>();
+  #plan: ClusterPlan;
+  /** Ends of processes are handled one at a time, because each may write the plan. */
+  #ends = Promise.resolve();
 
   private constructor(options: DevClusterOptions, plan: ClusterPlan) {
     this.directory = options.directory;
-    this.plan = plan;
+    this.#plan = plan;
     this.#options = options;
   }
 
@@ -55,6 +59,10 @@ export class DevCluster {
       await directory.removeRun();
       throw error;
     }
+  }
+
+  get plan(): ClusterPlan {
+    return this.#plan;
   }
 
   /** Client addresses of all brokers. */
@@ -92,6 +100,7 @@ export class DevCluster {
   async stop(): Promise<void> {
     for (const id of this.#processes.keys()) this.#leaving.add(id);
     await Promise.all([...this.#processes.values()].map((process) => process.stop()));
+    await this.#ends;
     await this.directory.removeRun();
   }
 
@@ -106,8 +115,9 @@ export class DevCluster {
       for (const { id } of this.plan.brokers) await this.#spawn(id);
       await this.#writeRun();
       await Promise.all(
-        [...this.#processes.values()].map((process) => process.ready(this.#options.signal)),
+        [...this.#processes.values()].map((process) => this.#readyOrRemoved(process)),
       );
+      await this.#ends;
     } catch (error) {
       for (const id of this.#processes.keys()) this.#leaving.add(id);
       await Promise.all([...this.#processes.values()].map((process) => process.stop()));
@@ -121,8 +131,28 @@ export class DevCluster {
     this.#leaving.delete(id);
     this.#processes.set(id, process);
     void process.ended.then((end) => {
-      if (!this.#leaving.has(id)) this.#options.onUnexpectedEnd(id, end);
+      if (!this.#leaving.has(id)) this.#ends = this.#ends.then(() => this.#onEnd(process, end));
     });
+  }
+
+  async #readyOrRemoved(process: BrokerProcess): Promise<void> {
+    try {
+      await process.ready(this.#options.signal);
+    } catch (error) {
+      if (!(await process.wasDecommissioned())) throw error;
+    }
+  }
+
+  async #onEnd(process: BrokerProcess, end: ProcessEnd): Promise<void> {
+    const { id } = process.plan;
+    if (!(await process.wasDecommissioned())) return this.#options.onUnexpectedEnd(id, end);
+    const { version, brokers, removedIds = [] } = this.#plan;
+    const staying = brokers.filter((broker) => broker.id !== id);
+    this.#plan = { version, brokers: staying, removedIds: [...removedIds, id] };
+    await this.directory.writePlan(this.#plan).catch(() => {
+      // The next start finds the broker decommissioned again.
+    });
+    this.#options.onDecommissioned(id);
   }
 
   #planOf(id: number): BrokerPlan {
@@ -142,22 +172,22 @@ export class DevCluster {
   }
 }
 
-async function makePlan(options: DevClusterOptions): Promise<ClusterPlan> {
-  const existing = await options.directory.readPlan();
-  const wanted = options.brokerCount;
-  if (existing === undefined) {
-    const ids = Array.from({ length: wanted ?? BROKERS_DEFAULT }, (_, index) => index + 1);
-    return withFreePorts(ids.map(usualPorts));
-  }
-  if (wanted !== undefined && wanted !== existing.brokers.length) {
+async function makePlan({ directory, brokerCount }: DevClusterOptions): Promise<ClusterPlan> {
+  const existing = await directory.readPlan();
+  const ids = existing?.brokers.map(({ id }) => id) ?? [];
+  const wanted = brokerCount ?? (existing === undefined ? BROKERS_DEFAULT : ids.length);
+  if (wanted < ids.length) {
     throw new CodedError(
       "INVALID_REQUEST",
-      `${options.directory.path} holds a cluster of ${formatCounted(existing.brokers.length, "broker")}, not ` +
-        `${wanted}; leave --brokers out, or choose another directory with --data`,
+      `${directory.path} holds a cluster of ${formatCounted(ids.length, "broker")}, not ${wanted}; ` +
+        "leave --brokers out and run `strata cluster decommission`, or choose another directory " +
+        "with --data",
     );
   }
-  return withFreePorts(
-    existing.brokers.map(({ id }) => usualPorts(id)),
-    existing.brokers,
-  );
+  if (existing?.brokers.length === 0) {
+    const message = `all brokers of ${directory.path} were decommissioned; choose another directory with --data`;
+    throw new CodedError("DIRECTORY_UNUSABLE", message);
+  }
+  while (ids.length < wanted) ids.push(Math.max(0, ...ids, ...(existing?.removedIds ?? [])) + 1);
+  return { ...existing, ...(await withFreePorts(ids.map(usualPorts), existing?.brokers)) };
 }

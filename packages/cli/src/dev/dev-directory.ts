@@ -11,7 +11,12 @@ const brokerPlan = shape.object({
   peerPort: port,
   httpPort: port,
 });
-const clusterPlan = shape.object({ version: shape.integer(1, 1), brokers: shape.list(brokerPlan) });
+const clusterPlan = shape.object({
+  version: shape.integer(1, 1),
+  brokers: shape.list(brokerPlan),
+  /** Decommissioned brokers, whose numbers stay taken. */
+  removedIds: shape.optional(shape.list(shape.integer(1, 65_535))),
+});
 const brokerRun = shape.object({ id: shape.integer(1, 65_535), pid: shape.integer(1) });
 const clusterRun = shape.object({
   version: shape.integer(1, 1),

@@ -45,11 +45,14 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     onUnexpectedEnd: (id, end) => {
       // During the start this failure ends the start as a whole, with its reason.
       if (!isUp) return;
-      const log = directory.logPath(id);
-      output.note(`broker ${id} stopped by itself${describeEnd(end)}; its log: ${log}`);
+      output.note(
+        `broker ${id} stopped by itself${describeEnd(end)}; its log: ${directory.logPath(id)}`,
+      );
       const command = brokerCommandLine(directory, id, options.set);
       output.note(`To start it again, in another terminal, in this directory:\n${command}`);
     },
+    onDecommissioned: (id) =>
+      output.note(`broker ${id} was decommissioned; ${directory.dataPath(id)} can be deleted`),
   }).finally(endWait);
   isUp = true;
   const movedPorts = describeMovedPorts(cluster.plan);
