@@ -53,6 +53,11 @@ describe("the command line", () => {
     [["fly"], "unknown command"],
     [["dev", "--brokers", "0"], "whole number from 1 to 9"],
     [["dev", "--exit"], "belong to --tour"],
+    [["cluster", "move", "orders", "--to", "1"], "as in orders/3"],
+    [["cluster", "move", "orders/0", "--from", "1,2", "--to", "4"], "the same number"],
+    [["cluster", "decommission", "4", "--cancel", "--dry-run"], "cannot be used with"],
+    [["cluster", "add", "4", "--host", "log-4:9095"], "without a port"],
+    [["topic", "alter", "orders", "--set", "retention.ms=1", "--dry-run"], "belongs to"],
     [["broker", "--bogus"], "unknown option"],
   ])("refuses %j before doing anything", async (args, expected) => {
     const { root, errors } = program();

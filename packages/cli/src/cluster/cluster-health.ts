@@ -1,9 +1,10 @@
 import { CodedError, machineClock, machineTimers, sleep } from "@stratalog/base";
-import type { Admin, ClusterDescription, ReplicationDescription } from "@stratalog/client";
+import type { Admin, ClusterDescription, Repair, ReplicationDescription } from "@stratalog/client";
 import { useClient } from "../commands/client-command.ts";
 import type { ClusterHealthOptions } from "../commands/cluster-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
+import { optionalAnswer } from "./optional-answer.ts";
 
 const POLL_MS = 500;
 
@@ -18,12 +19,12 @@ export async function checkHealth(
   return useClient(options, async (client) => {
     for (;;) {
       const problems = await findProblems(client.admin(), { signal, isLast: isLast() });
-      if (problems.length === 0) {
-        output.line("healthy");
-        return EXIT.ok;
-      }
-      if (isLast()) {
-        for (const problem of problems) output.line(problem);
+      const isHealthy = problems.length === 0;
+      if (isHealthy || isLast()) {
+        if (options.output === "json")
+          output.line(JSON.stringify({ isHealthy, problems }, undefined, 2));
+        else output.line(isHealthy ? "healthy" : problems.join("\n"));
+        if (isHealthy) return EXIT.ok;
         return signal.aborted ? EXIT.interrupted : EXIT.unhealthy;
       }
       output.progress(`waiting: ${problems[0]}`);
@@ -39,7 +40,13 @@ async function findProblems(
 ): Promise<readonly string[]> {
   try {
     const status = await admin.describeCluster({ signal });
-    return problemsOf(status, await admin.describeReplication({ signal }));
+    const problems = problemsOf(status, await admin.describeReplication({ signal }));
+    if (status.controller === undefined) return problems;
+    const { value, error } = await optionalAnswer((call) => admin.describeRepairs(call), signal);
+    if (value !== undefined) return [...problems, ...repairProblemsOf(value.repairs)];
+    return error?.code === "UNSUPPORTED_VERSION"
+      ? problems
+      : [...problems, "the controller does not answer"];
   } catch (error) {
     const coded = CodedError.from(error);
     if (isLast || !coded.retriable) throw coded;
@@ -53,9 +60,9 @@ export function problemsOf(
   replication: ReplicationDescription,
 ): readonly string[] {
   const fenced = brokers.filter(({ isFenced }) => isFenced).map(({ brokerId }) => brokerId);
-  const short = replication.partitions.filter(({ followers }) =>
-    followers.some(({ isInSync }) => !isInSync),
-  );
+  const short = replication.partitions
+    .filter(({ followers }) => followers.some(({ isInSync }) => !isInSync))
+    .map(({ topic, partition }) => ({ name: `${topic}/${partition}` }));
   const { leaderlessCount, damagedReplicaCount, silentBrokers } = replication;
   return [
     ...(controller === undefined ? ["there is no controller"] : []),
@@ -71,10 +78,26 @@ export function problemsOf(
   ];
 }
 
+/** Repairs that need an operator, a line for each cause, and lost replicas that need only time. */
+export function repairProblemsOf(repairs: readonly Repair[]): readonly string[] {
+  const blocked = repairs.filter(({ state }) => state === "blocked");
+  const causes = [...new Set(blocked.map(({ detail }) => detail))].slice(0, NAMES_MAX);
+  const healing = repairs.filter(
+    ({ state, reason }) => state !== "blocked" && (reason === "lost" || reason === "damaged"),
+  );
+  return [
+    ...causes.map((cause) => {
+      const names = namesOf(blocked.filter(({ detail }) => detail === cause));
+      return `the repair of ${names} is blocked: ${cause}`;
+    }),
+    ...(healing.length > 0 ? [`the cluster repairs by itself: ${namesOf(healing)}`] : []),
+  ];
+}
+
 const NAMES_MAX = 5;
 
-function namesOf(partitions: ReplicationDescription["partitions"]): string {
-  const names = partitions.map(({ topic, partition }) => `${topic}/${partition}`).toSorted();
+function namesOf(named: readonly { readonly name: string }[]): string {
+  const names = named.map(({ name }) => name).toSorted();
   const rest = names.length - NAMES_MAX;
   return names.slice(0, NAMES_MAX).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }

@@ -1,16 +1,34 @@
-import type { BrokerDescription, ReplicationDescription } from "@stratalog/client";
+import type {
+  Admin,
+  BrokerDescription,
+  BrokerRepairState,
+  ReplicationDescription,
+} from "@stratalog/client";
 import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
-import { formatCount, formatCounted } from "../output/figures.ts";
+import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
+import { optionalAnswer } from "./optional-answer.ts";
+import { repairsSummary } from "./repairs-text.ts";
+
+const HEADINGS = [
+  "broker",
+  "address",
+  "rack",
+  "state",
+  "controller",
+  "leads",
+  "holds",
+  "behind",
+  "moving",
+  "level",
+];
 
 /** Runs `strata cluster status`. */
 export async function showStatus(options: FormatOptions, context: CliContext): Promise<void> {
   const { signal, output } = context;
-  const { status, replication, topics } = await useClient(options, async (client) => ({
-    status: await client.admin().describeCluster({ signal }),
-    replication: await client.admin().describeReplication({ signal }),
-    topics: await client.admin().listTopics({ signal, includeInternal: true }),
-  }));
+  const { status, replication, topics, repairs, upgrade } = await useClient(options, (client) =>
+    gather(client.admin(), signal),
+  );
   if (options.output === "table") {
     const { clusterId, controller, topicCount, partitionCount } = status;
     const ownCount = topics
@@ -26,25 +44,66 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
     );
   }
   await printFacts(context, options, {
-    json: { ...status, replication },
-    headings: ["broker", "address", "rack", "state", "controller", "leads", "holds", "behind"],
-    rows: status.brokers.map((broker) => [
-      broker.brokerId,
-      broker.address,
-      broker.rack === "" ? "-" : broker.rack,
-      stateOf(broker),
-      controllerPart(broker.brokerId === status.controller, broker.isControllerVoter),
-      broker.leaderCount,
-      broker.replicaCount,
-      lagOf(replication, broker.brokerId),
-    ]),
+    json: { ...status, replication, repairs, upgrade },
+    headings: HEADINGS,
+    rows: status.brokers.map((broker) => {
+      const isOwn = (each: { readonly brokerId: number }): boolean =>
+        each.brokerId === broker.brokerId;
+      const health = repairs?.brokers.find(isOwn);
+      return [
+        broker.brokerId,
+        broker.address,
+        broker.rack === "" ? "-" : broker.rack,
+        stateOf(broker, health),
+        controllerPart(broker.brokerId === status.controller, broker.isControllerVoter),
+        broker.leaderCount,
+        broker.replicaCount,
+        lagOf(replication, broker.brokerId),
+        health?.movingCount ?? "-",
+        upgrade?.brokers.find(isOwn)?.featureLevels?.max ?? "-",
+      ];
+    }),
   });
+  if (options.output === "table" && repairs !== undefined && repairs.repairs.length > 0) {
+    output.note(`${repairsSummary(repairs)} (\`strata cluster repairs\` lists them)`);
+  }
 }
 
-function stateOf({ isFenced, drainedUntilMs }: BrokerDescription): string {
-  if (isFenced) return "fenced";
-  if (drainedUntilMs === undefined) return "in";
-  return `drained until ${new Date(drainedUntilMs).toISOString()}`;
+async function gather(admin: Admin, signal: AbortSignal) {
+  const status = await admin.describeCluster({ signal });
+  const [replication, topics, repairs, upgrade] = await Promise.all([
+    admin.describeReplication({ signal }),
+    admin.listTopics({ signal, includeInternal: true }),
+    status.controller === undefined
+      ? undefined
+      : optionalAnswer((call) => admin.describeRepairs(call), signal),
+    optionalAnswer((call) => admin.describeUpgrade(call), signal),
+  ]);
+  return { status, replication, topics, repairs: repairs?.value, upgrade: upgrade.value };
+}
+
+/** Everything that is unusual about a broker, or "in". */
+function stateOf(broker: BrokerDescription, health: BrokerRepairState | undefined): string {
+  const states = [
+    ...(broker.isLeaving === true ? ["leaving"] : []),
+    ...presenceOf(broker, health),
+    ...(broker.isFull === true ? ["disk full"] : []),
+  ];
+  return states.join(", ") || "in";
+}
+
+function presenceOf(
+  broker: BrokerDescription,
+  health: BrokerRepairState | undefined,
+): readonly string[] {
+  if (broker.isReplaced === true) return ["replaced", "not back yet"];
+  if (broker.isFenced) {
+    if (health?.state === "lost") return ["fenced", "lost"];
+    const lostInMs = health?.lostInMs;
+    return lostInMs === undefined ? ["fenced"] : ["fenced", `repair in ${formatSpan(lostInMs)}`];
+  }
+  const untilMs = broker.drainedUntilMs;
+  return untilMs === undefined ? [] : [`drained until ${new Date(untilMs).toISOString()}`];
 }
 
 function controllerPart(isController: boolean, isVoter: boolean): string {

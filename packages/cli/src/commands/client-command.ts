@@ -18,7 +18,7 @@ export interface FormatOptions extends ConnectionOptions {
 }
 
 /**
- * Adds `--brokers`, `--profile` and the flags for TLS. Called by `addClusterCommand`,
+ * Adds `--brokers`, `--profile` and the flags for TLS. Called by `addTopicCommand`,
  * `addConsumeCommand` and others.
  */
 export function withClusterOption(command: Command): Command {
@@ -30,10 +30,11 @@ export function withClusterOption(command: Command): Command {
   return withTlsOptions(command);
 }
 
-/** Adds `-o`. */
+/** Adds `-o` and its short form `--json`. */
 export function withOutputOption(command: Command): Command {
   const format = new Option("-o, --output <format>", "output format");
-  return command.addOption(format.choices(["table", "json"]).default("table"));
+  const json = new Option("--json", "the same as -o json").implies({ output: "json" });
+  return command.addOption(format.choices(["table", "json"]).default("table")).addOption(json);
 }
 
 /** Adds the connection flags and `-o`. */

@@ -1,17 +1,14 @@
 import type { UpgradeAction } from "@stratalog/client";
 import { Argument, type Command } from "commander";
-import {
-  type ConnectionOptions,
-  type FormatOptions,
-  withClusterOption,
-  withFormatOptions,
-} from "./client-command.ts";
+import { type FormatOptions, withFormatOptions } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { addDrain } from "./drain-command.ts";
+import { addMembershipCommands } from "./membership-commands.ts";
 import { wholeNumber } from "./option-parsers.ts";
+import { addReplicaCommands } from "./replica-commands.ts";
 
 /** Options of `strata cluster health`. */
-export interface ClusterHealthOptions extends ConnectionOptions {
+export interface ClusterHealthOptions extends FormatOptions {
   readonly wait: number;
 }
 
@@ -19,14 +16,16 @@ export interface ClusterHealthOptions extends ConnectionOptions {
 export function addClusterCommand(program: Command, context: CliContext): void {
   const cluster = program
     .command("cluster")
-    .summary("show the cluster and its health, drain brokers, finish upgrades")
-    .description("Shows the cluster, and directs its maintenance and upgrades.")
+    .summary("show, grow, shrink, repair and upgrade the cluster")
+    .description("Shows the cluster, and directs its growth, repairs, maintenance and upgrades.")
     .addHelpText(
       "after",
       `
 Examples:
   strata cluster status
   strata cluster health --wait 60
+  strata cluster repairs
+  strata cluster decommission 4
   strata cluster drain 2
   strata cluster upgrade`,
     );
@@ -40,13 +39,14 @@ Examples:
   strata cluster status --brokers 127.0.0.1:9105,127.0.0.1:9115 -o json
 
 "leads" and "holds" include internal partitions. "behind" is the number of batches that a broker has
-not replicated yet.`,
+not replicated yet, "moving" the number of replicas that come or go, "level" the highest feature level
+of its release.`,
     )
     .action(async (options: FormatOptions) => {
       const { showStatus } = await import("../cluster/cluster-status.ts");
       await showStatus(options, context);
     });
-  withClusterOption(cluster.command("health"))
+  withFormatOptions(cluster.command("health"))
     .description("Lists the problems of the cluster; exit code 10 when there are any.")
     .option(
       "--wait <seconds>",
@@ -62,12 +62,14 @@ Examples:
   strata cluster health --wait 60 && ./deploy.sh
 
 Healthy: there is a controller, no broker is fenced, every partition has a leader, all replicas are
-in sync, and none is damaged.`,
+in sync, none is damaged or lost, and no repair is blocked. Other moves are no problem.`,
     )
     .action(async (options: ClusterHealthOptions) => {
       const { checkHealth } = await import("../cluster/cluster-health.ts");
       context.setExitCode(await checkHealth(options, context));
     });
+  addMembershipCommands(cluster, context);
+  addReplicaCommands(cluster, context);
   addDrain(cluster, context);
   addUpgrade(cluster, context);
 }

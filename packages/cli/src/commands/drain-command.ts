@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import { type FormatOptions, withFormatOptions } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
-import { duration, wholeNumber } from "./option-parsers.ts";
+import { brokerNumber, duration } from "./option-parsers.ts";
 
 /** Options of `strata cluster drain`. */
 export interface DrainOptions extends FormatOptions {
@@ -18,7 +18,7 @@ export function addDrain(cluster: Command, context: CliContext): void {
   const time = new Option("--for <duration>", "how long, as in 30m or 2h; at most 24h");
   withFormatOptions(cluster.command("drain"))
     .description("Moves all leaderships away from a broker for maintenance, and keeps them away.")
-    .argument("<broker>", "number of the broker", wholeNumber(1, 65_535))
+    .argument("<broker>", "number of the broker", brokerNumber)
     .addOption(time.argParser(duration(DAY_MS)).default(HOUR_MS, "1h"))
     .addOption(new Option("--end", "end it now").conflicts("for"))
     .addHelpText(

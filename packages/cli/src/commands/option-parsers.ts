@@ -85,3 +85,27 @@ export function lineSet(text: string): LineSet {
 export function addPartition(text: string, previous: readonly number[] = []): readonly number[] {
   return [...previous, ...valuesOf(text).map(wholeNumber(0, 9_999))];
 }
+
+/** Parses the number of a broker. */
+export const brokerNumber = wholeNumber(1, 65_535);
+
+/** Collects numbers of brokers, which may have commas between them. */
+export function addBrokers(text: string, previous: readonly number[] = []): readonly number[] {
+  return [...previous, ...text.split(",").map(brokerNumber)];
+}
+
+/** Parses `orders/3`. */
+export function topicPartition(text: string): {
+  readonly topic: string;
+  readonly partition: number;
+} {
+  const [, topic, partition] = /^([^/]+)\/(\d{1,4})$/.exec(text) ?? [];
+  if (topic !== undefined) return { topic, partition: Number(partition) };
+  throw new InvalidArgumentError("Write the topic and the partition, as in orders/3.");
+}
+
+/** Validates a host name or an IP address. */
+export function hostName(text: string): string {
+  if (/^(?:[\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]+)$/i.test(text) && text !== "0.0.0.0") return text;
+  throw new InvalidArgumentError("Write a name or an address that others reach, without a port.");
+}

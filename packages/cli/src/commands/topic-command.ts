@@ -1,5 +1,11 @@
-import type { OffsetLookup, TopicClient, TopicDescription } from "@stratalog/client";
+import type {
+  OffsetLookup,
+  PartitionDescription,
+  TopicClient,
+  TopicDescription,
+} from "@stratalog/client";
 import type { Command } from "commander";
+import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "./change-options.ts";
 import {
   addDeletion,
   type ConnectionOptions,
@@ -152,8 +158,10 @@ Examples:
       await useClient(options, async (client) => {
         const { signal } = context;
         const described = await client.admin().describeTopic(name, { signal });
-        // A partition without a leader has no offsets, but is still shown.
-        const led = described.partitions.filter(({ leader }) => leader !== undefined);
+        // An internal partition, or one without a leader, has no offsets but is still shown.
+        const led = described.partitions.filter(
+          ({ leader }) => leader !== undefined && !described.isInternal,
+        );
         const lookup = { topic: name, partitions: led.map(({ partition }) => partition) };
         const starts = await offsetsOf(client, { ...lookup, at: "earliest" }, signal);
         const ends = await offsetsOf(client, { ...lookup, at: "latest" }, signal);
@@ -170,18 +178,23 @@ Examples:
             each.partition,
             each.leader ?? "none",
             each.leaderEpoch,
-            each.replicas.join(" "),
+            replicasText(each),
             each.startOffset === undefined ? "-" : Number(each.startOffset),
             each.endOffset === undefined ? "-" : Number(each.endOffset),
           ]),
         });
         if (options.output === "table") {
           context.output.line("");
-          await printConfig(context, described);
+          await printConfig(context, options, described);
           await printClients(context, clients);
         }
       });
     });
+}
+
+function replicasText({ replicas, move }: PartitionDescription): string {
+  if (move === undefined) return replicas.join(" ");
+  return `${move.before.join(" ")} -> ${move.after.join(" ")} (${move.reason})`;
 }
 
 async function printClients(context: CliContext, clients: readonly TopicClient[]): Promise<void> {
@@ -213,16 +226,16 @@ async function offsetsOf(
   return new Map(found.map(({ partition, offset }) => [partition, offset]));
 }
 
-async function printConfig(context: CliContext, topic: TopicDescription): Promise<void> {
-  await printFacts(
-    context,
-    { output: "table" },
-    {
-      json: topic.config,
-      headings: ["configuration", "value", "set by"],
-      rows: topic.config.map(({ name, value, source }) => [name, value, source]),
-    },
-  );
+async function printConfig(
+  context: CliContext,
+  options: FormatOptions,
+  topic: TopicDescription,
+): Promise<void> {
+  await printFacts(context, options, {
+    json: topic.config,
+    headings: ["configuration", "value", "set by"],
+    rows: topic.config.map(({ name, value, source }) => [name, value, source]),
+  });
 }
 
 function addAddPartitions(topic: Command, context: CliContext): void {
@@ -244,13 +257,15 @@ Examples:
     });
 }
 
-interface AlterOptions extends ConnectionOptions, SettingOptions {
+interface AlterOptions extends ChangeOptions, SettingOptions {
+  readonly replicationFactor?: number;
   readonly reset: readonly string[];
 }
 
 function addAlter(topic: Command, context: CliContext): void {
-  withClusterOption(topic.command("alter <topic>"))
-    .description("Changes configuration of a topic; other values stay.")
+  withChangeOptions(topic.command("alter <topic>"))
+    .description("Changes configuration or the replication factor of a topic; the rest stays.")
+    .option("-r, --replication-factor <count>", "replicas of each", wholeNumber(1, REPLICAS_MAX))
     .option("--set <name=value>", "sets; may be given again", collectSetting)
     .option("-c, --config <name=value>", "the same as --set", collectSetting)
     .option("--reset <name>", "back to the default; may be given again", collect, [])
@@ -260,16 +275,32 @@ function addAlter(topic: Command, context: CliContext): void {
 Examples:
   strata topic alter orders --set retention.ms=604800000
   strata topic alter orders --reset retention.ms
+  strata topic alter orders --replication-factor 3
+  strata topic alter __groups --replication-factor 5 --dry-run
 
 Retention never deletes the newest segment of a partition: to empty a topic, delete it and create it
-again.`,
+again.
+
+With --replication-factor the command waits until every partition has its replicas.
+${WAITING_HELP}`,
     )
     .action(async (name: string, options: AlterOptions, command: Command) => {
-      const { reset } = options;
+      const { reset, replicationFactor: after } = options;
       const set = settingsOf(options);
-      if (set === undefined && reset.length === 0) {
-        command.error("error: name what to change with --set or --reset");
+      const hasSettings = set !== undefined || reset.length > 0;
+      if (after !== undefined) {
+        if (hasSettings)
+          command.error("error: change the replication factor in a command of its own");
+        const { alterReplicationFactor } = await import("../cluster/replication-factor.ts");
+        const { runChange } = await import("../cluster/run-change.ts");
+        return runChange(options, context, (admin, call) =>
+          alterReplicationFactor(admin, { topic: name, after }, call),
+        );
       }
+      if (!hasSettings)
+        command.error("error: name what to change with --set, --reset or --replication-factor");
+      if (options.dryRun === true)
+        command.error("error: --dry-run belongs to --replication-factor");
       const changed = await useClient(options, (client) =>
         client
           .admin()
@@ -279,6 +310,6 @@ again.`,
             { signal: context.signal },
           ),
       );
-      await printConfig(context, changed);
+      await printConfig(context, options, changed);
     });
 }

@@ -3,6 +3,8 @@ import { CodedError, type ErrorCode } from "@stratalog/base";
 /** Advice for errors whose message has none. */
 const ADVICE: Partial<Record<ErrorCode, string>> = {
   UNKNOWN_TOPIC_OR_PARTITION: "`strata topic list` shows the topics",
+  UNKNOWN_BROKER: "`strata cluster status` shows the brokers",
+  REASSIGNMENT_IN_PROGRESS: "`strata cluster repairs` shows how far it is",
   GROUP_NOT_FOUND: "`strata group list` shows the groups",
   BROKER_NOT_AVAILABLE: "`strata dev` starts one; --brokers names another",
   REQUEST_TIMED_OUT: "`strata cluster status` shows which brokers answer",

@@ -37,9 +37,10 @@ const OF_CODE: Partial<Record<ErrorCode, number>> = {
 
 /**
  * The exit code for an error. Objects of the command line itself, such as profiles, have no error
- * code for a missing one: `isMissing` in the details marks it.
+ * code for a missing or an existing one: `isMissing` or `isTaken` in the details marks it.
  */
 export function exitCodeOf({ code, details }: Pick<CodedError, "code" | "details">): number {
   if (details["isMissing"] === true) return EXIT.notFound;
+  if (details["isTaken"] === true) return EXIT.conflict;
   return OF_CODE[code] ?? EXIT.error;
 }

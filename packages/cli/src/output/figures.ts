@@ -18,13 +18,25 @@ export function formatRate(count: number, durationMs: number): string {
   return `${formatCount((count * 1000) / Math.max(1, durationMs))}/s`;
 }
 
+/** A longer time in its largest fitting unit: 40 s, 9 min, 3 h. */
+export function formatSpan(spanMs: number): string {
+  const seconds = Math.round(spanMs / 1000);
+  if (seconds < 120) return `${seconds} s`;
+  return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
+}
+
 const BAR_COLUMNS = 30;
 
 /** Progress as a bar, a percentage and the counts. */
 export function progressBar(done: number, total: number): string {
   const share = total === 0 ? 1 : Math.min(1, done / total);
-  const filled = Math.round(share * BAR_COLUMNS);
-  const bar = "#".repeat(filled).padEnd(BAR_COLUMNS, ".");
+  return `${shareBar(share, BAR_COLUMNS)}  ${formatCount(done)} of ${formatCount(total)}`;
+}
+
+/** A share from 0 to 1 as a bar and a percentage. */
+export function shareBar(share: number, columns: number): string {
+  const filled = Math.round(share * columns);
+  const bar = "#".repeat(filled).padEnd(columns, ".");
   const percent = `${Math.floor(share * 100)}`.padStart(3);
-  return `[${bar}] ${percent}%  ${formatCount(done)} of ${formatCount(total)}`;
+  return `[${bar}] ${percent}%`;
 }

@@ -1,0 +1,38 @@
+import { loadBrokerConfig } from "@stratalog/broker";
+import { describe, expect, it } from "vitest";
+import { newBrokerSettings } from "./cluster-add.ts";
+
+function clusterOn(host: string) {
+  const listeners = Object.entries({ client: 9105, kafka: 9092, peer: 9103 }).map(
+    ([name, port]) => ({ name, host, port }),
+  );
+  const load = { isFenced: false, leaderCount: 0, replicaCount: 0, isControllerVoter: true };
+  return {
+    brokers: [{ brokerId: 1, address: "", rack: "", listeners, ...load }],
+    removedBrokers: [2],
+  };
+}
+
+describe("the settings of a new broker", () => {
+  it.each([
+    ["log-1", "log-4", 9092],
+    ["fd00::1", "fd00::4", 9092],
+    ["127.0.0.1", "127.0.0.1", 9122],
+  ])("beside %s on %s are valid and have a port for Kafka's clients", (first, host, port) => {
+    const settings = newBrokerSettings(clusterOn(first), { id: 4, host });
+    const flags = Object.entries({ ...settings, insecure: true }).map((pair) => pair.join("="));
+    expect(loadBrokerConfig({ flags })).toMatchObject({
+      nodeId: 4,
+      seeds: [{ brokerId: 1 }],
+      listeners: { kafka: { port } },
+    });
+  });
+
+  it.each([
+    [1, "log-4", "there is a broker 1: take 3"],
+    [2, "log-4", "broker 2 was decommissioned"],
+    [4, "localhost", "could not reach each other"],
+  ])("are refused for %i on %s", (id, host, why) => {
+    expect(() => newBrokerSettings(clusterOn("log-1"), { id, host })).toThrow(why);
+  });
+});

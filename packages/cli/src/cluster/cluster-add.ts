@@ -1,0 +1,95 @@
+import { CodedError } from "@stratalog/base";
+import type { ClusterDescription } from "@stratalog/client";
+import { settingsYaml } from "../broker/settings-yaml.ts";
+import type { CliContext } from "../commands/cli-context.ts";
+import { useClient } from "../commands/client-command.ts";
+import type { AddOptions } from "../commands/membership-commands.ts";
+
+/** Distance between the ports of two brokers on one machine. */
+const PORT_STEP = 10;
+
+/** Runs `strata cluster add`. */
+export async function runAdd(id: number, options: AddOptions, context: CliContext): Promise<void> {
+  const { output } = context;
+  const cluster = await useClient(options, (client) => client.admin().describeCluster(context));
+  const settings = newBrokerSettings(cluster, { ...options, id });
+  if (options.output === "json") output.line(JSON.stringify(settings, undefined, 2));
+  else output.line(`# Broker ${id} of cluster ${cluster.clusterId}\n${settingsYaml(settings)}`);
+  if (!isLoopback(options.host)) {
+    output.note("Add the settings that the other brokers share, those for TLS among them.");
+  }
+  if (options.rack === undefined && cluster.brokers.some(({ rack }) => rack !== "")) {
+    output.note("The other brokers have racks: --rack gives this one its own.");
+  }
+  output.note("Start the broker with this file: strata broker --config FILE");
+}
+
+/**
+ * The settings of a broker that joins. It gets every listener that another broker has, because a
+ * client reaches leaders only through the listener of the same name.
+ */
+export function newBrokerSettings(
+  cluster: Pick<ClusterDescription, "brokers" | "removedBrokers">,
+  broker: Pick<AddOptions, "host" | "data" | "rack"> & { readonly id: number },
+): Readonly<Record<string, unknown>> {
+  const { id, host, data, rack } = broker;
+  checkUnused(cluster, id);
+  const listeners = cluster.brokers.flatMap(({ brokerId, isControllerVoter, listeners = [] }) =>
+    listeners.map((listener) => ({ ...listener, brokerId, isControllerVoter })),
+  );
+  const seeds = listeners.filter(
+    ({ name, isControllerVoter }) => name === "peer" && isControllerVoter,
+  );
+  if (seeds.length === 0) {
+    const message =
+      "this broker runs the first release, which does not tell its seeds: upgrade the cluster first";
+    throw new CodedError("UNSUPPORTED_VERSION", message);
+  }
+  const apart = seeds.find((seed) => isLoopback(seed.host) !== isLoopback(host));
+  if (apart !== undefined) {
+    throw new CodedError(
+      "INVALID_REQUEST",
+      `broker ${apart.brokerId} at ${apart.host} and one at ${host} could not reach each other: ` +
+        "change --host, or that broker's listeners.peer.host",
+    );
+  }
+  const settings: Record<string, unknown> = {
+    "node.id": id,
+    "data.dir": data ?? (isLoopback(host) ? `broker-${id}` : "/var/lib/stratalog"),
+    seeds: seeds.map((seed) => `${seed.brokerId}@${bracketed(seed.host)}:${seed.port}`),
+    ...(rack !== undefined && { rack }),
+  };
+  const isShared = isLoopback(host) || listeners.some((listener) => listener.host === host);
+  for (const { name, port, brokerId } of new Map(
+    listeners.map((each) => [each.name, each]),
+  ).values()) {
+    if (isLoopback(host)) settings[`listeners.${name}.host`] = host;
+    else {
+      settings[`listeners.${name}.host`] = host.includes(":") ? "::" : "0.0.0.0";
+      settings[`listeners.${name}.advertised.host`] = host;
+    }
+    settings[`listeners.${name}.port`] = isShared ? port + PORT_STEP * (id - brokerId) : port;
+  }
+  return settings;
+}
+
+function checkUnused(
+  { brokers, removedBrokers = [] }: Pick<ClusterDescription, "brokers" | "removedBrokers">,
+  id: number,
+): void {
+  const used = [...brokers.map(({ brokerId }) => brokerId), ...removedBrokers];
+  if (!used.includes(id)) return;
+  const free = `take ${Math.max(...used) + 1}`;
+  const message = removedBrokers.includes(id)
+    ? `broker ${id} was decommissioned, and a number is never used again: ${free}`
+    : `there is a broker ${id}: ${free}, or run \`strata cluster replace ${id}\` if its disk is gone`;
+  throw new CodedError("INVALID_REQUEST", message, { details: { isTaken: true } });
+}
+
+function isLoopback(host: string): boolean {
+  return host === "localhost" || host === "::1" || host.startsWith("127.");
+}
+
+function bracketed(host: string): string {
+  return host.includes(":") ? `[${host}]` : host;
+}

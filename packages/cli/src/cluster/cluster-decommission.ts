@@ -1,0 +1,59 @@
+import { formatBytes } from "@stratalog/base";
+import type { Admin, BrokerDescription } from "@stratalog/client";
+import { formatCount, formatCounted } from "../output/figures.ts";
+import type { Goal } from "./await-goal.ts";
+import { brokerNames } from "./repairs-text.ts";
+import type { ChangeCall, AcceptedChange } from "./run-change.ts";
+
+/** Begins `strata cluster decommission`. */
+export async function decommission(
+  admin: Admin,
+  ids: readonly number[],
+  call: ChangeCall & { readonly cancel: boolean | undefined },
+): Promise<AcceptedChange> {
+  if (call.cancel === true) {
+    await admin.cancelDecommission(ids, call);
+    return { text: `${brokerNames(ids)} will stay in the cluster`, facts: { staying: ids } };
+  }
+  const { brokers } = await admin.describeCluster(call);
+  const health = (await admin.describeRepairs(call)).brokers;
+  await admin.decommissionBrokers(ids, call);
+  const leaving = brokers
+    .filter(({ brokerId }) => ids.includes(brokerId))
+    .map(({ brokerId, replicaCount, leaderCount, isControllerVoter }) => {
+      const replicaBytes = health.find((each) => each.brokerId === brokerId)?.replicaBytes ?? 0;
+      return { brokerId, replicaCount, replicaBytes, leaderCount, isControllerVoter };
+    });
+  const staying = brokers
+    .filter(({ brokerId, isLeaving }) => isLeaving !== true && !ids.includes(brokerId))
+    .map(({ brokerId }) => brokerId);
+  const facts = { leaving, staying };
+  const goal = removal(admin, ids, call);
+  if (leaving.length === 0) return { text: goal.text, facts };
+  const lines = [...leaving.map(loadText), `all of it moves to ${brokerNames(staying)}`];
+  return { text: lines.join("\n"), facts, goal };
+}
+
+function loadText(
+  broker: Pick<
+    BrokerDescription,
+    "brokerId" | "replicaCount" | "leaderCount" | "isControllerVoter"
+  > & { readonly replicaBytes: number },
+): string {
+  const holds = `${formatCounted(broker.replicaCount, "replica")} (${formatBytes(broker.replicaBytes)})`;
+  const votes = broker.isControllerVoter ? ", votes on the controller" : "";
+  return `broker ${broker.brokerId} holds ${holds}, leads ${formatCount(broker.leaderCount)}${votes}`;
+}
+
+function removal(admin: Admin, ids: readonly number[], call: ChangeCall): Goal {
+  return {
+    text: `${brokerNames(ids)} left the cluster for good and may be switched off`,
+    includes: ({ from, to }) => ids.some((id) => from.includes(id) || to.includes(id)),
+    check: async () => {
+      const { brokers } = await admin.describeCluster(call);
+      const left = brokers.filter(({ brokerId }) => ids.includes(brokerId));
+      if (left.length === 0) return "done";
+      return left.some(({ isLeaving }) => isLeaving) ? "pending" : "superseded";
+    },
+  };
+}

@@ -1,0 +1,36 @@
+import type { Admin, RepairsDescription } from "@stratalog/client";
+import type { CliContext } from "../commands/cli-context.ts";
+import { useClient } from "../commands/client-command.ts";
+import type { RepairsOptions } from "../commands/replica-commands.ts";
+import { EXIT } from "../output/exit-codes.ts";
+import type { Goal } from "./await-goal.ts";
+import { repairsSummary, repairsTable } from "./repairs-text.ts";
+import { runChange } from "./run-change.ts";
+
+const AT_REST: Goal = {
+  text: "all replicas are where they belong",
+  includes: () => true,
+  check: async (left) => (left.length === 0 ? "done" : "pending"),
+};
+
+/** Runs `strata cluster repairs`. */
+export async function runRepairs(options: RepairsOptions, context: CliContext): Promise<void> {
+  const ask = (admin: Admin): Promise<RepairsDescription> =>
+    options.now === true ? admin.repairNow(context) : admin.describeRepairs(context);
+  if (options.watch === true) {
+    return runChange({ ...options, wait: true }, context, async (admin) => {
+      const view = await ask(admin);
+      return { text: textOf(view), facts: {}, ...(view.repairs.length > 0 && { goal: AT_REST }) };
+    });
+  }
+  const view = await useClient(options, (client) => ask(client.admin()));
+  context.output.line(
+    options.output === "json" ? JSON.stringify(view, undefined, 2) : textOf(view),
+  );
+  if (view.counts.blocked > 0) context.setExitCode(EXIT.unhealthy);
+}
+
+function textOf(view: RepairsDescription): string {
+  const summary = repairsSummary(view);
+  return view.repairs.length === 0 ? summary : `${summary}\n${repairsTable(view.repairs)}`;
+}

@@ -1,0 +1,33 @@
+import type { Admin } from "@stratalog/client";
+import { formatCounted } from "../output/figures.ts";
+import type { Goal } from "./await-goal.ts";
+import type { ChangeCall, AcceptedChange } from "./run-change.ts";
+
+/** Begins `strata topic alter --replication-factor`. */
+export async function alterReplicationFactor(
+  admin: Admin,
+  { topic, after }: { readonly topic: string; readonly after: number },
+  call: ChangeCall,
+): Promise<AcceptedChange> {
+  const { replicationFactor: before, partitions } = await admin.describeTopic(topic, call);
+  await admin.alterReplicationFactor(topic, after, call);
+  const goal: Goal = {
+    text: `each partition of ${topic} has ${formatCounted(after, "replica")}`,
+    includes: ({ name }) => name.startsWith(`${topic}/`),
+    check: async () => {
+      const now = await admin.describeTopic(topic, call);
+      if (now.replicationFactor !== after) return "superseded";
+      const sets = now.partitions.flatMap(({ replicas, move }) =>
+        move === undefined ? [replicas] : [move.before, move.after],
+      );
+      return sets.every((brokers) => brokers.length === after) ? "done" : "pending";
+    },
+  };
+  const change = before === after ? `is ${after}` : `goes from ${before} to ${after}`;
+  const lines = [
+    `the replication factor of ${topic} ${change} for ${formatCounted(partitions.length, "partition")}`,
+  ];
+  if (after < 3)
+    lines.push("with fewer than 3 replicas a partition stops while one of its brokers is away");
+  return { text: lines.join("\n"), facts: { topic, before, after }, goal };
+}

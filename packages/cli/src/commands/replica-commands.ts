@@ -1,0 +1,105 @@
+import type { TopicPartition } from "@stratalog/client";
+import { type Command, Option } from "commander";
+import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "./change-options.ts";
+import type { CliContext } from "./cli-context.ts";
+import { type FormatOptions, withFormatOptions } from "./client-command.ts";
+import { addBrokers, topicPartition } from "./option-parsers.ts";
+
+interface MoveOptions extends ChangeOptions {
+  readonly from?: readonly number[];
+  readonly to?: readonly number[];
+  readonly cancel?: boolean;
+}
+
+/** Options of `strata cluster repairs`. */
+export interface RepairsOptions extends FormatOptions {
+  readonly watch?: boolean;
+  readonly now?: boolean;
+}
+
+/** Adds `strata cluster move`, `rebalance` and `repairs`. Called by `addClusterCommand`. */
+export function addReplicaCommands(cluster: Command, context: CliContext): void {
+  addMove(cluster, context);
+  addRebalance(cluster, context);
+  addRepairs(cluster, context);
+}
+
+function addMove(cluster: Command, context: CliContext): void {
+  withChangeOptions(cluster.command("move"))
+    .description("Moves replicas of a partition to other brokers.")
+    .argument("<partition>", "topic and partition, as in orders/3", topicPartition)
+    .option("--from <brokers>", "brokers that lose their replica", addBrokers)
+    .option(
+      "--to <brokers>",
+      "brokers that get them; without --from: all, the preferred leader first",
+      addBrokers,
+    )
+    .addOption(new Option("--cancel", "take the move back").conflicts(["from", "to", "dryRun"]))
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata cluster move orders/3 --from 2 --to 4
+  strata cluster move orders/3 --to 4,1,3
+  strata cluster move orders/3 --cancel
+
+Balancing leaves the partition where it was moved.
+${WAITING_HELP}`,
+    )
+    .action(async (place: TopicPartition, options: MoveOptions, command: Command) => {
+      const { from, to } = options;
+      if (to === undefined && options.cancel !== true)
+        command.error("error: give --to or --cancel");
+      if (from !== undefined && new Set(from).size !== to?.length) {
+        command.error("error: --from and --to must name the same number of brokers");
+      }
+      const { cancelMove, move } = await import("../cluster/cluster-move.ts");
+      const { runChange } = await import("../cluster/run-change.ts");
+      await runChange(options, context, (admin, call) =>
+        to === undefined
+          ? cancelMove(admin, place, call)
+          : move(admin, { ...place, from, to }, call),
+      );
+    });
+}
+
+function addRebalance(cluster: Command, context: CliContext): void {
+  withChangeOptions(cluster.command("rebalance"))
+    .description("Evens out replicas and preferred leaders among the brokers.")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata cluster rebalance --dry-run
+  strata cluster rebalance
+
+The cluster does this by itself unless auto.replica.rebalance.enable is false.
+${WAITING_HELP}`,
+    )
+    .action(async (options: ChangeOptions) => {
+      const { beginRebalance } = await import("../cluster/cluster-rebalance.ts");
+      const { runChange } = await import("../cluster/run-change.ts");
+      await runChange(options, context, beginRebalance);
+    });
+}
+
+function addRepairs(cluster: Command, context: CliContext): void {
+  withFormatOptions(cluster.command("repairs"))
+    .description("Shows which replicas move, which wait, and why.")
+    .option("--watch", "show the progress until nothing is left")
+    .option("--now", "replace what is away or damaged now, without waiting for repair.after.ms")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata cluster repairs
+  strata cluster repairs --now --watch
+  strata cluster repairs --json
+
+What waits begins by itself. What is blocked needs you: exit code 10.`,
+    )
+    .action(async (options: RepairsOptions) => {
+      const { runRepairs } = await import("../cluster/cluster-repairs.ts");
+      await runRepairs(options, context);
+    });
+}
