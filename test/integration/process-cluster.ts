@@ -22,7 +22,7 @@ export interface ProcessClusterOptions {
 
 /** Brokers in processes on loopback, in a directory of their own that goes with them. */
 export class ProcessCluster implements AsyncDisposable {
-  readonly brokers: readonly BrokerProcess[];
+  brokers: readonly BrokerProcess[];
   readonly directory: string;
 
   private constructor(directory: string, brokers: readonly BrokerProcess[]) {
@@ -70,6 +70,19 @@ export class ProcessCluster implements AsyncDisposable {
       );
     }
     return new ProcessCluster(directory, brokers);
+  }
+
+  /** Plans one more broker, with the settings of the first. */
+  async add(id: number, seeds: readonly string[]): Promise<BrokerProcess> {
+    const directory = join(this.directory, `broker-${id}`);
+    await mkdir(directory);
+    const [clientPort = 0, peerPort = 0, httpPort = 0, kafkaPort = 0] = await freePorts(4);
+    const settings = { ...this.brokers[0]?.plan.settings };
+    if ("listeners.kafka.port" in settings) settings["listeners.kafka.port"] = kafkaPort;
+    const plan = { id, directory, clientPort, peerPort, httpPort, seeds, settings };
+    const broker = new BrokerProcess(plan);
+    this.brokers = [...this.brokers, broker];
+    return broker;
   }
 
   async startAll(): Promise<void> {

@@ -16,6 +16,25 @@ export async function storedRecords(
   plan: BrokerPlan,
   topic: string,
 ): Promise<ReadonlyMap<string, string>> {
+  const records = new Map<string, string>();
+  await withStoredLogs(plan, async (logs) => {
+    for (const { group, descriptor, state, reason } of logs.groups()) {
+      if (descriptor.topic !== topic) continue;
+      if (state === "damaged") throw new Error(`group ${group} is damaged: ${reason}`);
+      const { partition = 0 } = descriptor;
+      await readLog(logs.view(group), partition, (offset, value) =>
+        records.set(`${partition}/${offset}`, value),
+      );
+    }
+  });
+  return records;
+}
+
+/** Opens the logs of a stopped broker for the time of an action. */
+export async function withStoredLogs(
+  plan: BrokerPlan,
+  action: (logs: LogStore) => Promise<void>,
+): Promise<void> {
   const directory = join(plan.directory, "data");
   const flags = [`node.id=${plan.id}`, `data.dir=${directory}`, "log.level=silent"];
   const environment = nodeEnvironment(loadBrokerConfig({ flags }));
@@ -29,21 +48,19 @@ export async function storedRecords(
       throw error;
     },
   });
-  const records = new Map<string, string>();
-  for (const { group, descriptor, state, reason } of logs.groups()) {
-    if (descriptor.topic !== topic) continue;
-    if (state === "damaged") throw new Error(`group ${group} is damaged: ${reason}`);
-    await readLog(logs.view(group), descriptor.partition ?? 0, records);
+  try {
+    await action(logs);
+  } finally {
+    await logs.close();
+    await keyValue.close();
   }
-  await logs.close();
-  await keyValue.close();
-  return records;
 }
 
-async function readLog(
+/** Visits every record of a log in order. */
+export async function readLog(
   log: GroupLog,
   partition: number,
-  records: Map<string, string>,
+  visit: (offset: number, value: string) => void,
 ): Promise<void> {
   let fromOffset = log.logStartOffset;
   const endOffset = log.nextOffset;
@@ -54,7 +71,7 @@ async function readLog(
     }
     for (const batch of read.batches) {
       for (const { offset, value } of decodeBatch(batch, 0)) {
-        records.set(`${partition}/${offset}`, value === null ? "" : decodeUtf8(value));
+        visit(offset, value === null ? "" : decodeUtf8(value));
       }
     }
     fromOffset = read.nextOffset;
