@@ -5,7 +5,7 @@
  * | bytes | field                                            |
  * | ----- | ------------------------------------------------ |
  * | 4     | magic "STLP"                                     |
- * | 1     | block: 1 hello on the control lane, 2 hello on the bulk lane, 3 welcome, 4 refusal |
+ * | 1     | block: 1, 2, 5 hello on the control, bulk, copy lane; 3 welcome; 4 refusal |
  * | 2     | length of the text, big-endian                   |
  * | n     | JSON: a PeerHello, or { reason, hello } for a refusal |
  *
@@ -24,8 +24,7 @@ export const HANDSHAKE_HEADER_BYTES = 7;
 export const HANDSHAKE_TEXT_BYTES_MAX = 2048;
 
 const MAGIC = [0x53, 0x54, 0x4c, 0x50] as const;
-const HELLO_CONTROL = 1;
-const HELLO_BULK = 2;
+const HELLO: Readonly<Record<Lane, number>> = { control: 1, bulk: 2, copy: 5 };
 const WELCOME = 3;
 const REFUSAL = 4;
 const BROKER_ID_MAX = 0xffff;
@@ -72,7 +71,7 @@ export function encodeHandshake(handshake: Handshake): Uint8Array {
 function blockNumber(handshake: Handshake): number {
   if (handshake.type === "welcome") return WELCOME;
   if (handshake.type === "refusal") return REFUSAL;
-  return handshake.lane === "control" ? HELLO_CONTROL : HELLO_BULK;
+  return HELLO[handshake.lane];
 }
 
 /**
@@ -112,8 +111,9 @@ function parseHandshake(block: number, text: string): Handshake | undefined {
   const hello = parseHello(json);
   if (hello === undefined) return undefined;
   if (block === WELCOME) return { type: "welcome", hello };
-  if (block === HELLO_CONTROL) return { type: "hello", lane: "control", hello };
-  if (block === HELLO_BULK) return { type: "hello", lane: "bulk", hello };
+  if (block === HELLO.control) return { type: "hello", lane: "control", hello };
+  if (block === HELLO.bulk) return { type: "hello", lane: "bulk", hello };
+  if (block === HELLO.copy) return { type: "hello", lane: "copy", hello };
   return undefined;
 }
 

@@ -55,6 +55,7 @@ const SERVED_COUNT_MAX = 1000;
 export class PeerCalls {
   readonly #options: PeerCallsOptions;
   readonly #handlers = new Map<string, CallHandler>();
+  readonly #answerLanes = new Map<string, Lane>();
   readonly #pending = new Map<number, Pending>();
   readonly #servedCounts = new Map<BrokerId, number>();
   #nextCorrelation: number;
@@ -64,10 +65,11 @@ export class PeerCalls {
     this.#nextCorrelation = options.firstCorrelation ?? 0;
   }
 
-  /** Sets the handler of a method. */
-  handle(method: string, handler: CallHandler): void {
+  /** Sets the handler of a method. By default the size of an answer chooses its lane. */
+  handle(method: string, handler: CallHandler, options?: { readonly lane: Lane }): void {
     assert(!this.#handlers.has(method), () => `two handlers for ${method}`);
     this.#handlers.set(method, handler);
+    if (options !== undefined) this.#answerLanes.set(method, options.lane);
   }
 
   /** Calls a method of a peer. Rejects with a CodedError. */
@@ -117,7 +119,7 @@ export class PeerCalls {
     this.#servedCounts.set(from, served + 1);
     void this.#serve(from, method, body).then((outcome) => {
       this.#servedCounts.set(from, (this.#servedCounts.get(from) ?? 1) - 1);
-      this.#respond(from, { correlation, outcome });
+      this.#respond(from, { correlation, outcome }, this.#answerLanes.get(method));
     });
   }
 
@@ -193,9 +195,9 @@ export class PeerCalls {
     }
   }
 
-  #respond(to: BrokerId, response: CallResponse): void {
+  #respond(to: BrokerId, response: CallResponse, chosenLane?: Lane): void {
     const parts = encodeResponse(response);
-    const lane = parts[1] === undefined ? "control" : laneFor(parts[1]);
+    const lane = chosenLane ?? (parts[1] === undefined ? "control" : laneFor(parts[1]));
     // A response that the link refuses now becomes the caller's timeout. A response that it can
     // never send becomes an error.
     const result = this.#send(to, lane, PEER_MESSAGE.response, parts);

@@ -72,7 +72,7 @@ export class OutgoingLane {
   constructor(options: OutgoingLaneOptions) {
     this.#options = options;
     const { limits, lane, address, timers, tls } = options;
-    this.#budgetBytes = lane === "control" ? limits.controlBytesMax : limits.bulkBytesMax;
+    this.#budgetBytes = limits[`${lane}BytesMax`];
     this.#socket = dial(address, tls);
     this.#handshakeTimer = timers.after(limits.handshakeTimeoutMs, () => this.close("silent"));
     this.#socket.on(tls === undefined ? "connect" : "secureConnect", () => {
@@ -87,9 +87,9 @@ export class OutgoingLane {
     return this.#state === "open";
   }
 
-  /** Queues one message for this turn's write. */
+  /** Queues one message for this turn's write, or for the end of the handshake. */
   send(kind: PeerMessageKind, parts: readonly Uint8Array[]): "sent" | "full" | "down" {
-    if (this.#state !== "open") return "down";
+    if (this.#state === "closed") return "down";
     let payloadBytes = 0;
     for (const part of parts) payloadBytes += part.byteLength;
     if (payloadBytes >= this.#options.limits.messageBytesMax) {
@@ -116,7 +116,7 @@ export class OutgoingLane {
       this.close("silent");
       return;
     }
-    const isQueued = this.#options.lane === "bulk" && this.#bytesInFlight > 0;
+    const isQueued = this.#options.lane !== "control" && this.#bytesInFlight > 0;
     this.#unansweredPings += isQueued ? QUEUED_PING : 1;
     this.#batch.add(PING_KIND, [], 0);
     this.#scheduleFlush();
@@ -176,6 +176,7 @@ export class OutgoingLane {
       this.#state = "open";
       this.#greeting = NO_BYTES;
       this.#handshakeTimer.cancel();
+      if (this.#batch.sizeBytes > 0) this.#scheduleFlush();
       this.#options.events.onOpen(this.#options.lane, decoding.handshake.hello);
       return;
     }

@@ -8,7 +8,7 @@ import {
   type PeerMessageKind,
   type LaneResult,
 } from "../ports/peer-link.ts";
-import { OutgoingLane } from "./outgoing-lane.ts";
+import { OutgoingLane, type OutgoingLaneEvents } from "./outgoing-lane.ts";
 import type { RareWarnings } from "./rare-warnings.ts";
 import type { PeerTls, TcpLimits } from "./tcp-options.ts";
 
@@ -37,12 +37,13 @@ export interface OutgoingPeerOptions {
 }
 
 /**
- * The two connections that this broker dials to one peer. Each broker dials for its own messages.
+ * The connections that this broker dials to one peer. Each broker dials for its own messages.
  * So each finds out by its own dial whether the peer's host refuses, which proves that the process
  * is dead.
  *
- * The peer is up while both lanes are open to the same incarnation. When one closes, the other is
- * closed too. Created by `TcpPeerLink`.
+ * The peer is up while the control and the bulk lane are open to the same incarnation. When one
+ * closes, all are closed. The copy lane is dialled by its first message and closes alone.
+ * Created by `TcpPeerLink`.
  */
 export class OutgoingPeer {
   readonly address: PeerAddress;
@@ -50,6 +51,8 @@ export class OutgoingPeer {
   readonly #lanes = new Map<Lane, OutgoingLane>();
   readonly #hellos = new Map<Lane, PeerHello>();
   #state: "connecting" | "up" | "waiting" | "stopped" = "waiting";
+  #copyLane: OutgoingLane | undefined;
+  #copyIdlePings = 0;
   #redialTimer: Timer | undefined;
   #redialMs = 0;
   #attemptReason: PeerDownReason | undefined;
@@ -76,21 +79,21 @@ export class OutgoingPeer {
     this.#state = "connecting";
     this.#attemptReason = undefined;
     this.#problem = undefined;
-    const { limits, timers, logger, warnings, events, address, tls } = this.#options;
-    for (const lane of LANES) {
-      const hello = events.hello();
-      const shared = { lane, address, hello, limits, timers, logger, warnings, tls };
-      this.#lanes.set(lane, new OutgoingLane({ ...shared, events: this.#laneEvents() }));
-    }
+    for (const lane of LANES) this.#lanes.set(lane, this.#dial(lane, this.#laneEvents()));
   }
 
   send(lane: Lane, kind: PeerMessageKind, parts: readonly Uint8Array[]): LaneResult {
     if (this.#state !== "up") return "down";
-    return this.#lanes.get(lane)?.send(kind, parts) ?? "down";
+    if (lane !== "copy") return this.#lanes.get(lane)?.send(kind, parts) ?? "down";
+    this.#copyIdlePings = 0;
+    this.#copyLane ??= this.#dialCopyLane();
+    return this.#copyLane.send(kind, parts);
   }
 
   ping(): void {
     for (const lane of this.#lanes.values()) lane.ping();
+    if (++this.#copyIdlePings > this.#options.limits.idlePingCount) this.#closeCopyLane();
+    this.#copyLane?.ping();
   }
 
   /** The other end's hello; undefined while it is not up. */
@@ -107,14 +110,37 @@ export class OutgoingPeer {
     if (problem !== undefined) this.#closeLanes("rejected", problem);
   }
 
-  /** Closes both connections for good; no event follows. */
+  /** Closes all connections for good; no event follows. */
   stop(): void {
     this.#state = "stopped";
     this.#redialTimer?.cancel();
     this.#closeLanes("closed");
   }
 
-  #laneEvents(): ConstructorParameters<typeof OutgoingLane>[0]["events"] {
+  #dial(lane: Lane, events: OutgoingLaneEvents): OutgoingLane {
+    const { limits, timers, logger, warnings, address, tls } = this.#options;
+    const hello = this.#options.events.hello();
+    const shared = { lane, address, hello, limits, timers, logger, warnings, tls };
+    return new OutgoingLane({ ...shared, events });
+  }
+
+  #dialCopyLane(): OutgoingLane {
+    const lane = this.#dial("copy", {
+      ...this.#laneEvents(),
+      onOpen: () => {},
+      onClosed: () => {
+        if (this.#copyLane === lane) this.#copyLane = undefined;
+      },
+    });
+    return lane;
+  }
+
+  #closeCopyLane(): void {
+    this.#copyLane?.close("closed");
+    this.#copyLane = undefined;
+  }
+
+  #laneEvents(): OutgoingLaneEvents {
     const { peer, events } = this.#options;
     return {
       onOpen: (lane, hello) => this.#handleOpen(lane, hello),
@@ -174,6 +200,7 @@ export class OutgoingPeer {
 
   #closeLanes(reason: PeerDownReason, problem?: string): void {
     for (const lane of this.#lanes.values()) lane.close(reason, problem);
+    this.#closeCopyLane();
   }
 
   #report(reason: PeerDownReason): void {

@@ -6,6 +6,7 @@ export interface TcpLimits {
   /** Bytes of one lane that the kernel has not taken yet. Beyond it `send` returns `full`. */
   readonly controlBytesMax: number;
   readonly bulkBytesMax: number;
+  readonly copyBytesMax: number;
   /** Largest message, kind and payload together. */
   readonly messageBytesMax: number;
   /** Time limit of a connection's handshake. */
@@ -19,6 +20,8 @@ export interface TcpLimits {
   readonly pingMs: number;
   /** Unanswered pings after which the peer counts as silent. */
   readonly silentPingCount: number;
+  /** Pings without a message after which the copy lane is closed. */
+  readonly idlePingCount: number;
   /** Accepted connections that may be in their handshake at one time. */
   readonly greetingCountMax: number;
   /**
@@ -30,12 +33,14 @@ export interface TcpLimits {
 export const DEFAULT_TCP_LIMITS: TcpLimits = {
   controlBytesMax: 4 * 1024 * 1024,
   bulkBytesMax: 8 * 1024 * 1024,
+  copyBytesMax: 64 * 1024 * 1024,
   messageBytesMax: 64 * 1024 * 1024,
   handshakeTimeoutMs: 2000,
   redialMinMs: 50,
   redialMaxMs: 1000,
   pingMs: 500,
   silentPingCount: 6,
+  idlePingCount: 120,
   greetingCountMax: 64,
   unlistedCountMax: 16,
 };

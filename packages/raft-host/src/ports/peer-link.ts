@@ -2,10 +2,14 @@ import type { BrokerId, FeatureLevels } from "@stratalog/base";
 
 /**
  * control: small and urgent messages (votes, heartbeats, acknowledgements, calls); bulk: appends
- * and snapshots. Neither lane waits for the other.
+ * and snapshots; copy: segments for a new replica. No lane waits for another.
+ *
+ * The copy lane is connected only while it is used, and may lose messages although the peer stays
+ * up. Brokers below feature level 2 do not know it.
  */
-export type Lane = "control" | "bulk";
+export type Lane = "control" | "bulk" | "copy";
 
+/** The lanes that are connected while a peer is up. */
 export const LANES: readonly Lane[] = ["control", "bulk"];
 
 /** First byte of every peer message. */

@@ -23,7 +23,7 @@ export class MemoryPeerNetwork {
   readonly #nodes = new Map<BrokerId, MemoryPeerLink>();
   readonly #cuts = new Set<string>();
   /** Messages sent so far, by lane. */
-  readonly sentCount = { control: 0, bulk: 0 };
+  readonly sentCount = { control: 0, bulk: 0, copy: 0 };
   /** When set, the bulk lane refuses every message. */
   isBulkFull = false;
 
@@ -113,7 +113,7 @@ export class MemoryPeerLink implements PeerLink {
     if (!this.isStarted || !this.isUp(to)) return "down";
     if (lane === "bulk" && this.#network.isBulkFull) return "full";
     this.#network.sentCount[lane]++;
-    const payload = new Uint8Array(parts.flatMap((part) => [...part]));
+    const payload = new Uint8Array(Buffer.concat(parts));
     const { latencyMs, distanceMs } = this.#network;
     const farMs = (distanceMs.get(this.broker) ?? 0) + (distanceMs.get(to) ?? 0);
     this.#network.timers.after(latencyMs + farMs, () => {

@@ -88,12 +88,12 @@ const inOrder: Scenario = async (rig, first, second) => {
   const sizes = [0, 1, 100, 1024, 1025, 70_000, 3, 200_000, 0];
   for (const [index, size] of sizes.entries()) {
     const parts = [new Uint8Array([index]), new Uint8Array(size).fill(index)];
-    for (const lane of ["control", "bulk"] as const) {
+    for (const lane of ["control", "bulk", "copy"] as const) {
       const result = rig.link(FIRST).send(SECOND, lane, PEER_MESSAGE.raft, parts);
       assert(result === "sent", `send on ${lane} was ${result}`);
     }
   }
-  for (const lane of ["control", "bulk"] as const) {
+  for (const lane of ["control", "bulk", "copy"] as const) {
     await rig.until(() => second.messages(lane).length === sizes.length);
     for (const [index, payload] of second.messages(lane).entries()) {
       assert(payload.length === (sizes[index] ?? 0) + 1, `length of message ${index}`);

@@ -29,6 +29,7 @@ export class SimConnection {
   attempt = 0;
   readonly control: SimLane = createLane();
   readonly bulk: SimLane = createLane();
+  readonly copy: SimLane = createLane();
   /**
    * Messages sent while the path was cut. They arrive once it is open again, unless the connection
    * breaks.
@@ -41,7 +42,7 @@ export class SimConnection {
   }
 
   lane(lane: Lane): SimLane {
-    return lane === "control" ? this.control : this.bulk;
+    return this[lane];
   }
 
   /** Opens a new connection and replaces the previous one. */
@@ -61,6 +62,7 @@ export class SimConnection {
     this.held = [];
     Object.assign(this.control, createLane());
     Object.assign(this.bulk, createLane());
+    Object.assign(this.copy, createLane());
   }
 }
 
