@@ -6,13 +6,20 @@
  */
 import { join } from "node:path";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { CRASH_EVENTS, crashEverywhere, type CrashOutcome } from "@stratalog/log-store/testing";
+import {
+  CRASH_EVENTS,
+  crashCopyEverywhere,
+  crashEverywhere,
+  type CrashOutcome,
+} from "@stratalog/log-store/testing";
 import { repositoryRoot } from "../../test/skips.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 
 /** How often each thing must have occurred in all workloads together. */
 const EVENT_COUNT_MIN = 3;
+/** Seeds that are a multiple of this copy a log past the write-ahead log. */
+const COPY_EVERY = 3;
 const DENSITY = { killEvery: 40, failedSyncEvery: 12, nestedEvery: 4 };
 
 interface Entry extends CrashOutcome {
@@ -80,7 +87,8 @@ async function main(): Promise<void> {
     let entry = known.get(seed);
     if (entry === undefined) {
       const startMs = performance.now();
-      const outcome = await crashEverywhere({ seed, steps, density: DENSITY });
+      const crash = seed % COPY_EVERY === 0 ? crashCopyEverywhere : crashEverywhere;
+      const outcome = await crash({ seed, steps, density: DENSITY });
       const seconds = Math.round((performance.now() - startMs) / 100) / 10;
       entry = { commit, seed, steps, seconds, ...outcome };
       ledger.append(entry);

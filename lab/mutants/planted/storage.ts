@@ -51,8 +51,32 @@ const ROWS: readonly Row[] = [
   ],
   [
     "a drop that recovery finishes is not synced",
-    `${STORE}/io/recovery.ts`,
-    "    await settings.fileSystem.syncDirectory(`${settings.directory}/groups`);\n",
+    `${STORE}/io/group-recovery.ts`,
+    "  await settings.fileSystem.syncDirectory(`${settings.directory}/groups`);\n",
+    "",
+  ],
+  [
+    "a copy records its place without a sync",
+    `${STORE}/io/direct-writer.ts`,
+    "    await segments.sync();\n",
+    "",
+  ],
+  [
+    "the directory of a copy is not synced",
+    `${STORE}/io/log-copy.ts`,
+    "      await settings.fileSystem.syncDirectory(`${settings.directory}/groups`);\n",
+    "",
+  ],
+  [
+    "a copy gets the WAL records of the replica before it",
+    `${STORE}/io/group-table.ts`,
+    "batch: this.#wal.currentBatch.batch - 1",
+    "batch: 0",
+  ],
+  [
+    "a copy gets frames that are not committed",
+    `${STORE}/io/copy-source.ts`,
+    " state.hardState.commit,",
     "",
   ],
   [

@@ -1,10 +1,13 @@
 export type { SegmentFacts } from "./core/checkpoint-format.ts";
+export type { Extent, SegmentRange } from "./core/copy-offer.ts";
 export { type Frame } from "./core/frame.ts";
 export { frameCodec } from "./core/frame-codec.ts";
 export type { GroupDescriptor } from "./core/group-descriptor.ts";
+export { parseMembership, type StoredMembership } from "./core/membership.ts";
 export { makeDurableDirectory } from "./io/durable-directory.ts";
 export type { BatchRange, BatchRead } from "./io/group-reader.ts";
 export type { RecoveredGroup } from "./io/group-table.ts";
+export type { LogCopy } from "./io/log-copy.ts";
 export { LogStore } from "./io/log-store.ts";
 export { inspectLogs, type LogReport } from "./io/log-inspector.ts";
 export { NodeFileSystem } from "./io/node-file-system.ts";

@@ -76,6 +76,11 @@ export function groupKey(group: number): string {
   return `${PREFIX}group/${String(group).padStart(GROUP_DIGITS, "0")}`;
 }
 
+/** Key of the checkpoint of a group's partial copy. */
+export function copyKey(group: number): string {
+  return `${PREFIX}copy/${String(group).padStart(GROUP_DIGITS, "0")}`;
+}
+
 /** Key of a segment's facts. */
 export function segmentKey(group: number, baseIndex: number): string {
   const digits = String(baseIndex).padStart(INDEX_DIGITS, "0");
@@ -83,6 +88,7 @@ export function segmentKey(group: number, baseIndex: number): string {
 }
 
 const GROUP_KEY = /^log\/group\/(\d{10})$/;
+const COPY_KEY = /^log\/copy\/(\d{10})$/;
 const SEGMENT_KEY = /^log\/segment\/(\d{10})\/(\d{20})$/;
 
 /** What a key identifies, or undefined for a key of another kind. */
@@ -91,11 +97,14 @@ export function parseCheckpointKey(
 ):
   | { readonly kind: "wal" }
   | { readonly kind: "group"; readonly group: number }
+  | { readonly kind: "copy"; readonly group: number }
   | { readonly kind: "segment"; readonly group: number; readonly baseIndex: number }
   | undefined {
   if (key === WAL_KEY) return { kind: "wal" };
   const group = GROUP_KEY.exec(key);
   if (group !== null) return { kind: "group", group: Number(group[1]) };
+  const copy = COPY_KEY.exec(key);
+  if (copy !== null) return { kind: "copy", group: Number(copy[1]) };
   const segment = SEGMENT_KEY.exec(key);
   if (segment === null) return undefined;
   return { kind: "segment", group: Number(segment[1]), baseIndex: Number(segment[2]) };

@@ -1,6 +1,13 @@
-import { CodedError, type KeyValueChange, type KeyValueStore, laterRelease } from "@stratalog/base";
+import {
+  CodedError,
+  type KeyRange,
+  type KeyValueChange,
+  type KeyValueStore,
+  laterRelease,
+} from "@stratalog/base";
 import {
   CHECKPOINT_KEYS,
+  copyKey,
   decodeGroupCheckpoint,
   decodeSegmentFacts,
   decodeWalCheckpoint,
@@ -20,6 +27,8 @@ export interface StoredCheckpoints {
   /** Undefined in a new directory. */
   readonly wal: WalCheckpoint | undefined;
   readonly groups: ReadonlyMap<number, GroupCheckpoint>;
+  /** Partial copies, which are no groups yet. */
+  readonly copies: ReadonlyMap<number, GroupCheckpoint>;
   /** Facts by group, ascending by base index. */
   readonly segments: ReadonlyMap<number, readonly SegmentFacts[]>;
 }
@@ -31,6 +40,7 @@ export interface StoredCheckpoints {
 export async function readCheckpoints(keyValue: KeyValueStore): Promise<StoredCheckpoints> {
   let wal: WalCheckpoint | undefined;
   const groups = new Map<number, GroupCheckpoint>();
+  const copies = new Map<number, GroupCheckpoint>();
   const segments = new Map<number, SegmentFacts[]>();
   for await (const [key, value] of keyValue.entries(CHECKPOINT_KEYS)) {
     const parsed = parseCheckpointKey(key);
@@ -39,6 +49,8 @@ export async function readCheckpoints(keyValue: KeyValueStore): Promise<StoredCh
       wal = checked(key, decodeWalCheckpoint(value));
     } else if (parsed.kind === "group") {
       groups.set(parsed.group, checked(key, decodeGroupCheckpoint(value)));
+    } else if (parsed.kind === "copy") {
+      copies.set(parsed.group, checked(key, decodeGroupCheckpoint(value)));
     } else {
       const facts = checked(key, decodeSegmentFacts(value));
       const list = segments.get(parsed.group) ?? [];
@@ -46,7 +58,25 @@ export async function readCheckpoints(keyValue: KeyValueStore): Promise<StoredCh
       segments.set(parsed.group, list);
     }
   }
-  return { wal, groups, segments };
+  return { wal, groups, copies, segments };
+}
+
+/** Reads the checkpoint and the segments of a partial copy. Rejects like `readCheckpoints`. */
+export async function readCopy(
+  keyValue: KeyValueStore,
+  group: number,
+): Promise<{ readonly checkpoint: GroupCheckpoint; readonly facts: readonly SegmentFacts[] }> {
+  const stored = await keyValue.get(copyKey(group));
+  const checkpoint = checked(copyKey(group), stored && decodeGroupCheckpoint(stored));
+  const facts: SegmentFacts[] = [];
+  for await (const [key, value] of keyValue.entries(segmentKeys(group))) {
+    facts.push(checked(key, decodeSegmentFacts(value)));
+  }
+  return { checkpoint, facts };
+}
+
+function segmentKeys(group: number): KeyRange {
+  return { from: segmentKey(group, 0), to: segmentKey(group, Number.MAX_SAFE_INTEGER) };
 }
 
 function checked<T>(key: string, value: Stored<T>): T {
@@ -74,15 +104,25 @@ export function putGroup(checkpoint: GroupCheckpoint): KeyValueChange {
   return { type: "put", key, value: encodeCheckpoint(checkpoint) };
 }
 
+/** The change that stores the checkpoint of a partial copy. */
+export function putCopy(checkpoint: GroupCheckpoint): KeyValueChange {
+  const key = copyKey(checkpoint.descriptor.group);
+  return { type: "put", key, value: encodeCheckpoint(checkpoint) };
+}
+
+/** The change that stores a segment's facts. */
+export function putSegment(group: number, facts: SegmentFacts): KeyValueChange {
+  return { type: "put", key: segmentKey(group, facts.baseIndex), value: encodeCheckpoint(facts) };
+}
+
 /** The changes that remove all keys of a group. */
 export async function deleteGroup(
   keyValue: KeyValueStore,
   group: number,
 ): Promise<readonly KeyValueChange[]> {
-  const changes: KeyValueChange[] = [{ type: "delete", key: groupKey(group) }];
-  const range = { from: segmentKey(group, 0), to: segmentKey(group, Number.MAX_SAFE_INTEGER) };
-  for await (const [key] of keyValue.entries(range)) changes.push({ type: "delete", key });
-  return changes;
+  const keys = [groupKey(group), copyKey(group)];
+  for await (const [key] of keyValue.entries(segmentKeys(group))) keys.push(key);
+  return keys.map((key) => ({ type: "delete", key }));
 }
 
 /** Whether a checkpoint failed because the broker stopped while it waited for disk space. */

@@ -59,7 +59,9 @@ export class GroupCreator {
   async #createAll(requests: readonly Request[]): Promise<readonly GroupCheckpoint[]> {
     const { fileSystem, directory, keyValue } = this.#settings;
     // As many at once as there are requests, which the callers bound.
-    await Promise.all(requests.map(({ descriptor }) => this.#makeDirectory(descriptor)));
+    await Promise.all(
+      requests.map(({ descriptor }) => makeGroupDirectory(this.#settings, descriptor)),
+    );
     await fileSystem.syncDirectory(`${directory}/groups`);
     // A checkpoint covers all batches up to its own. Earlier batches may hold records of a removed
     // replica of the same group, which recovery must not apply to this one.
@@ -68,28 +70,32 @@ export class GroupCreator {
     await keyValue.write(checkpoints.map(putGroup), { sync: true });
     return checkpoints;
   }
+}
 
-  /**
-   * The file in the directory is only information for operators. The checkpoint counts, so the file
-   * is not synced.
-   */
-  async #makeDirectory(descriptor: GroupDescriptor): Promise<void> {
-    const { fileSystem } = this.#settings;
-    const directory = groupDirectory(this.#settings, descriptor);
-    // The directory exists when an earlier attempt failed. It is created again, because a name
-    // whose sync has failed would not be written by the next sync.
-    if (await fileSystem.exists(directory)) await fileSystem.removeDirectory(directory);
-    await fileSystem.makeDirectory(directory);
-    const file = await fileSystem.open(`${directory}/group.json`, "create");
-    try {
-      await file.write([encodeUtf8(`${JSON.stringify(descriptor, undefined, 2)}\n`)], 0);
-    } finally {
-      await file.close();
-    }
+/**
+ * Creates a group's directory; the caller syncs the parent. The file in it is only information for
+ * operators. The checkpoint counts, so the file is not synced.
+ */
+export async function makeGroupDirectory(
+  settings: LogStoreSettings,
+  descriptor: GroupDescriptor,
+): Promise<void> {
+  const { fileSystem } = settings;
+  const directory = groupDirectory(settings, descriptor);
+  // The directory exists when an earlier attempt failed. It is created again, because a name
+  // whose sync has failed would not be written by the next sync.
+  if (await fileSystem.exists(directory)) await fileSystem.removeDirectory(directory);
+  await fileSystem.makeDirectory(directory);
+  const file = await fileSystem.open(`${directory}/group.json`, "create");
+  try {
+    await file.write([encodeUtf8(`${JSON.stringify(descriptor, undefined, 2)}\n`)], 0);
+  } finally {
+    await file.close();
   }
 }
 
-function firstCheckpoint(descriptor: GroupDescriptor, batch: number): GroupCheckpoint {
+/** The checkpoint of an empty log. */
+export function firstCheckpoint(descriptor: GroupDescriptor, batch: number): GroupCheckpoint {
   return {
     descriptor,
     batch,

@@ -81,9 +81,12 @@ export function segmentContext(parts: StoreParts, descriptor: GroupDescriptor): 
   };
 }
 
-/** Creates an entry for an empty group. */
-export function newGroupEntry(parts: StoreParts, checkpoint: GroupCheckpoint): GroupEntry {
+/** Creates an entry for a new group, which is empty or has copied segments. */
+export function newGroupEntry(
+  parts: StoreParts,
+  checkpoint: GroupCheckpoint,
+  facts: readonly SegmentFacts[] = [],
+): GroupEntry {
   const context = segmentContext(parts, checkpoint.descriptor);
-  const facts: readonly SegmentFacts[] = [];
   return openGroupEntry(parts, checkpoint, new SegmentSet(context, facts), context);
 }

@@ -5,6 +5,7 @@ import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import type { GroupState } from "../core/group-state.ts";
 import type { StoredHardState } from "../core/hard-state.ts";
 import type { StoredMembership } from "../core/membership.ts";
+import { CopySource } from "./copy-source.ts";
 import { GroupReader, type BatchRange, type BatchRead } from "./group-reader.ts";
 import type { GroupWriter } from "./group-writer.ts";
 import type { Segment } from "./segment.ts";
@@ -17,6 +18,8 @@ import type { SegmentSet } from "./segment-set.ts";
  */
 export class GroupLog {
   readonly descriptor: GroupDescriptor;
+  /** Reads this log for a copy on another broker. */
+  readonly copySource: CopySource;
   readonly #state: GroupState;
   readonly #segments: SegmentSet;
   readonly #writer: GroupWriter;
@@ -39,6 +42,7 @@ export class GroupLog {
     this.#context = parts.context;
     this.#onDamage = parts.onDamage;
     this.#reader = new GroupReader({ ...parts, flushed: () => parts.writer.drained() });
+    this.copySource = new CopySource({ ...parts, reader: this.#reader });
   }
 
   /** Marks this replica as damaged, also after a restart. */

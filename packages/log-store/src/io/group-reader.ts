@@ -154,7 +154,7 @@ export class GroupReader {
     to: number,
     maxBytes: number,
   ): Promise<readonly Frame[] | "compacted"> {
-    return this.#untilSteady(() => {
+    return this.untilSteady(() => {
       const held = this.frames(from, to, maxBytes);
       if (held !== "pending") return held;
       return this.#scanFrames(from, Math.min(to, this.#state.flushedIndex + 1), maxBytes);
@@ -188,7 +188,7 @@ export class GroupReader {
   readBatches(request: BatchRange): BatchRead | Promise<BatchRead> {
     const held = this.#batchesInMemory(request);
     if (held !== undefined) return held;
-    return this.#untilSteady(() => this.#batchesInMemory(request) ?? this.#scanBatches(request));
+    return this.untilSteady(() => this.#batchesInMemory(request) ?? this.#scanBatches(request));
   }
 
   /** The answer, when it needs no segment. */
@@ -240,13 +240,13 @@ export class GroupReader {
     endOffset: number,
   ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
     const range = { fromOffset: this.#state.logStartOffset, endOffset };
-    const batch = await this.#untilSteady(() => this.#batchOfTime(query, range));
+    const batch = await this.untilSteady(() => this.#batchOfTime(query, range));
     if (batch === undefined) return undefined;
     const found = await this.#recordOfTime(batch, query, range);
     if (found !== undefined || baseOffsetOf(batch, 0) >= range.fromOffset) return found;
     // The log start is inside the batch, and only its deleted records are new enough.
     const rest = { fromOffset: endOffsetOf(batch, 0), endOffset };
-    const next = await this.#untilSteady(() => this.#batchOfTime(query, rest));
+    const next = await this.untilSteady(() => this.#batchOfTime(query, rest));
     return next && this.#recordOfTime(next, query, rest);
   }
 
@@ -255,7 +255,7 @@ export class GroupReader {
     endOffset: number,
   ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
     const log = { state: this.#state, segments: this.#segments };
-    const timestampMs = await this.#untilSteady(() => largestTimestamp(log, endOffset));
+    const timestampMs = await this.untilSteady(() => largestTimestamp(log, endOffset));
     if (timestampMs < 0) return undefined;
     return this.findByTimestamp({ timestampMs, nowMs: Number.POSITIVE_INFINITY }, endOffset);
   }
@@ -339,7 +339,7 @@ export class GroupReader {
    * Repeats a read when frames were removed meanwhile: it may have seen a mixture, or a missing
    * file.
    */
-  async #untilSteady<T>(read: () => T | Promise<T>): Promise<T> {
+  async untilSteady<T>(read: () => T | Promise<T>): Promise<T> {
     for (;;) {
       const { generation } = this.#state;
       try {

@@ -23,7 +23,7 @@ export interface RecoveringGroup {
 /**
  * Verifies the segments that a plan keeps and cuts them where the plan says. Rejects with
  * STORAGE_DAMAGED, before anything is changed, when a file is missing, too short or another
- * segment's. Called by `Recovery`.
+ * segment's. Called by `Recovery` and `LogCopy`.
  */
 export async function cutGroup(
   parts: StoreParts,
@@ -37,7 +37,11 @@ export async function cutGroup(
   const segments = new SegmentSet(context, facts);
   const cutFrom = plan.reset === undefined ? plan.cutIndex + 1 : 0;
   const kept = segments.list.filter((segment) => segment.facts.baseIndex < cutFrom);
-  const fileBytes = await verifyKept(plan, kept);
+  const fileBytes = await verifyKept(plan, kept).catch((error: unknown) => {
+    // A later file of the same name must not get the handle of this one.
+    for (const segment of kept) segment.close();
+    throw error;
+  });
   await segments.removeFrom(cutFrom);
   await segments.removeUnknownFiles();
   await cutKept({ plan, segments, kept, fileBytes });
@@ -57,12 +61,12 @@ export async function cutGroup(
 }
 
 /**
- * Finishes the removal of a group whose DROP record is durable; returns the changes that remove its
- * keys. Called by `Recovery`.
+ * Removes the files of a partial copy, or of a group whose DROP record is durable; returns the
+ * changes that remove its keys. Called by `Recovery` and `LogCopy`.
  */
 export async function finishDrop(
   { settings }: StoreParts,
-  { descriptor }: GroupCheckpoint,
+  { descriptor }: Pick<GroupCheckpoint, "descriptor">,
 ): Promise<readonly KeyValueChange[]> {
   const path = groupDirectory(settings, descriptor);
   await setAsideIfMarked(settings, path);

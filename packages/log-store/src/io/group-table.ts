@@ -1,8 +1,9 @@
-import { assert, CodedError, type GroupNumber } from "@stratalog/base";
+import { assert, CodedError, type GroupNumber, type KeyValueChange } from "@stratalog/base";
+import type { GroupCheckpoint, SegmentFacts } from "../core/checkpoint-format.ts";
 import { type GroupDescriptor, isSameReplica } from "../core/group-descriptor.ts";
 import { INITIAL_HARD_STATE } from "../core/hard-state.ts";
 import { isDiskFull } from "../ports/file-system.ts";
-import { deleteGroup } from "./checkpoint-store.ts";
+import { deleteGroup, putGroup } from "./checkpoint-store.ts";
 import type { Checkpointer } from "./checkpointer.ts";
 import { GroupCreator } from "./group-creator.ts";
 import { type GroupEntry, groupDirectory, newGroupEntry } from "./group-entry.ts";
@@ -77,6 +78,25 @@ export class GroupTable {
         return { group: descriptor.group, descriptor, state: "damaged", reason };
       }),
     ];
+  }
+
+  /** Whether a group exists in any state, or is being created. */
+  has(group: GroupNumber): boolean {
+    return this.#groups.has(group) || this.#damaged.has(group) || this.#creating.has(group);
+  }
+
+  /** Adds a group whose segments and their keys are durable, atomically with other changes. */
+  async adopt(
+    copied: GroupCheckpoint,
+    facts: readonly SegmentFacts[],
+    alongWith: readonly KeyValueChange[],
+  ): Promise<void> {
+    const { group } = copied.descriptor;
+    // Earlier batches may hold records of a removed replica of the same group.
+    const checkpoint = { ...copied, batch: this.#wal.currentBatch.batch - 1 };
+    await this.#parts.settings.keyValue.write([...alongWith, putGroup(checkpoint)], { sync: true });
+    this.#groups.set(group, newGroupEntry(this.#parts, checkpoint, facts));
+    this.#wal.addGroup(group, checkpoint.hardState);
   }
 
   create(descriptor: GroupDescriptor): Promise<GroupLog> {

@@ -10,6 +10,7 @@ import { FlushScheduler } from "./flush-scheduler.ts";
 import type { GroupEntry } from "./group-entry.ts";
 import type { GroupLog } from "./group-log.ts";
 import { type DropOptions, GroupTable, type RecoveredGroup } from "./group-table.ts";
+import { LogCopies } from "./log-copies.ts";
 import { type Recovered, Recovery } from "./recovery.ts";
 import { Semaphore } from "./semaphore.ts";
 import { purgeSetAside } from "./set-aside.ts";
@@ -40,6 +41,8 @@ export interface GroupWrite extends GroupChange {
  * Created by `openStorage` (broker).
  */
 export class LogStore {
+  /** Logs that are being filled from other replicas. */
+  readonly copies: LogCopies;
   readonly #parts: OpenStoreParts;
   readonly #wal: WalWriter;
   readonly #scheduler: FlushScheduler;
@@ -48,6 +51,7 @@ export class LogStore {
   readonly #groups: ReadonlyMap<number, GroupEntry>;
   readonly #table: GroupTable;
   readonly #purges = new Semaphore(1);
+  #recordWrites = 0;
   #isClosed = false;
   #checkpointTimer: Timer | undefined;
 
@@ -68,6 +72,8 @@ export class LogStore {
     this.#checkpointer = checkpointer;
     const { damaged } = recovered;
     this.#table = new GroupTable({ parts, wal, checkpointer, groups, damaged });
+    const partial = recovered.copies.map(({ descriptor }) => descriptor);
+    this.copies = new LogCopies({ store: parts, table: this.#table, wal, partial });
   }
 
   /**
@@ -148,6 +154,7 @@ export class LogStore {
       const entry = this.#groups.get(change.group);
       assert(entry !== undefined && !entry.isDropped, () => `no group ${change.group} to write to`);
       entry.state.apply(change, batch);
+      if (change.frames.at(-1)?.kind === "data") this.#recordWrites++;
       const changesLog =
         change.frames.length > 0 || change.reset !== undefined || change.truncateFrom !== undefined;
       if (changesLog || change.membership !== undefined) {
@@ -187,10 +194,11 @@ export class LogStore {
 
   /**
    * Creates a group's log, durable when the promise resolves. Returns the existing log of the same
-   * replica.
+   * replica. A partial copy of the group is discarded.
    */
   createGroup(descriptor: GroupDescriptor): Promise<GroupLog> {
-    return this.#table.create(descriptor);
+    if (!this.copies.has(descriptor.group)) return this.#table.create(descriptor);
+    return this.copies.discard(descriptor).then(() => this.#table.create(descriptor));
   }
 
   /**
@@ -219,6 +227,7 @@ export class LogStore {
     return {
       walSyncs: syncs,
       walBytes: bytes,
+      recordWrites: this.#recordWrites,
       walQueuedBytes: this.#wal.queuedBytes,
       walFiles: this.#wal.liveFileCount,
       walBatchUnderWay: this.#wal.batchUnderWay,

@@ -35,6 +35,8 @@ export interface DamagedGroup {
 export interface Recovered {
   readonly entries: readonly GroupEntry[];
   readonly damaged: readonly DamagedGroup[];
+  /** Partial copies. Their files are checked when they are resumed. */
+  readonly copies: readonly GroupCheckpoint[];
   readonly hardStates: ReadonlyMap<number, StoredHardState>;
   readonly nextBatch: number;
   readonly nextFileNumber: number;
@@ -100,6 +102,7 @@ export class Recovery {
     for (const { path } of found) this.#parts.resources.handles.forget(path);
     return {
       ...outcome,
+      copies: [...stored.copies.values()],
       hardStates: this.#point.hardStates,
       nextBatch: verdict.nextBatch,
       nextFileNumber: lastFileNumber + 1 + copiedFileNumbers.length,
@@ -163,7 +166,7 @@ export class Recovery {
       }
       const parsed = parseGroupDirectoryName(name);
       if (parsed === undefined) continue;
-      const checkpoint = stored.groups.get(parsed.group);
+      const checkpoint = stored.groups.get(parsed.group) ?? stored.copies.get(parsed.group);
       if (checkpoint?.descriptor.replicaEpoch === parsed.replicaEpoch) continue;
       const files = await fileSystem.list(path);
       if (files.some((file) => parseSegmentFileName(file) !== undefined)) {

@@ -13,6 +13,8 @@ export interface SegmentResources {
   readonly indexes: IndexCache;
   /** Limits concurrent reads from disk, so that the WAL's sync never queues behind them. */
   readonly readSemaphore: Semaphore;
+  /** Reads for copies queue here first, so that a consumer's read waits for one of them at most. */
+  readonly copyReadSemaphore: Semaphore;
   readonly buffers: BufferPool;
   readonly clock: Clock;
   /** Bytes of segment between two rows of its index. */

@@ -25,6 +25,8 @@ export interface ScanRange {
   readonly kept?: KeptBlocks | undefined;
 }
 
+type ScannedFile = Pick<ScanRange, "path">;
+
 /** Memory for blocks whose frames are used after the scan. */
 export interface KeptBlocks {
   /** The memory need not be zeroed. */
@@ -43,7 +45,7 @@ export function frameTimestamp(frame: Frame): number {
   return Number.isSafeInteger(timestamp) ? Math.max(-1, timestamp) : -1;
 }
 
-/** Reads the frames of a segment file in blocks. Created by `Segment`. */
+/** Reads the frames of a segment file in blocks. Created by `Segment` and `CopySource`. */
 export class SegmentScanner {
   readonly #handles: HandleCache;
   readonly #semaphore: Semaphore;
@@ -75,17 +77,24 @@ export class SegmentScanner {
       const end =
         kept === undefined
           ? await this.#buffers.lend(sizeBytes, async (buffer) =>
-              look(await this.#read(range, start, () => buffer)),
+              look(await this.read(range, start, () => buffer)),
             )
-          : look(await this.#read(range, start, () => kept.allocate(sizeBytes)));
+          : look(await this.read(range, start, () => kept.allocate(sizeBytes)));
       if (end.isDone || kept?.isAnswer === true) return;
       position = end.position;
       wanted = end.wantedBytes ?? range.blockBytes;
     }
   }
 
-  /** Allocates memory only when the read may start, so that waiting reads use none. */
-  async #read(range: ScanRange, position: number, allocate: () => Uint8Array): Promise<Uint8Array> {
+  /**
+   * Reads bytes as they are. Allocates memory only when the read may start, so that waiting reads
+   * use none.
+   */
+  async read(
+    range: ScannedFile,
+    position: number,
+    allocate: () => Uint8Array,
+  ): Promise<Uint8Array> {
     return this.#semaphore.run(async () => {
       const block = allocate();
       const count = await this.#readInto(block, range, position);
@@ -94,7 +103,7 @@ export class SegmentScanner {
     });
   }
 
-  async #readInto(block: Uint8Array, range: ScanRange, position: number): Promise<number> {
+  async #readInto(block: Uint8Array, range: ScannedFile, position: number): Promise<number> {
     try {
       return await this.#handles.read(range.path, (handle) => handle.read(block, position));
     } catch (error) {
@@ -135,7 +144,7 @@ function visitBlock(
   return { isDone: false, position: start, wantedBytes };
 }
 
-function damaged(range: ScanRange, position: number, reason: string): CodedError {
+function damaged(range: ScannedFile, position: number, reason: string): CodedError {
   return new CodedError(
     "STORAGE_DAMAGED",
     `${range.path} at byte ${position}: ${reason}; the replica has to be replaced`,

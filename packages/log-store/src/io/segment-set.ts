@@ -4,7 +4,8 @@ import { parseSegmentFileName } from "../core/file-names.ts";
 import type { Frame } from "../core/frame.ts";
 import type { NetChange } from "../core/pending-changes.ts";
 import { rollReason } from "../core/roll-policy.ts";
-import { removeIfThere, Segment } from "./segment.ts";
+import { removeIfThere } from "./remove-if-there.ts";
+import { Segment } from "./segment.ts";
 import type { SegmentContext } from "./segment-context.ts";
 
 /** Maximum bytes of one segment write. */
@@ -62,10 +63,11 @@ export class SegmentSet {
           `${this.#context.directory}: ${from} begins at offset ${cutOffset}, not ${nextOffset}`,
       );
     }
-    await this.#append(change.frames);
+    await this.append(change.frames);
   }
 
-  async #append(frames: readonly Frame[]): Promise<void> {
+  /** Appends frames, and begins new segments as the limits demand. */
+  async append(frames: readonly Frame[]): Promise<void> {
     const { lastIndex = -1 } = this;
     assert(
       frames[0] === undefined || frames[0].index > lastIndex,
@@ -88,10 +90,18 @@ export class SegmentSet {
     if (newest !== undefined && !newest.facts.isSealed) {
       const isWhole = await hasIndex(newest);
       if (isWhole && this.#rollReason(newest, frame, 0) === undefined) return newest;
+    }
+    return this.roll(frame, this.#context.clock.wallMs());
+  }
+
+  /** Seals the newest segment, and begins one for a frame. */
+  async roll(frame: Frame, createdMs: number): Promise<Segment> {
+    const newest = this.#segments.at(-1);
+    if (newest !== undefined && !newest.facts.isSealed) {
       await newest.seal();
       this.#changed.add(newest);
     }
-    const base = { index: frame.index, offset: frame.baseOffset };
+    const base = { index: frame.index, offset: frame.baseOffset, createdMs };
     const created = await Segment.create(this.#context, base);
     this.#isDirectoryDirty = true;
     this.#unsynced.add(created);

@@ -12,8 +12,14 @@ import {
 } from "../core/segment-format.ts";
 import { type IndexEntry, SparseIndex } from "../core/sparse-index.ts";
 import { FileSystemError, isDiskFull, isUnreadable } from "../ports/file-system.ts";
+import { removeIfThere } from "./remove-if-there.ts";
 import type { SegmentContext } from "./segment-context.ts";
-import { frameTimestamp, type ScanRange, SegmentScanner } from "./segment-scan.ts";
+import {
+  frameTimestamp,
+  type FrameVisitor,
+  type ScanRange,
+  SegmentScanner,
+} from "./segment-scan.ts";
 
 const SCAN_BLOCK_BYTES = 256 * 1024;
 
@@ -57,7 +63,7 @@ export class Segment {
   /** Creates the file with its header. The caller syncs the directory. */
   static async create(
     context: SegmentContext,
-    base: { readonly index: number; readonly offset: number },
+    base: { readonly index: number; readonly offset: number; readonly createdMs: number },
   ): Promise<Segment> {
     const facts: SegmentFacts = {
       baseIndex: base.index,
@@ -66,7 +72,7 @@ export class Segment {
       nextOffset: base.offset,
       sizeBytes: SEGMENT_HEADER_BYTES,
       maxTimestampMs: -1,
-      createdMs: context.clock.wallMs(),
+      createdMs: base.createdMs,
       identity: context.nextIdentity(),
       isSealed: false,
     };
@@ -308,15 +314,15 @@ export class Segment {
   async scanFrom(
     key: SearchKey,
     reading: Pick<ScanRange, "blockBytes" | "kept">,
-    visit: (frame: Frame) => boolean,
+    visit: FrameVisitor,
   ): Promise<void> {
     const index = await this.index();
     const row = floorOf(index, key);
     let isFirst = true;
     try {
-      await this.#scanFromRow(row, reading, (frame) => {
+      await this.#scanFromRow(row, reading, (frame, position) => {
         isFirst = false;
-        return visit(frame);
+        return visit(frame, position);
       });
     } catch (error) {
       const isDoubtful = isFirst && row !== undefined && CodedError.is(error);
@@ -332,18 +338,18 @@ export class Segment {
   async #scanFromRow(
     row: IndexEntry | undefined,
     reading: Pick<ScanRange, "blockBytes" | "kept">,
-    visit: (frame: Frame) => boolean,
+    visit: FrameVisitor,
   ): Promise<void> {
     const position = row?.position ?? SEGMENT_HEADER_BYTES;
     let isFirst = true;
     await this.#scanner.scan(
       { ...this.#range(position, this.#facts.sizeBytes), ...reading },
-      (frame) => {
+      (frame, at) => {
         if (isFirst && row !== undefined && frame.index !== row.index) {
           throw this.#damaged(`index row ${row.index} points at frame ${frame.index}`);
         }
         isFirst = false;
-        return visit(frame);
+        return visit(frame, at);
       },
     );
   }
@@ -384,17 +390,5 @@ function floorOf(index: SparseIndex, key: SearchKey) {
       return index.floorByOffset(key.offset);
     case "timestamp":
       return index.floorByTimestamp(key.timestampMs);
-  }
-}
-
-/** Removes a file that may not exist. */
-export async function removeIfThere(
-  fileSystem: { remove(path: string): Promise<void> },
-  path: string,
-): Promise<void> {
-  try {
-    await fileSystem.remove(path);
-  } catch (error) {
-    if (!(error instanceof FileSystemError && error.code === "ENOENT")) throw error;
   }
 }

@@ -55,6 +55,8 @@ export interface LogStoreOptions {
    * votes, truncations, retention and checkpoints. 0 disables it. Default 256 MiB.
    */
   readonly diskReserveBytes?: number;
+  /** A copy records its progress after this many bytes, which a crash may lose. Default 48 MiB. */
+  readonly copyCommitBytes?: number;
 }
 
 /** The options with every default filled in. */
@@ -78,6 +80,7 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     flushMs: 1_000,
     openFilesMax: 4096,
     diskReserveBytes: 256 * MIB,
+    copyCommitBytes: 48 * MIB,
     ...options,
     segmentMs: options.segmentMs,
     onFatal: (error) => options.onFatal(error),

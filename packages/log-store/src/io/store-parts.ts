@@ -96,6 +96,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
       handles: new HandleCache(fileSystem, settings.openFilesMax, fail),
       indexes: new IndexCache(LOADED_INDEXES_MAX),
       readSemaphore: new Semaphore(COLD_READS_MAX),
+      copyReadSemaphore: new Semaphore(1),
       buffers: new BufferPool(BUFFERS_KEPT_MAX),
       indexIntervalBytes: indexInterval(settings.indexIntervalBytes),
       nextIdentity: () => {

@@ -2,6 +2,8 @@
 export interface LogStoreStats {
   readonly walSyncs: number;
   readonly walBytes: number;
+  /** Writes of producers' records since the store was opened. */
+  readonly recordWrites: number;
   readonly walQueuedBytes: number;
   readonly walFiles: number;
   /** Number of the batch that is being synced; undefined when there is none. */

@@ -1,7 +1,7 @@
 import type { Logger, Timers } from "@stratalog/base";
 import { parseWalFileName, walFileName } from "../core/file-names.ts";
 import { type FileHandle, type FileSystem, isDiskFull } from "../ports/file-system.ts";
-import { removeIfThere } from "./segment.ts";
+import { removeIfThere } from "./remove-if-there.ts";
 
 const ZERO_BLOCK_BYTES = 1024 * 1024;
 const FULL_DISK_RETRY_MS = 1000;

@@ -146,6 +146,12 @@ export class WalWriter {
     if (!this.#hasFailed) this.#loop ??= Promise.resolve().then(() => this.#run());
   }
 
+  /** Runs `task` once the batch that is being synced is durable; at once when there is none. */
+  afterBatchUnderWay(task: () => void): void {
+    if (this.#writing === undefined) task();
+    else this.#writing.completions.push(task);
+  }
+
   /**
    * Resolves when all records so far are synced. Rejects with CLOSED when `settle` gave them up.
    */

@@ -2,7 +2,6 @@ import { type KeyValueStore, SeededRandom, silentLogger } from "@stratalog/base"
 import { ManualTime, type MemoryKeyValueStore } from "@stratalog/base/testing";
 import { LogStore } from "../io/log-store.ts";
 import type { FileCall, MemoryFileSystem } from "./memory-file-system.ts";
-import type { Expectation, LogModel } from "./log-model.ts";
 
 /** The data directory of crash tests. */
 export const CRASH_DIRECTORY = "/data";
@@ -29,6 +28,7 @@ export function openTightStore(
     tailCacheBytes: 8 * 1024,
     flushBytes: 600,
     openFilesMax: 4,
+    copyCommitBytes: 2 * 1024,
     onFatal: (error) => {
       throw error;
     },
@@ -80,6 +80,12 @@ export interface CrashTally {
   failedDirectorySyncThenCut: number;
 }
 
+/** Rejects unless a recovered store is what the moment of its crash allows. */
+export type Expectation = (recovered: {
+  readonly store: LogStore;
+  readonly keyValue: KeyValueStore;
+}) => Promise<void>;
+
 type Kind = keyof CrashTally;
 
 interface Crash {
@@ -92,7 +98,7 @@ interface Crash {
 
 /** Crashes a machine in several ways, recovers and compares; collects the failures. */
 export class CrashExaminer {
-  readonly #model: LogModel;
+  readonly #expectNow: () => Expectation;
   readonly #random: SeededRandom;
   readonly #density: CrashDensity;
   readonly #syncs = { dataSync: 0, syncDirectory: 0 };
@@ -107,8 +113,8 @@ export class CrashExaminer {
     failedDirectorySyncThenCut: 0,
   };
 
-  constructor(model: LogModel, seed: number, density: CrashDensity) {
-    this.#model = model;
+  constructor(expectNow: () => Expectation, seed: number, density: CrashDensity) {
+    this.#expectNow = expectNow;
     this.#random = new SeededRandom(seed);
     this.#density = density;
   }
@@ -120,7 +126,7 @@ export class CrashExaminer {
 
   /** Tries every kind of crash before a call. */
   async examine(live: CrashMachine, point: number, call?: FileCall): Promise<void> {
-    const expectation = this.#model.expectation();
+    const expectation = this.#expectNow();
     // All images are copied before the first await, because the workload may continue meanwhile.
     for (const crash of this.#crashes(live, point, call)) await this.#recover(crash, expectation);
   }
@@ -182,13 +188,10 @@ export class CrashExaminer {
       const store = await openTightStore(machine.fileSystem, keyValue, new ManualTime());
       machine.fileSystem.observer = undefined;
       keyValue.observer = undefined;
-      const result = await this.#model.match(expectation, (group) =>
-        store.group(group as Parameters<LogStore["group"]>[0]),
-      );
       const damage = store.groups().flatMap(({ reason }) => reason ?? []);
-      if (typeof result === "string") this.failures.push(`${name}: ${result} ${damage.join()}`);
       // A crash must never result in reported damage.
-      else if (damage.length > 0) this.failures.push(`${name}: damaged: ${damage.join()}`);
+      if (damage.length > 0) this.failures.push(`${name}: damaged: ${damage.join()}`);
+      else await expectation({ store, keyValue });
     } catch (error) {
       this.failures.push(`${name}: ${String(error)}`);
     }

@@ -1,4 +1,4 @@
-import { SeededRandom } from "@stratalog/base";
+import { groupNumber, SeededRandom } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore } from "@stratalog/base/testing";
 import {
   CRASH_DIRECTORY,
@@ -6,6 +6,7 @@ import {
   CrashExaminer,
   type CrashMachine,
   type CrashTally,
+  type Expectation,
   ObservedKeyValue,
   openTightStore,
 } from "./crash-examiner.ts";
@@ -14,7 +15,13 @@ import { LogModel } from "./log-model.ts";
 import { type FileCall, MemoryFileSystem } from "./memory-file-system.ts";
 
 /** Calls without an effect on the disk: a crash before them equals a crash before the next call. */
-const HARMLESS = new Set<FileCall["operation"]>(["list", "exists", "sizeBytes", "read", "close"]);
+export const HARMLESS = new Set<FileCall["operation"]>([
+  "list",
+  "exists",
+  "sizeBytes",
+  "read",
+  "close",
+]);
 
 /** A workload and the crashes to try. */
 export interface CrashRun {
@@ -78,6 +85,14 @@ class FileEvents {
   }
 }
 
+function expectationOf(model: LogModel): Expectation {
+  const expectation = model.expectation();
+  return async ({ store }) => {
+    const result = await model.match(expectation, (group) => store.group(groupNumber(group)));
+    if (typeof result === "string") throw new Error(result);
+  };
+}
+
 /**
  * Runs a seeded workload and crashes it before every call that changes the disk, and around every
  * write of the key-value store. The recovered state must be that after some write, not older than
@@ -91,7 +106,7 @@ export async function crashEverywhere(run: CrashRun): Promise<CrashOutcome> {
   const keyValue = new ObservedKeyValue(new MemoryKeyValueStore());
   const time = new ManualTime();
   const model = new LogModel();
-  const examiner = new CrashExaminer(model, run.seed, run.density);
+  const examiner = new CrashExaminer(() => expectationOf(model), run.seed, run.density);
   const live: CrashMachine = { fileSystem, keyValue: keyValue.inner };
   const events = new FileEvents();
   let points = 0;

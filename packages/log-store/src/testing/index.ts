@@ -13,3 +13,4 @@ export type { GroupWrite } from "../io/log-store.ts";
 export type { LogStoreOptions } from "../io/store-options.ts";
 export type { DiskSpace, FileHandle, OpenMode, WriteMode } from "../ports/file-system.ts";
 export { GroupLog } from "../io/group-log.ts";
+export { crashCopyEverywhere, describeFrames } from "./copy-crash-run.ts";

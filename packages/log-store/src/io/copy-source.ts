@@ -1,0 +1,97 @@
+import { CodedError } from "@stratalog/base";
+import type { CopyOffer, Extent, SegmentRange } from "../core/copy-offer.ts";
+import type { GroupState } from "../core/group-state.ts";
+import { SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
+import type { GroupReader } from "./group-reader.ts";
+import type { Segment } from "./segment.ts";
+import type { SegmentContext } from "./segment-context.ts";
+import { SegmentScanner } from "./segment-scan.ts";
+import type { SegmentSet } from "./segment-set.ts";
+
+/** Extents of one offer. */
+const EXTENTS_MAX = 128;
+const SEARCH_BLOCK_BYTES = 16 * 1024;
+
+interface CopySourceParts {
+  readonly state: GroupState;
+  readonly segments: SegmentSet;
+  readonly context: SegmentContext;
+  readonly reader: GroupReader;
+}
+
+/**
+ * Reads the committed bytes of a log's segments for a copy on another broker. It pins nothing, so a
+ * slow copy never keeps retention from freeing the disk. Created by `GroupLog`.
+ */
+export class CopySource {
+  readonly #parts: CopySourceParts;
+
+  constructor(parts: CopySourceParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * The committed frames in segments from an index on, those of the active segment included. The
+   * first one is verified: a receiver that asks again for a frame that arrived invalid makes this
+   * log find its damage. Rejects with STORAGE_DAMAGED.
+   */
+  offer(fromIndex: number): Promise<CopyOffer> {
+    return this.#parts.reader.untilSteady(() => this.#offer(fromIndex));
+  }
+
+  /**
+   * Reads bytes of an offer without verifying them. Rejects with OFFSET_OUT_OF_RANGE when retention
+   * has removed them, and with STORAGE_DAMAGED.
+   */
+  read({ baseIndex, position, endPosition }: SegmentRange): Promise<Uint8Array> {
+    const { segments, context, reader } = this.#parts;
+    const read = (): Promise<Uint8Array> => {
+      const segment = segments.segmentOfIndex(baseIndex);
+      if (segment?.facts.baseIndex !== baseIndex || endPosition > segment.facts.sizeBytes) {
+        const message = `group ${context.group} has no byte ${endPosition - 1} in a segment ${baseIndex}`;
+        throw new CodedError("OFFSET_OUT_OF_RANGE", message);
+      }
+      const allocate = (): Uint8Array => Buffer.allocUnsafeSlow(endPosition - position);
+      return new SegmentScanner(context).read(segment, position, allocate);
+    };
+    return context.copyReadSemaphore.run(() => reader.untilSteady(read));
+  }
+
+  async #offer(fromIndex: number): Promise<CopyOffer> {
+    const { state, segments, context } = this.#parts;
+    if (state.damage !== undefined) throw new CodedError("STORAGE_DAMAGED", state.damage);
+    const { firstIndex, firstOffset, termBefore } = state.shape.bounds();
+    const origin = { firstIndex, firstOffset, termBefore };
+    const first = Math.max(fromIndex, firstIndex);
+    // The applied index alone proves nothing: a leader's snapshot raises it before it replaces a
+    // log whose end was never committed.
+    const last = Math.min(state.flushedIndex, state.hardState.commit, state.appliedIndex);
+    if (first > last) return { origin, extents: [], leftBytes: 0 };
+    const list = segments.list.filter(({ facts }) => facts.lastIndex >= first);
+    const extents: Extent[] = [];
+    let leftBytes = 0;
+    for (const [at, segment] of list.entries()) {
+      const { baseIndex, lastIndex, sizeBytes, createdMs } = segment.facts;
+      if (baseIndex > last) break;
+      const position = at === 0 ? await positionOf(segment, first) : SEGMENT_HEADER_BYTES;
+      const endPosition = lastIndex > last ? await positionOf(segment, last + 1) : sizeBytes;
+      const closedMs = list[at + 1]?.facts.createdMs ?? context.clock.wallMs();
+      leftBytes += endPosition - position;
+      if (extents.length === EXTENTS_MAX) continue;
+      const range = { baseIndex, position, endPosition };
+      extents.push({ ...range, createdMs: baseIndex >= first ? createdMs : closedMs });
+    }
+    return { origin, extents, leftBytes };
+  }
+}
+
+async function positionOf(segment: Segment, index: number): Promise<number> {
+  let found: number | undefined;
+  const reading = { blockBytes: SEARCH_BLOCK_BYTES };
+  await segment.scanFrom({ by: "index", index }, reading, (frame, position) => {
+    if (frame.index === index) found = position;
+    return frame.index < index;
+  });
+  if (found !== undefined) return found;
+  throw new CodedError("STORAGE_DAMAGED", `${segment.path}: frame ${index} is missing`);
+}

@@ -1,0 +1,115 @@
+import { assert, CodedError, formatBytes, type GroupNumber } from "@stratalog/base";
+import type { GroupDescriptor } from "../core/group-descriptor.ts";
+import type { GroupTable } from "./group-table.ts";
+import { type CopyParts, LogCopy } from "./log-copy.ts";
+import type { OpenStoreParts } from "./store-parts.ts";
+import type { WalWriter } from "./wal-writer.ts";
+
+/** Room for indexes, and for the records that come during a copy. */
+const ROOM_FACTOR = 1.1;
+/** A copy stops this many reserves short of a full disk, so that it never costs producers theirs. */
+const RESERVES_LEFT = 2;
+/** Longest wait for a sync of the WAL, which on a full disk does not end. */
+const GIVE_WAY_MS_MAX = 100;
+
+/** The partial copies of a log store, one use per group at a time. Created by `LogStore`. */
+export class LogCopies {
+  readonly #parts: CopyParts;
+  readonly #wal: WalWriter;
+  readonly #open = new Set<LogCopy>();
+  /** The end of the last use that was requested, by group. */
+  readonly #uses = new Map<number, Promise<unknown>>();
+
+  constructor(options: {
+    readonly store: OpenStoreParts;
+    readonly table: GroupTable;
+    readonly wal: WalWriter;
+    readonly partial: readonly GroupDescriptor[];
+  }) {
+    this.#wal = options.wal;
+    this.#parts = {
+      store: options.store,
+      table: options.table,
+      partial: new Map(options.partial.map((descriptor) => [descriptor.group, descriptor])),
+      checkRoom: (descriptor) => this.#checkRoom(descriptor),
+      giveWay: () => this.#giveWay(),
+    };
+  }
+
+  /** The replicas with a partial copy. */
+  list(): readonly GroupDescriptor[] {
+    return [...this.#parts.partial.values()];
+  }
+
+  /** Whether a group has a partial copy, or one is about to begin. */
+  has(group: GroupNumber): boolean {
+    return this.#parts.partial.has(group) || this.#uses.has(group);
+  }
+
+  /**
+   * Lends `work` the copy of a replica, as far as earlier attempts came. Unless `work` adopts or
+   * discards it, it stays for the next attempt. The group must have no log here.
+   */
+  fill(descriptor: GroupDescriptor, work: (copy: LogCopy) => Promise<void>): Promise<void> {
+    const { group } = descriptor;
+    return this.#use(descriptor, async (copy) => {
+      assert(!this.#parts.table.has(group), () => `copy into the log of group ${group}`);
+      await copy.resume();
+      await work(copy);
+    });
+  }
+
+  /** Removes a group's partial copy, if there is one, once it is not in use. */
+  discard(descriptor: GroupDescriptor): Promise<void> {
+    return this.#use(descriptor, (copy) => copy.discard());
+  }
+
+  async #use(descriptor: GroupDescriptor, work: (copy: LogCopy) => Promise<void>): Promise<void> {
+    const { group } = descriptor;
+    const copy = new LogCopy(this.#parts, descriptor);
+    const using = (this.#uses.get(group) ?? Promise.resolve()).then(async () => {
+      try {
+        await work(copy);
+      } finally {
+        await copy.close();
+      }
+    });
+    const settled = Promise.allSettled([using]);
+    this.#uses.set(group, settled);
+    this.#open.add(copy);
+    try {
+      await using;
+    } finally {
+      this.#open.delete(copy);
+      if (this.#uses.get(group) === settled) this.#uses.delete(group);
+    }
+  }
+
+  /** Earlier copies go first, so that two which fit only one by one do not refuse each other. */
+  async #checkRoom(descriptor: GroupDescriptor): Promise<void> {
+    const { fileSystem, directory, diskReserveBytes } = this.#parts.store.settings;
+    const { group } = descriptor;
+    let leftBytes = 0;
+    for (const copy of this.#open) {
+      leftBytes += copy.leftBytes;
+      if (copy.group === group) break;
+    }
+    const { freeBytes } = await fileSystem.space(directory);
+    const neededBytes = Math.ceil(leftBytes * ROOM_FACTOR) + RESERVES_LEFT * diskReserveBytes;
+    if (freeBytes >= neededBytes) return;
+    const message =
+      `no room for the copy of group ${group}: ${directory} has ${formatBytes(freeBytes)} free ` +
+      `and needs ${formatBytes(neededBytes)}; free some space or move the replica elsewhere`;
+    throw new CodedError("STORAGE_FULL", message, { details: { group, freeBytes, neededBytes } });
+  }
+
+  #giveWay(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#parts.store.settings.timers.after(GIVE_WAY_MS_MAX, resolve);
+      this.#wal.afterBatchUnderWay(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+}

@@ -1,0 +1,275 @@
+import { CodedError, type KeyValueChange, present } from "@stratalog/base";
+import { copyKey, type GroupCheckpoint } from "../core/checkpoint-format.ts";
+import type { Extent, LogOrigin } from "../core/copy-offer.ts";
+import type { Frame } from "../core/frame.ts";
+import { FrameStream } from "../core/frame-stream.ts";
+import type { GroupDescriptor } from "../core/group-descriptor.ts";
+import { GroupReplay } from "../core/group-replay.ts";
+import { LogShape } from "../core/log-shape.ts";
+import type { StoredMembership } from "../core/membership.ts";
+import { SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
+import { isDiskFull } from "../ports/file-system.ts";
+import { putCopy, putSegment, readCopy } from "./checkpoint-store.ts";
+import { DirectWriter } from "./direct-writer.ts";
+import { firstCheckpoint, makeGroupDirectory } from "./group-creator.ts";
+import { cutGroup, finishDrop } from "./group-recovery.ts";
+import type { GroupTable } from "./group-table.ts";
+import type { SegmentSet } from "./segment-set.ts";
+import type { OpenStoreParts } from "./store-parts.ts";
+
+/** What the copies of a store share. */
+export interface CopyParts {
+  readonly store: OpenStoreParts;
+  readonly table: GroupTable;
+  /** The replicas with a partial copy on disk, by group. */
+  readonly partial: Map<number, GroupDescriptor>;
+  /** Rejects with STORAGE_FULL unless the disk has room for what this copy and earlier ones need. */
+  checkRoom(descriptor: GroupDescriptor): Promise<void>;
+  /** Lets a sync of the WAL go first. */
+  giveWay(): Promise<void>;
+}
+
+/** What a copy needs beside its frames to become a log. */
+export interface Adoption {
+  readonly logStartOffset: number;
+  /** The newest one of a replica that has applied all copied frames. */
+  readonly membership?: StoredMembership;
+  /** State that is derived from the frames. It is stored atomically with the log. */
+  readonly alongWith: readonly KeyValueChange[];
+}
+
+/** Takes the next bytes of an extent, and syncs after every `syncBytes`. */
+export type ExtentSink = (piece: Uint8Array, syncBytes: number) => Promise<void>;
+
+interface OpenFiles {
+  readonly segments: SegmentSet;
+  readonly shape: LogShape;
+  readonly writer: DirectWriter;
+}
+
+/**
+ * A log that is being filled with the committed frames of another replica. It has the directory and
+ * the segment keys of the log that it will be, but its checkpoint is under another key. So it is no
+ * group yet, and one write of the key-value store makes it one.
+ *
+ * Callers make one call at a time. Each may reject with STORAGE_FULL, which ends the use of this
+ * object. Created by `LogCopies`.
+ */
+export class LogCopy {
+  readonly #parts: CopyParts;
+  readonly #descriptor: GroupDescriptor;
+  #files: OpenFiles | undefined;
+  #sizeBytes = 0;
+  #expectedBytes = 0;
+  #hasFailed = false;
+
+  constructor(parts: CopyParts, descriptor: GroupDescriptor) {
+    this.#parts = parts;
+    this.#descriptor = descriptor;
+  }
+
+  get group(): number {
+    return this.#descriptor.group;
+  }
+
+  /** Whether a change of the disk has failed. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
+  }
+
+  /** Index of the frame that comes next; 0 before `begin`. */
+  get nextIndex(): number {
+    return this.#files === undefined ? 0 : this.#files.shape.lastIndex + 1;
+  }
+
+  /** Offset after the copied records. */
+  get nextOffset(): number {
+    return this.#files?.shape.nextOffset ?? 0;
+  }
+
+  /** Bytes of the copied frames. */
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  /** Bytes that were announced by `expect` and have not come yet. */
+  get leftBytes(): number {
+    return Math.max(0, this.#expectedBytes - this.#sizeBytes);
+  }
+
+  /** Opens what an earlier attempt has recorded, and discards what cannot be continued. */
+  async resume(): Promise<void> {
+    const { group, replicaEpoch } = this.#descriptor;
+    if (this.#parts.partial.get(group)?.replicaEpoch === replicaEpoch) {
+      await this.#changing(() => this.#open().catch(ignoreDamage));
+    }
+    // The directory of an empty copy may not be durable.
+    if (this.#sizeBytes === 0) await this.discard();
+  }
+
+  /** Discards what was copied, and begins an empty log at a source's origin. */
+  async begin(origin: LogOrigin): Promise<void> {
+    await this.discard();
+    const { settings } = this.#parts.store;
+    const end = { lastIndex: origin.firstIndex - 1, nextOffset: origin.firstOffset };
+    const checkpoint = { ...firstCheckpoint(this.#descriptor, 0), ...origin, ...end };
+    await this.#changing(async () => {
+      // The key comes first: a start refuses segments that no key accounts for.
+      await settings.keyValue.write([putCopy(checkpoint)], { sync: true });
+      this.#parts.partial.set(this.#descriptor.group, this.#descriptor);
+      await makeGroupDirectory(settings, this.#descriptor);
+      await settings.fileSystem.syncDirectory(`${settings.directory}/groups`);
+      await this.#open();
+    });
+  }
+
+  /** Announces how much is still to come. The room for it is checked now and at every commit. */
+  expect(leftBytes: number): Promise<void> {
+    this.#expectedBytes = this.#sizeBytes + leftBytes;
+    return this.#parts.checkRoom(this.#descriptor);
+  }
+
+  /**
+   * Receives an extent that begins at `nextIndex`. The sink rejects with CORRUPT_BATCH at an invalid
+   * frame. The frames before it are kept, and another extent may follow them.
+   */
+  receive(extent: Extent): ExtentSink {
+    const { segments, shape, writer } = present(this.#files, "files of a copy");
+    const stream = new FrameStream(shape.group, (sizeBytes) => Buffer.allocUnsafe(sizeBytes));
+    let beginsSegment = extent.position === SEGMENT_HEADER_BYTES;
+    return async (piece, syncBytes) => {
+      const { frames, error } = stream.push(piece);
+      const frameBytes = checkSequence(shape, frames);
+      beginsSegment ||= segments.list.at(-1)?.facts.isSealed ?? true;
+      const newSegment = beginsSegment ? extent : undefined;
+      await this.#changing(() => writer.append(frames, { syncBytes, newSegment }));
+      beginsSegment &&= frames.length === 0;
+      this.#sizeBytes += frameBytes;
+      if (error !== undefined) throw error;
+      if (writer.unrecordedBytes < this.#parts.store.settings.copyCommitBytes) return;
+      await this.#changing(() => writer.commit());
+      await this.#parts.checkRoom(this.#descriptor);
+    };
+  }
+
+  /** Makes the copy the group's log, durably. */
+  async adopt({ logStartOffset, membership, alongWith }: Adoption): Promise<void> {
+    const { segments, shape, writer } = present(this.#files, "files of a copy");
+    const checkpoint: GroupCheckpoint = {
+      ...firstCheckpoint(this.#descriptor, 0),
+      ...shape.bounds(),
+      ...(membership && { membership }),
+      logStartOffset: Math.min(Math.max(logStartOffset, shape.firstOffset), shape.nextOffset),
+      // No vote was ever given under this replica's identity.
+      hardState: { term: shape.runs.lastTerm, vote: 0, commit: shape.lastIndex },
+    };
+    await this.#changing(async () => {
+      await writer.commit();
+      await this.#release();
+      const facts = segments.list.map((segment) => segment.facts);
+      const noCopy = { type: "delete", key: copyKey(shape.group) } as const;
+      await this.#parts.table.adopt(checkpoint, facts, [...alongWith, noCopy]);
+      this.#parts.partial.delete(shape.group);
+    });
+  }
+
+  /** Removes the group's partial copy, of whichever replica epoch. */
+  discard(): Promise<void> {
+    const { store, partial } = this.#parts;
+    return this.#changing(async () => {
+      await this.#release();
+      this.#sizeBytes = 0;
+      const descriptor = partial.get(this.#descriptor.group);
+      if (descriptor === undefined) return;
+      await store.settings.keyValue.write(await finishDrop(store, { descriptor }), { sync: true });
+      partial.delete(descriptor.group);
+    });
+  }
+
+  /** Records what has come, for the next attempt, and closes the files. */
+  async close(): Promise<void> {
+    const writer = this.#files?.writer;
+    if (writer === undefined) return;
+    await this.#changing(async () => {
+      try {
+        if (!this.#hasFailed && writer.unrecordedBytes > 0) await writer.commit();
+      } finally {
+        await this.#release();
+      }
+    });
+  }
+
+  async #open(): Promise<void> {
+    const { store } = this.#parts;
+    const { keyValue } = store.settings;
+    const { group } = this.#descriptor;
+    const { checkpoint, facts } = await readCopy(keyValue, group);
+    const { entry } = await cutGroup(store, new GroupReplay(checkpoint).finish(), facts);
+    const { segments, log } = entry;
+    // The source decides where segments end.
+    log.segmentBytes = SEGMENT_BYTES_MAX;
+    log.segmentMs = undefined;
+    const shape = new LogShape(group, checkpoint);
+    const writer = new DirectWriter({
+      segments,
+      shape,
+      giveWay: () => this.#parts.giveWay(),
+      record: (place) => {
+        const changes = place.segments.map((each) => putSegment(group, each));
+        changes.push(putCopy({ ...checkpoint, ...place.bounds }));
+        return keyValue.write(changes, { sync: true });
+      },
+    });
+    this.#files = { segments, shape, writer };
+    this.#sizeBytes = log.sizeBytes - facts.length * SEGMENT_HEADER_BYTES;
+  }
+
+  async #release(): Promise<void> {
+    const files = this.#files;
+    this.#files = undefined;
+    try {
+      await files?.writer.settled();
+    } finally {
+      for (const segment of files?.segments.list ?? []) segment.close();
+    }
+  }
+
+  /** A disk that fails for a copy fails the store, as it does for any log. A full one does not. */
+  async #changing(work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      this.#hasFailed = true;
+      if (isDiskFull(error)) {
+        const message = `the disk filled up during the copy of group ${this.#descriptor.group}`;
+        throw new CodedError("STORAGE_FULL", `${message}; free some space`, { cause: error });
+      }
+      this.#parts.store.fail(error);
+      throw error;
+    }
+  }
+}
+
+function ignoreDamage(error: unknown): void {
+  if (!CodedError.is(error) || error.code !== "STORAGE_DAMAGED") throw error;
+}
+
+/** Throws CORRUPT_BATCH unless the frames continue the log; returns their size. */
+function checkSequence(shape: LogShape, frames: readonly Frame[]): number {
+  let { lastIndex, nextOffset } = shape;
+  let { lastTerm } = shape.runs;
+  let sizeBytes = 0;
+  for (const { index, baseOffset, term, span, byteLength } of frames) {
+    if (index !== lastIndex + 1 || baseOffset !== nextOffset || term < lastTerm) {
+      const message =
+        `copied frame ${index} (offset ${baseOffset}, term ${term}) of group ${shape.group} ` +
+        `does not follow frame ${lastIndex} (next offset ${nextOffset}, term ${lastTerm})`;
+      throw new CodedError("CORRUPT_BATCH", message);
+    }
+    lastIndex = index;
+    nextOffset += span;
+    lastTerm = term;
+    sizeBytes += byteLength;
+  }
+  return sizeBytes;
+}
