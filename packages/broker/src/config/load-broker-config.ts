@@ -155,6 +155,7 @@ function toBrokerConfig(values: SettingValues): BrokerConfig {
     repair: {
       afterMs: values["repair.after.ms"],
       movesMax: values["repair.concurrent.moves"],
+      bytesPerSecond: values["repair.bytes.per.second"],
       keepFilesMs: values["repair.keep.files.ms"],
       isBalancing: values["auto.replica.rebalance.enable"],
     },

@@ -3,6 +3,7 @@ import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
 import { forgetCoordinator } from "../coordinator/coordinator-replica.ts";
 import { GroupCoordinators } from "../coordinator/group-coordinators.ts";
+import { openCopies } from "../copy/open-copies.ts";
 import { FullDisks } from "../replicas/full-disks.ts";
 import { LeaderGossip } from "../replicas/leader-gossip.ts";
 import type { LedGroup } from "../replicas/led-groups.ts";
@@ -49,7 +50,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
       fullDisks.leaveNoMajority(replicas) ? "full" : pressureOf(storage.logs),
     featureLevel: () => view.image.featureLevel,
   });
-  const replicas = new ReplicaRegistry({
+  const replicas: ReplicaRegistry = new ReplicaRegistry({
     broker: brokerId,
     // The value comes from the directory's own meta file, which created it.
     directoryId: identity.directoryId as DirectoryId,
@@ -58,6 +59,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     logs: storage.logs,
     host: peers.raftHost,
     openers: { clients, coordinator: (place) => coordinator.openReplica(place) },
+    copier: openCopies(parts, { runningReplica: (group) => replicas.runningReplica(group) }),
     forgetState: ({ group, kind }) =>
       (kind === "coordinator" ? forgetCoordinator : forgetPartition)(keyValue, group),
     leaders,

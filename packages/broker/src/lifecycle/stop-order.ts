@@ -20,6 +20,7 @@ export const STOP_ORDER = [
   "raft host",
   // Before the parts that save state when they close: they would wait for space on a full disk.
   "ballast",
+  "copies",
   "replicas",
   "controller",
   "stored metadata",

@@ -44,6 +44,8 @@ export interface HostedReplica {
    * replica.
    */
   forgetBelow?(offset: number): void;
+  /** The stored state for a copy of the log that ends here; undefined until that is applied. */
+  snapshotAt?(end: { readonly index: number; readonly nextOffset: number }): Uint8Array | undefined;
   close(reason: "stop" | "deleted"): Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import type { GroupDescriptor } from "@stratalog/log-store";
 import { descriptorOf, nameOf, type WantedReplica } from "./replica-plan.ts";
 
 /** How far the copy for a new replica is. */
-interface CopyProgress {
+export interface CopyProgress {
   readonly copiedBytes: number;
   readonly totalBytes: number;
 }

@@ -50,12 +50,14 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       },
       maintain: () => replica.maintain(),
       forgetBelow: (offset) => replica.forgetBelow(offset),
+      snapshotAt: (end) => replica.snapshotAt(end),
       close: (reason) => replica.close(reason),
     };
   };
 }
 
-function snapshotKey(group: GroupNumber): string {
+/** Key of a partition's snapshot in the key-value store. */
+export function snapshotKey(group: GroupNumber): string {
   return `partition/${group}`;
 }
 

@@ -141,6 +141,21 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
     });
   }
 
+  /** Adds counts by label, like `addCounter`. */
+  addLabelledCounter<Label extends string>(source: LabelledSource<Label>): void {
+    const { name, help, labels, read } = source;
+    new Counter({
+      name: `stratalog_${name}_total`,
+      help,
+      labelNames: [...labels],
+      registers: [this.registry],
+      collect() {
+        this.reset();
+        for (const { labels: values, value } of read()) this.inc(values, value);
+      },
+    });
+  }
+
   answered(method: string, code: ErrorCode | "OK", durationMs: number): void {
     this.#calls.inc({ method, code });
     this.#callSeconds.observe({ method }, durationMs / 1_000);

@@ -13,6 +13,9 @@ export interface PartitionSnapshot {
   readonly producers: readonly (readonly [producerId: number, entry: ProducerEntry])[];
 }
 
+/** The last frame that a snapshot covers. */
+export type SnapshotEnd = Pick<PartitionSnapshot, "index" | "nextOffset">;
+
 const counter = shape.integer(0);
 
 const snapshotShape = shape.object({

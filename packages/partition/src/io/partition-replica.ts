@@ -1,4 +1,4 @@
-import { assert, type Clock, laterRelease, type Logger, unreadable } from "@stratalog/base";
+import { assert, type Clock, laterRelease, unreadable } from "@stratalog/base";
 import type {
   Frame,
   GroupListener,
@@ -8,7 +8,6 @@ import type {
 } from "@stratalog/raft-host";
 import {
   baseSequenceOf,
-  type Compression,
   producerEpochOf,
   producerIdOf,
   recordCountOf,
@@ -19,6 +18,7 @@ import {
   encodePartitionSnapshot,
   type PartitionSnapshot,
   reachesLog,
+  type SnapshotEnd,
 } from "../core/partition-snapshot.ts";
 import { ProducerTable } from "../core/producer-table.ts";
 import {
@@ -40,31 +40,12 @@ import type {
   PartitionReadRequest,
   RecordDeletion,
 } from "../ports/partition-service.ts";
-import type { ReplicaLog } from "../ports/replica-log.ts";
-import { Appender, identityOf, type StoragePressure } from "./appender.ts";
-import type { Deadlines } from "./deadlines.ts";
+import { Appender, identityOf } from "./appender.ts";
 import { LogStart } from "./log-start.ts";
 import { Reader } from "./reader.ts";
+import type { PartitionReplicaOptions } from "./replica-options.ts";
 import { ReplicaProgress } from "./replica-progress.ts";
-import { SnapshotKeeper, type SnapshotPlace } from "./snapshot-keeper.ts";
-
-export interface PartitionReplicaOptions {
-  readonly topic: string;
-  readonly partition: number;
-  readonly log: ReplicaLog;
-  readonly clock: Clock;
-  /** May be shared by all replicas of a broker. */
-  readonly deadlines: Deadlines;
-  readonly logger: Logger;
-  readonly config: PartitionConfig;
-  readonly limits?: Partial<PartitionLimits>;
-  /** Stores snapshots of the derived state. Without it a restart replays the whole log. */
-  readonly snapshots?: SnapshotPlace;
-  /** Called before each append. Producers are refused unless it returns "none". Default: "none". */
-  readonly pressure?: () => StoragePressure;
-  /** Codecs in which producers may send now. Called before each append. Default: all. */
-  readonly compressions?: () => readonly Compression[];
-}
+import { SnapshotKeeper } from "./snapshot-keeper.ts";
 
 /**
  * One replica of one partition. It turns the committed entries of its Raft group into offsets,
@@ -277,8 +258,19 @@ export class PartitionReplica implements PartitionService, GroupListener {
   }
 
   describeLogStart(nextOffset: number): Uint8Array {
+    return this.#encodeSnapshotAt({ index: this.#state.appliedIndex, nextOffset });
+  }
+
+  /** The snapshot for a copy of this log; undefined until the copy's last frame is applied here. */
+  snapshotAt(end: SnapshotEnd): Uint8Array | undefined {
+    return end.index > this.#state.appliedIndex ? undefined : this.#encodeSnapshotAt(end);
+  }
+
+  /** Batches that later ones have pushed out are missing; the receiver would forget them too. */
+  #encodeSnapshotAt({ index, nextOffset }: SnapshotEnd): Uint8Array {
+    const { logStartOffset } = this;
     const producers = this.#producers.entriesBelow(nextOffset);
-    return encodePartitionSnapshot({ ...this.#snapshot(), nextOffset, producers });
+    return encodePartitionSnapshot({ index, nextOffset, logStartOffset, producers });
   }
 
   /**

@@ -1,0 +1,191 @@
+import { type BrokerId, CodedError, encodeUtf8, type Logger } from "@stratalog/base";
+import type { Extent, LogCopy } from "@stratalog/log-store";
+import type { CopyProgress } from "../replicas/incoming-copies.ts";
+import { snapshotKey } from "../replicas/open-partition.ts";
+import { OFFER, type SourceOffer, STATE } from "./copy-calls.ts";
+import type { CopyPacer } from "./copy-pacer.ts";
+import { worstLoad } from "./load-watch.ts";
+import { SourceClient, type SourceClientOptions } from "./source-client.ts";
+
+/** Raft brings the rest once it is below this, or below what the partition gets in `REST_SECONDS`. */
+const REST_BYTES = 1024 * 1024;
+const REST_SECONDS = 0.5;
+/**
+ * Rounds without progress after which a source is given up. The offer of the second one makes a
+ * source check the frame that arrived invalid.
+ */
+const FAILURES_MAX = 2;
+
+export interface CopyAttemptOptions extends SourceClientOptions {
+  readonly copy: LogCopy;
+  readonly pacer: CopyPacer;
+  readonly logger: Logger;
+  sources(): readonly BrokerId[];
+  onProgress(progress: CopyProgress): void;
+  onReceived(sizeBytes: number): void;
+}
+
+interface Offer extends SourceOffer {
+  readonly source: BrokerId;
+}
+
+/**
+ * One attempt to fill a log from other brokers, in rounds. A round asks every source what it has
+ * beyond the copy, and pulls that from one of them. Sources keep no state, so each round may take
+ * another one. Created by `ReplicaCopies`.
+ */
+export class CopyAttempt {
+  readonly #options: CopyAttemptOptions;
+  readonly #client: SourceClient;
+  readonly #failures = new Map<BrokerId, number>();
+  #lastError: CodedError | undefined;
+
+  constructor(options: CopyAttemptOptions) {
+    this.#options = options;
+    this.#client = new SourceClient(options);
+  }
+
+  /** Resolves once the copy is a log, or is discarded because too little was there. */
+  async run(): Promise<void> {
+    let offers = await this.#askForOffers();
+    this.#client.load = worstLoad(offers.map(({ load }) => load));
+    const unfollow = this.#options.pacer.follow(this.#client);
+    try {
+      while (await this.#round(offers)) offers = await this.#askForOffers();
+      if (this.#options.copy.sizeBytes === 0) await this.#options.copy.discard();
+      else await this.#adopt(offers);
+    } finally {
+      unfollow();
+    }
+  }
+
+  /** The offers of all sources that answer. The leader is last, because it serves the clients. */
+  async #askForOffers(): Promise<readonly Offer[]> {
+    const fromIndex = this.#options.copy.nextIndex;
+    const ask = async (source: BrokerId): Promise<readonly Offer[]> => {
+      if ((this.#failures.get(source) ?? 0) >= FAILURES_MAX) return [];
+      try {
+        return [{ source, ...(await this.#client.ask(source, OFFER, { fromIndex })) }];
+      } catch (error) {
+        this.#blame(source, error, FAILURES_MAX);
+        return [];
+      }
+    };
+    const offers = (await Promise.all(this.#options.sources().map(ask))).flat();
+    if (offers.length === 0) throw this.#noSource();
+    return offers.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader));
+  }
+
+  /** Returns false when the rest is left to Raft. */
+  async #round(offers: readonly Offer[]): Promise<boolean> {
+    const { copy } = this.#options;
+    const trimmed = offers.reduce((a, b) => (b.origin.firstIndex > a.origin.firstIndex ? b : a));
+    // The log start is replicated: what one source has removed is of no use to any replica.
+    const isPassed = trimmed.origin.firstIndex > copy.nextIndex;
+    if (isPassed) await copy.discard();
+    const offer = offers.find((each) => this.#isWorthCopying(each));
+    if (offer === undefined) return false;
+    await copy.expect((isPassed ? trimmed : offer).leftBytes);
+    this.#report();
+    if (isPassed) await copy.begin(trimmed.origin);
+    else await this.#pullOrBlame(offer);
+    return true;
+  }
+
+  #isWorthCopying({ extents, leftBytes }: Offer): boolean {
+    // Replayed segments would be new, and retention would keep their records for a second term.
+    if (this.#options.copy.sizeBytes === 0 && extents.length > 1) return true;
+    return leftBytes >= Math.max(REST_BYTES, this.#client.growthBytesPerSecond * REST_SECONDS);
+  }
+
+  async #pullOrBlame({ source, extents }: Offer): Promise<void> {
+    const { copy, logger } = this.#options;
+    const { nextIndex } = copy;
+    try {
+      await this.#pull(source, extents);
+      if (copy.nextIndex > nextIndex) return;
+      throw new CodedError("CORRUPT_BATCH", `broker ${source} offered no whole frame`);
+    } catch (error) {
+      const earlier = copy.nextIndex > nextIndex ? 0 : (this.#failures.get(source) ?? 0);
+      const problem = this.#blame(source, error, earlier + 1).message;
+      logger.warn({ source, problem }, "a copy was interrupted; its sources are asked again");
+    }
+  }
+
+  /** Asks for several pieces ahead and writes them in order. No write outlives the call. */
+  async #pull(source: BrokerId, extents: readonly Extent[]): Promise<void> {
+    const { copy, pacer, signal } = this.#options;
+    const window: Promise<void>[] = [];
+    let written = Promise.resolve();
+    try {
+      for (const extent of extents) {
+        const sink = copy.receive(extent);
+        for (let { position } = extent; position < extent.endPosition; ) {
+          while (window.length >= pacer.windowPieces) await window.shift();
+          const sizeBytes = await pacer.nextPiece(extent.endPosition - position, signal);
+          const range = {
+            baseIndex: extent.baseIndex,
+            position,
+            endPosition: position + sizeBytes,
+          };
+          const piece = awaitedLater(this.#client.read(source, range));
+          written = written.then(async () => {
+            await sink(await piece, pacer.budget.syncBytes);
+            this.#options.onReceived(sizeBytes);
+            this.#report();
+          });
+          window.push(awaitedLater(written));
+          position = range.endPosition;
+        }
+      }
+    } finally {
+      await written;
+    }
+  }
+
+  /** Gets the state at the end of the copy from a source that has come as far. */
+  async #adopt(offers: readonly Offer[]): Promise<void> {
+    const { copy, group, logger } = this.#options;
+    const end = { index: copy.nextIndex - 1, nextOffset: copy.nextOffset };
+    for (const { source } of offers.toReversed()) {
+      const state = await this.#client
+        .ask(source, STATE, end)
+        .catch((error: unknown) => void this.#blame(source, error, FAILURES_MAX));
+      if (state === undefined) continue;
+      const value = encodeUtf8(state.snapshot);
+      await copy.adopt({ ...state, alongWith: [{ type: "put", key: snapshotKey(group), value }] });
+      this.#options.onProgress({ copiedBytes: copy.sizeBytes, totalBytes: copy.sizeBytes });
+      logger.info({ ...end, sizeBytes: copy.sizeBytes }, "copied a replica's segments");
+      return;
+    }
+    throw this.#noSource();
+  }
+
+  #report(): void {
+    const { sizeBytes, leftBytes } = this.#options.copy;
+    this.#options.onProgress({ copiedBytes: sizeBytes, totalBytes: sizeBytes + leftBytes });
+  }
+
+  /** Notes the failure of a source. Throws when another source would not help. */
+  #blame(source: BrokerId, error: unknown, failures: number): CodedError {
+    const { signal, copy } = this.#options;
+    signal.throwIfAborted();
+    if (!CodedError.is(error) || error.code === "STORAGE_FULL" || copy.hasFailed) throw error;
+    this.#failures.set(source, failures);
+    this.#lastError = error;
+    return error;
+  }
+
+  #noSource(): CodedError {
+    const cause = this.#lastError;
+    const why = cause?.message ?? "no other broker has a replica";
+    const message = `no source for the copy of group ${this.#options.group}: ${why}`;
+    return new CodedError("BROKER_NOT_AVAILABLE", message, { cause });
+  }
+}
+
+/** Keeps a rejection from counting as unhandled while earlier pieces are still being written. */
+function awaitedLater<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => {});
+  return promise;
+}

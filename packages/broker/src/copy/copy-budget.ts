@@ -1,0 +1,101 @@
+import { PIECE_BYTES_MAX } from "./copy-calls.ts";
+import type { Load } from "./load-watch.ts";
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+/** Every copy gets this much, and twice what its partition grows by, so that it ends. */
+const FLOOR_BYTES_PER_SECOND = MIB;
+const FLOOR_GROWTH_FACTOR = 2;
+/** Beside producers copies get this share of the limit, but a low limit is not lowered further. */
+const BUSY_SHARE = 1 / 64;
+const BUSY_BYTES_PER_SECOND_MIN = 32 * MIB;
+/** Intervals in which the rate grows back beside producers. */
+const RECOVERY_INTERVALS = 20;
+/** Beside producers a piece and its sync must be short against their own sync. */
+const BUSY_PIECE_BYTES = 256 * KIB;
+const IDLE_SYNC_BYTES = 8 * MIB;
+/** At a low rate pieces shrink, so that a change of the rate takes effect soon. */
+const PIECES_PER_SECOND_MIN = 10;
+/** Unused time that may be made up for. Timers are late by about this much. */
+const BUSY_BURST_MS = 2;
+const IDLE_BURST_MS = 50;
+
+/** What holds copies back. */
+export type Throttle = "producers" | "disk" | "loop" | "limit";
+
+/**
+ * The rate that the incoming copies of one broker share. It is halved while producers suffer, here
+ * or at a source, and grows back slowly. It has no clock and does no I/O. Created by `CopyPacer`.
+ */
+export class CopyBudget {
+  /** Time that copies have waited, by its cause. */
+  readonly throttledMs: Record<Throttle, number> = { producers: 0, disk: 0, loop: 0, limit: 0 };
+  readonly #limit: number;
+  readonly #busyLimit: number;
+  #rate: number;
+  #floor = FLOOR_BYTES_PER_SECOND;
+  #isIdle = false;
+  #cause: Throttle = "producers";
+  /** When the bytes that were granted so far are paid for. */
+  #paidMs = Number.NEGATIVE_INFINITY;
+  #countedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(limitBytesPerSecond: number) {
+    this.#limit = limitBytesPerSecond;
+    const share = Math.max(BUSY_BYTES_PER_SECOND_MIN, this.#limit * BUSY_SHARE);
+    this.#busyLimit = Math.min(this.#limit, share);
+    this.#rate = this.#busyLimit;
+  }
+
+  /** Whether no records arrive, here or at a source. */
+  get isIdle(): boolean {
+    return this.#isIdle;
+  }
+
+  get bytesPerSecond(): number {
+    return Math.min(this.#limit, Math.max(this.#rate, this.#floor));
+  }
+
+  /** Size of the next piece to ask for. */
+  get pieceBytes(): number {
+    const largest = this.#isIdle ? PIECE_BYTES_MAX : BUSY_PIECE_BYTES;
+    return Math.min(largest, Math.ceil(this.bytesPerSecond / PIECES_PER_SECOND_MIN));
+  }
+
+  /** Copied bytes after which a sync begins. */
+  get syncBytes(): number {
+    return this.#isIdle ? IDLE_SYNC_BYTES : BUSY_PIECE_BYTES;
+  }
+
+  /** Takes the worst load of an interval, and how fast each partition grows that is being copied. */
+  adjust(load: Load, growthsBytesPerSecond: readonly number[]): void {
+    // Copies share the rate evenly, so each needs the floor of the partition that grows fastest.
+    const growth = Math.max(0, ...growthsBytesPerSecond);
+    const copies = Math.max(1, growthsBytesPerSecond.length);
+    this.#floor = copies * (FLOOR_BYTES_PER_SECOND + FLOOR_GROWTH_FACTOR * growth);
+    this.#isIdle = load === "idle";
+    if (load === "idle") {
+      this.#rate = this.#limit;
+    } else if (load === "busy") {
+      this.#rate = Math.min(this.#busyLimit, this.#rate + this.#busyLimit / RECOVERY_INTERVALS);
+      if (this.#rate === this.#busyLimit) this.#cause = "producers";
+    } else {
+      this.#rate = Math.min(this.#busyLimit, this.#rate) / 2;
+      this.#cause = load;
+    }
+  }
+
+  /** Grants bytes; returns how long to wait before asking for them. */
+  take(sizeBytes: number, nowMs: number): number {
+    const { bytesPerSecond } = this;
+    const startMs = Math.max(this.#paidMs, nowMs - (this.#isIdle ? IDLE_BURST_MS : BUSY_BURST_MS));
+    this.#paidMs = startMs + (sizeBytes / bytesPerSecond) * 1_000;
+    if (startMs <= nowMs) return 0;
+    // Time in which several copies wait counts once.
+    const cause = bytesPerSecond === this.#limit ? "limit" : this.#cause;
+    this.throttledMs[cause] += startMs - Math.max(nowMs, this.#countedMs);
+    this.#countedMs = startMs;
+    return startMs - nowMs;
+  }
+}

@@ -1,0 +1,69 @@
+import { sleep, type Time, type Timer } from "@stratalog/base";
+import { CopyBudget } from "./copy-budget.ts";
+import { type Load, LOAD_INTERVAL_MS, worstLoad } from "./load-watch.ts";
+
+/** Pieces that all incoming copies together have asked for and not yet written. */
+const WINDOW_PIECES = 8;
+
+/** What one copy knows of its source. */
+export interface SourceLoad {
+  readonly load: Load;
+  readonly growthBytesPerSecond: number;
+  /** Asks the source again, without waiting for the answer. */
+  refresh(): void;
+}
+
+/**
+ * Runs the budget of a broker's incoming copies: feeds it the loads, and lets copies wait for it.
+ * Created by `ReplicaCopies`.
+ */
+export class CopyPacer {
+  readonly budget: CopyBudget;
+  readonly #time: Time;
+  readonly #ownLoad: () => Load;
+  readonly #sources = new Set<SourceLoad>();
+  #timer: Timer | undefined;
+
+  constructor(options: {
+    readonly time: Time;
+    readonly limitBytesPerSecond: number;
+    readonly ownLoad: () => Load;
+  }) {
+    this.budget = new CopyBudget(options.limitBytesPerSecond);
+    this.#time = options.time;
+    this.#ownLoad = options.ownLoad;
+  }
+
+  /** Pieces that one copy may have under way. */
+  get windowPieces(): number {
+    return Math.ceil(WINDOW_PIECES / this.#sources.size);
+  }
+
+  /** Counts a copy's source until the returned function is called. */
+  follow(source: SourceLoad): () => void {
+    this.#sources.add(source);
+    if (this.#sources.size === 1 || (this.budget.isIdle && source.load !== "idle")) this.#adjust();
+    return () => {
+      this.#sources.delete(source);
+      if (this.#sources.size === 0) this.#timer?.cancel();
+    };
+  }
+
+  /** Waits until the budget allows a piece of at most `leftBytes`; resolves with its size. */
+  async nextPiece(leftBytes: number, signal: AbortSignal): Promise<number> {
+    const sizeBytes = Math.min(leftBytes, this.budget.pieceBytes);
+    const waitMs = this.budget.take(sizeBytes, this.#time.clock.monotonicMs());
+    if (waitMs > 0) await sleep(this.#time.timers, waitMs, signal);
+    return sizeBytes;
+  }
+
+  #adjust(): void {
+    const sources = [...this.#sources];
+    const load = worstLoad([this.#ownLoad(), ...sources.map((source) => source.load)]);
+    const growths = sources.map((source) => source.growthBytesPerSecond);
+    this.budget.adjust(load, growths);
+    for (const source of sources) source.refresh();
+    this.#timer?.cancel();
+    this.#timer = this.#time.timers.after(LOAD_INTERVAL_MS, () => this.#adjust());
+  }
+}

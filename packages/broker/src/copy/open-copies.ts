@@ -1,0 +1,59 @@
+import type { BrokerId } from "@stratalog/base";
+import { brokersOf, type MetadataImage, placedReplicas } from "@stratalog/metadata";
+import type { JoinedParts } from "../lifecycle/broker-parts.ts";
+import type { LogCopier } from "../replicas/incoming-copies.ts";
+import { descriptorOf, type WantedReplica } from "../replicas/replica-plan.ts";
+import { ReplicaCopies } from "./replica-copies.ts";
+import type { CopySources } from "./serve-copies.ts";
+
+/** Creates a broker's copies with their metrics, and serves the copies of other brokers. */
+export function openCopies(
+  parts: JoinedParts,
+  replicas: Pick<CopySources, "runningReplica">,
+): LogCopier {
+  const { environment, config, storage, peers, controller, metrics, stops } = parts;
+  const copies = new ReplicaCopies({
+    calls: peers.hub.calls,
+    logs: storage.logs,
+    time: environment.steadyTime,
+    logger: environment.logger.child({ part: "copy" }),
+    limitBytesPerSecond: config.repair.bytesPerSecond,
+    isMember: (broker) => controller.node.view.image.brokers.has(broker),
+    runningReplica: (group) => replicas.runningReplica(group),
+  });
+  stops.add("copies", () => copies.stop());
+  metrics.addLabelledCounter({
+    name: "repair_bytes",
+    help: "Bytes of segments copied for new replicas: in to this broker, out from it.",
+    labels: ["direction"],
+    read: () =>
+      Object.entries(copies.bytes).map(([direction, value]) => ({ labels: { direction }, value })),
+  });
+  metrics.addLabelledCounter({
+    name: "repair_throttled_seconds",
+    help: "Time that incoming copies waited for their budget, by producers, disk, loop or limit.",
+    labels: ["by"],
+    read: () =>
+      Object.entries(copies.throttledMs).map(([by, ms]) => ({ labels: { by }, value: ms / 1_000 })),
+  });
+  return {
+    copy: (replica, options) => {
+      const sources = (): readonly BrokerId[] => sourcesOf(controller.node.view.image, replica);
+      return copies.copy({ ...options, descriptor: descriptorOf(replica), sources });
+    },
+    discardExcept: (isWanted) => copies.discardExcept(isWanted),
+  };
+}
+
+/** The other brokers with a replica of the partition, those of the same rack first. */
+function sourcesOf(
+  image: MetadataImage,
+  { topic, partition, self }: WantedReplica,
+): readonly BrokerId[] {
+  const current = image.topics.get(topic.topicId)?.partitions[partition.partition] ?? partition;
+  const others = new Set(brokersOf(placedReplicas(current)));
+  others.delete(self.brokerId);
+  const rack = image.brokers.get(self.brokerId)?.rack;
+  const distance = (broker: BrokerId): number => (image.brokers.get(broker)?.rack === rack ? 0 : 1);
+  return [...others].toSorted((a, b) => distance(a) - distance(b));
+}

@@ -1,0 +1,146 @@
+import { setMaxListeners } from "node:events";
+import {
+  type BrokerId,
+  CodedError,
+  type GroupNumber,
+  type Logger,
+  type Time,
+} from "@stratalog/base";
+import type { GroupDescriptor } from "@stratalog/log-store";
+import type { CopyProgress } from "../replicas/incoming-copies.ts";
+import type { Throttle } from "./copy-budget.ts";
+import { CopyPacer } from "./copy-pacer.ts";
+import { CopyAttempt } from "./copy-attempt.ts";
+import { LoadWatch } from "./load-watch.ts";
+import { type CopySources, serveCopies } from "./serve-copies.ts";
+
+export interface ReplicaCopiesOptions extends CopySources {
+  readonly time: Time;
+  readonly logger: Logger;
+  /** Upper bound of all incoming copies together. */
+  readonly limitBytesPerSecond: number;
+}
+
+/** A replica of a clients' topic that has no log on this broker yet. */
+export interface CopyRequest {
+  readonly descriptor: GroupDescriptor;
+  /** Brokers with a replica, best first. Called before each round. */
+  readonly sources: () => readonly BrokerId[];
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: CopyProgress) => void;
+}
+
+interface Attempt {
+  readonly descriptor: GroupDescriptor;
+  readonly abort: () => void;
+  readonly ended: Promise<unknown>;
+}
+
+/** Copies replicas to this broker, and serves the copies of others. Created by `openCopies`. */
+export class ReplicaCopies {
+  /** Bytes of segments that were received and sent. */
+  readonly bytes = { in: 0, out: 0 };
+  readonly #options: ReplicaCopiesOptions;
+  readonly #watch: LoadWatch;
+  readonly #pacer: CopyPacer;
+  readonly #attempts = new Set<Attempt>();
+  #isStopped = false;
+
+  constructor(options: ReplicaCopiesOptions) {
+    this.#options = options;
+    this.#watch = new LoadWatch(options.time, () => options.logs.stats());
+    this.#pacer = new CopyPacer({ ...options, ownLoad: () => this.#watch.load() });
+    const runningReplica: CopySources["runningReplica"] = (group) =>
+      this.#isStopped ? undefined : options.runningReplica(group);
+    const onSent = (sizeBytes: number): void => {
+      this.bytes.out += sizeBytes;
+    };
+    serveCopies({ ...options, runningReplica }, { load: () => this.#watch.load(), onSent });
+  }
+
+  /** Time that incoming copies have waited for their budget. */
+  get throttledMs(): Readonly<Record<Throttle, number>> {
+    return this.#pacer.budget.throttledMs;
+  }
+
+  /**
+   * Resolves once the replica's log exists durably and lacks only a little, or without a log when
+   * too little was there to copy. Rejects with ABORTED, STORAGE_FULL, or BROKER_NOT_AVAILABLE when
+   * every source has failed. The next call resumes.
+   */
+  async copy(request: CopyRequest): Promise<void> {
+    const { descriptor, signal } = request;
+    const control = new AbortController();
+    // Every call under way listens.
+    setMaxListeners(0, control.signal);
+    const abort = (): void =>
+      control.abort(new CodedError("ABORTED", `the copy of group ${descriptor.group} was stopped`));
+    if (signal.aborted || this.#isStopped) abort();
+    control.signal.throwIfAborted();
+    signal.addEventListener("abort", abort);
+    const copying = this.#fill({ ...request, signal: control.signal });
+    const attempt = { descriptor, abort, ended: Promise.allSettled([copying]) };
+    this.#attempts.add(attempt);
+    try {
+      await copying;
+    } finally {
+      this.#attempts.delete(attempt);
+      signal.removeEventListener("abort", abort);
+      // Ends the calls that are still under way.
+      abort();
+    }
+  }
+
+  /** Stops the copies that are not wanted any more, and removes what they have written. */
+  async discardExcept(
+    isWanted: (group: GroupNumber, replicaEpoch: number) => boolean,
+  ): Promise<void> {
+    const { copies } = this.#options.logs;
+    const isStray = (each: GroupDescriptor): boolean => !isWanted(each.group, each.replicaEpoch);
+    await this.#abort(isStray);
+    for (const descriptor of copies.list().filter(isStray)) {
+      // The copy of a later replica of the group removes it, and would hold this call up.
+      const attempts = [...this.#attempts];
+      if (attempts.some((attempt) => attempt.descriptor.group === descriptor.group)) continue;
+      await copies.discard(descriptor);
+    }
+  }
+
+  /** Stops all copies. What they have written stays for the next start. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#abort(() => true);
+    this.#watch.stop();
+  }
+
+  async #abort(isChosen: (descriptor: GroupDescriptor) => boolean): Promise<void> {
+    const chosen = [...this.#attempts].filter(({ descriptor }) => isChosen(descriptor));
+    for (const { abort } of chosen) abort();
+    await Promise.all(chosen.map(({ ended }) => ended));
+  }
+
+  async #fill(request: CopyRequest): Promise<void> {
+    const { logs, calls, time, logger } = this.#options;
+    const { descriptor } = request;
+    const { group, topic, partition, replicaEpoch } = descriptor;
+    if (logs.group(group)?.descriptor.replicaEpoch === replicaEpoch) return;
+    const parts = {
+      ...request,
+      group,
+      calls,
+      clock: time.clock,
+      pacer: this.#pacer,
+      logger: logger.child({ topic, partition }),
+      onReceived: (sizeBytes: number) => {
+        this.bytes.in += sizeBytes;
+      },
+    };
+    try {
+      await logs.copies.fill(descriptor, (copy) => new CopyAttempt({ ...parts, copy }).run());
+    } catch (error) {
+      // Producers that are refused need the space more than a copy that cannot end.
+      if (logs.stats().isDiskFull) await logs.copies.discard(descriptor);
+      throw error;
+    }
+  }
+}

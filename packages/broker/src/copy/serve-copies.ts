@@ -1,0 +1,90 @@
+import {
+  type BrokerId,
+  CodedError,
+  decodeUtf8,
+  encodeJson,
+  type GroupNumber,
+} from "@stratalog/base";
+import type { LogStore } from "@stratalog/log-store";
+import type { PeerHub, RaftGroup } from "@stratalog/raft-host";
+import type { HostedReplica } from "../replicas/hosting.ts";
+import {
+  type CopyCall,
+  decodeBody,
+  LOAD,
+  OFFER,
+  PIECE_BYTES_MAX,
+  READ,
+  STATE,
+} from "./copy-calls.ts";
+import type { Load } from "./load-watch.ts";
+
+/** What a copy needs of a replica that runs here. */
+interface SourceReplica {
+  readonly replica: Pick<HostedReplica, "snapshotAt">;
+  readonly group: Pick<RaftGroup, "role">;
+}
+
+/** What a broker serves copies from. */
+export interface CopySources {
+  readonly calls: Pick<PeerHub["calls"], "call" | "handle">;
+  readonly logs: LogStore;
+  /** Whether a broker is registered. The peer port also answers brokers that only want to join. */
+  isMember(broker: BrokerId): boolean;
+  runningReplica(group: GroupNumber): SourceReplica | undefined;
+}
+
+/** Answers the calls of brokers that copy replicas from this one. Called by `ReplicaCopies`. */
+export function serveCopies(
+  sources: CopySources,
+  hooks: { load(): Load; onSent(sizeBytes: number): void },
+): void {
+  const serve = <Request extends { readonly group: GroupNumber }, Answer>(
+    call: CopyCall<Request, Answer>,
+    answer: (
+      request: Request,
+      source: ReturnType<typeof find>,
+    ) => NoInfer<Answer> | Promise<NoInfer<Answer>>,
+  ): void =>
+    sources.calls.handle(call.method, async (from, body) => {
+      const request = decodeBody(call.method, body, call.request);
+      return encodeJson(await answer(request, find(sources, from, request.group)));
+    });
+  serve(OFFER, async ({ fromIndex }, { log, isLeader }) => {
+    return { ...(await log.copySource.offer(fromIndex)), isLeader, load: hooks.load() };
+  });
+  serve(LOAD, (_, { log }) => ({ load: hooks.load(), sizeBytes: log.sizeBytes }));
+  serve(STATE, ({ group, ...end }, { log, replica }) => {
+    const snapshot = replica.snapshotAt?.(end);
+    if (snapshot === undefined) {
+      const message = `this replica of group ${group} has not applied index ${end.index} yet`;
+      throw new CodedError("OFFSET_NOT_AVAILABLE", message);
+    }
+    const { logStartOffset, membership } = log;
+    return { logStartOffset, snapshot: decodeUtf8(snapshot), ...(membership && { membership }) };
+  });
+  const read = async (from: BrokerId, body: Uint8Array): Promise<Uint8Array> => {
+    const { group, ...range } = decodeBody(READ.method, body, READ.request);
+    const sizeBytes = range.endPosition - range.position;
+    if (sizeBytes < 1 || sizeBytes > PIECE_BYTES_MAX) {
+      const message = `a piece has 1 to ${PIECE_BYTES_MAX} bytes, not ${sizeBytes}`;
+      throw new CodedError("INVALID_REQUEST", message);
+    }
+    const piece = await find(sources, from, group).log.copySource.read(range);
+    hooks.onSent(sizeBytes);
+    return piece;
+  };
+  sources.calls.handle(READ.method, read, { lane: "copy" });
+}
+
+function find(sources: CopySources, from: BrokerId, group: GroupNumber) {
+  if (!sources.isMember(from)) {
+    throw new CodedError("BROKER_NOT_AVAILABLE", `broker ${from} is not registered (yet)`);
+  }
+  const running = sources.runningReplica(group);
+  const log = sources.logs.group(group);
+  if (running === undefined || log?.descriptor.kind !== "partition") {
+    throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", `no replica of group ${group} runs here`);
+  }
+  return { log, replica: running.replica, isLeader: running.group.role === "leader" };
+}

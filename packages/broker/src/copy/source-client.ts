@@ -1,0 +1,95 @@
+import {
+  type BrokerId,
+  type Clock,
+  CodedError,
+  encodeJson,
+  type GroupNumber,
+} from "@stratalog/base";
+import type { SegmentRange } from "@stratalog/log-store";
+import type { PeerHub } from "@stratalog/raft-host";
+import { type CopyCall, decodeBody, LOAD, READ } from "./copy-calls.ts";
+import type { SourceLoad } from "./copy-pacer.ts";
+import type { Load } from "./load-watch.ts";
+
+/** An offer may have to read a segment's index. */
+const ASK_TIMEOUT_MS = 5_000;
+/** Enough for a whole window of pieces on a line of 5 Mbit/s. */
+const READ_TIMEOUT_MS = 15_000;
+/** The growth of a partition is its mean over about this long. */
+const GROWTH_MS = 1_000;
+
+export interface SourceClientOptions {
+  readonly calls: Pick<PeerHub["calls"], "call">;
+  readonly clock: Clock;
+  readonly group: GroupNumber;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Calls the sources of one copy, and follows the load of the one that was read last. Created by
+ * `CopyAttempt`.
+ */
+export class SourceClient implements SourceLoad {
+  load: Load = "busy";
+  growthBytesPerSecond = 0;
+  readonly #options: SourceClientOptions;
+  #current: BrokerId | undefined;
+  #isRefreshing = false;
+  #last:
+    | { readonly source: BrokerId; readonly sizeBytes: number; readonly atMs: number }
+    | undefined;
+
+  constructor(options: SourceClientOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with a CodedError. */
+  async ask<Request, Answer>(
+    source: BrokerId,
+    { method, answer }: CopyCall<Request, Answer>,
+    request: Omit<Request, "group">,
+  ): Promise<Answer> {
+    const { calls, group, signal } = this.#options;
+    const options = { timeoutMs: ASK_TIMEOUT_MS, signal };
+    const body = await calls.call(source, method, encodeJson({ group, ...request }), options);
+    return decodeBody(method, body, answer);
+  }
+
+  /** Rejects with a CodedError. */
+  async read(source: BrokerId, range: SegmentRange): Promise<Uint8Array> {
+    const { calls, group, signal } = this.#options;
+    this.#current = source;
+    const options = { timeoutMs: READ_TIMEOUT_MS, signal };
+    const piece = await calls.call(source, READ.method, encodeJson({ group, ...range }), options);
+    if (piece.length === range.endPosition - range.position) return piece;
+    throw new CodedError("CORRUPT_BATCH", `broker ${source} sent a piece of another size`);
+  }
+
+  refresh(): void {
+    const source = this.#current;
+    if (source === undefined || this.#isRefreshing) return;
+    this.#isRefreshing = true;
+    void this.ask(source, LOAD, {})
+      .then(({ load, sizeBytes }) => {
+        this.load = load;
+        this.#measureGrowth(source, sizeBytes);
+      })
+      // The reads fail as well, and the copy turns to another source.
+      .catch(() => {})
+      .finally(() => {
+        this.#isRefreshing = false;
+      });
+  }
+
+  #measureGrowth(source: BrokerId, sizeBytes: number): void {
+    const last = this.#last;
+    const atMs = this.#options.clock.monotonicMs();
+    this.#last = { source, sizeBytes, atMs };
+    // An interval in which retention made the log smaller tells nothing.
+    if (last?.source !== source || sizeBytes < last.sizeBytes || atMs === last.atMs) return;
+    const elapsedMs = atMs - last.atMs;
+    const growth = ((sizeBytes - last.sizeBytes) / elapsedMs) * 1_000;
+    const weight = Math.min(1, elapsedMs / GROWTH_MS);
+    this.growthBytesPerSecond += (growth - this.growthBytesPerSecond) * weight;
+  }
+}

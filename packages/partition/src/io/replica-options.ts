@@ -1,0 +1,25 @@
+import type { Clock, Logger } from "@stratalog/base";
+import type { Compression } from "@stratalog/record-batch";
+import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
+import type { ReplicaLog } from "../ports/replica-log.ts";
+import type { StoragePressure } from "./appender.ts";
+import type { Deadlines } from "./deadlines.ts";
+import type { SnapshotPlace } from "./snapshot-keeper.ts";
+
+export interface PartitionReplicaOptions {
+  readonly topic: string;
+  readonly partition: number;
+  readonly log: ReplicaLog;
+  readonly clock: Clock;
+  /** May be shared by all replicas of a broker. */
+  readonly deadlines: Deadlines;
+  readonly logger: Logger;
+  readonly config: PartitionConfig;
+  readonly limits?: Partial<PartitionLimits>;
+  /** Stores snapshots of the derived state. Without it a restart replays the whole log. */
+  readonly snapshots?: SnapshotPlace;
+  /** Called before each append. Producers are refused unless it returns "none". Default: "none". */
+  readonly pressure?: () => StoragePressure;
+  /** Codecs in which producers may send now. Called before each append. Default: all. */
+  readonly compressions?: () => readonly Compression[];
+}
