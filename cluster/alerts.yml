@@ -20,6 +20,19 @@ groups:
         annotations:
           summary: damaged replicas
           description: "{{ $labels.instance }} keeps {{ $value }} damaged replicas closed."
+      - alert: StratalogReplicasMissing
+        # Only the controller counts, and the time must go on when another broker becomes it.
+        expr: max by (job) (max_over_time(stratalog_replicas_missing[1m])) > 0
+        for: 60m
+        annotations:
+          summary: replicas are missing
+          description: "{{ $value }} replicas are away, damaged or still to be made."
+      - alert: StratalogRepairBlocked
+        expr: max by (job) (max_over_time(stratalog_repairs{state="blocked"}[1m])) > 0
+        for: 10m
+        annotations:
+          summary: a repair is blocked
+          description: "{{ $value }} changes of replicas need an operator."
       - alert: StratalogDisk
         expr: stratalog_disk_free_bytes < 2 * stratalog_disk_reserve_bytes
         annotations:
@@ -32,11 +45,13 @@ groups:
           summary: slow syncs
           description: "A sync of {{ $labels.instance }} takes {{ $value | humanizeDuration }}."
       - alert: StratalogLeadersMove
-        # Every broker hears of all new leaders. With a broker away or young they are meant to move.
+        # Every broker hears of all new leaders. They are meant to move with a broker away or young,
+        # and with their replicas.
         expr: >-
           max(rate(stratalog_raft_leader_changes_total[10m])) > 0
           and min(up{job="stratalog"}) == 1
           and min(time() - stratalog_process_start_time_seconds) > 900
+          unless max(max_over_time(stratalog_repairs{state="moving"}[15m])) > 0
         annotations:
           summary: leaders move
           description: Partitions get new leaders although no broker was started.
