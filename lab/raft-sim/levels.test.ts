@@ -9,6 +9,8 @@ describe("the options of a simulation", () => {
     [{ level: "host", "log-store": true }, "host log-store"],
     [{ "log-store": true }, "host log-store"],
     [{ level: "partition" }, "partition"],
+    [{ members: true }, "host memory --members"],
+    [{ level: "partition", members: true }, "partition --members"],
   ])("name a level: %j is %s", (options, name) => {
     expect(levelOf(options).name).toBe(name);
   });

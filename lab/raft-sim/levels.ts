@@ -23,7 +23,10 @@ export interface SimulationLevel {
 
 const KERNEL = ["packages/simulator/src/kernel", "packages/simulator/src/raft/violation.ts"];
 const CORE = ["packages/raft-ts/src/core", "packages/base/src/seeded-random.ts"];
-const HOSTS = ["base", "log-store", "raft-ts", "raft-host"].map((name) => `packages/${name}/src`);
+const HOSTS = [
+  ...["base", "log-store", "raft-ts", "raft-host"].map((name) => `packages/${name}/src`),
+  ...["raft", "network", "members"].map((name) => `packages/simulator/src/${name}`),
+];
 
 const core: SimulationLevel = {
   name: "core",
@@ -33,48 +36,47 @@ const core: SimulationLevel = {
   run: (seed) => describeCore(runCoreSimulation({ seed })),
 };
 
-function hostLevel(storage: "memory" | "log-store"): SimulationLevel {
+function hostLevel(storage: "memory" | "log-store", changesMembers: boolean): SimulationLevel {
+  const members = changesMembers ? " --members" : "";
   return {
-    name: `host ${storage}`,
-    flags: ` --level host${storage === "log-store" ? " --log-store" : ""}`,
+    name: `host ${storage}${members}`,
+    flags: ` --level host${storage === "log-store" ? " --log-store" : ""}${members}`,
+    chunkSeeds: 50,
+    dependsOn: [...KERNEL, ...HOSTS],
+    run: async (seed) => describeHosts(await runRaftSimulation({ seed, storage, changesMembers })),
+  };
+}
+
+function partitionLevel(changesMembers: boolean): SimulationLevel {
+  const members = changesMembers ? " --members" : "";
+  return {
+    name: `partition${members}`,
+    flags: ` --level partition${members}`,
     chunkSeeds: 50,
     dependsOn: [
       ...KERNEL,
       ...HOSTS,
-      "packages/simulator/src/raft",
-      "packages/simulator/src/network",
+      "packages/record-batch/src",
+      "packages/partition/src",
+      "packages/client/src/core",
+      "packages/simulator/src/partition",
     ],
-    run: async (seed) => describeHosts(await runRaftSimulation({ seed, storage })),
+    run: async (seed) => describePartition(await runPartitionSimulation({ seed, changesMembers })),
   };
 }
-
-const partition: SimulationLevel = {
-  name: "partition",
-  flags: " --level partition",
-  chunkSeeds: 50,
-  dependsOn: [
-    ...KERNEL,
-    ...HOSTS,
-    "packages/record-batch/src",
-    "packages/partition/src",
-    "packages/client/src/core",
-    "packages/simulator/src/raft",
-    "packages/simulator/src/network",
-    "packages/simulator/src/partition",
-  ],
-  run: async (seed) => describePartition(await runPartitionSimulation({ seed })),
-};
 
 /** The level that a command line names; throws `RangeError` when it names none. */
 export function levelOf(options: {
   readonly level?: string | undefined;
   readonly "log-store"?: boolean;
+  readonly members?: boolean;
 }): SimulationLevel {
   const isLogStore = options["log-store"] === true;
-  const name = options.level ?? (isLogStore ? "host" : "core");
-  if (name === "host") return hostLevel(isLogStore ? "log-store" : "memory");
+  const changesMembers = options.members === true;
+  const name = options.level ?? (isLogStore || changesMembers ? "host" : "core");
+  if (name === "host") return hostLevel(isLogStore ? "log-store" : "memory", changesMembers);
   if (name === "core" && !isLogStore) return core;
-  if (name === "partition" && !isLogStore) return partition;
+  if (name === "partition" && !isLogStore) return partitionLevel(changesMembers);
   throw new RangeError("--level is core, host or partition, and --log-store goes with host");
 }
 
@@ -92,7 +94,7 @@ function describeHosts(report: RaftSimulationReport): string {
   const seconds = (report.simulatedMs / 1000).toFixed(1);
   return (
     `seed ${seed}: ${eventCount} events, ${seconds} s simulated, ${committedCount} committed, ` +
-    `${digest} (${faults.join(" ")})`
+    `${report.settledCount} changes settled, ${digest} (${faults.join(" ")})`
   );
 }
 
@@ -101,6 +103,7 @@ function describePartition(report: PartitionSimulationReport): string {
   const seconds = (report.simulatedMs / 1000).toFixed(1);
   return (
     `seed ${seed}: ${eventCount} events, ${seconds} s simulated, ` +
-    `${acknowledgedCount} batches acknowledged, ${readCount} read, ${digest} (${faults.join(" ")})`
+    `${acknowledgedCount} batches acknowledged, ${readCount} read, ` +
+    `${report.settledCount} changes settled, ${digest} (${faults.join(" ")})`
   );
 }

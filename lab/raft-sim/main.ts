@@ -1,6 +1,7 @@
 /**
  * Simulates replicas on machines and networks that fail, each run from one seed:
  * `npm run lab -- raft-sim [--seeds 20] [--from 1] [--level core|host|partition] [--log-store]`.
+ * With `--members` the replicas of hosts or of a partition change all the time.
  * `--seed N` with the same level shows one run again. Ends with 0 only when nothing broke; otherwise
  * prints the rule that broke, the last events and the command that repeats them. An interrupted run
  * continues from test-results/raft-sim.jsonl while the sources are the same.
@@ -84,7 +85,8 @@ function seedsPerHour(count: number): number {
 }
 
 async function main(): Promise<boolean> {
-  const kinds = { seeds: 20, from: 1, seed: Number, level: String, "log-store": false };
+  const flags = { "log-store": false, members: false };
+  const kinds = { seeds: 20, from: 1, seed: Number, level: String, ...flags };
   const options = toolOptions(kinds);
   const level = levelOf(options);
   if (options.seed !== undefined) {

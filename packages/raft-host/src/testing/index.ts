@@ -14,8 +14,8 @@ export {
   encodeRequest,
   encodeResponse,
 } from "../core/call-codec.ts";
-export { encodeConfChange } from "../core/entry-frames.ts";
-export { membershipContext } from "../core/membership-codec.ts";
+export { encodeConfChange, entryOf } from "../core/entry-frames.ts";
+export { membershipAfter, membershipContext } from "../core/membership-codec.ts";
 export { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
 export { MessageAssembler, MessageBatch } from "../core/message-framing.ts";
 export { RIG_BROKERS, RIG_HOST, TcpRig } from "./tcp-rig.ts";

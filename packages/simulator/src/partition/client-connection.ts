@@ -67,7 +67,7 @@ export class ClientConnection {
     if (!this.#isAlive) return;
     this.#member.node.scheduleNow(() => {
       const { process, isStopping } = this.#member;
-      if (process === undefined || isStopping) {
+      if (process?.replica === undefined || isStopping) {
         answer({ ok: false, error: new CodedError("NOT_LEADER", "the broker does not serve") });
         return;
       }

@@ -1,14 +1,21 @@
-import { type BrokerId, brokerId, CodedError, present, type Random } from "@stratalog/base";
+import {
+  type BrokerId,
+  brokerId,
+  CodedError,
+  type GroupNumber,
+  present,
+  type Random,
+} from "@stratalog/base";
 import { FileSystemError } from "@stratalog/log-store";
 import type { Frame, RaftGroup } from "@stratalog/raft-host";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
 import { SimNode } from "../kernel/sim-node.ts";
+import type { ChangingCluster } from "../members/member-changes.ts";
+import { ModelController } from "../members/model-controller.ts";
 import { SimNetwork } from "../network/sim-network.ts";
 import { CommitLedger } from "../raft/commit-ledger.ts";
-import type { FaultTarget } from "../raft/fault-plan.ts";
 import { checkLogsMatch } from "../raft/log-rules.ts";
 import { LogStoreDisk } from "../raft/log-store-disk.ts";
-import { replicaOf } from "../raft/raft-cluster.ts";
 import type { LogFacts } from "../raft/sim-disk.ts";
 import { WireRules } from "../raft/wire-rules.ts";
 import { PARTITION_GROUP, PartitionProcess, type PartitionWorld } from "./partition-process.ts";
@@ -16,6 +23,9 @@ import type { PlantedFault } from "./planted-fault.ts";
 import { RecordLedger } from "./record-ledger.ts";
 
 export interface PartitionClusterOptions {
+  readonly nodeCount: number;
+  /** Replicas that the partition begins with. */
+  readonly founderCount: number;
   /** Minimum and maximum time of a disk call. */
   readonly latencyMs: readonly [minimum: number, maximum: number];
   /** Free bytes below which a disk counts as full. */
@@ -36,19 +46,19 @@ export interface PartitionMember {
   isStopping: boolean;
 }
 
-const MEMBER_COUNT = 3;
 const RESTART_MS = 500;
 /** Codes with which a failed or full disk ends a process. */
 const DISK_FAILURES: ReadonlySet<string> = new Set(["EIO", "POISONED", "ENOSPC", "STORAGE_FULL"]);
 
 /**
- * Three brokers with one partition on simulated machines. Checks every rule against them. Created
+ * Brokers with one partition on simulated machines. Checks every rule against them. Created
  * by `runPartitionSimulation`.
  */
-export class PartitionCluster implements FaultTarget<PartitionMember>, PartitionWorld {
+export class PartitionCluster implements ChangingCluster<PartitionMember>, PartitionWorld {
   readonly kernel: SimKernel;
   readonly network: SimNetwork;
   readonly members: readonly PartitionMember[];
+  readonly groups = [PARTITION_GROUP];
   readonly records = new RecordLedger();
   readonly ownFaults = new Map([
     ["stop", (member: PartitionMember) => this.#stop(member)],
@@ -64,14 +74,13 @@ export class PartitionCluster implements FaultTarget<PartitionMember>, Partition
     this.network = new SimNetwork(kernel);
     this.fault = options.fault;
     this.#random = kernel.random.fork("restarts");
-    this.members = Array.from({ length: MEMBER_COUNT }, (_, i) => this.#member(i + 1, options));
+    this.members = Array.from({ length: options.nodeCount }, (_, i) =>
+      this.#member(i + 1, options),
+    );
+    const founders = this.members.slice(0, options.founderCount).map(({ id }) => id);
     // Only a crash shows which entries a log store has made durable, so this counts all replicas.
     // `WireRules` checks after each restart that no acknowledged entry is missing.
-    const durableCount = (): number => this.members.length;
-    this.#commits = new CommitLedger(PARTITION_GROUP, {
-      replicaCount: MEMBER_COUNT,
-      durableCount,
-    });
+    this.#commits = new CommitLedger(PARTITION_GROUP, new ModelController(founders), () => true);
     this.#wire = new WireRules((broker) =>
       present(this.#memberOf(broker).disk.logs(PARTITION_GROUP), "log"),
     );
@@ -120,25 +129,43 @@ export class PartitionCluster implements FaultTarget<PartitionMember>, Partition
   }
 
   transferLeadership(to: PartitionMember): void {
-    this.leader?.process?.raft.transferLeadership(replicaOf(to.id));
+    const replica = this.#commits.controller.replicaAt(to.id);
+    if (replica !== undefined) this.leader?.process?.raft?.transferLeadership(replica);
   }
 
-  onRecovered(member: PartitionMember): void {
-    this.#wire.checkRecovered(member.id, PARTITION_GROUP, this.#logOf(member));
+  ledger(): CommitLedger {
+    return this.#commits;
   }
 
-  onCommitted(member: PartitionMember, frames: readonly Frame[]): void {
+  raftOf({ process }: PartitionMember): RaftGroup | undefined {
+    return process?.raft;
+  }
+
+  replace(member: PartitionMember, _group: GroupNumber, self: number | undefined): void {
+    const { process, node } = member;
+    if (process === undefined || process.isReplacing || member.isStopping) return;
+    this.kernel.note(`replace ${member.id} by ${self}`);
+    const { runNumber } = node;
+    process.replace(self).catch((error: unknown) => this.#handleFailure(member, runNumber, error));
+  }
+
+  onRecovered(member: PartitionMember, self: number): void {
+    this.#wire.checkRecovered(self, PARTITION_GROUP, this.#logOf(member));
+  }
+
+  onCommitted(member: PartitionMember, raft: RaftGroup, frames: readonly Frame[]): void {
+    this.#commits.members.checkReplica(raft, this.#logOf(member).firstIndex);
     for (const frame of frames) {
       this.#commits.deliver(member.id, frame);
       this.records.commit(frame);
     }
   }
 
-  onRole(member: PartitionMember, role: RaftGroup["role"], term: number): void {
+  onRole(member: PartitionMember, { self, role, term }: RaftGroup): void {
     this.kernel.note(`role ${member.id} ${role} ${term}`);
     if (role !== "leader") return;
-    this.#wire.checkLeader(PARTITION_GROUP, term, replicaOf(member.id));
-    this.#commits.checkLeader(replicaOf(member.id), term, this.#logOf(member));
+    this.#wire.checkLeader(PARTITION_GROUP, term, self);
+    this.#commits.checkLeader(self, term, this.#logOf(member));
   }
 
   /** Compares the logs of all replicas. */
@@ -151,12 +178,13 @@ export class PartitionCluster implements FaultTarget<PartitionMember>, Partition
   get isCaughtUp(): boolean {
     const leader = this.leader?.process;
     if (leader === undefined) return false;
-    return this.members.every(({ process }) => {
-      if (process === undefined) return false;
-      const { raft, replica } = process;
+    return this.members.every(({ id, process }) => {
+      if (this.#commits.controller.replicaAt(id) === undefined) return true;
+      const { raft, replica } = process ?? {};
+      if (raft === undefined || replica === undefined) return false;
       return (
-        raft.commitIndex === leader.raft.commitIndex &&
-        replica.highWatermark === leader.replica.highWatermark &&
+        raft.commitIndex === leader.raft?.commitIndex &&
+        replica.highWatermark === leader.replica?.highWatermark &&
         replica.logStartOffset === leader.replica.logStartOffset
       );
     });
@@ -185,7 +213,7 @@ export class PartitionCluster implements FaultTarget<PartitionMember>, Partition
   /** Stops a process gracefully; the next one starts later. */
   #stop(member: PartitionMember): void {
     const { process, node } = member;
-    if (process === undefined || member.isStopping || node.state !== "running") return;
+    if (process?.isReplacing !== false || member.isStopping || node.state !== "running") return;
     const { runNumber } = node;
     member.isStopping = true;
     process.stop().then(

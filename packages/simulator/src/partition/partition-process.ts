@@ -4,7 +4,7 @@ import { Deadlines, PartitionReplica } from "@stratalog/partition";
 import { PARTITION_CONFIG_DEFAULTS } from "@stratalog/partition/testing";
 import type { Frame, RaftGroup } from "@stratalog/raft-host";
 import type { SimNetwork } from "../network/sim-network.ts";
-import { replicaOf } from "../raft/raft-cluster.ts";
+import type { CommitLedger } from "../raft/commit-ledger.ts";
 import { type SimHost, startHost } from "../raft/sim-host.ts";
 import { must } from "../raft/violation.ts";
 import type { PartitionMember } from "./partition-cluster.ts";
@@ -18,11 +18,12 @@ export interface PartitionWorld {
   readonly network: SimNetwork;
   readonly members: readonly PartitionMember[];
   readonly fault: PlantedFault | undefined;
+  ledger(): CommitLedger;
   /** A process has recovered its log and has not sent anything yet. */
-  onRecovered(member: PartitionMember): void;
+  onRecovered(member: PartitionMember, self: number): void;
   /** A replica is about to apply committed entries. */
-  onCommitted(member: PartitionMember, frames: readonly Frame[]): void;
-  onRole(member: PartitionMember, role: RaftGroup["role"], term: number): void;
+  onCommitted(member: PartitionMember, raft: RaftGroup, frames: readonly Frame[]): void;
+  onRole(member: PartitionMember, raft: RaftGroup): void;
 }
 
 const PROCESS_LIMITS = { committedBytesMax: 600, uncommittedBytesMax: 1500 };
@@ -34,18 +35,18 @@ const REPLICA_LIMITS = { snapshotFrames: 30 };
  */
 export class PartitionProcess {
   readonly store: LogStore;
-  readonly replica: PartitionReplica;
-  readonly raft: RaftGroup;
+  /** Both undefined while this broker has no replica. */
+  replica: PartitionReplica | undefined;
+  raft: RaftGroup | undefined;
+  isReplacing = false;
+  readonly #world: PartitionWorld;
+  readonly #member: PartitionMember;
   readonly #host: SimHost;
 
-  private constructor(
-    world: PartitionWorld,
-    member: PartitionMember,
-    opened: { readonly store: LogStore; readonly replica: PartitionReplica },
-  ) {
-    const { store, replica } = opened;
+  private constructor(world: PartitionWorld, member: PartitionMember, store: LogStore) {
     this.store = store;
-    this.replica = replica;
+    this.#world = world;
+    this.#member = member;
     this.#host = startHost({
       network: world.network,
       node: member.node,
@@ -59,8 +60,6 @@ export class PartitionProcess {
         must(false, `no replica stops: ${member.id}: ${reason}`);
       },
     });
-    this.raft = this.#addGroup(world, member);
-    replica.attach(this.raft);
   }
 
   /** Starts on the machine's disk; undefined when the machine went down meanwhile. */
@@ -70,8 +69,30 @@ export class PartitionProcess {
   ): Promise<PartitionProcess | undefined> {
     const { node, disk } = member;
     const { runNumber } = node;
-    const store = await disk.boot([PARTITION_GROUP]);
-    const snapshots = { store: disk.keyValue, key: "partition" };
+    const self = world.ledger().controller.replicaAt(member.id);
+    const store = await disk.boot(new Map([[PARTITION_GROUP, self]]));
+    if (node.runNumber !== runNumber || node.state === "down") return undefined;
+    const process = new PartitionProcess(world, member, store);
+    if (self !== undefined) await process.#open(self);
+    return process;
+  }
+
+  /** Deletes this broker's replica and opens an empty one, unless `self` is undefined. */
+  async replace(self: number | undefined): Promise<void> {
+    const { replica } = this;
+    this.isReplacing = true;
+    this.replica = undefined;
+    this.raft = undefined;
+    await Promise.all([this.#host.host.removeGroup(PARTITION_GROUP), replica?.close("deleted")]);
+    await this.#member.disk.place(PARTITION_GROUP, self);
+    if (self !== undefined) await this.#open(self);
+    this.isReplacing = false;
+  }
+
+  async #open(self: number): Promise<void> {
+    const [world, member, store] = [this.#world, this.#member, this.store];
+    const { node, disk } = member;
+    const snapshots = { store: disk.keyValue, key: `partition ${self}` };
     const replica = await PartitionReplica.open({
       topic: "simulated",
       partition: 0,
@@ -84,14 +105,15 @@ export class PartitionProcess {
       ...(world.fault === "forgets-producers" ? {} : { snapshots }),
       pressure: () => (store.isOverloaded || member.isBusy ? "busy" : "none"),
     });
-    if (node.runNumber !== runNumber || node.state === "down") return undefined;
-    world.onRecovered(member);
-    return new PartitionProcess(world, member, { store, replica });
+    world.onRecovered(member, self);
+    this.replica = replica;
+    this.raft = this.#addGroup(replica, self);
+    replica.attach(this.raft);
   }
 
   /** Stops gracefully. */
   async stop(): Promise<void> {
-    await this.replica.close("stop");
+    await this.replica?.close("stop");
     await this.#host.host.stop();
     await this.store.close();
   }
@@ -101,26 +123,26 @@ export class PartitionProcess {
     void this.#host.link.stop();
   }
 
-  #addGroup(world: PartitionWorld, member: PartitionMember): RaftGroup {
-    const { replica } = this;
-    const isFirst = member === world.members[0];
+  #addGroup(replica: PartitionReplica, self: number): RaftGroup {
+    const [world, member] = [this.#world, this.#member];
+    const { founders } = world.ledger().controller;
     const knownIndex = this.store.view(PARTITION_GROUP).hardState.commit;
     const isForgotten = (frames: readonly Frame[]): boolean =>
       world.fault === "forgets-producers" && (frames[0]?.index ?? 0) <= knownIndex;
-    return this.#host.host.addGroup({
+    const raft = this.#host.host.addGroup({
       group: PARTITION_GROUP,
-      replicas: world.members.map(({ id }) => replicaOf(id)),
-      self: replicaOf(member.id),
+      replicas: founders,
+      self,
       appliedIndex: replica.appliedIndex,
       announceCommits: false,
-      priority: isFirst ? "preferred" : "normal",
+      priority: self === founders[0] ? "preferred" : "normal",
       listener: {
         onCommitted: (frames) => {
-          world.onCommitted(member, frames);
+          world.onCommitted(member, raft, frames);
           replica.onCommitted(isForgotten(frames) ? withoutProducers(frames) : frames);
         },
         onRole: (change) => {
-          world.onRole(member, change.role, change.term);
+          world.onRole(member, raft);
           replica.onRole(change);
         },
         onCommitIndex: (index, term) => replica.onCommitIndex(index, term),
@@ -129,5 +151,6 @@ export class PartitionProcess {
         onSnapshot: (snapshot) => replica.onSnapshot(snapshot),
       },
     });
+    return raft;
   }
 }

@@ -1,5 +1,6 @@
 import type { Random } from "@stratalog/base";
 import { SimKernel } from "../kernel/sim-kernel.ts";
+import { MemberChanges } from "../members/member-changes.ts";
 import { FaultPlan } from "../raft/fault-plan.ts";
 import { SimulationFailure } from "../raft/simulation-failure.ts";
 import { must } from "../raft/violation.ts";
@@ -12,6 +13,8 @@ import { StoragePressure } from "./storage-pressure.ts";
 
 export interface PartitionSimulationOptions {
   readonly seed: number;
+  /** Changes the members all the time, under a sparse load. Default false. */
+  readonly changesMembers?: boolean;
   /** A planted fault of the replicas, to prove that the rules detect it. */
   readonly fault?: PlantedFault;
 }
@@ -22,6 +25,8 @@ export interface PartitionSimulationReport {
   readonly simulatedMs: number;
   readonly acknowledgedCount: number;
   readonly readCount: number;
+  /** Changes of members that the controller took as settled. */
+  readonly settledCount: number;
   readonly faults: readonly string[];
   /** Equal for equal histories. */
   readonly digest: string;
@@ -54,7 +59,10 @@ async function simulate(
 ): Promise<PartitionSimulationReport> {
   const shape = kernel.random.fork("shape");
   const hasFullDisks = shape.below(3) === 0;
+  const { changesMembers = false } = options;
   const cluster = new PartitionCluster(kernel, {
+    nodeCount: changesMembers ? 3 + shape.below(3) : 3,
+    founderCount: changesMembers && shape.below(4) === 0 ? 1 : 3,
     latencyMs: shape.below(2) === 0 ? [0.1, 2] : [1, 40],
     reserveBytes: hasFullDisks ? RESERVE_BYTES : 0,
     fault: options.fault,
@@ -62,11 +70,14 @@ async function simulate(
   kernel.onEvent = () => {
     if (kernel.eventCount % LOG_CHECK_EVENTS === 0) cluster.checkLogs();
   };
-  const producers = Array.from({ length: PRODUCER_COUNT }, (_, i) => new SimProducer(cluster, i));
-  const reader = new SimReader(cluster);
+  const length = changesMembers ? 1 : PRODUCER_COUNT;
+  const producers = Array.from({ length }, (_, i) => new SimProducer(cluster, i, changesMembers));
+  const reader = new SimReader(cluster, changesMembers);
   const faults = new FaultPlan(cluster);
+  const changes = changesMembers ? [new MemberChanges(cluster, faults)] : [];
   const trouble = [
     faults,
+    ...changes,
     new StoragePressure(cluster, hasFullDisks),
     ...retention(shape, cluster),
   ];
@@ -74,6 +85,7 @@ async function simulate(
   for (const part of [...trouble, reader, ...producers]) part.start();
   await kernel.run(FAULTS_MS);
   for (const part of trouble) part.stop();
+  await changes[0]?.checkEnd();
   for (const producer of producers) producer.finish();
   const isDone = (): boolean => producers.every((each) => each.isDone) && cluster.isCaughtUp;
   const hasProgress = await kernel.run(PROGRESS_MS, isDone);
@@ -86,6 +98,7 @@ async function simulate(
     simulatedMs: kernel.monotonicMs(),
     acknowledgedCount: cluster.records.acknowledgedCount,
     readCount: reader.batchCount,
+    settledCount: cluster.ledger().controller.settledCount,
     faults: faults.kinds,
     digest: kernel.trace.digest,
   };

@@ -2,6 +2,7 @@ import { present, type Random } from "@stratalog/base";
 import { type ProduceBatch, ProduceLane } from "@stratalog/client/testing";
 import { BatchBuilder, patchProducer } from "@stratalog/record-batch";
 import { baseTimestampOf } from "@stratalog/record-batch/testing";
+import { sparsePauseMs } from "../members/sparse-load.ts";
 import { must } from "../raft/violation.ts";
 import { ClientConnection, type ProduceAnswer } from "./client-connection.ts";
 import type { PartitionCluster, PartitionMember } from "./partition-cluster.ts";
@@ -27,12 +28,14 @@ export class SimProducer {
   readonly #random: Random;
   readonly #lane = new ProduceLane({ isIdempotent: true, maxInFlight: 5 });
   readonly #connections = new Map<PartitionMember, ClientConnection>();
+  readonly #isSparse: boolean;
   #batchCount = 0;
   #identityCount = 0;
   #isFinishing = false;
   #cutOffUntilMs = 0;
 
-  constructor(cluster: PartitionCluster, number: number) {
+  constructor(cluster: PartitionCluster, number: number, isSparse: boolean) {
+    this.#isSparse = isSparse;
     this.#cluster = cluster;
     this.#number = number;
     this.#random = cluster.kernel.random.fork(`producer ${number}`);
@@ -44,6 +47,7 @@ export class SimProducer {
   }
 
   start(): void {
+    if (this.#isSparse) this.#addSometimes();
     this.#work();
     this.#breakSometimes();
   }
@@ -57,6 +61,17 @@ export class SimProducer {
   #work(): void {
     this.#pump();
     this.#cluster.kernel.schedule(20 + this.#random.below(100), () => this.#work());
+  }
+
+  get #hasRoom(): boolean {
+    return !this.#isFinishing && this.#lane.batchCount < WAITING_BATCHES_MAX;
+  }
+
+  #addSometimes(): void {
+    this.#cluster.kernel.schedule(sparsePauseMs(this.#random), () => {
+      if (this.#hasRoom) this.#addBatch();
+      this.#addSometimes();
+    });
   }
 
   #breakSometimes(): void {
@@ -86,7 +101,8 @@ export class SimProducer {
       lane.setIdentity({ producerId, producerEpoch: 0 });
       kernel.note(`identity ${producerId}`);
     }
-    while (!this.#isFinishing && lane.batchCount < WAITING_BATCHES_MAX) this.#addBatch();
+    while (!this.#isSparse && this.#hasRoom) this.#addBatch();
+    if (this.#isSparse && leader === undefined) return;
     // A client's knowledge of the leader may be old.
     const isMistaken = leader === undefined || this.#random.below(20) === 0;
     const target = isMistaken ? this.#anyMember() : leader;

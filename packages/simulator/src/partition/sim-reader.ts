@@ -2,6 +2,7 @@ import { CodedError, type Random } from "@stratalog/base";
 import type { FetchResult } from "@stratalog/partition";
 import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
 import { baseTimestampOf } from "@stratalog/record-batch/testing";
+import { sparsePauseMs } from "../members/sparse-load.ts";
 import { must, Violation } from "../raft/violation.ts";
 import type { PartitionCluster, PartitionMember } from "./partition-cluster.ts";
 import type { PartitionProcess } from "./partition-process.ts";
@@ -21,26 +22,29 @@ const EXPECTED_CODES: ReadonlySet<string> = new Set(["NOT_LEADER", "OFFSET_OUT_O
 export class SimReader {
   readonly #cluster: PartitionCluster;
   readonly #random: Random;
+  readonly #isSparse: boolean;
   /** By process: reads of a process that has ended never return. */
   readonly #underWayCounts = new WeakMap<PartitionProcess, number>();
   /** Batches that were read. */
   batchCount = 0;
 
-  constructor(cluster: PartitionCluster) {
+  constructor(cluster: PartitionCluster, isSparse: boolean) {
+    this.#isSparse = isSparse;
     this.#cluster = cluster;
     this.#random = cluster.kernel.random.fork("reader");
   }
 
   start(): void {
     const { kernel, members } = this.#cluster;
-    kernel.schedule(this.#random.fraction() * PAUSE_MS, () => {
+    const random = this.#random;
+    kernel.schedule(this.#isSparse ? sparsePauseMs(random) : random.fraction() * PAUSE_MS, () => {
       for (const member of members) if (member.node.state === "running") this.#read(member);
       this.start();
     });
   }
 
   #read({ node, id, process, isStopping }: PartitionMember): void {
-    if (process === undefined || isStopping || !process.replica.isLeader) return;
+    if (isStopping || process?.replica?.isLeader !== true) return;
     const { replica } = process;
     const { logStartOffset, highWatermark } = replica;
     const underWayCount = this.#underWayCounts.get(process) ?? 0;

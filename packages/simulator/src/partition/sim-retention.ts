@@ -41,7 +41,7 @@ export class SimRetention {
     // Brokers exchange the starts of their logs; some get them late.
     for (const member of members) {
       if (member === leader || member.node.state !== "running" || member.isStopping) continue;
-      if (this.#random.below(2) === 0) member.process?.replica.forgetBelow(logStartOffset);
+      if (this.#random.below(2) === 0) member.process?.replica?.forgetBelow(logStartOffset);
     }
   }
 }

@@ -1,5 +1,7 @@
 import { present } from "@stratalog/base";
 import type { Frame } from "@stratalog/raft-host";
+import { MemberRules } from "../members/member-rules.ts";
+import type { ModelController } from "../members/model-controller.ts";
 import type { LogFacts } from "./sim-disk.ts";
 import { digestFrame, type MachineState } from "./sim-machine.ts";
 import { must } from "./violation.ts";
@@ -11,13 +13,8 @@ interface Committed {
   readonly digest: number;
 }
 
-/** Tells the ledger how durable an entry is when it is first seen committed. */
-export interface DurableWitness {
-  /** Number of replicas of the group. */
-  readonly replicaCount: number;
-  /** Replicas that may have the entry after a crash of all replicas now. */
-  durableCount(index: number, term: number): number;
-}
+/** Whether a replica may have an entry after a crash now. */
+export type DurableWitness = (replica: number, frame: Frame) => boolean;
 
 /**
  * The committed entries of one group. Checks state machine safety: every replica must deliver the
@@ -25,11 +22,15 @@ export interface DurableWitness {
  * by `PartitionCluster` and `RaftCluster`.
  */
 export class CommitLedger {
+  readonly controller: ModelController;
+  readonly members: MemberRules;
   readonly #group: number;
   readonly #witness: DurableWitness;
   readonly #entries: Committed[] = [];
 
-  constructor(group: number, witness: DurableWitness) {
+  constructor(group: number, controller: ModelController, witness: DurableWitness) {
+    this.controller = controller;
+    this.members = new MemberRules(controller);
     this.#group = group;
     this.#witness = witness;
   }
@@ -51,11 +52,11 @@ export class CommitLedger {
     }
     must(frame.index === this.lastIndex + 1, `deliveries leave no gap: ${where}`);
     must(frame.baseOffset === (before?.nextOffset ?? 0), `offsets are dense: ${where}`);
-    const count = this.#witness.durableCount(frame.index, frame.term);
     must(
-      count > this.#witness.replicaCount / 2,
-      `committed entries are durable on a majority: ${where} is on ${count}`,
+      this.members.isQuorum((id) => this.controller.isGone(id) || this.#witness(id, frame)),
+      `committed entries are durable on a majority: ${where}`,
     );
+    this.members.commit(frame);
     const nextOffset = frame.baseOffset + frame.span;
     this.#entries.push({ term: frame.term, nextOffset, digest });
   }

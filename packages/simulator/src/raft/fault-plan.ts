@@ -76,16 +76,20 @@ export class FaultPlan<Member extends FaultMember> {
     }
   }
 
+  /** Causes one more fault now, by default of a kind of this run. */
+  strike(member: Member, kind = this.#pick(this.#kinds)): void {
+    this.#cause(kind, member);
+  }
+
   #next(): void {
     if (this.#isOver) return;
-    this.#cause(this.#pick(this.#kinds));
+    this.#cause(this.#pick(this.#kinds), this.#pick(this.#cluster.members));
     const { kernel } = this.#cluster;
     kernel.schedule(this.#random.fraction() * 2 * PAUSE_BETWEEN_MS, () => this.#next());
   }
 
-  #cause(kind: string): void {
+  #cause(kind: string, member: Member): void {
     const { kernel, members, network } = this.#cluster;
-    const member = this.#pick(members);
     const other = this.#pick(members);
     kernel.note(`fault ${kind} ${member.id} ${other.id}`);
     switch (kind) {

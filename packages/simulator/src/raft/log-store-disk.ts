@@ -1,10 +1,16 @@
-import { type GroupNumber, type KeyValueStore, present, silentLogger } from "@stratalog/base";
+import {
+  type GroupNumber,
+  type KeyValueStore,
+  present,
+  replicaIdentity,
+  silentLogger,
+} from "@stratalog/base";
 import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { FileSystemError, frameCodec, LogStore } from "@stratalog/log-store";
 import { type GroupLog } from "@stratalog/log-store/testing";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import type { SimNode } from "../kernel/sim-node.ts";
-import type { ReplicaLogs, SimDisk } from "./sim-disk.ts";
+import type { PlacedReplicas, ReplicaLogs, SimDisk } from "./sim-disk.ts";
 import { SnapshotShelf } from "./snapshot-shelf.ts";
 import { Violation } from "./violation.ts";
 
@@ -72,7 +78,7 @@ export class LogStoreDisk implements SimDisk {
     this.#fileSystem.capacityBytes = this.#fileSystem.usedBytes() + freeBytes;
   }
 
-  async boot(groups: readonly GroupNumber[]): Promise<LogStore> {
+  async boot(replicas: PlacedReplicas): Promise<LogStore> {
     const { runNumber } = this.node;
     this.#fileSystem.observer = ({ operation, path }) => {
       if (this.#isFailureDue && FAILING_CALLS.has(operation)) this.#maybeFail(operation, path);
@@ -100,11 +106,21 @@ export class LogStoreDisk implements SimDisk {
       if (state === "ready") continue;
       throw new Violation(`a crash damages no log: group ${group} at ${this.node.id}: ${reason}`);
     }
-    for (const group of groups) {
-      await store.createGroup({ group, kind: "partition", replicaEpoch: 0 });
-    }
+    for (const [group, replica] of replicas) await this.#place(store, group, replica);
     if (this.node.runNumber === runNumber) this.#store = store;
     return store;
+  }
+
+  place(group: GroupNumber, replica: number | undefined): Promise<void> {
+    return this.#place(present(this.#store, "open log store"), group, replica);
+  }
+
+  async #place(store: LogStore, group: GroupNumber, replica: number | undefined): Promise<void> {
+    this.snapshots.assign(group, replica);
+    const replicaEpoch = replica === undefined ? undefined : replicaIdentity(replica).replicaEpoch;
+    if (store.group(group)?.descriptor.replicaEpoch !== replicaEpoch) await store.dropGroup(group);
+    if (replicaEpoch === undefined) return;
+    await store.createGroup({ group, kind: "partition", replicaEpoch });
   }
 
   crash(): void {

@@ -2,7 +2,7 @@ import { assert, type GroupNumber } from "@stratalog/base";
 import type { GroupWrite, GroupLogStorage, LogView } from "@stratalog/raft-host";
 import { type MemoryLog, MemoryLogStorage, plainFrameCodec } from "@stratalog/raft-host/testing";
 import type { SimNode } from "../kernel/sim-node.ts";
-import type { ReplicaLogs, SimDisk } from "./sim-disk.ts";
+import type { PlacedReplicas, ReplicaLogs, SimDisk } from "./sim-disk.ts";
 import { SnapshotShelf } from "./snapshot-shelf.ts";
 
 export interface MemoryDiskOptions {
@@ -34,7 +34,7 @@ export class MemoryDisk implements SimDisk {
     this.snapshots = new SnapshotShelf(node, () => this.#latency());
   }
 
-  boot(groups: readonly GroupNumber[]): Promise<GroupLogStorage> {
+  boot(replicas: PlacedReplicas): Promise<GroupLogStorage> {
     const storage = new MemoryLogStorage({
       durable: this.#survivors,
       residentCount: this.#options.residentCount,
@@ -44,8 +44,14 @@ export class MemoryDisk implements SimDisk {
     this.#storage = storage;
     this.#waiting = [];
     this.#isSyncing = false;
-    for (const group of groups) storage.createGroup(group);
+    for (const [group, replica] of replicas) void this.place(group, replica);
     return Promise.resolve(this.#options.lies ? new LyingStorage(storage) : storage);
+  }
+
+  place(group: GroupNumber, replica: number | undefined): Promise<void> {
+    if (this.snapshots.assign(group, replica)) this.#storage?.dropGroup(group);
+    if (replica !== undefined) this.#storage?.createGroup(group);
+    return Promise.resolve();
   }
 
   crash(): void {
@@ -58,6 +64,7 @@ export class MemoryDisk implements SimDisk {
   logs(group: GroupNumber): ReplicaLogs | undefined {
     const storage = this.#storage;
     if (storage !== undefined) {
+      if (!storage.groups().includes(group)) return undefined;
       return { visible: storage.visibleLog(group), durable: storage.durableLog(group) };
     }
     const durable = this.#survivors.get(group);

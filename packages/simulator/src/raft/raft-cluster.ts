@@ -5,17 +5,16 @@ import {
   groupNumber,
   present,
   type Random,
-  type ReplicaEpoch,
-  replicaNumber,
 } from "@stratalog/base";
 import type { GroupRole, GroupLogStorage, RaftGroup, RaftHost } from "@stratalog/raft-host";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
 import { SimNode } from "../kernel/sim-node.ts";
+import { brokerOf, ModelController } from "../members/model-controller.ts";
 import { SimNetwork } from "../network/sim-network.ts";
 import { SimPeerLink } from "../network/sim-peer-link.ts";
 import { CommitLedger } from "./commit-ledger.ts";
 import { checkLogsMatch } from "./log-rules.ts";
-import type { SimDisk } from "./sim-disk.ts";
+import type { PlacedReplicas, SimDisk } from "./sim-disk.ts";
 import { startHost } from "./sim-host.ts";
 import { createMachine, type MachineState, type MachineWorld } from "./sim-machine.ts";
 import { must } from "./violation.ts";
@@ -23,6 +22,8 @@ import { WireRules } from "./wire-rules.ts";
 
 export interface RaftClusterOptions {
   readonly nodeCount: number;
+  /** Replicas that each group begins with. */
+  readonly founderCount: number;
   readonly groupCount: number;
   readonly disk: (node: SimNode) => SimDisk;
 }
@@ -41,6 +42,8 @@ export interface SimMember {
   link: SimPeerLink;
   host: RaftHost | undefined;
   replicas: Map<GroupNumber, SimReplica>;
+  /** Groups whose replica this process is deleting or opening. */
+  replacing: Set<GroupNumber>;
 }
 
 /** Whether a group is a state machine, with commands; the others are partitions, with batches. */
@@ -49,7 +52,7 @@ export function isStateMachine(group: GroupNumber): boolean {
 }
 
 /** Entries between the snapshots of a state machine. */
-const SNAPSHOT_ENTRIES = 25;
+const SNAPSHOT_ENTRIES = 15;
 /** Entries that stay below a snapshot, so that a slow follower does not need it. */
 const KEPT_ENTRIES = 5;
 
@@ -74,12 +77,13 @@ export class RaftCluster {
       const node = new SimNode(kernel, i + 1);
       const link = new SimPeerLink(this.network, node);
       const disk = options.disk(node);
-      return { id: brokerId(i + 1), node, disk, link, host: undefined, replicas: new Map() };
+      const id = brokerId(i + 1);
+      return { id, node, disk, link, host: undefined, replicas: new Map(), replacing: new Set() };
     });
     this.#wire = new WireRules((broker, group) =>
       present(this.member(broker).disk.logs(groupNumber(group)), `log of group ${group}`),
     );
-    for (const group of this.groups) this.#ledgers.set(group, this.#createLedger(group));
+    for (const group of this.groups) this.#ledgers.set(group, this.#createLedger(group, options));
     this.network.tap = (from, to, kind, payload) => {
       this.#wire.checkPayload({ from, to, kind, payload, codec: this.member(from).disk.codec });
     };
@@ -112,15 +116,19 @@ export class RaftCluster {
     this.kernel.note(`boot ${id}`);
     node.boot();
     const { runNumber } = node;
-    disk.boot(this.groups).then(
-      (storage) => {
-        if (node.runNumber === runNumber && node.state !== "down") this.#start(member, storage);
-      },
-      (error: unknown) => this.kernel.fail(error),
+    const placed = new Map(
+      this.groups.map((group) => [group, this.ledger(group).controller.replicaAt(id)]),
     );
+    disk
+      .boot(placed)
+      .then((storage) => {
+        if (node.runNumber !== runNumber || node.state === "down") return;
+        this.#start(member, storage, placed);
+      })
+      .catch((error: unknown) => this.kernel.fail(error));
   }
 
-  #start(member: SimMember, storage: GroupLogStorage): void {
+  #start(member: SimMember, storage: GroupLogStorage, placed: PlacedReplicas): void {
     const { node, disk, id } = member;
     this.kernel.note(`start ${id}`);
     const { host, link } = startHost({
@@ -136,7 +144,28 @@ export class RaftCluster {
     member.link = link;
     member.host = host;
     member.replicas = new Map();
-    for (const group of this.groups) this.#addGroup(member, group);
+    member.replacing = new Set();
+    for (const [group, self] of placed) if (self !== undefined) this.#addGroup(member, group, self);
+  }
+
+  raftOf(member: SimMember, group: GroupNumber): RaftGroup | undefined {
+    return member.replicas.get(group)?.group;
+  }
+
+  /** See `ChangingCluster`. */
+  replace(member: SimMember, group: GroupNumber, self: number | undefined): void {
+    const { host, disk, replacing } = member;
+    if (host === undefined || replacing.has(group)) return;
+    this.kernel.note(`replace ${member.id} ${group} by ${self}`);
+    replacing.add(group);
+    member.replicas.delete(group);
+    const replace = async (): Promise<void> => {
+      await host.removeGroup(group);
+      await disk.place(group, self);
+      if (self !== undefined) this.#addGroup(member, group, self);
+      replacing.delete(group);
+    };
+    replace().catch((error: unknown) => this.kernel.fail(error));
   }
 
   /** Ends a process without warning. */
@@ -153,7 +182,9 @@ export class RaftCluster {
   /** Asks the leader of a random group to transfer its leadership to a member. */
   transferLeadership(to: SimMember, random: Random): void {
     const group = present(this.groups[random.below(this.groups.length)], "group");
-    this.leaderOf(group)?.replicas.get(group)?.group.transferLeadership(to.id);
+    const replica = this.ledger(group).controller.replicaAt(to.id);
+    if (replica === undefined) return;
+    this.leaderOf(group)?.replicas.get(group)?.group.transferLeadership(replica);
   }
 
   /** Compares the logs of all replicas in each group. */
@@ -164,35 +195,41 @@ export class RaftCluster {
     }
   }
 
-  #addGroup(member: SimMember, group: GroupNumber): void {
+  #addGroup(member: SimMember, group: GroupNumber, self: number): void {
     const { disk, id, host } = member;
     const stored = disk.snapshots.get(group);
-    this.#wire.checkRecovered(id, group, present(disk.logs(group), "log").visible);
+    this.#wire.checkRecovered(self, group, present(disk.logs(group), "log").visible);
     const isMachine = isStateMachine(group);
     const initial = stored ?? { index: 0, digest: 0 };
     this.ledger(group).compare(id, initial);
-    const machine = createMachine(this.#machineWorld(member, group), initial, isMachine);
-    const replicas = this.members.map((peer) => replicaOf(peer.id));
-    // The order of replicas, and so the preferred one, differs between groups.
-    const shift = group % replicas.length;
+    const machine = createMachine(this.#machineWorld(member, group, self), initial, isMachine);
+    const { founders } = this.ledger(group).controller;
     const added = present(host, "host").addGroup({
       group,
-      replicas: [...replicas.slice(shift), ...replicas.slice(0, shift)],
-      self: replicaOf(id),
+      replicas: founders,
+      self,
       appliedIndex: initial.index,
       listener: machine,
-      priority: replicas[shift] === replicaOf(id) ? "preferred" : "normal",
-      campaignAtOnce: member.node.runNumber === 1 && replicas[shift] === replicaOf(id),
+      priority: founders[0] === self ? "preferred" : "normal",
+      campaignAtOnce: member.node.runNumber === 1 && founders[0] === self,
     });
     member.replicas.set(group, { group: added, machine });
+    this.#checkMembership(member, group);
   }
 
-  #machineWorld(member: SimMember, group: GroupNumber): MachineWorld {
+  #checkMembership(member: SimMember, group: GroupNumber): void {
+    const { firstIndex } = present(member.disk.logs(group), "log").visible;
+    const raft = present(this.raftOf(member, group), "replica");
+    this.ledger(group).members.checkReplica(raft, firstIndex);
+  }
+
+  #machineWorld(member: SimMember, group: GroupNumber, self: number): MachineWorld {
     const { id, disk } = member;
     return {
-      onRole: (state) => this.#handleRole(member, group, state),
+      onRole: (state) => this.#handleRole(member, group, self, state),
       onCommitted: (frames) => {
         for (const frame of frames) this.ledger(group).deliver(id, frame);
+        this.#checkMembership(member, group);
         const last = present(frames[frames.length - 1], "frame");
         this.kernel.note(`commit ${id} ${group} ${last.index}/${last.term}`);
         if (isStateMachine(group)) this.#maybeSnapshot(member, group);
@@ -220,10 +257,10 @@ export class RaftCluster {
     });
   }
 
-  #handleRole(member: SimMember, group: GroupNumber, state: GroupRole): void {
+  #handleRole(member: SimMember, group: GroupNumber, self: number, state: GroupRole): void {
     const { id, disk } = member;
     this.kernel.note(`role ${id} ${group} ${state.role} ${state.term} ${state.leader ?? "-"}`);
-    const key = `${id} ${group} ${member.node.runNumber}`;
+    const key = `${self} ${group} ${member.node.runNumber}`;
     must(
       (this.#terms.get(key) ?? 0) <= state.term,
       `terms never go back in one run: group ${group} at ${id}`,
@@ -236,19 +273,16 @@ export class RaftCluster {
       durable === undefined || durable.hardState.term >= state.term,
       `a leader's own term is durable: group ${group} at ${id} leads term ${state.term}`,
     );
-    this.ledger(group).checkLeader(replicaOf(id), state.term, visible);
+    this.ledger(group).checkLeader(self, state.term, visible);
   }
 
-  #createLedger(group: GroupNumber): CommitLedger {
-    return new CommitLedger(group, {
-      replicaCount: this.members.length,
-      durableCount: (index, term) =>
-        this.members.filter(({ disk }) => disk.hasDurable(group, index, term) !== false).length,
+  #createLedger(group: GroupNumber, { founderCount }: RaftClusterOptions): CommitLedger {
+    const brokers = this.members.map(({ id }) => id);
+    // The order of replicas, and so the preferred one, differs between groups.
+    const shift = group % brokers.length;
+    const founders = [...brokers.slice(shift), ...brokers.slice(0, shift)].slice(0, founderCount);
+    return new CommitLedger(group, new ModelController(founders), (replica, { index, term }) => {
+      return this.member(brokerOf(replica)).disk.hasDurable(group, index, term) !== false;
     });
   }
-}
-
-/** The replica of a broker, with epoch 0. */
-export function replicaOf(id: BrokerId): number {
-  return replicaNumber({ brokerId: id, replicaEpoch: 0 as ReplicaEpoch });
 }

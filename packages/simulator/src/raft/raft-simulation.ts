@@ -1,10 +1,11 @@
 import type { Random } from "@stratalog/base";
 import { SimKernel } from "../kernel/sim-kernel.ts";
 import type { SimNode } from "../kernel/sim-node.ts";
+import { MemberChanges } from "../members/member-changes.ts";
 import { FaultPlan } from "./fault-plan.ts";
 import { LogStoreDisk } from "./log-store-disk.ts";
 import { MemoryDisk } from "./memory-disk.ts";
-import { RaftCluster } from "./raft-cluster.ts";
+import { RaftCluster, type RaftClusterOptions } from "./raft-cluster.ts";
 import { RaftWorkload } from "./raft-workload.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import { SimulationFailure } from "./simulation-failure.ts";
@@ -16,6 +17,8 @@ export interface RaftSimulationOptions {
    * memory: the durable state is known at every moment (default); log-store: the real log store.
    */
   readonly storage?: "memory" | "log-store";
+  /** Changes the members all the time, under a sparse load. Default false. */
+  readonly changesMembers?: boolean;
   /** A planted fault, to prove that the rules detect it. */
   readonly mutant?: "lying-disk";
 }
@@ -27,6 +30,8 @@ export interface RaftSimulationReport {
   readonly proposedCount: number;
   readonly committedCount: number;
   readonly confirmedCount: number;
+  /** Changes of members that the controller took as settled. */
+  readonly settledCount: number;
   readonly faults: readonly string[];
   /** Equal for equal histories. */
   readonly digest: string;
@@ -56,35 +61,48 @@ async function simulate(
   options: RaftSimulationOptions,
 ): Promise<RaftSimulationReport> {
   const shape = kernel.random.fork("shape");
+  const { changesMembers = false } = options;
   const cluster = new RaftCluster(kernel, {
-    nodeCount: shape.below(4) === 0 ? 5 : 3,
-    groupCount: 1 + shape.below(8),
+    ...drawSize(shape, changesMembers),
     disk: drawDisk(shape, options),
   });
   kernel.onEvent = () => {
     if (kernel.eventCount % LOG_CHECK_EVENTS === 0) cluster.checkLogs();
   };
   const faults = new FaultPlan(cluster);
-  const workload = new RaftWorkload(cluster);
+  const workload = new RaftWorkload(cluster, changesMembers);
+  const changes = changesMembers ? new MemberChanges(cluster, faults) : undefined;
   for (const member of cluster.members) cluster.boot(member);
   faults.start();
   workload.start();
+  changes?.start();
   await kernel.run(FAULTS_MS);
   faults.stop();
+  changes?.stop();
+  await changes?.checkEnd();
   await checkProgress(cluster, workload);
   cluster.checkLogs();
-  let committedCount = 0;
-  for (const group of cluster.groups) committedCount += cluster.ledger(group).lastIndex;
+  const ledgers = cluster.groups.map((group) => cluster.ledger(group));
   return {
     seed: options.seed,
     eventCount: kernel.eventCount,
     simulatedMs: kernel.monotonicMs(),
     proposedCount: workload.proposedCount,
-    committedCount,
+    committedCount: ledgers.reduce((sum, { lastIndex }) => sum + lastIndex, 0),
+    settledCount: ledgers.reduce((sum, { controller }) => sum + controller.settledCount, 0),
     confirmedCount: workload.confirmedCount,
     faults: faults.kinds,
     digest: kernel.trace.digest,
   };
+}
+
+function drawSize(random: Random, changesMembers: boolean): Omit<RaftClusterOptions, "disk"> {
+  if (changesMembers) {
+    const founderCount = random.below(4) === 0 ? 1 : 3;
+    return { nodeCount: 3 + random.below(4), founderCount, groupCount: 1 + random.below(2) };
+  }
+  const nodeCount = random.below(4) === 0 ? 5 : 3;
+  return { nodeCount, founderCount: nodeCount, groupCount: 1 + random.below(8) };
 }
 
 function drawDisk(random: Random, options: RaftSimulationOptions): (node: SimNode) => SimDisk {
@@ -108,7 +126,8 @@ async function checkProgress(cluster: RaftCluster, workload: RaftWorkload): Prom
       if (!isFresh()) return false;
       const committed = cluster.ledger(group).lastIndex;
       // The workload continues, so a replica may lag by the entries in flight.
-      return cluster.members.every(({ replicas }) => {
+      return cluster.members.every(({ id, replicas }) => {
+        if (cluster.ledger(group).controller.replicaAt(id) === undefined) return true;
         const index = replicas.get(group)?.machine.state.index ?? 0;
         return index >= Math.min(before + 1, committed);
       });

@@ -1,5 +1,6 @@
 import { CodedError, type GroupNumber, present, type Random } from "@stratalog/base";
 import { BatchBuilder, patchBaseOffset, patchLeaderEpoch } from "@stratalog/record-batch";
+import { sparsePauseMs } from "../members/sparse-load.ts";
 import { isStateMachine, type RaftCluster } from "./raft-cluster.ts";
 import { must, Violation } from "./violation.ts";
 
@@ -14,16 +15,20 @@ const RECORDS_MAX = 4;
 export class RaftWorkload {
   readonly #cluster: RaftCluster;
   readonly #random: Random;
+  readonly #isSparse: boolean;
   proposedCount = 0;
   confirmedCount = 0;
 
-  constructor(cluster: RaftCluster) {
+  constructor(cluster: RaftCluster, isSparse: boolean) {
+    this.#isSparse = isSparse;
     this.#cluster = cluster;
     this.#random = cluster.kernel.random.fork("workload");
   }
 
   start(): void {
-    const delayMs = this.#random.fraction() * 2 * PAUSE_BETWEEN_MS;
+    const delayMs = this.#isSparse
+      ? sparsePauseMs(this.#random)
+      : this.#random.fraction() * 2 * PAUSE_BETWEEN_MS;
     this.#cluster.kernel.schedule(delayMs, () => {
       const { groups } = this.#cluster;
       const group = present(groups[this.#random.below(groups.length)], "group");

@@ -13,12 +13,17 @@ export interface ReplicaLogs {
   readonly durable: LogFacts | undefined;
 }
 
+/** A machine's replica of each group; undefined for none. */
+export type PlacedReplicas = ReadonlyMap<GroupNumber, number | undefined>;
+
 /** One machine's disk. Synced data survives a crash of the process. */
 export interface SimDisk {
   readonly codec: FrameCodec;
   readonly snapshots: SnapshotShelf;
-  /** The storage of a new process on the existing disk, with a log for each group. */
-  boot(groups: readonly GroupNumber[]): Promise<GroupLogStorage>;
+  /** The storage of a new process on the existing disk, after `place` for each group. */
+  boot(replicas: PlacedReplicas): Promise<GroupLogStorage>;
+  /** Deletes what any other replica of the group stored, and gives this one a log. */
+  place(group: GroupNumber, replica: number | undefined): Promise<void>;
   /** The process ends. Some of the unsynced writes may survive. */
   crash(): void;
   /** The logs of a group; undefined while no process has them open and only one could read them. */

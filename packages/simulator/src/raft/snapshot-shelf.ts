@@ -10,10 +10,19 @@ export class SnapshotShelf {
   readonly #node: SimNode;
   readonly #latencyMs: () => number;
   readonly #stored = new Map<GroupNumber, MachineState>();
+  readonly #owners = new Map<GroupNumber, number | undefined>();
 
   constructor(node: SimNode, latencyMs: () => number) {
     this.#node = node;
     this.#latencyMs = latencyMs;
+  }
+
+  /** Gives a group's place to a replica. False when it has it; else the old snapshot is deleted. */
+  assign(group: GroupNumber, replica: number | undefined): boolean {
+    if (this.#owners.get(group) === replica) return false;
+    this.#owners.set(group, replica);
+    this.#stored.delete(group);
+    return true;
   }
 
   get(group: GroupNumber): MachineState | undefined {
@@ -22,7 +31,9 @@ export class SnapshotShelf {
 
   /** Stores a snapshot unless there is a later one; `done` runs once it is durable. */
   put(group: GroupNumber, state: MachineState, done: () => void): void {
+    const owner = this.#owners.get(group);
     this.#node.schedule(this.#latencyMs(), () => {
+      if (this.#owners.get(group) !== owner) return;
       if ((this.get(group)?.index ?? 0) < state.index) this.#stored.set(group, state);
       done();
     });

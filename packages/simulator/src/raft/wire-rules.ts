@@ -74,10 +74,10 @@ export class WireRules {
   }
 
   /** A process starts on its disk: it must remember its earlier promises. */
-  checkRecovered(from: BrokerId, group: number, recovered: LogFacts): void {
-    const { vote, acknowledged } = this.#saidBy(from, group);
+  checkRecovered(replica: number, group: number, recovered: LogFacts): void {
+    const { vote, acknowledged } = this.#saidBy(replica, group);
     const { term, vote: stored } = recovered.hardState;
-    const who = `group ${group} at ${from}`;
+    const who = `group ${group} at ${replica}`;
     must(term >= vote.term, `a vote survives a crash: ${who} is back in term ${term}`);
     must(
       term > vote.term || vote.to === 0 || stored === vote.to,
@@ -90,8 +90,8 @@ export class WireRules {
     );
   }
 
-  #saidBy(from: BrokerId, group: number): Said {
-    const key = `${from} ${group}`;
+  #saidBy(replica: number, group: number): Said {
+    const key = `${replica} ${group}`;
     const said = this.#said.get(key) ?? {
       vote: { term: 0, to: 0 },
       acknowledged: { term: 0, index: 0 },
@@ -110,7 +110,7 @@ export class WireRules {
     const known = this.#votes.get(key) ?? vote.to;
     this.#votes.set(key, known);
     must(known === vote.to, `one vote per term: ${what} after ${known}`);
-    const said = this.#saidBy(from, group);
+    const said = this.#saidBy(vote.from, group);
     if (vote.term >= said.vote.term) said.vote = { term: vote.term, to: vote.to };
     const { visible, durable } = this.#logs(from, group);
     if (durable === undefined) return;
@@ -125,7 +125,7 @@ export class WireRules {
     group: number,
     ack: { readonly from: number; readonly term: number; readonly index: number },
   ): void {
-    const said = this.#saidBy(from, group);
+    const said = this.#saidBy(ack.from, group);
     const { index, term } = said.acknowledged;
     if (ack.term > term || (ack.term === term && ack.index > index)) said.acknowledged = ack;
     const { visible, durable } = this.#logs(from, group);
