@@ -327,6 +327,7 @@ export class HostedGroup implements RaftGroup {
     members.apply(membership);
     node.applyConfState(membership.confState);
     node.setRandomizedElectionTimeout(electionTicks + electionDelayTicks(this.#options, members));
+    this.#adapter.truncate(0); // A removed replica would never read the run fetched for it.
     this.stoppedPeers.retain(members.others);
     host.store(this, this.#storage.takeStateWrite(membership));
     if (followsVoter && !members.isVoter(node.leader)) host.onLeaderDemoted(this);
