@@ -1,3 +1,4 @@
+import { nextTick } from "node:process";
 import { type Clock, type Random, SeededRandom } from "@stratalog/base";
 import { settle } from "@stratalog/base/testing";
 import { EventHeap } from "./event-heap.ts";
@@ -26,13 +27,19 @@ export class SimKernel implements Clock {
   readonly trace = new Trace();
   readonly #ties: Random;
   readonly #events = new EventHeap();
+  readonly #settle: () => Promise<void>;
   #nowMs = 0;
   #sequence = 0;
   #eventCount = 0;
   /** Called after every event; throws when a rule is broken. */
   onEvent: (() => void) | undefined;
 
-  constructor(seed: number) {
+  /**
+   * A world that awaits only its own events is `closed`. It needs no turn of the real event loop
+   * between two events.
+   */
+  constructor(seed: number, world: "open" | "closed" = "open") {
+    this.#settle = world === "closed" ? afterMicrotasks : settle;
     this.seed = seed;
     this.random = new SeededRandom(seed);
     this.#ties = this.random.fork("ties");
@@ -77,7 +84,7 @@ export class SimKernel implements Clock {
   /** Runs the next event; false when there is none. */
   async step(): Promise<boolean> {
     if (!this.#runNext()) return false;
-    await settle();
+    await this.#settle();
     this.onEvent?.();
     return true;
   }
@@ -118,4 +125,12 @@ export class SimKernel implements Clock {
     }
     return true;
   }
+}
+
+/** Node runs a tick that a microtask asked for only when no microtask is left. */
+async function afterMicrotasks(): Promise<void> {
+  await Promise.resolve();
+  await new Promise((resolve) => {
+    nextTick(resolve);
+  });
 }

@@ -88,12 +88,15 @@ export class SimNode {
 
   #scheduleHere(delayMs: number, task: () => void, order: "first" | "drawn"): void {
     const runNumber = this.#runNumber;
-    const run = (): void => {
-      if (this.#runNumber !== runNumber || this.#state === "down") return;
-      if (this.#state === "paused") this.#held.push(task);
-      else task();
-    };
-    this.kernel.schedule(delayMs, run, { order });
+    this.kernel.schedule(
+      delayMs,
+      () => {
+        if (this.#runNumber !== runNumber || this.#state === "down") return;
+        if (this.#state === "paused") this.#held.push(task);
+        else task();
+      },
+      { order },
+    );
   }
 
   #after(delayMs: number, task: () => void): Timer {

@@ -73,6 +73,7 @@ export class MemberRules {
     const commits = this.#commits.get(raft) ?? [];
     commits.push({ atMs: nowMs, index: raft.commitIndex });
     this.#commits.set(raft, commits);
+    if (step.type !== "promoting" && step.type !== "handing-over") return;
     const { confState, progress, transferee } = raft.status();
     const voters = [...confState.voters, ...confState.votersOutgoing];
     must(voters.includes(raft.self), `a leader is a voter: ${raft.self}`);

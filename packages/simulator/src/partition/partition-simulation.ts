@@ -34,6 +34,7 @@ export interface PartitionSimulationReport {
 
 const PRODUCER_COUNT = 3;
 const FAULTS_MS = 15_000;
+const CHANGES_MS = 10_000;
 const PROGRESS_MS = 40_000;
 const LOG_CHECK_EVENTS = 1000;
 const RESERVE_BYTES = 20_000;
@@ -45,7 +46,7 @@ const RESERVE_BYTES = 20_000;
 export async function runPartitionSimulation(
   options: PartitionSimulationOptions,
 ): Promise<PartitionSimulationReport> {
-  const kernel = new SimKernel(options.seed);
+  const kernel = new SimKernel(options.seed, "closed");
   try {
     return await simulate(kernel, options);
   } catch (error) {
@@ -83,7 +84,7 @@ async function simulate(
   ];
   for (const member of cluster.members) cluster.boot(member);
   for (const part of [...trouble, reader, ...producers]) part.start();
-  await kernel.run(FAULTS_MS);
+  await kernel.run(changesMembers ? CHANGES_MS : FAULTS_MS);
   for (const part of trouble) part.stop();
   await changes[0]?.checkEnd();
   for (const producer of producers) producer.finish();

@@ -48,7 +48,7 @@ const LOG_CHECK_EVENTS = 400;
 export async function runRaftSimulation(
   options: RaftSimulationOptions,
 ): Promise<RaftSimulationReport> {
-  const kernel = new SimKernel(options.seed);
+  const kernel = new SimKernel(options.seed, "closed");
   try {
     return await simulate(kernel, options);
   } catch (error) {

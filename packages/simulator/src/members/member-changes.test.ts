@@ -1,0 +1,21 @@
+import { describe, expect, it } from "vitest";
+import { runPartitionSimulation } from "../partition/partition-simulation.ts";
+import { runRaftSimulation } from "../raft/raft-simulation.ts";
+import { commitSeed } from "../testing/commit-seed.ts";
+
+const { seed: ownSeed, origin } = commitSeed();
+const changesMembers = true;
+
+describe.each([
+  { level: "hosts", run: runRaftSimulation, seeds: [1, 2, 3, 4, 5, 6] },
+  { level: "a partition", run: runPartitionSimulation, seeds: [1, 2, 3] },
+])("Changes of members among the faults of $level", ({ run, seeds }) => {
+  it.each(seeds)("keep every rule and end (seed %i)", async (seed) => {
+    expect((await run({ seed, changesMembers })).settledCount).toBeGreaterThan(0);
+  });
+
+  it(`do so twice alike in a history of this commit (seed ${ownSeed}, ${origin})`, async () => {
+    const options = { seed: ownSeed, changesMembers };
+    expect(await run(options)).toEqual(await run(options));
+  });
+});
