@@ -3,7 +3,7 @@ import type { MemberStep, RaftGroup } from "@stratalog/raft-host";
 import type { CommitLedger } from "../raft/commit-ledger.ts";
 import type { FaultMember, FaultPlan, FaultTarget } from "../raft/fault-plan.ts";
 import { must } from "../raft/violation.ts";
-import { brokerOf } from "./model-controller.ts";
+import { brokerOf } from "./placement-history.ts";
 
 /** A machine whose replicas change. */
 export interface ChangingMember extends FaultMember {
@@ -42,8 +42,8 @@ const ACTIONS: ReadonlySet<MemberStep["type"]> = new Set([
 
 /**
  * Changes the members of all groups again and again. It draws the controller's decisions, and acts
- * for each broker on its own view of them: it opens and deletes replicas, asks leaders for steps and
- * reports what is settled. Faults and changes of mind are aimed at the steps. Created by
+ * for each broker on its own view of them: it opens and deletes replicas, asks leaders for steps
+ * and reports what is settled. Faults and changes of mind are aimed at the steps. Created by
  * `runPartitionSimulation` and `runRaftSimulation`.
  */
 export class MemberChanges<Member extends ChangingMember> {
@@ -80,11 +80,11 @@ export class MemberChanges<Member extends ChangingMember> {
   }
 
   #isDone(group: GroupNumber): boolean {
-    const { controller, members: rules } = this.#cluster.ledger(group);
-    if (controller.newest.revision !== undefined) return false;
+    const { placements, members: rules } = this.#cluster.ledger(group);
+    if (placements.newest.revision !== undefined) return false;
     return this.#cluster.members.every((member) => {
       const raft = this.#cluster.raftOf(member, group);
-      if (raft?.self !== controller.replicaAt(member.id, controller.newest)) return false;
+      if (raft?.self !== placements.replicaAt(member.id, placements.newest)) return false;
       return raft === undefined || raft.membership.index === rules.newest.index;
     });
   }
@@ -93,7 +93,7 @@ export class MemberChanges<Member extends ChangingMember> {
     this.#later(DECISION_PAUSE_MS, () => {
       const { groups, members, kernel } = this.#cluster;
       const [group, member] = [this.#pick(groups), this.#pick(members)];
-      const isSettled = this.#cluster.ledger(group).controller.newest.revision === undefined;
+      const isSettled = this.#cluster.ledger(group).placements.newest.revision === undefined;
       if (this.#random.below(5) === 0) this.#wipe(group, member);
       else if (isSettled || this.#random.below(6) === 0) this.#decide(group);
       if (this.#random.below(4) === 0) {
@@ -105,7 +105,7 @@ export class MemberChanges<Member extends ChangingMember> {
 
   /** Goes back to an earlier set, moves one replica, or draws a new set of any size. */
   #decide(group: GroupNumber): void {
-    const { target, newest } = this.#cluster.ledger(group).controller;
+    const { target, newest } = this.#cluster.ledger(group).placements;
     const all = this.#cluster.members.map(({ id }) => id);
     const choice = this.#random.below(3);
     if (choice === 0 && newest.revision !== undefined) {
@@ -121,18 +121,18 @@ export class MemberChanges<Member extends ChangingMember> {
 
   /** A replica loses its files, with or without its process. Its broker often gets the next one. */
   #wipe(group: GroupNumber, member: Member): void {
-    const { controller } = this.#cluster.ledger(group);
-    if (!controller.wipe(member.id)) return;
+    const { placements } = this.#cluster.ledger(group);
+    if (!placements.wipe(member.id)) return;
     this.#cluster.kernel.note(`wipe ${member.id} ${group}`);
     if (this.#random.below(2) === 0) this.#faults.strike(member, "crash");
     if (this.#random.below(2) === 0) this.#decide(group);
-    else this.#want(group, controller.target.map(brokerOf));
+    else this.#want(group, placements.target.map(brokerOf));
   }
 
   #want(group: GroupNumber, brokers: readonly BrokerId[]): void {
-    const { controller } = this.#cluster.ledger(group);
-    controller.want(brokers);
-    const { target, newest } = controller;
+    const { placements } = this.#cluster.ledger(group);
+    placements.want(brokers);
+    const { target, newest } = placements;
     this.#cluster.kernel.note(`wanted ${group} ${target.join()} revision ${newest.revision}`);
   }
 
@@ -147,10 +147,10 @@ export class MemberChanges<Member extends ChangingMember> {
 
   #reconcile(member: Member, group: GroupNumber): void {
     const cluster = this.#cluster;
-    const { controller } = cluster.ledger(group);
+    const { placements } = cluster.ledger(group);
     const isStale = cluster.kernel.monotonicMs() < (this.#staleUntilMs.get(member) ?? 0);
-    if (!isStale) controller.inform(member.id);
-    const [raft, replica] = [cluster.raftOf(member, group), controller.replicaAt(member.id)];
+    if (!isStale) placements.inform(member.id);
+    const [raft, replica] = [cluster.raftOf(member, group), placements.replicaAt(member.id)];
     if (raft?.self !== replica) cluster.replace(member, group, replica);
     else if (raft?.role === "leader") this.#step(member, raft);
   }
@@ -158,8 +158,8 @@ export class MemberChanges<Member extends ChangingMember> {
   #step(leader: Member, raft: RaftGroup): void {
     const { kernel, members } = this.#cluster;
     const { group } = raft;
-    const { controller, members: rules } = this.#cluster.ledger(group);
-    const { sets, revision } = controller.viewOf(leader.id);
+    const { placements, members: rules } = this.#cluster.ledger(group);
+    const { sets, revision } = placements.viewOf(leader.id);
     if (revision === undefined) return;
     const replicas = present(sets.at(-1), "wanted replicas");
     const isReady = (id: number): boolean =>
@@ -169,7 +169,7 @@ export class MemberChanges<Member extends ChangingMember> {
     rules.checkStep(raft, step, replicas, kernel.monotonicMs());
     if (!ACTIONS.has(step.type)) return;
     if (step.type === "settled") {
-      if (revision !== controller.newest.revision) return;
+      if (revision !== placements.newest.revision) return;
       kernel.schedule(this.#random.fraction() * STEP_MS, () => this.#settle(group, revision));
     }
     kernel.note(`step ${leader.id} ${group} ${step.type} revision ${revision}`);
@@ -185,13 +185,13 @@ export class MemberChanges<Member extends ChangingMember> {
 
   #settle(group: GroupNumber, revision: number): void {
     const { kernel, members } = this.#cluster;
-    const { controller, members: rules } = this.#cluster.ledger(group);
-    if (!controller.settle(revision)) return;
+    const { placements, members: rules } = this.#cluster.ledger(group);
+    if (!placements.settle(revision)) return;
     kernel.note(`settled ${group} revision ${revision}`);
     rules.checkSettled(revision);
     if (this.#isOver || this.#random.below(8) > 0) return;
     // The worst moment: no other replica runs again, and the rest has only what it synced.
-    for (const { id } of members) controller.inform(id);
+    for (const { id } of members) placements.inform(id);
     this.#faults.strike(this.#pick(members), "crash-all");
   }
 

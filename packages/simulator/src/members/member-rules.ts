@@ -3,21 +3,21 @@ import type { Frame, Membership, MemberStep, RaftGroup } from "@stratalog/raft-h
 import { entryOf, membershipAfter } from "@stratalog/raft-host/testing";
 import { type ConfState, EMPTY_CONF_STATE } from "raft-ts";
 import { must } from "../raft/violation.ts";
-import type { ModelController } from "./model-controller.ts";
+import type { PlacementHistory } from "./placement-history.ts";
 
 /** The election timeout of the simulated hosts. */
 const ELECTION_MS = 1500;
 
 /** The committed memberships of one group, and the rules about them. Created by `CommitLedger`. */
 export class MemberRules {
-  readonly #controller: ModelController;
+  readonly #placements: PlacementHistory;
   readonly #committed: Membership[];
   readonly #lastSeen = new WeakMap<RaftGroup, Membership>();
   readonly #commits = new WeakMap<RaftGroup, { readonly atMs: number; readonly index: number }[]>();
 
-  constructor(controller: ModelController) {
-    this.#controller = controller;
-    const confState = { ...EMPTY_CONF_STATE, voters: controller.founders };
+  constructor(placements: PlacementHistory) {
+    this.#placements = placements;
+    const confState = { ...EMPTY_CONF_STATE, voters: placements.founders };
     this.#committed = [{ confState, index: 0, revision: 0 }];
   }
 
@@ -47,7 +47,7 @@ export class MemberRules {
     const what = `${JSON.stringify(after)} after ${JSON.stringify(before)}`;
     must(after.revision >= before.revision, `revisions never fall: ${what}`);
     must(isOneStep(before.confState, after.confState), `voters change jointly: ${what}`);
-    const placed = this.#controller.newest.sets.flat();
+    const placed = this.#placements.newest.sets.flat();
     const isPlaced = membersOf(after.confState).every((id) => placed.includes(id));
     must(isPlaced, `no member's files are deleted: ${what}`);
     this.#committed.push(after);
@@ -90,7 +90,7 @@ export class MemberRules {
   /** Checks the group when the controller takes `revision` as settled. */
   checkSettled(revision: number): void {
     const { newest } = this;
-    const isWanted = membersOf(newest.confState).join() === this.#controller.target.join();
+    const isWanted = membersOf(newest.confState).join() === this.#placements.target.join();
     must(
       isWanted && newest.revision === revision && newest.confState.learners.length === 0,
       `settled members are the wanted ones: ${JSON.stringify(newest)} for revision ${revision}`,

@@ -11,7 +11,7 @@ import type { Frame, RaftGroup } from "@stratalog/raft-host";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
 import { SimNode } from "../kernel/sim-node.ts";
 import type { ChangingCluster } from "../members/member-changes.ts";
-import { ModelController } from "../members/model-controller.ts";
+import { PlacementHistory } from "../members/placement-history.ts";
 import { SimNetwork } from "../network/sim-network.ts";
 import { CommitLedger } from "../raft/commit-ledger.ts";
 import { checkLogsMatch } from "../raft/log-rules.ts";
@@ -80,7 +80,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     const founders = this.members.slice(0, options.founderCount).map(({ id }) => id);
     // Only a crash shows which entries a log store has made durable, so this counts all replicas.
     // `WireRules` checks after each restart that no acknowledged entry is missing.
-    this.#commits = new CommitLedger(PARTITION_GROUP, new ModelController(founders), () => true);
+    this.#commits = new CommitLedger(PARTITION_GROUP, new PlacementHistory(founders), () => true);
     this.#wire = new WireRules((broker) =>
       present(this.#memberOf(broker).disk.logs(PARTITION_GROUP), "log"),
     );
@@ -129,7 +129,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
   }
 
   transferLeadership(to: PartitionMember): void {
-    const replica = this.#commits.controller.replicaAt(to.id);
+    const replica = this.#commits.placements.replicaAt(to.id);
     if (replica !== undefined) this.leader?.process?.raft?.transferLeadership(replica);
   }
 
@@ -179,7 +179,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     const leader = this.leader?.process;
     if (leader === undefined) return false;
     return this.members.every(({ id, process }) => {
-      if (this.#commits.controller.replicaAt(id) === undefined) return true;
+      if (this.#commits.placements.replicaAt(id) === undefined) return true;
       const { raft, replica } = process ?? {};
       if (raft === undefined || replica === undefined) return false;
       return (

@@ -69,7 +69,7 @@ export class PartitionProcess {
   ): Promise<PartitionProcess | undefined> {
     const { node, disk } = member;
     const { runNumber } = node;
-    const self = world.ledger().controller.replicaAt(member.id);
+    const self = world.ledger().placements.replicaAt(member.id);
     const store = await disk.boot(new Map([[PARTITION_GROUP, self]]));
     if (node.runNumber !== runNumber || node.state === "down") return undefined;
     const process = new PartitionProcess(world, member, store);
@@ -125,7 +125,7 @@ export class PartitionProcess {
 
   #addGroup(replica: PartitionReplica, self: number): RaftGroup {
     const [world, member] = [this.#world, this.#member];
-    const { founders } = world.ledger().controller;
+    const { founders } = world.ledger().placements;
     const knownIndex = this.store.view(PARTITION_GROUP).hardState.commit;
     const isForgotten = (frames: readonly Frame[]): boolean =>
       world.fault === "forgets-producers" && (frames[0]?.index ?? 0) <= knownIndex;

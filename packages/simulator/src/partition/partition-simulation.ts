@@ -99,7 +99,7 @@ async function simulate(
     simulatedMs: kernel.monotonicMs(),
     acknowledgedCount: cluster.records.acknowledgedCount,
     readCount: reader.batchCount,
-    settledCount: cluster.ledger().controller.settledCount,
+    settledCount: cluster.ledger().placements.settledCount,
     faults: faults.kinds,
     digest: kernel.trace.digest,
   };

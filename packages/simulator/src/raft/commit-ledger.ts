@@ -1,7 +1,7 @@
 import { present } from "@stratalog/base";
 import type { Frame } from "@stratalog/raft-host";
 import { MemberRules } from "../members/member-rules.ts";
-import type { ModelController } from "../members/model-controller.ts";
+import type { PlacementHistory } from "../members/placement-history.ts";
 import type { LogFacts } from "./sim-disk.ts";
 import { digestFrame, type MachineState } from "./sim-machine.ts";
 import { must } from "./violation.ts";
@@ -22,15 +22,15 @@ export type DurableWitness = (replica: number, frame: Frame) => boolean;
  * by `PartitionCluster` and `RaftCluster`.
  */
 export class CommitLedger {
-  readonly controller: ModelController;
+  readonly placements: PlacementHistory;
   readonly members: MemberRules;
   readonly #group: number;
   readonly #witness: DurableWitness;
   readonly #entries: Committed[] = [];
 
-  constructor(group: number, controller: ModelController, witness: DurableWitness) {
-    this.controller = controller;
-    this.members = new MemberRules(controller);
+  constructor(group: number, placements: PlacementHistory, witness: DurableWitness) {
+    this.placements = placements;
+    this.members = new MemberRules(placements);
     this.#group = group;
     this.#witness = witness;
   }
@@ -53,7 +53,7 @@ export class CommitLedger {
     must(frame.index === this.lastIndex + 1, `deliveries leave no gap: ${where}`);
     must(frame.baseOffset === (before?.nextOffset ?? 0), `offsets are dense: ${where}`);
     must(
-      this.members.isQuorum((id) => this.controller.isGone(id) || this.#witness(id, frame)),
+      this.members.isQuorum((id) => this.placements.isGone(id) || this.#witness(id, frame)),
       `committed entries are durable on a majority: ${where}`,
     );
     this.members.commit(frame);

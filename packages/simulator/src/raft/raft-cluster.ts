@@ -9,7 +9,7 @@ import {
 import type { GroupRole, GroupLogStorage, RaftGroup, RaftHost } from "@stratalog/raft-host";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
 import { SimNode } from "../kernel/sim-node.ts";
-import { brokerOf, ModelController } from "../members/model-controller.ts";
+import { brokerOf, PlacementHistory } from "../members/placement-history.ts";
 import { SimNetwork } from "../network/sim-network.ts";
 import { SimPeerLink } from "../network/sim-peer-link.ts";
 import { CommitLedger } from "./commit-ledger.ts";
@@ -117,7 +117,7 @@ export class RaftCluster {
     node.boot();
     const { runNumber } = node;
     const placed = new Map(
-      this.groups.map((group) => [group, this.ledger(group).controller.replicaAt(id)]),
+      this.groups.map((group) => [group, this.ledger(group).placements.replicaAt(id)]),
     );
     disk
       .boot(placed)
@@ -182,7 +182,7 @@ export class RaftCluster {
   /** Asks the leader of a random group to transfer its leadership to a member. */
   transferLeadership(to: SimMember, random: Random): void {
     const group = present(this.groups[random.below(this.groups.length)], "group");
-    const replica = this.ledger(group).controller.replicaAt(to.id);
+    const replica = this.ledger(group).placements.replicaAt(to.id);
     if (replica === undefined) return;
     this.leaderOf(group)?.replicas.get(group)?.group.transferLeadership(replica);
   }
@@ -203,7 +203,7 @@ export class RaftCluster {
     const initial = stored ?? { index: 0, digest: 0 };
     this.ledger(group).compare(id, initial);
     const machine = createMachine(this.#machineWorld(member, group, self), initial, isMachine);
-    const { founders } = this.ledger(group).controller;
+    const { founders } = this.ledger(group).placements;
     const added = present(host, "host").addGroup({
       group,
       replicas: founders,
@@ -281,7 +281,7 @@ export class RaftCluster {
     // The order of replicas, and so the preferred one, differs between groups.
     const shift = group % brokers.length;
     const founders = [...brokers.slice(shift), ...brokers.slice(0, shift)].slice(0, founderCount);
-    return new CommitLedger(group, new ModelController(founders), (replica, { index, term }) => {
+    return new CommitLedger(group, new PlacementHistory(founders), (replica, { index, term }) => {
       return this.member(brokerOf(replica)).disk.hasDurable(group, index, term) !== false;
     });
   }

@@ -89,7 +89,7 @@ async function simulate(
     simulatedMs: kernel.monotonicMs(),
     proposedCount: workload.proposedCount,
     committedCount: ledgers.reduce((sum, { lastIndex }) => sum + lastIndex, 0),
-    settledCount: ledgers.reduce((sum, { controller }) => sum + controller.settledCount, 0),
+    settledCount: ledgers.reduce((sum, { placements }) => sum + placements.settledCount, 0),
     confirmedCount: workload.confirmedCount,
     faults: faults.kinds,
     digest: kernel.trace.digest,
@@ -127,7 +127,7 @@ async function checkProgress(cluster: RaftCluster, workload: RaftWorkload): Prom
       const committed = cluster.ledger(group).lastIndex;
       // The workload continues, so a replica may lag by the entries in flight.
       return cluster.members.every(({ id, replicas }) => {
-        if (cluster.ledger(group).controller.replicaAt(id) === undefined) return true;
+        if (cluster.ledger(group).placements.replicaAt(id) === undefined) return true;
         const index = replicas.get(group)?.machine.state.index ?? 0;
         return index >= Math.min(before + 1, committed);
       });

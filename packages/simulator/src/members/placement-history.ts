@@ -7,7 +7,7 @@ import {
 } from "@stratalog/base";
 
 /** One version of a group's metadata. */
-export interface ModelPlacement {
+export interface PlacementVersion {
   /** The settled replicas, then each set that was wanted since; the last one is wanted now. */
   readonly sets: readonly (readonly number[])[];
   /** Revision of the wanted set; undefined when the group is settled. */
@@ -19,9 +19,9 @@ export interface ModelPlacement {
  * view may be stale for any time, and never goes back. Created by `PartitionCluster` and
  * `RaftCluster`.
  */
-export class ModelController {
+export class PlacementHistory {
   readonly founders: readonly number[];
-  readonly #history: ModelPlacement[];
+  readonly #history: PlacementVersion[];
   readonly #knownVersions = new Map<BrokerId, number>();
   readonly #lost = new Set<number>();
   /** Revisions and replica epochs. */
@@ -33,7 +33,7 @@ export class ModelController {
     this.#history = [{ sets: [this.founders], revision: undefined }];
   }
 
-  get newest(): ModelPlacement {
+  get newest(): PlacementVersion {
     return present(this.#history.at(-1), "placement");
   }
 
@@ -42,7 +42,7 @@ export class ModelController {
     return present(this.newest.sets.at(-1), "replicas");
   }
 
-  viewOf(broker: BrokerId): ModelPlacement {
+  viewOf(broker: BrokerId): PlacementVersion {
     return present(this.#history[this.#knownVersions.get(broker) ?? 0], "placement");
   }
 
