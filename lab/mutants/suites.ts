@@ -1,6 +1,8 @@
 import type { MutantSuite } from "./mutant.ts";
+import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
 import { PLANTED_IN_RAFT_HOST } from "./planted/raft-host.ts";
 import { PLANTED_IN_RAFT } from "./planted/raft.ts";
+import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
 import { PLANTED_IN_STORAGE } from "./planted/storage.ts";
 
 /** A run of one package's tests in one thread, which starts in half the time. */
@@ -26,6 +28,30 @@ export const SUITES: readonly MutantSuite[] = [
       check("packages/simulator/src/raft-core"),
       check("packages/raft-host"),
       check("packages/simulator/src/raft/"),
+    ],
+  },
+  {
+    name: "members",
+    planted: PLANTED_IN_MEMBERS,
+    dependsOn: [
+      ...packages("base", "log-store", "raft-ts", "raft-host", "simulator"),
+      "lab/mutants",
+    ],
+    checks: [
+      check("packages/raft-host/src/io/membership"),
+      check("packages/log-store/src/io/membership"),
+      check("packages/raft-ts/src/core"),
+      check("packages/simulator/src/members"),
+    ],
+  },
+  {
+    name: "repair",
+    planted: PLANTED_IN_REPAIR,
+    dependsOn: [...packages("base", "metadata", "raft-host", "broker"), "lab/mutants"],
+    checks: [
+      check("packages/metadata/src/core/replica-changes"),
+      check("packages/broker/src/copy/copy-budget"),
+      check("packages/broker/src/replicas"),
     ],
   },
   {

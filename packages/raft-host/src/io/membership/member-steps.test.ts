@@ -56,11 +56,12 @@ describe("a change of members", () => {
 
   it("is not undone by a new leader with stale metadata", async () => {
     const group = await ChangingGroup.found([1, 2, 3]);
+    await group.change([1, 3, 2]);
     group.want([1, 2, 4]);
     await group.change([1, 2, 3]);
     group.crash(1);
     await group.write(1);
-    const stale = { revision: 1, replicas: [1, 2, 4], isReady: () => true };
+    const stale = { revision: 2, replicas: [1, 2, 4], isReady: () => true };
     expect(group.leader.stepTowards(stale)).toEqual({ type: "outdated" });
     expect(group.at(4).stepTowards(stale)).toEqual({ type: "not-leader" });
   });

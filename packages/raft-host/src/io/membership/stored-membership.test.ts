@@ -1,8 +1,10 @@
-import { present } from "@stratalog/base";
+import { brokerId, present } from "@stratalog/base";
 import { EMPTY_CONF_STATE } from "raft-ts";
 import { describe, expect, it } from "vitest";
+import { encodeWireMessages } from "../../core/wire-codec.ts";
 import { CHANGING_GROUP as GROUP, ChangingGroup } from "../../testing/changing-group.ts";
 import { RecordingListener } from "../../testing/host-cluster.ts";
+import { plainFrameCodec } from "../../testing/plain-frame-codec.ts";
 import { forceMembership } from "./force-membership.ts";
 
 const only = (...voters: number[]) => ({ ...EMPTY_CONF_STATE, voters });
@@ -38,11 +40,29 @@ describe("a joining replica", () => {
     group.want([1, 2, 4]);
     group.step();
     await group.until(() => group.at(4).lastIndex > 12);
+    expect(group.at(4).membership).toEqual(group.leader.membership);
     group.restart(4);
     await group.until(() => {
       expect(group.at(4).membership).toEqual(group.leader.membership);
       return group.at(4).status().applied === group.leader.lastIndex;
     });
+  });
+
+  it("keeps its membership when a later snapshot has an older one", async () => {
+    const group = await ChangingGroup.found([1]);
+    group.open(2);
+    const newer = { confState: { ...only(3), learners: [2] }, index: 90, revision: 2 };
+    const older = { confState: { ...only(3), learners: [2, 4] }, index: 80, revision: 2 };
+    for (const [at, membership] of [newer, older].entries()) {
+      const place = { index: 10 + at, snapshotTerm: 1, nextOffset: 5, membership };
+      const part = { totalBytes: 0, position: 0, bytes: new Uint8Array(0), ...place };
+      const message = { type: "snapshot-part", from: 3, to: 2, term: 2 + at, ...part } as const;
+      const parts = encodeWireMessages([{ group: GROUP, message, frames: [] }], plainFrameCodec);
+      group.broker(2).host.handlePeerMessage(brokerId(3), "bulk", Buffer.concat(parts));
+      await group.time.advanceAsync(10);
+    }
+    expect(group.at(2).status()).toMatchObject({ lastIndex: 11, confState: newer.confState });
+    expect(group.broker(2).storage.durableLog(GROUP).membership).toEqual(newer);
   });
 });
 

@@ -1,0 +1,35 @@
+import type { Mutant } from "../mutant.ts";
+
+/** Bugs in how the controller and the brokers move replicas, the suite `repair`. */
+export const PLANTED_IN_REPAIR: readonly Mutant[] = [
+  {
+    id: "a joiner takes the metadata's list",
+    path: "packages/broker/src/replicas/start-replica.ts",
+    find: "foundersOf(partition)",
+    replace: "(partition.wanted ?? partition).replicas",
+  },
+  {
+    id: "files are deleted when others are wanted",
+    path: "packages/broker/src/replicas/replica-plan.ts",
+    find: "replicaOn(partition, broker)",
+    replace: "replicaOn(partition.wanted ?? partition, broker)",
+  },
+  {
+    id: "an epoch is used again",
+    path: "packages/metadata/src/core/commands/change-replicas.ts",
+    find: "revision as ReplicaEpoch",
+    replace: "foundersOf(set)[0].replicaEpoch",
+  },
+  {
+    id: "the report of an old revision settles a change",
+    path: "packages/metadata/src/core/commands/change-replicas.ts",
+    find: " || set.revision !== revision",
+    replace: "",
+  },
+  {
+    id: "the budget of copies never grows back",
+    path: "packages/broker/src/copy/copy-budget.ts",
+    find: " + this.#busyLimit / RECOVERY_INTERVALS",
+    replace: "",
+  },
+];
