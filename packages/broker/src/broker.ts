@@ -7,10 +7,12 @@ import {
   type Deferred,
   deferred,
   type GroupNumber,
+  sleep,
 } from "@stratalog/base";
 import { brokerStateOf, type MetadataImage } from "@stratalog/metadata";
 import type { BrokerConfig } from "./config/broker-config.ts";
 import { StoredMetadata } from "./controller/stored-metadata.ts";
+import { countStart } from "./directory/start-count.ts";
 import type { Environment } from "./environment.ts";
 import { refuseForGood } from "./formation/directory-check.ts";
 import { Formation } from "./formation/formation.ts";
@@ -73,6 +75,7 @@ export async function startBroker(environment: Environment, config: BrokerConfig
 
 /** Share of the stop timeout for open calls to end. */
 const CALL_GRACE_SHARE = 0.2;
+const ADMISSION_POLL_MS = 10;
 
 /**
  * One broker from start to stop, and the map of its parts: `start`, `#enterCluster` and `#register`
@@ -204,6 +207,14 @@ class RunningBroker implements Broker {
   /** Registers with the controller, and waits as long as there is none. */
   async #register(parts: BrokerParts, node: ControllerNode, clusterId: ClusterId): Promise<void> {
     this.#status.enter("registering");
+    // An older copy that counted refused starts would pass for the newest after a few of them.
+    while (!node.isController && parts.peers.hub.peersUp().size === 0) {
+      this.#refuseAfterStop();
+      await sleep(this.#environment.steadyTime.timers, ADMISSION_POLL_MS);
+    }
+    this.#refuseAfterStop();
+    await countStart(parts.storage.directory.keyValue);
+    this.#refuseAfterStop();
     await node.register(registrationOf(parts, clusterId, this.#ports));
     this.#gate.markCurrent();
     this.#refuseAfterStop();

@@ -9,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { LevelKeyValueStore } from "../node/level-key-value-store.ts";
 import { BrokerDirectory } from "./broker-directory.ts";
 import { startNumberOf } from "./incarnation.ts";
+import { countStart } from "./start-count.ts";
 
 let path = "";
 
@@ -49,6 +50,7 @@ describe("BrokerDirectory", () => {
     const numbers: unknown[] = [];
     for (let count = 0; count < 3; count++) {
       const directory = await open();
+      await countStart(directory.keyValue);
       numbers.push(startNumberOf(directory.incarnation));
       await directory.close();
     }

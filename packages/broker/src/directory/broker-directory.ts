@@ -12,7 +12,7 @@ import { LEVEL } from "@stratalog/metadata";
 import { crc32c } from "@stratalog/record-batch";
 import type { BrokerIdentity, IdentityStore } from "./broker-identity.ts";
 import { createIncarnation } from "./incarnation.ts";
-import { countStart } from "./start-count.ts";
+import { nextStartNumber } from "./start-count.ts";
 
 const META_FILE = "meta.json";
 /** More than any meta file needs; the rest of a larger file is not read. */
@@ -54,10 +54,7 @@ export interface BrokerDirectoryOptions {
 export class BrokerDirectory implements IdentityStore {
   readonly path: string;
   readonly keyValue: KeyValueStore;
-  /**
-   * Identifies this start. The directory counts the start durably before the broker contacts
-   * others.
-   */
+  /** Identifies this start. `countStart` must have counted it before the broker registers. */
   readonly incarnation: string;
   readonly #fileSystem: FileSystem;
   #identity: BrokerIdentity;
@@ -102,7 +99,7 @@ export class BrokerDirectory implements IdentityStore {
           { details: { directory: path, owner: identity.brokerId } },
         );
       }
-      const incarnation = createIncarnation(await countStart(keyValue), options.random);
+      const incarnation = createIncarnation(await nextStartNumber(keyValue), options.random);
       return new BrokerDirectory({ path, fileSystem, keyValue, meta, incarnation });
     } catch (error) {
       await keyValue.close();

@@ -80,7 +80,8 @@ export class OlderCopies {
     if (this.#voidStarts.has(registered)) return undefined;
     return (
       `the data directory of broker ${id} is an older copy of itself: the cluster counts on what it ` +
-      "stored later; start the broker with its newest directory"
+      "stored later; start the broker with its newest directory, or with an empty one after " +
+      `\`strata cluster replace ${id}\``
     );
   }
 
