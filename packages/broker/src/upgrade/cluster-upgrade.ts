@@ -6,8 +6,13 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import type { UpgradeReadiness } from "@stratalog/metadata";
-import type { ClusterUpgrade, UpgradeCommand, UpgradeView } from "@stratalog/services";
+import type { BrokerSupport, MetadataImage, UpgradeReadiness } from "@stratalog/metadata";
+import type {
+  ClusterUpgrade,
+  UpgradeChange,
+  UpgradeCommand,
+  UpgradeView,
+} from "@stratalog/services";
 import type { ControllerClient } from "../controller/controller-client.ts";
 import type { ClusterView } from "../controller/metadata-view.ts";
 import type { Calls } from "../controller/peer-calls.ts";
@@ -51,13 +56,13 @@ export class BrokerUpgrade implements ClusterUpgrade {
     return this.#viewOf(await exchangeNotes(this.#options));
   }
 
-  async change(
-    action: UpgradeCommand,
-    options: { readonly timeoutMs: number },
-  ): Promise<UpgradeView> {
+  async change(action: UpgradeCommand, options: UpgradeChange): Promise<UpgradeView> {
     if (action === "finish") {
       while (!isLatest(this.#options.builds.readiness())) await this.raise(options);
       return this.describe();
+    }
+    if ((options.without ?? []).length > 0) {
+      throw new CodedError("INVALID_REQUEST", `only "finish" can go without a broker`);
     }
     const known = await exchangeNotes(this.#options);
     const decidedMs = Math.max(this.#options.clock.wallMs(), (known.hold?.decidedMs ?? 0) + 1);
@@ -79,13 +84,17 @@ export class BrokerUpgrade implements ClusterUpgrade {
    * Raises the level by one, and waits until this broker sees it. Rejects with UNSUPPORTED_VERSION
    * while a broker does not support it.
    */
-  async raise({ timeoutMs }: { readonly timeoutMs: number }): Promise<void> {
+  async raise({ timeoutMs, without = [] }: UpgradeChange): Promise<void> {
     const { client, view, timers } = this.#options;
-    const readiness = this.#options.builds.readiness();
-    if (readiness.state !== "ready") {
-      throw new CodedError("UNSUPPORTED_VERSION", whyNot(readiness));
+    const { nextLevel: level, brokers, incarnations } = this.#options.builds.readiness();
+    const ready = [...incarnations, ...without.flatMap((id) => this.#lostStart(id, brokers))];
+    const reasons = brokers
+      .filter(({ brokerId }) => !without.includes(brokerId))
+      .flatMap((broker) => whyNot(broker, level, view.image) ?? []);
+    if (reasons.length > 0) {
+      const message = `the feature level cannot rise to ${level}: ${reasons.join("; ")}`;
+      throw new CodedError("UNSUPPORTED_VERSION", message);
     }
-    const { nextLevel: level, incarnations: ready } = readiness;
     await client.submit({ type: "raise-feature-level", level, ready }, { timeoutMs });
     for (let waitedMs = 0; view.image.featureLevel < level; waitedMs += VIEW_MS) {
       if (waitedMs >= timeoutMs) {
@@ -94,6 +103,19 @@ export class BrokerUpgrade implements ClusterUpgrade {
       }
       await sleep(timers, VIEW_MS);
     }
+  }
+
+  /** The last start of a lost broker. If it starts once more, the controller refuses the rise. */
+  #lostStart(id: number, brokers: readonly BrokerSupport[]): readonly string[] {
+    const broker = brokers.find(({ brokerId }) => brokerId === id);
+    if (broker === undefined) throw new CodedError("UNKNOWN_BROKER", `there is no broker ${id}`);
+    const registration = this.#options.view.image.brokers.get(broker.brokerId);
+    if (registration === undefined) return [];
+    if (registration.isFenced) return [registration.incarnation];
+    throw new CodedError(
+      "INVALID_REQUEST",
+      `broker ${id} runs; stop it, and wait until it is fenced`,
+    );
   }
 
   #viewOf({ hold, leftMs, silent }: VoterNotes): UpgradeView {
@@ -117,14 +139,17 @@ function isLatest({ brokers, nextLevel }: UpgradeReadiness): boolean {
   return !brokers.some(({ featureLevels }) => (featureLevels?.max ?? 0) >= nextLevel);
 }
 
-function whyNot({ brokers, nextLevel }: UpgradeReadiness): string {
-  const reasons = brokers.flatMap(({ brokerId, featureLevels }) => {
-    if (featureLevels === undefined) {
-      return [`broker ${brokerId} has not told yet what its release supports: start it`];
-    }
-    if (featureLevels.max >= nextLevel) return [];
-    const { max } = featureLevels;
-    return [`broker ${brokerId} runs a release that knows level ${max}: start the new one on it`];
-  });
-  return `the feature level cannot rise to ${nextLevel}: ${reasons.join("; ")}`;
+/** Why a broker keeps the cluster from a level; undefined when it does not. */
+function whyNot(
+  { brokerId: id, featureLevels }: BrokerSupport,
+  level: number,
+  image: MetadataImage,
+): string | undefined {
+  if (featureLevels !== undefined && featureLevels.max >= level) return undefined;
+  const why =
+    featureLevels === undefined
+      ? `broker ${id} has not told yet what its release supports: start it`
+      : `broker ${id} runs a release that knows level ${featureLevels.max}: start the new one on it`;
+  const isRunning = image.brokers.get(id)?.isFenced === false;
+  return isRunning ? why : `${why}, or add --without ${id} if it is lost`;
 }

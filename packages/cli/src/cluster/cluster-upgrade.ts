@@ -6,14 +6,14 @@ import type { CliContext } from "../commands/cli-context.ts";
 /** Runs `strata cluster upgrade`, with or without an action. */
 export async function runUpgrade(
   action: UpgradeAction | undefined,
-  options: FormatOptions,
+  options: FormatOptions & { readonly without?: readonly number[] },
   context: CliContext,
 ): Promise<void> {
   const { signal, output } = context;
   const upgrade = await useClient(options, (client) =>
     action === undefined
       ? client.admin().describeUpgrade({ signal })
-      : client.admin().changeUpgrade(action, { signal }),
+      : client.admin().changeUpgrade(action, { signal, without: options.without ?? [] }),
   );
   if (options.output === "table") {
     for (const line of upgradeText(upgrade, machineClock.wallMs())) output.line(line);

@@ -4,7 +4,7 @@ import { type FormatOptions, withFormatOptions } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { addDrain } from "./drain-command.ts";
 import { addMembershipCommands } from "./membership-commands.ts";
-import { wholeNumber } from "./option-parsers.ts";
+import { valuesOf, wholeNumber } from "./option-parsers.ts";
 import { addReplicaCommands } from "./replica-commands.ts";
 
 /** Options of `strata cluster health`. */
@@ -79,6 +79,14 @@ function addUpgrade(cluster: Command, context: CliContext): void {
   withFormatOptions(cluster.command("upgrade"))
     .description("Shows the feature level and what each broker supports, or changes its rise.")
     .addArgument(action.choices(["finish", "hold", "resume"]))
+    .option(
+      "--without <broker>",
+      "finish although this broker is lost; may be given again",
+      (text, previous: readonly number[] = []) => [
+        ...previous,
+        ...valuesOf(text).map(wholeNumber(1, 65_535)),
+      ],
+    )
     .addHelpText(
       "after",
       `
@@ -86,6 +94,7 @@ Examples:
   strata cluster upgrade
   strata cluster upgrade hold
   strata cluster upgrade finish
+  strata cluster upgrade finish --without 3
 
 The level rises by itself once every broker has run the new release for a day. Until then each
 broker can go back to the release before. "finish" raises the level now, "hold" keeps it until

@@ -425,6 +425,10 @@ export interface DescribeUpgradeResponse {
 export interface ChangeUpgradeRequest {
   /** What to do. */
   readonly action: UpgradeAction;
+  /**
+   * For UPGRADE_ACTION_FINISH: fenced brokers whose release does not count, because they are lost.
+   */
+  readonly withoutBrokerIds: readonly number[];
 }
 
 /** The upgrade after the change. */

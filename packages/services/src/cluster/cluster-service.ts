@@ -160,9 +160,10 @@ export class ClusterService {
   async changeUpgrade(
     action: UpgradeCommand,
     { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
+    without: readonly number[] = [],
   ): Promise<UpgradeView> {
     this.#options.access.demand(principal, "manage", "cluster", "");
-    return await this.#options.upgrade.change(action, { timeoutMs });
+    return await this.#options.upgrade.change(action, { timeoutMs, without });
   }
 
   /** Clients of a topic that are connected to this broker and name their software. */

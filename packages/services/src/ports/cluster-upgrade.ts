@@ -20,12 +20,21 @@ export interface UpgradeView {
   readonly silentVoters: readonly BrokerId[];
 }
 
-/** finish: raises the level now. hold: keeps it until `finish` or `resume`. resume: ends the hold. */
+/**
+ * finish: raises the level now. hold: keeps it until `finish` or `resume`. resume: ends the hold.
+ */
 export type UpgradeCommand = "finish" | "hold" | "resume";
+
+/** Limit and exceptions of an `UpgradeCommand`. */
+export interface UpgradeChange {
+  readonly timeoutMs: number;
+  /** For "finish": fenced brokers whose release does not count. Default none. */
+  readonly without?: readonly number[];
+}
 
 /** Shows and directs the rise of the feature level, from any broker. */
 export interface ClusterUpgrade {
   describe(): Promise<UpgradeView>;
   /** Rejects with UNSUPPORTED_VERSION while a broker does not support what is asked for. */
-  change(action: UpgradeCommand, options: { readonly timeoutMs: number }): Promise<UpgradeView>;
+  change(action: UpgradeCommand, options: UpgradeChange): Promise<UpgradeView>;
 }

@@ -6,7 +6,9 @@ export interface NewTopic {
   readonly partitions?: number;
   /** Brokers that hold each partition. Default: 3 from three brokers on, else 1. */
   readonly replicationFactor?: number;
-  /** Configuration by name, for example `{ "retention.ms": "604800000" }`. Default: the cluster's. */
+  /**
+   * Configuration by name, for example `{ "retention.ms": "604800000" }`. Default: the cluster's.
+   */
   readonly config?: Readonly<Record<string, string>>;
   /** Only check whether it could be created. Default false. */
   readonly validateOnly?: boolean;
@@ -154,7 +156,9 @@ export interface OffsetLookup {
 
 /** Which records of a topic to delete. */
 export interface DeleteRecordsOptions extends AdminCallOptions {
-  /** All records so far, those below an offset, or those before the first one at or after a time. */
+  /**
+   * All records so far, those below an offset, or those before the first one at or after a time.
+   */
   readonly before:
     | "latest"
     | { readonly offset: bigint | number }
@@ -238,7 +242,9 @@ export interface GroupDescription {
 export interface GroupLag {
   readonly topic: string;
   readonly partition: number;
-  /** Member that owns the partition, and the name of its client; undefined while it has no owner. */
+  /**
+   * Member that owns the partition, and the name of its client; undefined while it has no owner.
+   */
   readonly memberId: string | undefined;
   readonly clientId: string | undefined;
   /** Offset of the next record to read; undefined when nothing is committed. */
@@ -324,6 +330,15 @@ export interface BrokerFeatureLevels {
  * rise by itself again.
  */
 export type UpgradeAction = "finish" | "hold" | "resume";
+
+/** Options of `changeUpgrade`. */
+export interface ChangeUpgradeOptions extends AdminCallOptions {
+  /**
+   * For "finish": brokers that are lost, so that their release does not count. They must be fenced,
+   * and can come back only with the new release. Default none.
+   */
+  readonly without?: readonly number[];
+}
 
 /** The leaderships of a broker that is, or is not, drained for maintenance. */
 export interface DrainDescription {

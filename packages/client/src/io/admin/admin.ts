@@ -9,6 +9,7 @@ import { callCoordinator } from "../group-calls.ts";
 import { listOffsets, offsetSpecOf } from "../list-offsets.ts";
 import type {
   AdminCallOptions,
+  ChangeUpgradeOptions,
   ClusterDescription,
   CreatedTopic,
   DeleteRecordsOptions,
@@ -202,12 +203,12 @@ export class Admin extends RepairAdmin {
   }
 
   /**
-   * Raises the feature level or holds it. Older releases do not start any more after "finish", which
-   * rejects with UNSUPPORTED_VERSION while a broker runs one.
+   * Raises the feature level or holds it. Older releases do not start any more after "finish",
+   * which rejects with UNSUPPORTED_VERSION while a broker runs one.
    */
   async changeUpgrade(
     action: UpgradeAction,
-    options: AdminCallOptions = {},
+    options: ChangeUpgradeOptions = {},
   ): Promise<UpgradeDescription> {
     return await changeUpgrade(this.#cluster, action, options);
   }

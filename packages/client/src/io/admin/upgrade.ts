@@ -1,7 +1,12 @@
 import { CodedError } from "@stratalog/base";
 import type { MethodResponse, Connection } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
-import type { AdminCallOptions, UpgradeAction, UpgradeDescription } from "./admin-types.ts";
+import type {
+  AdminCallOptions,
+  ChangeUpgradeOptions,
+  UpgradeAction,
+  UpgradeDescription,
+} from "./admin-types.ts";
 
 const BROKER_TIMEOUT_MS = 5_000;
 const ACTIONS = {
@@ -25,7 +30,7 @@ export async function describeUpgrade(
 export async function changeUpgrade(
   cluster: Cluster,
   action: UpgradeAction,
-  options: AdminCallOptions,
+  options: ChangeUpgradeOptions,
 ): Promise<UpgradeDescription> {
   if (!Object.hasOwn(ACTIONS, action)) {
     const names = Object.keys(ACTIONS).join(", ");
@@ -33,7 +38,7 @@ export async function changeUpgrade(
   }
   const { connection } = await findTeller(cluster, options);
   const limits = { timeoutMs: cluster.options.requestTimeoutMs, signal: options.signal };
-  const request = { action: ACTIONS[action] };
+  const request = { action: ACTIONS[action], withoutBrokerIds: options.without ?? [] };
   const { upgrade } = await connection.call("AdminService", "changeUpgrade", request, limits);
   return descriptionOf(upgrade);
 }

@@ -23,10 +23,12 @@ export function upgradeMethods(
     describeUpgrade: unary(async (_request, call) => ({
       upgrade: upgradeToWire(await cluster.describeUpgrade(call)),
     })),
-    changeUpgrade: unary(async ({ action }, call) => {
+    changeUpgrade: unary(async ({ action, withoutBrokerIds }, call) => {
       const command = COMMANDS[action];
       if (command === undefined) throw invalidRequest("action: name one of finish, hold, resume");
-      return { upgrade: upgradeToWire(await cluster.changeUpgrade(command, call)) };
+      return {
+        upgrade: upgradeToWire(await cluster.changeUpgrade(command, call, withoutBrokerIds)),
+      };
     }),
   };
 }
