@@ -99,6 +99,11 @@ export class ChangingCluster extends SimulatedCluster {
     return disk;
   }
 
+  /** Gives a stopped broker another disk. */
+  putDisk(id: number, disk: Disk): void {
+    this.#disks.set(id, disk);
+  }
+
   /** Starts a process on what the last one left. */
   launch(id: number): void {
     const { fileSystem, keyValue } = this.diskOf(id);

@@ -112,6 +112,9 @@ export class SimulatedMachine {
 
   #started(broker: Broker): void {
     this.#broker = broker;
+    void broker.decommissioned.then(() => {
+      this.isReady = false;
+    });
     broker.ready.then(
       () => {
         this.isReady = true;

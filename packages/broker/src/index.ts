@@ -10,3 +10,10 @@ export {
 } from "./environment.ts";
 export { exportDataDirectory, inspectDataDirectory } from "./node/inspect-data-directory.ts";
 export { TlsFiles } from "./node/tls-files.ts";
+export { localDirectory } from "./node/local-directory.ts";
+export { decodeSurveys, encodeSurveys } from "./recover/directory-survey.ts";
+export {
+  recoverCluster,
+  surveyDirectories,
+} from "./recover/recover-cluster.ts";
+export type { RecoveredLog, RecoveryReport } from "./recover/recovery-report.ts";

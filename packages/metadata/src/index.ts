@@ -2,6 +2,7 @@ export {
   defaultReplicationFactor,
   PARTITIONS_PER_TOPIC_MAX,
 } from "./core/commands/create-topic.ts";
+export { markGrowingTopics } from "./core/commands/raise-feature-level.ts";
 export {
   CONTROLLER_RESPONSE_SHAPES,
   type ControllerCommand,

@@ -22,7 +22,7 @@ import type { Calls } from "./peer-calls.ts";
 import type { StateLog } from "./state-log.ts";
 
 /** Keys of the snapshot of the controller's replica. */
-const CONTROLLER_PREFIX = "controller";
+export const CONTROLLER_PREFIX = "controller";
 
 /** Parts of the controller on one broker. */
 export interface ControllerNodeOptions {

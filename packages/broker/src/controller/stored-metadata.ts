@@ -11,7 +11,7 @@ import { StateSnapshotStore } from "@stratalog/state-machine";
 import type { ClusterView } from "./metadata-view.ts";
 
 /** Keys of the metadata that every broker stores. */
-const STORED_METADATA_PREFIX = "metadata";
+export const STORED_METADATA_PREFIX = "metadata";
 
 /** Changes of topics are written after this time, or later where the image is large. */
 const DELAY_MS = 1_000;
@@ -132,7 +132,7 @@ export class StoredMetadata {
 }
 
 /** The stored image; the empty one when there is none. */
-async function loadImage(snapshots: StateSnapshotStore): Promise<IndexedImage> {
+export async function loadImage(snapshots: StateSnapshotStore): Promise<IndexedImage> {
   const stored = await snapshots.load();
   if (stored === undefined) return { image: emptyImage(), index: 0 };
   const decoded = metadataFormat.decodeSnapshot(stored.data);

@@ -334,7 +334,8 @@ export class CoordinatorReplica {
   }
 }
 
-function snapshotPrefix(group: number): string {
+/** Keys of the snapshot of a coordinator's replica. */
+export function snapshotPrefix(group: number): string {
   return `coordinator/${group}`;
 }
 

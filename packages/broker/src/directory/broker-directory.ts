@@ -107,6 +107,21 @@ export class BrokerDirectory implements IdentityStore {
     }
   }
 
+  /** Locks the directory of any broker, and creates none. Rejects as `open` does. */
+  static async openExisting(
+    options: Omit<BrokerDirectoryOptions, "brokerId">,
+  ): Promise<BrokerDirectory> {
+    const { path, fileSystem } = options;
+    const bytes = await readMeta(fileSystem, path).catch((error: unknown) => {
+      throw unusable(path, error);
+    });
+    if (bytes === undefined) {
+      throw new CodedError("DIRECTORY_UNUSABLE", `${path} is no broker's data directory`);
+    }
+    const { brokerId } = decodeMeta(bytes, options).identity;
+    return BrokerDirectory.open({ ...options, brokerId });
+  }
+
   get identity(): BrokerIdentity {
     return this.#identity;
   }
@@ -137,7 +152,12 @@ export class BrokerDirectory implements IdentityStore {
         { details: { directory: this.path, clusterId: identity.clusterId } },
       );
     }
-    const adopted = { ...identity, clusterId };
+    await this.changeCluster(clusterId);
+  }
+
+  /** Records the cluster whatever it was before, as a recovery must; durable when it resolves. */
+  async changeCluster(clusterId: string): Promise<void> {
+    const adopted = { ...this.#identity, clusterId };
     const { featureLevel } = this;
     await writeMeta(this.#fileSystem, this.path, { identity: adopted, featureLevel });
     this.#identity = adopted;
@@ -170,6 +190,14 @@ async function readOrMakeMeta(options: BrokerDirectoryOptions): Promise<Meta> {
     await writeMeta(fileSystem, path, meta);
     return meta;
   }
+  return decodeMeta(bytes, options);
+}
+
+function decodeMeta(
+  bytes: Uint8Array,
+  options: Pick<BrokerDirectoryOptions, "path" | "featureLevelMax">,
+): Meta {
+  const { path } = options;
   // Checked first: a later release may have changed the other fields.
   const version = decodeJson(bytes, versionShape);
   if (!version.ok) throw damagedMeta(path, version.reason);

@@ -10,11 +10,13 @@ import {
 } from "@stratalog/base";
 
 /**
- * The agreement by which the cluster was formed. Every broker of the cluster stores it, and it
- * never changes.
+ * The agreement by which the cluster was formed. Every broker of the cluster stores it, and
+ * only a recovery changes it.
  */
 export const formationRecordShape = shape.object({
   clusterId: shape.converted(shape.text, (value) => value as ClusterId, "a cluster id"),
+  /** The cluster that this one was recovered from. */
+  formerClusterId: shape.optional(shape.text),
   /** The initial voters of the controller, each with its data directory. */
   voters: shape.list(
     shape.object({

@@ -128,6 +128,11 @@ export class Formation {
       return undefined;
     }
     const text = `broker ${hello.brokerId} belongs to cluster ${hello.clusterId}, this one to ${own}`;
+    // Until the record is loaded, the former cluster cannot be told from a foreign one.
+    if (this.#record === undefined) return text;
+    if (hello.clusterId === this.#record.formerClusterId) {
+      return `${text}, which was recovered without it: start it with an empty data directory`;
+    }
     if (this.#seedIds.includes(hello.brokerId)) this.#foreignSeeds.add(hello.brokerId);
     if (this.#isOutnumbered()) this.#reportMismatch(`${text}: check seeds and data.dir`);
     else if (this.#isSecondCluster(hello)) {

@@ -6,6 +6,7 @@ import { DiskBallast } from "../directory/disk-ballast.ts";
 import { FreeSpace } from "../directory/free-space.ts";
 import { GuardedKeyValueStore } from "../directory/guarded-key-value-store.ts";
 import type { Environment } from "../environment.ts";
+import { endRecovery } from "../recover/recovery-note.ts";
 import type { StopStep } from "./stop-order.ts";
 import type { StopSequence } from "./stop-sequence.ts";
 
@@ -52,6 +53,7 @@ export async function openStorage(
     },
   });
   stops.add("data directory", () => directory.close());
+  await endRecovery(directory.keyValue, config.dataDir);
   const { walFileBytes, checkpointIntervalMs, tailCacheBytes, flushBytes, flushMs } =
     config.storage;
   const startMs = clock.monotonicMs();

@@ -6,6 +6,7 @@ import { addDrain } from "./drain-command.ts";
 import { addMembershipCommands } from "./membership-commands.ts";
 import { valuesOf, wholeNumber } from "./option-parsers.ts";
 import { addReplicaCommands } from "./replica-commands.ts";
+import { addRecover } from "./recover-command.ts";
 
 /** Options of `strata cluster health`. */
 export interface ClusterHealthOptions extends FormatOptions {
@@ -72,6 +73,11 @@ in sync, none is damaged or lost, and no repair is blocked. Other moves are no p
   addReplicaCommands(cluster, context);
   addDrain(cluster, context);
   addUpgrade(cluster, context);
+  addRecover(cluster, context);
+}
+
+function addBroker(text: string, previous: readonly number[] = []): readonly number[] {
+  return [...previous, ...valuesOf(text).map(wholeNumber(1, 65_535))];
 }
 
 function addUpgrade(cluster: Command, context: CliContext): void {
@@ -82,10 +88,7 @@ function addUpgrade(cluster: Command, context: CliContext): void {
     .option(
       "--without <broker>",
       "finish although this broker is lost; may be given again",
-      (text, previous: readonly number[] = []) => [
-        ...previous,
-        ...valuesOf(text).map(wholeNumber(1, 65_535)),
-      ],
+      addBroker,
     )
     .addHelpText(
       "after",

@@ -42,7 +42,7 @@ export function handleRaiseFeatureLevel(
  * The first release did not store whether a factor was chosen. A factor of 1 counts as the default
  * where it is the default, and for the cluster's own topics.
  */
-function markGrowingTopics(image: MetadataImage): readonly MetadataRecord[] {
+export function markGrowingTopics(image: MetadataImage): readonly MetadataRecord[] {
   const isSmall = defaultReplicationFactor(image) === 1;
   const topicIds = [...image.topics.values()]
     .filter(

@@ -1,0 +1,21 @@
+import { resolve } from "node:path";
+import { machineRandom, machineTime, silentLogger } from "@stratalog/base";
+import { NodeFileSystem } from "@stratalog/log-store";
+import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
+import type { LocalDirectory } from "../recover/recover-cluster.ts";
+import { LevelKeyValueStore } from "./level-key-value-store.ts";
+
+/** A data directory on this machine's disk, for a recovery. */
+export function localDirectory(path: string): LocalDirectory {
+  return {
+    path: resolve(path),
+    environment: {
+      ...machineTime,
+      random: machineRandom,
+      fileSystem: new NodeFileSystem(),
+      logger: silentLogger,
+      featureLevels: BUILD_FEATURE_LEVELS,
+      openKeyValueStore: (directory) => LevelKeyValueStore.open(directory),
+    },
+  };
+}

@@ -1,0 +1,108 @@
+import { CONTROLLER_GROUP, type KeyValueStore, present, replicaNumber } from "@stratalog/base";
+import type { GroupDescriptor, LogStore } from "@stratalog/log-store";
+import { metadataFormat } from "@stratalog/metadata";
+import { forceMembership } from "@stratalog/raft-host";
+import { StateSnapshotStore } from "@stratalog/state-machine";
+import { CONTROLLER_PREFIX } from "../controller/controller-node.ts";
+import { STORED_METADATA_PREFIX } from "../controller/stored-metadata.ts";
+import { forgetCoordinator } from "../coordinator/coordinator-replica.ts";
+import { saveFormationRecord } from "../formation/formation-record.ts";
+import { forgetPartition } from "../replicas/open-partition.ts";
+import { rewindCommitted } from "./committed-offsets.ts";
+import type { PlannedGroup, RecoveryPlan } from "./recovery-plan.ts";
+import type { StoppedDirectory } from "./stopped-directory.ts";
+
+/**
+ * Makes one directory what a plan says. Every step may be repeated until the broker has run. No
+ * log is deleted: those that do not go on are set aside.
+ */
+export async function applyRecovery(stopped: StoppedDirectory, plan: RecoveryPlan): Promise<void> {
+  const { directory } = stopped;
+  const { clusterId, formerClusterId, image } = plan;
+  const { featureLevel } = image;
+  await directory.raiseFeatureLevel(featureLevel);
+  await setOthersAside(stopped, plan);
+  for (const group of plan.groups) {
+    if (group.restart?.replica.brokerId !== directory.identity.brokerId) continue;
+    await restartGroup(stopped, group, plan);
+  }
+  await saveImage(directory.keyValue, STORED_METADATA_PREFIX, { ...plan, term: 0 });
+  const voters = plan.surveys
+    .filter(({ brokerId }) => brokerId === image.controller.replicas[0]?.brokerId)
+    .map(({ brokerId, directoryId }) => ({ brokerId, directoryId }));
+  await saveFormationRecord(directory.keyValue, {
+    clusterId,
+    formerClusterId,
+    voters,
+    featureLevel,
+  });
+  await directory.changeCluster(clusterId);
+}
+
+/** Other logs of a group that restarts may have entries which its only voter lacks. */
+async function setOthersAside(
+  { directory, logs }: StoppedDirectory,
+  plan: RecoveryPlan,
+): Promise<void> {
+  const { keyValue, identity } = directory;
+  const planned = new Map(plan.groups.map((each) => [each.group, each]));
+  const goesOn = ({ group, replicaEpoch }: GroupDescriptor): boolean => {
+    const voter = planned.get(group)?.restart?.replica;
+    if (voter === undefined) return planned.has(group);
+    return voter.brokerId === identity.brokerId && voter.replicaEpoch === replicaEpoch;
+  };
+  await new StateSnapshotStore(keyValue, CONTROLLER_PREFIX).clear();
+  for (const { group, descriptor } of logs.groups()) {
+    if (goesOn(descriptor)) continue;
+    if (descriptor.kind === "coordinator") await forgetCoordinator(keyValue, group);
+    else await forgetPartition(keyValue, group);
+    await logs.dropGroup(group, { setAside: true });
+  }
+}
+
+async function restartGroup(
+  stopped: StoppedDirectory,
+  planned: PlannedGroup,
+  plan: RecoveryPlan,
+): Promise<void> {
+  const { directory, logs } = stopped;
+  const { group, topic } = planned;
+  const { index, revision } = plan;
+  const { replica, term } = present(planned.restart, "the group's voter");
+  const log = await logs.createGroup(newDescriptor(planned, replica.replicaEpoch));
+  const hardState = { term, vote: 0, commit: log.hardState.commit };
+  await write(logs, { group, frames: [], hardState });
+  if (topic?.kind === "coordinator") await rewindCommitted(stopped, group, plan.endOffsets);
+  if (group === CONTROLLER_GROUP) {
+    await saveImage(directory.keyValue, CONTROLLER_PREFIX, { ...plan, term });
+    const reset = log.lastIndex < index && { reset: { index, term, nextOffset: 0 } };
+    await write(logs, { group, frames: [], ...reset, hardState: { ...hardState, commit: index } });
+  }
+  await forceMembership(logs, group, { voter: replicaNumber(replica), revision });
+}
+
+function newDescriptor(
+  { group, address, topic }: PlannedGroup,
+  replicaEpoch: number,
+): GroupDescriptor {
+  if (address.type === "controller") return { group, kind: "controller", replicaEpoch };
+  const { topicId, name, kind } = present(topic, "the partition's topic");
+  const place = { topicId, topic: name, partition: address.partition };
+  return { group, kind: kind === "clients" ? "partition" : kind, ...place, replicaEpoch };
+}
+
+async function saveImage(
+  store: KeyValueStore,
+  prefix: string,
+  { image, index, term }: RecoveryPlan & { readonly term: number },
+): Promise<void> {
+  const snapshots = new StateSnapshotStore(store, prefix);
+  await snapshots.clear();
+  await snapshots.save({ index, term, data: metadataFormat.encodeSnapshot(image) });
+}
+
+function write(logs: LogStore, change: Parameters<LogStore["write"]>[0][number]): Promise<void> {
+  return new Promise((resolve) => {
+    logs.write([change], resolve);
+  });
+}

@@ -1,0 +1,79 @@
+import {
+  brokerId,
+  CodedError,
+  decodeJson,
+  encodeJson,
+  groupNumber,
+  shape,
+  type Shaped,
+} from "@stratalog/base";
+import { metadataRecordShape } from "@stratalog/metadata";
+
+const count = shape.integer(0);
+
+const imageShape = shape.exact({ index: count, records: shape.list(metadataRecordShape) });
+
+/** An offset of one partition. */
+const partitionOffsetShape = shape.exact({ topicId: shape.text, partition: count, offset: count });
+export type SurveyedOffset = Shaped<typeof partitionOffsetShape>;
+
+const contentShape = shape.exact({
+  lastTerm: count,
+  lastIndex: count,
+  nextOffset: count,
+  /** The highest term that the replica has seen. */
+  term: count,
+  /** Absent while the founders vote. A joint membership has two halves. */
+  membership: shape.optional(
+    shape.exact({ revision: count, halves: shape.list(shape.list(count)) }),
+  ),
+  /** The log has a change of members that is not in force yet. */
+  isChanging: shape.flag,
+  /** Of a coordinator: the highest offset that its groups have committed in each partition. */
+  committed: shape.list(partitionOffsetShape),
+});
+export type LogContent = Shaped<typeof contentShape>;
+
+const logShape = shape.exact({
+  group: shape.converted(count, groupNumber, "a group number"),
+  kind: shape.oneOf(["controller", "coordinator", "partition"]),
+  topicId: shape.optional(shape.text),
+  topic: shape.optional(shape.text),
+  partition: shape.optional(count),
+  replicaEpoch: count,
+  /** Absent when the log is damaged. */
+  content: shape.optional(contentShape),
+});
+export type LogSurvey = Shaped<typeof logShape>;
+
+/** All that a recovery needs to know of one data directory. It has no records of clients. */
+const surveyShape = shape.exact({
+  version: shape.version(1),
+  clusterId: shape.text,
+  brokerId: shape.converted(count, brokerId, "a broker id"),
+  directoryId: shape.text,
+  /** The number of its next start. */
+  startNumber: count,
+  /** The newest metadata that the directory knows to be committed. */
+  committed: imageShape,
+  /** On a voter: the metadata after its whole log. */
+  logged: shape.optional(imageShape),
+  logs: shape.list(logShape),
+});
+export type DirectorySurvey = Shaped<typeof surveyShape>;
+
+/** Reads a list of surveys. Throws INVALID_REQUEST, which names their source. */
+export function decodeSurveys(bytes: Uint8Array, source: string): readonly DirectorySurvey[] {
+  const decoded = decodeJson(bytes, shape.list(surveyShape));
+  if (decoded.ok) return decoded.value;
+  throw new CodedError(
+    "INVALID_REQUEST",
+    `${source} is not from \`strata cluster recover --survey\` of this release: ${decoded.reason}`,
+  );
+}
+
+/** Equal surveys have equal bytes, whatever the order of the list and of their fields. */
+export function encodeSurveys(surveys: readonly DirectorySurvey[]): Uint8Array {
+  const sorted = surveys.toSorted((a, b) => a.brokerId - b.brokerId);
+  return encodeJson(decodeSurveys(encodeJson(sorted), "a survey"));
+}

@@ -1,0 +1,107 @@
+import { CodedError, decodeUtf8 } from "@stratalog/base";
+import { applyRecovery } from "./apply-recovery.ts";
+import { type DirectorySurvey, encodeSurveys } from "./directory-survey.ts";
+import { loadRecoveryNote, noteBegun, noteDone, type RecoveryNote } from "./recovery-note.ts";
+import { planRecovery } from "./recovery-plan.ts";
+import { type RecoveryReport, reportOfPlan } from "./recovery-report.ts";
+import {
+  type DiskEnvironment,
+  openStoppedDirectory,
+  type StoppedDirectory,
+} from "./stopped-directory.ts";
+import { takeSurvey } from "./take-survey.ts";
+
+/** A data directory on this machine. */
+export interface LocalDirectory {
+  readonly environment: DiskEnvironment;
+  readonly path: string;
+}
+
+interface Surveyed extends StoppedDirectory {
+  readonly note: RecoveryNote | undefined;
+  /** Its own survey, or all surveys of the recovery that has begun in it. */
+  readonly surveys: readonly DirectorySurvey[];
+}
+
+/** Describes directories for a recovery on other machines. Rejects as `recoverCluster` does. */
+export function surveyDirectories(
+  directories: readonly LocalDirectory[],
+): Promise<readonly DirectorySurvey[]> {
+  return withSurveyed(directories, (local) =>
+    Promise.resolve(onePerBroker(local.flatMap(({ surveys }) => surveys))),
+  );
+}
+
+/**
+ * Plans a cluster of the surviving directories, and changes those on this machine unless it is a
+ * dry run or no recovery is needed. An interrupted call is completed by the next one. Rejects with
+ * DIRECTORY_IN_USE, DIRECTORY_UNUSABLE, STORAGE_DAMAGED, CLUSTER_ID_MISMATCH or INVALID_REQUEST.
+ * Called by `runRecover` (cli).
+ */
+export function recoverCluster(options: {
+  readonly directories: readonly LocalDirectory[];
+  /** The surveys of the other machines. Those of this one may be among them. */
+  readonly surveys: readonly DirectorySurvey[];
+  readonly isDryRun: boolean;
+}): Promise<RecoveryReport> {
+  return withSurveyed(options.directories, async (local) => {
+    const surveys = onePerBroker([...local.flatMap((each) => each.surveys), ...options.surveys]);
+    for (const each of local) checkSamePlan(each, surveys);
+    const plan = planRecovery(surveys);
+    const report = reportOfPlan(plan);
+    if (options.isDryRun || !report.isNeeded) return report;
+    const pending = local.filter(({ note }) => note?.isDone !== true);
+    for (const { directory } of pending) await noteBegun(directory.keyValue, surveys);
+    for (const stopped of pending) {
+      await Promise.race([applyRecovery(stopped, plan), stopped.failure]);
+      await noteDone(stopped.directory.keyValue);
+    }
+    return report;
+  });
+}
+
+async function withSurveyed<T>(
+  directories: readonly LocalDirectory[],
+  use: (local: readonly Surveyed[]) => Promise<T>,
+): Promise<T> {
+  const opened: StoppedDirectory[] = [];
+  try {
+    const local: Surveyed[] = [];
+    for (const { environment, path } of directories) {
+      const stopped = await openStoppedDirectory(environment, path);
+      opened.push(stopped);
+      const note = await loadRecoveryNote(stopped.directory.keyValue);
+      local.push({ ...stopped, note, surveys: note?.surveys ?? [await takeSurvey(stopped)] });
+    }
+    return await use(local);
+  } finally {
+    await Promise.all(opened.map((stopped) => stopped.close()));
+  }
+}
+
+function onePerBroker(surveys: readonly DirectorySurvey[]): readonly DirectorySurvey[] {
+  const byBroker = new Map<number, DirectorySurvey>();
+  const textOf = (survey: DirectorySurvey): string => decodeUtf8(encodeSurveys([survey]));
+  for (const survey of surveys) {
+    const other = byBroker.get(survey.brokerId);
+    if (other !== undefined && textOf(other) !== textOf(survey)) {
+      throw new CodedError(
+        "INVALID_REQUEST",
+        `broker ${survey.brokerId} has run since its survey, or two data directories of it were ` +
+          "named: leave out one that is recovered already, or take the surveys again",
+      );
+    }
+    byBroker.set(survey.brokerId, survey);
+  }
+  return [...byBroker.values()];
+}
+
+function checkSamePlan({ note, directory }: Surveyed, surveys: readonly DirectorySurvey[]): void {
+  if (note === undefined || note.surveys.length === surveys.length) return;
+  const brokers = note.surveys.map(({ brokerId }) => brokerId).join(", ");
+  throw new CodedError(
+    "INVALID_REQUEST",
+    `${directory.path} is part of a recovery from broker ${brokers} already, which no other ` +
+      "directory can join; read that one with `strata log export`",
+  );
+}

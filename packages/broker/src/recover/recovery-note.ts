@@ -1,0 +1,54 @@
+import { CodedError, type KeyValueStore } from "@stratalog/base";
+import { decodeSurveys, type DirectorySurvey, encodeSurveys } from "./directory-survey.ts";
+
+const SURVEYS_KEY = "recovery/surveys";
+const DONE_KEY = "recovery/done";
+
+/**
+ * A recovery that has begun to change a directory. The directory no longer is what it was surveyed
+ * as, so a repeated command plans from these surveys. The next start of the broker deletes it.
+ */
+export interface RecoveryNote {
+  readonly surveys: readonly DirectorySurvey[];
+  readonly isDone: boolean;
+}
+
+/** The note of a directory; undefined when no recovery has begun since its last start. */
+export async function loadRecoveryNote(store: KeyValueStore): Promise<RecoveryNote | undefined> {
+  const bytes = await store.get(SURVEYS_KEY);
+  if (bytes === undefined) return undefined;
+  const isDone = (await store.get(DONE_KEY)) !== undefined;
+  return { surveys: decodeSurveys(bytes, "the note of an earlier recovery"), isDone };
+}
+
+/** The first change of a recovery, durable when it resolves. */
+export function noteBegun(
+  store: KeyValueStore,
+  surveys: readonly DirectorySurvey[],
+): Promise<void> {
+  return store.write([{ type: "put", key: SURVEYS_KEY, value: encodeSurveys(surveys) }], {
+    sync: true,
+  });
+}
+
+/** The last change of a recovery, durable when it resolves. */
+export function noteDone(store: KeyValueStore): Promise<void> {
+  return store.write([{ type: "put", key: DONE_KEY, value: Uint8Array.of(1) }], { sync: true });
+}
+
+/**
+ * Deletes the note before a broker runs. Rejects with DIRECTORY_UNUSABLE in the middle of a
+ * recovery.
+ */
+export async function endRecovery(store: KeyValueStore, path: string): Promise<void> {
+  const note = await loadRecoveryNote(store);
+  if (note === undefined) return;
+  if (!note.isDone) {
+    throw new CodedError(
+      "DIRECTORY_UNUSABLE",
+      `the recovery of ${path} was interrupted: run \`strata cluster recover ${path} --execute\``,
+    );
+  }
+  const changes = [SURVEYS_KEY, DONE_KEY].map((key) => ({ type: "delete" as const, key }));
+  await store.write(changes, { sync: true });
+}

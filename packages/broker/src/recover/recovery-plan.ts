@@ -1,0 +1,185 @@
+import {
+  type BrokerId,
+  type ClusterId,
+  CodedError,
+  type DirectoryId,
+  present,
+  randomUuid,
+  type ReplicaEpoch,
+  type ReplicaIdentity,
+  SeededRandom,
+  type TopicId,
+} from "@stratalog/base";
+import { type PartitionKey, toPartitionKey } from "@stratalog/groups";
+import {
+  allGroups,
+  brokerStateOf,
+  LEVEL,
+  markGrowingTopics,
+  type MetadataImage,
+  type MetadataRecord,
+  type PlacedGroup,
+  refuseDirectory,
+  replayMetadata,
+} from "@stratalog/metadata";
+import { crc32c } from "@stratalog/record-batch";
+import { type DirectorySurvey, encodeSurveys, type SurveyedOffset } from "./directory-survey.ts";
+import { type GroupRemains, isBehindItself, SurvivingLogs } from "./surviving-logs.ts";
+import { newestMetadata, withNewerPartitions } from "./surviving-metadata.ts";
+
+/**
+ * The lost majority may have given out numbers that no survivor has seen. Each jump is far beyond
+ * those, and leaves room for hundreds of recoveries.
+ */
+const JUMP = { groups: 10_000_000, epochs: 10_000_000, producerIds: 10 ** 12, terms: 1_000_000 };
+
+/** What becomes of one Raft group. */
+export interface PlannedGroup extends PlacedGroup {
+  readonly remains: GroupRemains;
+  /** The only voter from now on, and its term; undefined when the group goes on as it is. */
+  readonly restart: { readonly replica: ReplicaIdentity; readonly term: number } | undefined;
+}
+
+/** How the surviving directories become a cluster. */
+export interface RecoveryPlan {
+  readonly formerClusterId: ClusterId;
+  readonly clusterId: ClusterId;
+  readonly surveys: readonly DirectorySurvey[];
+  /** The newest metadata of the former cluster. */
+  readonly former: MetadataImage;
+  /** The metadata that the cluster begins with, and its index in the controller's new log. */
+  readonly image: MetadataImage;
+  readonly index: number;
+  readonly revision: number;
+  /** The controller first. */
+  readonly groups: readonly PlannedGroup[];
+  /** The ends of the partitions that may have lost records. */
+  readonly endOffsets: ReadonlyMap<PartitionKey, number>;
+}
+
+/**
+ * Plans a recovery from the surveys alone, so that every machine comes to the same plan. The
+ * cluster's new id is a digest of them: directories that took no part, or part in another plan, are
+ * of another cluster. Throws CLUSTER_ID_MISMATCH or DIRECTORY_UNUSABLE. Called by `recoverCluster`.
+ */
+export function planRecovery(given: readonly DirectorySurvey[]): RecoveryPlan {
+  const surveys = given.toSorted((a, b) => a.brokerId - b.brokerId);
+  const { image: former, index } = newestMetadata(surveys);
+  const formerClusterId = checkSurveys(surveys, former);
+  const digest = new SeededRandom(crc32c(encodeSurveys(surveys))).fork(formerClusterId);
+  const clusterId = randomUuid(digest) as ClusterId;
+  const newer = surveys.flatMap(({ logs }) =>
+    logs.filter(({ group }) => group >= former.nextGroup),
+  );
+  const jumped = jumpRecords(former).reduce(replayMetadata, { ...former, clusterId });
+  const base = withNewerPartitions(jumped, newer);
+  const revision = base.nextEpoch;
+  const logs = new SurvivingLogs(surveys, former);
+  const found = allGroups(base).map((placed) => ({ ...placed, remains: logs.remainsOf(placed) }));
+  const endOffsets = new Map<PartitionKey, number>();
+  for (const { address, remains } of found) {
+    if (address.type !== "partition" || remains.isComplete) continue;
+    endOffsets.set(keyOfPartition(address), remains.best?.nextOffset ?? 0);
+  }
+  const survivors = surveys.map(({ brokerId }) => brokerId);
+  const groups = found.map((each) => ({
+    ...each,
+    restart: restartOf(each, { survivors, revision, endOffsets }),
+  }));
+  const restarts = groups.flatMap(({ address, restart }): MetadataRecord[] => {
+    if (restart === undefined) return [];
+    const replicas = [restart.replica];
+    return [{ type: "replicas-changed", address, set: { replicas, founders: replicas, revision } }];
+  });
+  const image = [...brokerRecords(base, surveys), ...restarts].reduce(replayMetadata, base);
+  return {
+    formerClusterId,
+    clusterId,
+    surveys,
+    former,
+    image,
+    index: index + 1,
+    revision,
+    groups,
+    endOffsets,
+  };
+}
+
+/** The key of a partition in `RecoveryPlan.endOffsets`. */
+export function keyOfPartition({
+  topicId,
+  partition,
+}: Omit<SurveyedOffset, "offset">): PartitionKey {
+  return toPartitionKey(topicId as TopicId, partition);
+}
+
+/** Returns the cluster that all directories belong to. */
+function checkSurveys(surveys: readonly DirectorySurvey[], image: MetadataImage): ClusterId {
+  const first = present(surveys[0], "a survey");
+  const foreign = surveys.find(({ clusterId }) => clusterId !== first.clusterId);
+  if (foreign !== undefined) {
+    throw new CodedError(
+      "CLUSTER_ID_MISMATCH",
+      `broker ${first.brokerId} belongs to cluster ${first.clusterId} and broker ` +
+        `${foreign.brokerId} to ${foreign.clusterId}: name the directories of one cluster`,
+    );
+  }
+  for (const { brokerId, directoryId } of surveys) {
+    if (refuseDirectory(image, brokerId, directoryId as DirectoryId) === undefined) continue;
+    const message = `the cluster does not count on this data directory of broker ${brokerId} any more: leave it out`;
+    throw new CodedError("DIRECTORY_UNUSABLE", message);
+  }
+  return first.clusterId as ClusterId;
+}
+
+function jumpRecords(image: MetadataImage): readonly MetadataRecord[] {
+  const counters = {
+    type: "counters-raised",
+    nextGroup: image.nextGroup + JUMP.groups,
+    nextEpoch: image.nextEpoch + JUMP.epochs,
+    nextProducerId: image.nextProducerId + JUMP.producerIds,
+  } as const;
+  const level = LEVEL.replicaChanges;
+  if (image.featureLevel >= level) return [counters];
+  return [counters, { type: "feature-level-raised", level }, ...markGrowingTopics(image)];
+}
+
+function restartOf(
+  { group, address, remains }: Omit<PlannedGroup, "restart">,
+  plan: Pick<RecoveryPlan, "revision" | "endOffsets"> & { readonly survivors: readonly BrokerId[] },
+): PlannedGroup["restart"] {
+  const { survivors, revision, endOffsets } = plan;
+  const term = remains.term + JUMP.terms;
+  // The controller's log is of the former cluster.
+  const best = address.type === "controller" ? undefined : remains.best;
+  if (best === undefined) {
+    const brokerId = present(survivors[group % survivors.length], "a survivor");
+    return { replica: { brokerId, replicaEpoch: revision as ReplicaEpoch }, term };
+  }
+  const mustRewind = best.committed.some(
+    (each) => each.offset > (endOffsets.get(keyOfPartition(each)) ?? each.offset),
+  );
+  return remains.canContinue && !mustRewind ? undefined : { replica: best.replica, term };
+}
+
+/**
+ * Fences all brokers, and replaces those that are lost: they may come back with empty directories.
+ */
+function brokerRecords(
+  image: MetadataImage,
+  surveys: readonly DirectorySurvey[],
+): readonly MetadataRecord[] {
+  return [...image.brokers.values()].flatMap((broker): MetadataRecord[] => {
+    const { brokerId, directoryId } = broker;
+    const fenced = { type: "broker-registered", ...broker, isFenced: true } as const;
+    const survey = surveys.find((each) => each.brokerId === brokerId);
+    if (survey !== undefined) {
+      // An id without the number of a start admits an older copy, which is the newest one now.
+      return [isBehindItself(survey, image) ? { ...fenced, incarnation: directoryId } : fenced];
+    }
+    const state = brokerStateOf(image, brokerId);
+    const retiredDirectories = [...new Set([...state.retiredDirectories, directoryId])];
+    const replaced = { ...state, retiredDirectories, firstEpoch: image.nextEpoch, isFull: false };
+    return [fenced, { type: "broker-state-changed", ...replaced }];
+  });
+}

@@ -1,0 +1,80 @@
+import type { PartitionKey } from "@stratalog/groups";
+import { topicsByName } from "@stratalog/metadata";
+import { type PlannedGroup, keyOfPartition, type RecoveryPlan } from "./recovery-plan.ts";
+
+/** What is left of the controller or of one partition. */
+export interface RecoveredLog {
+  /** `controller`, or a partition such as `orders/3`. */
+  readonly name: string;
+  readonly kind: "controller" | "coordinator" | "clients";
+  /**
+   * majority: nothing acknowledged is missing. minority: the newest entries may be. none: a
+   * partition begins again at offset 0.
+   */
+  readonly left: "majority" | "minority" | "none";
+  /** The broker with the most recent copy. */
+  readonly brokerId: number | undefined;
+  /** The offset after the last record that is left. */
+  readonly endOffset: number;
+  /** The highest offset that a group has committed, where it is above the end: proof of a loss. */
+  readonly committedOffset: number | undefined;
+  /** Copies that are not used because they are damaged. */
+  readonly damagedCount: number;
+}
+
+/** What a recovery does, for people. */
+export interface RecoveryReport {
+  readonly formerClusterId: string;
+  readonly clusterId: string;
+  /** False when every group has its majority, so that the brokers only need to be started. */
+  readonly isNeeded: boolean;
+  readonly survivingBrokers: readonly number[];
+  readonly lostBrokers: readonly number[];
+  /** Topics that are known only from their logs. Their settings and last partitions may be lost. */
+  readonly rebuiltTopics: readonly string[];
+  /** The controller, then the partitions by topic and number. */
+  readonly logs: readonly RecoveredLog[];
+}
+
+/** Describes a plan. */
+export function reportOfPlan(plan: RecoveryPlan): RecoveryReport {
+  const { formerClusterId, clusterId, surveys, former, image, groups } = plan;
+  const survivingBrokers = surveys.map(({ brokerId }) => brokerId);
+  const committed = new Map<PartitionKey, number>();
+  for (const each of groups.flatMap(({ remains }) => remains.best?.committed ?? [])) {
+    const key = keyOfPartition(each);
+    committed.set(key, Math.max(each.offset, committed.get(key) ?? 0));
+  }
+  return {
+    formerClusterId,
+    clusterId,
+    isNeeded: groups.some(({ remains }) => !remains.isComplete),
+    survivingBrokers,
+    lostBrokers: [...image.brokers.keys()].filter((id) => !survivingBrokers.includes(id)),
+    rebuiltTopics: topicsByName(image)
+      .filter(({ topicId }) => !former.topics.has(topicId))
+      .map(({ name }) => name),
+    logs: groups
+      .toSorted((a, b) => (a.topic?.name ?? "").localeCompare(b.topic?.name ?? "", "en"))
+      .map((group) => logOf(group, committed)),
+  };
+}
+
+function logOf(
+  { name, topic, address, remains }: PlannedGroup,
+  committed: ReadonlyMap<PartitionKey, number>,
+): RecoveredLog {
+  const { best, isComplete, damagedCount } = remains;
+  const endOffset = best?.nextOffset ?? 0;
+  const highest = address.type === "partition" ? (committed.get(keyOfPartition(address)) ?? 0) : 0;
+  const share = isComplete ? "majority" : "minority";
+  return {
+    name,
+    kind: topic?.kind ?? "controller",
+    left: best === undefined ? "none" : share,
+    brokerId: best?.replica.brokerId,
+    endOffset,
+    committedOffset: !isComplete && highest > endOffset ? highest : undefined,
+    damagedCount,
+  };
+}

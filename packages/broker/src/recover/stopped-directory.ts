@@ -1,0 +1,72 @@
+import { CodedError, deferred } from "@stratalog/base";
+import { LogStore } from "@stratalog/log-store";
+import { BrokerDirectory } from "../directory/broker-directory.ts";
+import type { Environment } from "../environment.ts";
+
+/** The part of a broker's environment that opens its data directory. */
+export type DiskEnvironment = Pick<
+  Environment,
+  "fileSystem" | "openKeyValueStore" | "clock" | "timers" | "random" | "logger" | "featureLevels"
+>;
+
+/** The data directory of a stopped broker, locked while it is open. */
+export interface StoppedDirectory {
+  readonly directory: BrokerDirectory;
+  readonly logs: LogStore;
+  /** Rejects when the log store cannot write. Its pending writes then never end. */
+  readonly failure: Promise<never>;
+  close(): Promise<void>;
+}
+
+/** A recovery writes little, and the disk may be nearly full. */
+const WAL_FILE_BYTES = 1_048_576;
+
+/**
+ * Replays the write-ahead log as a start does, which changes the content of no log. Rejects with
+ * DIRECTORY_IN_USE, DIRECTORY_UNUSABLE, STORAGE_DAMAGED or UNSUPPORTED_VERSION.
+ */
+export async function openStoppedDirectory(
+  environment: DiskEnvironment,
+  path: string,
+): Promise<StoppedDirectory> {
+  const { fileSystem, clock, timers, random, logger } = environment;
+  const directory = await BrokerDirectory.openExisting({
+    path,
+    fileSystem,
+    random,
+    featureLevelMax: environment.featureLevels.max,
+    openKeyValueStore: (at) => environment.openKeyValueStore(at),
+  });
+  const failure = deferred<never>();
+  // Only callers that write wait for it.
+  failure.promise.catch(() => {});
+  try {
+    if (directory.identity.clusterId === undefined) {
+      throw new CodedError(
+        "DIRECTORY_UNUSABLE",
+        `${path} was never part of a cluster: leave it out`,
+      );
+    }
+    const logs = await LogStore.open({
+      fileSystem,
+      keyValue: directory.keyValue,
+      clock,
+      timers,
+      logger,
+      directory: path,
+      walFileBytes: WAL_FILE_BYTES,
+      onFatal: (error) => failure.reject(error),
+    });
+    const close = async (): Promise<void> => {
+      try {
+        await logs.close();
+      } finally {
+        await directory.close();
+      }
+    };
+    return { directory, logs, failure: failure.promise, close };
+  } catch (error) {
+    await directory.close();
+    throw error;
+  }
+}

@@ -1,0 +1,87 @@
+import {
+  type GroupNumber,
+  type ReplicaEpoch,
+  type ReplicaIdentity,
+  replicaNumber,
+} from "@stratalog/base";
+import { foundersOf, type MetadataImage, type PlacedGroup } from "@stratalog/metadata";
+import { startNumberOf } from "../directory/incarnation.ts";
+import type { DirectorySurvey, LogContent, LogSurvey } from "./directory-survey.ts";
+
+/** An undamaged log in one of the directories. */
+interface SurvivingLog extends LogContent {
+  readonly replica: ReplicaIdentity;
+  readonly isOlderCopy: boolean;
+}
+
+/** What is left of one Raft group. */
+export interface GroupRemains {
+  /** The log that would win an election; undefined when none is left. */
+  readonly best: SurvivingLog | undefined;
+  /** The highest term that a survivor has seen. */
+  readonly term: number;
+  /** A majority of its voters is left, so the best log has all that was acknowledged. */
+  readonly isComplete: boolean;
+  /** It is complete, and its members are the settled replicas of the metadata. */
+  readonly canContinue: boolean;
+  readonly damagedCount: number;
+}
+
+/** Sorts logs as an election does, the most recent first. */
+export function compareLogs(a: LogContent, b: LogContent): number {
+  return b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex;
+}
+
+/** Whether the metadata has a start of a directory that this copy of it has not counted. */
+export function isBehindItself(survey: DirectorySurvey, image: MetadataImage): boolean {
+  const registered = image.brokers.get(survey.brokerId);
+  if (registered?.directoryId !== survey.directoryId) return false;
+  return survey.startNumber <= (startNumberOf(registered.incarnation) ?? 0);
+}
+
+/** The logs of all surveyed directories, by group. Created by `planRecovery`. */
+export class SurvivingLogs {
+  readonly #image: MetadataImage;
+  readonly #logs = new Map<GroupNumber, (LogSurvey & { readonly survey: DirectorySurvey })[]>();
+
+  constructor(surveys: readonly DirectorySurvey[], image: MetadataImage) {
+    this.#image = image;
+    for (const survey of surveys) {
+      for (const log of survey.logs) {
+        this.#logs.set(log.group, [...(this.#logs.get(log.group) ?? []), { ...log, survey }]);
+      }
+    }
+  }
+
+  remainsOf({ group, topic, set }: PlacedGroup): GroupRemains {
+    const found = this.#logs.get(group)?.filter(({ topicId }) => topicId === topic?.topicId) ?? [];
+    const logs = found
+      .flatMap(({ content, survey, replicaEpoch }): SurvivingLog[] => {
+        const replica = { brokerId: survey.brokerId, replicaEpoch: replicaEpoch as ReplicaEpoch };
+        const isOlderCopy = isBehindItself(survey, this.#image);
+        return content === undefined ? [] : [{ ...content, replica, isOlderCopy }];
+      })
+      .toSorted(compareLogs);
+    // Among equal logs the group's number chooses, so that the survivors share the load.
+    const equals = logs.filter((log) => compareLogs(log, logs[0] ?? log) === 0);
+    const best = equals[group % equals.length];
+    const voting = logs.filter((log) => !log.isOlderCopy).map((log) => replicaNumber(log.replica));
+    const halves = best?.membership?.halves ?? [foundersOf(set).map(replicaNumber)];
+    const isComplete =
+      best?.isChanging === false &&
+      halves.every((half) => 2 * half.filter((id) => voting.includes(id)).length > half.length);
+    const revision = set.revision ?? 0;
+    const isKnown = (log: SurvivingLog): boolean =>
+      !log.isOlderCopy &&
+      !log.isChanging &&
+      (log.membership?.revision ?? 0) <= revision &&
+      log.replica.replicaEpoch < this.#image.nextEpoch;
+    return {
+      best,
+      term: Math.max(0, ...logs.map(({ term }) => term)),
+      isComplete,
+      canContinue: isComplete && set.wanted === undefined && logs.every(isKnown),
+      damagedCount: found.length - logs.length,
+    };
+  }
+}

@@ -1,0 +1,90 @@
+import {
+  CONTROLLER_GROUP,
+  groupNumber,
+  type PartitionNumber,
+  present,
+  type TopicId,
+} from "@stratalog/base";
+import {
+  emptyImage,
+  type MetadataImage,
+  type PartitionImage,
+  replayMetadata,
+} from "@stratalog/metadata";
+import type { IndexedImage } from "../controller/stored-metadata.ts";
+import type { DirectorySurvey, LogSurvey } from "./directory-survey.ts";
+import { compareLogs } from "./surviving-logs.ts";
+
+/**
+ * The newest metadata among the surveys. The end of a voter's log may have been acknowledged, so it
+ * counts, unless it lacks what another broker knows to be committed: then a deposed leader wrote
+ * it.
+ */
+export function newestMetadata(surveys: readonly DirectorySurvey[]): IndexedImage {
+  const [newest] = surveys.map((each) => each.committed).toSorted((a, b) => b.index - a.index);
+  const committed = imageOf(present(newest, "a survey"));
+  const [voter] = surveys
+    .flatMap(({ logged, logs }) => {
+      const content = logs.find(({ group }) => group === CONTROLLER_GROUP)?.content;
+      return logged === undefined || content === undefined ? [] : [{ ...content, logged }];
+    })
+    .toSorted(compareLogs);
+  if (voter === undefined || voter.logged.index <= committed.index) return committed;
+  const logged = imageOf(voter.logged);
+  const counters = ["nextGroup", "nextEpoch", "nextProducerId"] as const;
+  return counters.every((name) => logged.image[name] >= committed.image[name]) ? logged : committed;
+}
+
+function imageOf({ index, records }: DirectorySurvey["committed"]): IndexedImage {
+  return { index, image: records.reduce(replayMetadata, emptyImage()) };
+}
+
+/**
+ * Adds the partitions of logs that are newer than the metadata, without replicas. A topic that is
+ * known only from its logs has lost its settings, so it keeps its records without limit.
+ */
+export function withNewerPartitions(
+  image: MetadataImage,
+  newer: readonly LogSurvey[],
+): MetadataImage {
+  const byTopic = new Map<string | undefined, LogSurvey[]>();
+  for (const log of newer.toSorted((a, b) => a.group - b.group)) {
+    // The number of the coordinator's partitions decides where a group is, and is not known.
+    if (log.kind !== "partition") continue;
+    const logs = byTopic.get(log.topicId) ?? [];
+    logs.push(log);
+    byTopic.set(log.topicId, logs);
+  }
+  return [...byTopic.values()].reduce(withTopicOf, image);
+}
+
+function withTopicOf(image: MetadataImage, logs: readonly LogSurvey[]): MetadataImage {
+  const topicId = present(logs[0]?.topicId, "a log's topic") as TopicId;
+  const name = present(logs[0]?.topic, "a log's topic");
+  const groups = new Map(logs.map(({ partition = 0, group }) => [partition, group]));
+  const knownCount = image.topics.get(topicId)?.partitions.length ?? 0;
+  const partitions: PartitionImage[] = [];
+  const last = Math.max(...groups.keys());
+  for (let partition = knownCount; partition <= last; partition++) {
+    const group = groups.get(partition) ?? groupNumber(image.nextGroup + partition);
+    partitions.push({ partition: partition as PartitionNumber, group, replicas: [] });
+  }
+  if (knownCount > 0)
+    return replayMetadata(image, { type: "partitions-added", topicId, partitions });
+  // The name was free when the newer topic was created.
+  const deleted = image.topicIds.get(name);
+  const before =
+    deleted === undefined
+      ? image
+      : replayMetadata(image, { type: "topic-deleted", topicId: deleted });
+  return replayMetadata(before, {
+    type: "topic-created",
+    topicId,
+    name,
+    kind: "clients",
+    replicationFactor: 1,
+    growsWithCluster: true,
+    config: { "retention.ms": "-1", "retention.bytes": "-1" },
+    partitions,
+  });
+}

@@ -1,0 +1,77 @@
+import { brokerId, CodedError, CONTROLLER_GROUP, present } from "@stratalog/base";
+import type { RecoveredGroup } from "@stratalog/log-store";
+import { recordsOf } from "@stratalog/metadata";
+import { replayWholeLog, StateSnapshotStore } from "@stratalog/state-machine";
+import { CONTROLLER_PREFIX } from "../controller/controller-node.ts";
+import { metadataMachine } from "../controller/metadata-machine.ts";
+import { loadImage, STORED_METADATA_PREFIX } from "../controller/stored-metadata.ts";
+import { nextStartNumber } from "../directory/start-count.ts";
+import { highestCommitted } from "./committed-offsets.ts";
+import type { DirectorySurvey, LogContent, LogSurvey } from "./directory-survey.ts";
+import type { StoppedDirectory } from "./stopped-directory.ts";
+
+/** Describes a directory. The result stays the same until its broker runs again. */
+export async function takeSurvey(stopped: StoppedDirectory): Promise<DirectorySurvey> {
+  const { keyValue, identity } = stopped.directory;
+  const snapshots = new StateSnapshotStore(keyValue, CONTROLLER_PREFIX);
+  const applied = await loadImage(snapshots);
+  const stored = await loadImage(new StateSnapshotStore(keyValue, STORED_METADATA_PREFIX));
+  const { image, index } = stored.index >= applied.index ? stored : applied;
+  const logs: LogSurvey[] = [];
+  let logged: DirectorySurvey["logged"];
+  for (const found of stopped.logs.groups().toSorted((a, b) => a.group - b.group)) {
+    const content = await unlessDamaged(found, async () => {
+      if (found.group === CONTROLLER_GROUP) {
+        const last = await replayWholeLog(
+          metadataMachine,
+          snapshots,
+          stopped.logs.view(found.group),
+        );
+        logged = { index: last.index, records: recordsOf(last.state) };
+      }
+      return contentOf(stopped, found);
+    });
+    logs.push({ ...found.descriptor, ...(content && { content }) });
+  }
+  return {
+    version: 1,
+    clusterId: present(identity.clusterId, "the directory's cluster"),
+    brokerId: brokerId(identity.brokerId),
+    directoryId: identity.directoryId,
+    startNumber: await nextStartNumber(keyValue),
+    committed: { index, records: recordsOf(image) },
+    ...(logged && { logged }),
+    logs,
+  };
+}
+
+async function unlessDamaged(
+  { state }: RecoveredGroup,
+  read: () => Promise<LogContent>,
+): Promise<LogContent | undefined> {
+  try {
+    return state === "damaged" ? undefined : await read();
+  } catch (error) {
+    if (CodedError.from(error).code === "STORAGE_DAMAGED") return undefined;
+    throw error;
+  }
+}
+
+async function contentOf(
+  stopped: StoppedDirectory,
+  { group, descriptor }: RecoveredGroup,
+): Promise<LogContent> {
+  const log = stopped.logs.view(group);
+  const { lastIndex, nextOffset, membership } = log;
+  const { voters = [], votersOutgoing = [] } = membership?.confState ?? {};
+  const halves = [voters, votersOutgoing].filter((half) => half.length > 0);
+  return {
+    lastTerm: Number(log.term(lastIndex)),
+    lastIndex,
+    nextOffset,
+    term: log.hardState.term,
+    ...(membership && { membership: { revision: membership.revision, halves } }),
+    isChanging: log.configIndexes.some((index) => index > (membership?.index ?? 0)),
+    committed: descriptor.kind === "coordinator" ? await highestCommitted(stopped, group) : [],
+  };
+}

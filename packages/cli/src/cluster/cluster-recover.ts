@@ -1,0 +1,84 @@
+import { readFile } from "node:fs/promises";
+import { CodedError, decodeUtf8 } from "@stratalog/base";
+import {
+  decodeSurveys,
+  encodeSurveys,
+  localDirectory,
+  recoverCluster,
+  type RecoveredLog,
+  type RecoveryReport,
+  surveyDirectories,
+} from "@stratalog/broker";
+import type { CliContext } from "../commands/cli-context.ts";
+import type { RecoverOptions } from "../commands/recover-command.ts";
+import { formatTable } from "../output/table.ts";
+
+/** Runs `strata cluster recover`. */
+export async function runRecover(
+  paths: readonly string[],
+  options: RecoverOptions,
+  { output }: CliContext,
+): Promise<void> {
+  const directories = [...new Set(paths)].map(localDirectory);
+  if (options.survey === true) {
+    output.line(decodeUtf8(encodeSurveys(await surveyDirectories(directories))));
+    return;
+  }
+  const surveys = (await Promise.all((options.with ?? []).map(readSurveys))).flat();
+  const isDryRun = options.execute !== true;
+  const report = await recoverCluster({ directories, surveys, isDryRun });
+  if (options.output === "json") {
+    output.line(JSON.stringify({ executed: report.isNeeded && !isDryRun, ...report }, null, 2));
+  } else {
+    const rows = report.logs.map((log) => [log.name, log.left, log.brokerId ?? "-", lossOf(log)]);
+    output.line(formatTable(["partition", "copies left", "best on", "may be missing"], rows));
+  }
+  for (const note of notesOf(report, isDryRun)) output.note(note);
+}
+
+async function readSurveys(path: string): Promise<ReturnType<typeof decodeSurveys>> {
+  const bytes = await readFile(path).catch((cause: unknown) => {
+    const message = `the survey ${path} cannot be read: ${CodedError.from(cause).message}`;
+    throw new CodedError("INVALID_REQUEST", message, { cause });
+  });
+  return decodeSurveys(bytes, path);
+}
+
+function lossOf({ kind, left, endOffset, committedOffset }: RecoveredLog): string {
+  if (left === "majority") return "nothing";
+  if (kind === "controller") return "the last changes of topics";
+  if (kind === "coordinator") {
+    return left === "none" ? "all offsets of its groups" : "the last commits of its groups";
+  }
+  const offsets = left === "none" ? "all offsets" : `offsets from ${endOffset}`;
+  if (committedOffset === undefined) return offsets;
+  return `${offsets}; a group had read up to ${committedOffset - 1}`;
+}
+
+function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
+  const { clusterId, survivingBrokers, lostBrokers, rebuiltTopics, logs } = report;
+  if (!report.isNeeded) {
+    return [
+      "no majority is lost, and nothing was changed: start the brokers, which repair the rest",
+    ];
+  }
+  const damaged = logs.filter((log) => log.damagedCount > 0 && log.left !== "majority");
+  const lists = [
+    [
+      "known only from their logs, without settings and perhaps without their last partitions",
+      rebuiltTopics,
+    ],
+    [
+      "damaged copies, which `strata log export` reads only before the recovery",
+      damaged.map(({ name }) => name),
+    ],
+    [`brokers of the new cluster ${clusterId}`, survivingBrokers],
+    ["brokers whose data directories can never take part again", lostBrokers],
+  ] as const;
+  return [
+    ...lists.flatMap(([what, names]) => (names.length > 0 ? `${what}: ${names.join(", ")}` : [])),
+    isDryRun
+      ? "nothing was changed: add --execute"
+      : "recovered: start the brokers once each of their directories is, then restart all clients",
+  ];
+}

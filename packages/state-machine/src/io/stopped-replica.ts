@@ -1,0 +1,62 @@
+import { CodedError, unreadable } from "@stratalog/base";
+import type { Frame } from "@stratalog/raft-host";
+import { decodeEntry, encodeEntry } from "../core/command-entry.ts";
+import type { StateMachineDefinition } from "../core/definition.ts";
+import type { StateSnapshotStore } from "./snapshot-store.ts";
+
+/** The part of a state machine that reads and writes its log. */
+type StoredForms<State, Record> = Omit<
+  StateMachineDefinition<State, never, Record, never>,
+  "handle"
+>;
+
+interface ReadableLog {
+  readonly lastIndex: number;
+  fetchFrames(from: number, to: number, maxBytes: number): Promise<readonly Frame[] | "compacted">;
+}
+
+const READ_BYTES = 1_048_576;
+
+/**
+ * The state of a replica that does not run, after all entries of its log, committed or not. Rejects
+ * with STORAGE_DAMAGED or UNSUPPORTED_VERSION.
+ */
+export async function replayWholeLog<State, Record>(
+  definition: StoredForms<State, Record>,
+  snapshots: StateSnapshotStore,
+  log: ReadableLog,
+): Promise<{ readonly state: State; readonly index: number; readonly term: number }> {
+  const { name } = definition;
+  const stored = await snapshots.load();
+  const decoded = stored && definition.decodeSnapshot(stored.data);
+  if (decoded?.ok === false) throw unreadable(`the snapshot of ${name}`, decoded);
+  let state = decoded?.value ?? definition.initialState();
+  let { index, term } = stored ?? { index: 0, term: 0 };
+  while (index < log.lastIndex) {
+    const frames = await log.fetchFrames(index + 1, log.lastIndex + 1, READ_BYTES);
+    if (frames === "compacted") {
+      throw new CodedError(
+        "STORAGE_DAMAGED",
+        `${name}: entry ${index + 1} is in no snapshot or log`,
+      );
+    }
+    for (const frame of frames) {
+      ({ index, term } = frame);
+      if (frame.kind !== "command") continue;
+      const records = decodeEntry(frame.payload, (value) => definition.recordFromJson(value));
+      if (!records.ok) throw unreadable(`${name}: entry ${index}`, records);
+      for (const record of records.value) state = definition.replay(state, record);
+    }
+  }
+  return { state, index, term };
+}
+
+/**
+ * The payload of an entry with these records, to append to the log of a replica that does not run.
+ */
+export function entryPayloadOf<State, Record>(
+  definition: StoredForms<State, Record>,
+  records: readonly Record[],
+): Uint8Array {
+  return encodeEntry(records.map((record) => JSON.stringify(definition.recordToJson(record))));
+}

@@ -1,0 +1,68 @@
+import { brokerId } from "@stratalog/base";
+import { onTestFailed } from "vitest";
+import { CALL, ChangingCluster } from "./changing-cluster.ts";
+import { leftovers } from "./leftovers.ts";
+
+/** A changing cluster in a test, with the commands of an operator. SEED chooses the run. */
+export class OperatedCluster extends ChangingCluster {
+  /**
+   * Starts the founders and creates the topic. A failed test prints the seed and the last lines.
+   */
+  static async found(
+    founders: number,
+    joiners: number,
+    settings: readonly string[] = [],
+  ): Promise<OperatedCluster> {
+    const seed = Number(process.env["SEED"] ?? 1);
+    const cluster = new OperatedCluster({ seed, founders, joiners, settings });
+    onTestFailed(() => console.log([`seed ${seed}`, ...cluster.lines.slice(-40)].join("\n")));
+    await cluster.start(...cluster.machines.slice(0, founders).map(({ id }) => id));
+    await cluster.createTopic();
+    return cluster;
+  }
+
+  /** Sets the seeds of a broker's next start. */
+  setSeeds(id: number, seeds: readonly number[]): void {
+    const machine = this.machine(id);
+    const addresses = seeds.map((seed) => `${seed}@127.0.0.1:${9_099 + seed}`);
+    machine.settings = [...machine.settings, `seeds=${addresses.join()}`];
+  }
+
+  /** Waits until every group has its replicas and nothing is left over. */
+  healed(): Promise<void> {
+    return this.reach(() => leftovers(this));
+  }
+
+  /** Replaces a broker's directory once the broker is fenced. */
+  async replace(broker: number): Promise<void> {
+    await this.until(() => this.image.brokers.get(brokerId(broker))?.isFenced === true);
+    await this.settled(
+      this.services.repairs.replace({ broker, acceptsLoss: false, isDryRun: false }, CALL),
+    );
+  }
+
+  async decommission(...brokers: readonly number[]): Promise<void> {
+    await this.settled(
+      this.services.repairs.decommission({ brokers, isLeaving: true, isDryRun: false }, CALL),
+    );
+  }
+
+  /**
+   * Starts a broker for some seconds, and says how far it came: why it ended, "ready" or "waits".
+   */
+  async tryStart(id: number): Promise<string> {
+    const machine = this.machine(id);
+    this.launch(id);
+    await this.until(() => machine.isReady || machine.failure !== undefined, 5_000);
+    const outcome = machine.failure ?? (machine.isReady ? "ready" : "waits");
+    this.crash(id);
+    machine.failure = undefined;
+    return outcome;
+  }
+
+  /** A copy of a broker's disk as it is now. */
+  copyDisk(id: number): ReturnType<ChangingCluster["diskOf"]> {
+    const { fileSystem, keyValue } = this.diskOf(id);
+    return { fileSystem: fileSystem.afterKill(), keyValue: keyValue.image(keyValue.unsyncedCount) };
+  }
+}
