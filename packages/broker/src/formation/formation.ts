@@ -128,20 +128,14 @@ export class Formation {
       return undefined;
     }
     const text = `broker ${hello.brokerId} belongs to cluster ${hello.clusterId}, this one to ${own}`;
-    // Until the record is loaded, the former cluster cannot be told from a foreign one.
+    // Until the record is loaded, the former cluster would count as a foreign one.
     if (this.#record === undefined) return text;
     if (hello.clusterId === this.#record.formerClusterId) {
       return `${text}, which was recovered without it: start it with an empty data directory`;
     }
     if (this.#seedIds.includes(hello.brokerId)) this.#foreignSeeds.add(hello.brokerId);
     if (this.#isOutnumbered()) this.#reportMismatch(`${text}: check seeds and data.dir`);
-    else if (this.#isSecondCluster(hello)) {
-      const { brokerId: id } = this.#options.identity.identity;
-      this.#reportMismatch(
-        `${text}, which it formed alone; if broker ${id} has lost its data directory, empty the ` +
-          `new one, name the other brokers in seeds, and run \`strata cluster replace ${id}\``,
-      );
-    }
+    else if (this.#isSecondCluster(hello)) this.#reportSecondCluster(text);
     return text;
   }
 
@@ -156,16 +150,28 @@ export class Formation {
   }
 
   /**
-   * Whether this broker is alone in an empty cluster while a cluster with other voters looks for
+   * Whether this broker is alone in its cluster while a cluster with other voters looks for
    * it. That is a broker without seeds which has lost its directory after others had joined it.
    */
   #isSecondCluster({ registeredStarts = [] }: PeerHello): boolean {
     const { image, isCurrent } = this.#options.metadata;
     const isOther = (id: BrokerId): boolean => id !== this.#options.identity.identity.brokerId;
     const isAlone = ![...this.#seedIds, ...image.brokers.keys()].some(isOther);
-    const isEmpty = [...image.topics.values()].every(({ kind }) => kind !== "clients");
     const hasOtherVoters = registeredStarts.some((start) => isOther(start.brokerId));
-    return isCurrent && isAlone && isEmpty && hasOtherVoters;
+    return isCurrent && isAlone && hasOtherVoters;
+  }
+
+  /** A cluster that has topics goes on: the other one may be looking at the wrong address. */
+  #reportSecondCluster(text: string): void {
+    const { identity, metadata, logger } = this.#options;
+    const { brokerId: id } = identity.identity;
+    const message =
+      `${text}, which it formed alone; if broker ${id} has lost its data directory, empty the ` +
+      `new one, name the other brokers in seeds, and run \`strata cluster replace ${id}\``;
+    const hasTopics = [...metadata.image.topics.values()].some(({ kind }) => kind === "clients");
+    if (!hasTopics) this.#reportMismatch(message);
+    else if (!this.#isMismatchReported) logger.error({}, message);
+    this.#isMismatchReported = true;
   }
 
   #reportMismatch(message: string): void {
