@@ -1,0 +1,85 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { connect } from "@stratalog/client";
+import { describe, expect, it } from "vitest";
+import { AcknowledgedLoad, doubled, missing, replayAll } from "../integration/acknowledged-load.ts";
+import { Operator } from "../integration/operator.ts";
+import { ProcessCluster } from "../integration/process-cluster.ts";
+import { repositoryRoot } from "../skips.ts";
+import { strata } from "../tour/strata-process.ts";
+import { lastRelease } from "./last-release.ts";
+
+// Data directories that the last release wrote are repaired and recovered by this build.
+
+const TOPIC = "orders";
+const NEW = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
+const OLD = lastRelease("repairs of released data");
+
+/**
+ * Fills a topic on the last release and ends its brokers. Gives a check that all is still there.
+ */
+async function writeAndEnd(cluster: ProcessCluster): Promise<() => Promise<void>> {
+  for (const broker of cluster.brokers) broker.program = OLD ?? "";
+  await cluster.startAll();
+  await using client = connect({ brokers: cluster.addresses });
+  await client.admin().createTopic({ name: TOPIC, partitions: 2 });
+  const load = new AcknowledgedLoad(client, TOPIC);
+  await load.more(300);
+  await load.stop();
+  // After a stop the broker is fenced at once, and whichever one is left has every record.
+  await cluster.broker(3).stop();
+  for (const partition of [0, 1])
+    await client.producer().send({ topic: TOPIC, partition, value: `last-${partition}` });
+  await Promise.all(cluster.brokers.map((broker) => broker.kill()));
+  for (const broker of cluster.brokers) broker.program = NEW;
+  return async () => {
+    await using reader = connect({ brokers: cluster.addresses });
+    const records = await replayAll(reader, TOPIC);
+    expect(missing(load.acknowledged, records)).toEqual([]);
+    expect(doubled(records)).toEqual([]);
+  };
+}
+
+function dataOf(cluster: ProcessCluster, id: number): string {
+  return join(cluster.broker(id).plan.directory, "data");
+}
+
+describe.skipIf(OLD === undefined)("a cluster of the last release", () => {
+  it("that has lost a disk finishes its upgrade without that broker, and replaces it", async () => {
+    await using cluster = await ProcessCluster.create({ brokers: 3 });
+    const verify = await writeAndEnd(cluster);
+    await rm(dataOf(cluster, 3), { recursive: true });
+    await Promise.all([1, 2].map((id) => cluster.broker(id).start()));
+    const wiped = cluster.broker(3);
+    await wiped.spawn();
+    await expect
+      .poll(async () => (await wiped.get("/readyz"))?.body)
+      .toContain("`strata cluster replace 3`");
+    await using client = connect({ brokers: cluster.addresses.slice(0, 2) });
+    const admin = client.admin();
+    await expect(admin.changeUpgrade("finish")).rejects.toThrow("add --without 3 if it is lost");
+    await expect(admin.changeUpgrade("finish", { without: [2, 3] })).rejects.toThrow(
+      "broker 2 runs;",
+    );
+    const operator = new Operator(cluster, admin);
+    await operator.run("cluster upgrade finish --without 3");
+    await operator.run("cluster replace 3");
+    await operator.run("cluster health --wait 60");
+    await operator.allOn([1, 2, 3]);
+    await cluster.broker(1).kill();
+    await verify();
+  });
+
+  it("that has lost two disks of three is recovered, and grows from one broker to three", async () => {
+    await using cluster = await ProcessCluster.create({ brokers: 3 });
+    const verify = await writeAndEnd(cluster);
+    for (const id of [1, 3]) await rm(dataOf(cluster, id), { recursive: true });
+    const { stdout } = await strata(["cluster", "recover", dataOf(cluster, 2), "--execute"]);
+    expect(stdout).toMatch(/orders\/1 +minority +2 +offsets from \d+/);
+    await cluster.startAll();
+    await using client = connect({ brokers: cluster.addresses });
+    await new Operator(cluster, client.admin()).allOn([1, 2, 3]);
+    await cluster.broker(2).kill();
+    await verify();
+  });
+});
