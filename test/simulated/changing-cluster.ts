@@ -21,6 +21,7 @@ const QUICK_SETTINGS = [
   "groups.topic.num.partitions=2",
 ];
 const PATIENCE_MS = 180_000;
+const SHOWN_LINES = 1_000;
 const LOOK_MS = 250;
 
 interface Disk {
@@ -68,6 +69,15 @@ export class ChangingCluster extends SimulatedCluster {
 
   note(line: string): void {
     this.lines.push(`${(this.kernel.monotonicMs() / 1000).toFixed(3)} ${line}`);
+  }
+
+  /** The result of some work. Its failure gets a title and the last lines of the log. */
+  explained<T>(title: string, work: Promise<T>): Promise<T> {
+    return work.catch((cause: unknown) => {
+      throw new Error([title, ...this.lines.slice(-SHOWN_LINES), String(cause)].join("\n"), {
+        cause,
+      });
+    });
   }
 
   machine(id: number): SimulatedMachine {

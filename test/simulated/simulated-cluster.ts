@@ -116,13 +116,13 @@ export class SimulatedCluster {
     return undefined;
   }
 
-  async createTopic(): Promise<void> {
+  async createTopic(config: Readonly<Record<string, string>> = {}): Promise<void> {
     const { services } = this.machines[0] ?? {};
     if (services === undefined) throw new Error("no broker runs");
     const creation = {
       name: TOPIC,
       partitionCount: PARTITIONS.length,
-      config: {},
+      config,
       isDryRun: false,
     };
     const call = { principal: ANONYMOUS, timeoutMs: CALL_MS, signal: new AbortController().signal };
