@@ -54,7 +54,7 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
         broker.brokerId,
         broker.address,
         broker.rack === "" ? "-" : broker.rack,
-        stateOf(broker, health),
+        stateOf(broker, health, replication.silentBrokers.some(isOwn)),
         controllerPart(broker.brokerId === status.controller, broker.isControllerVoter),
         broker.leaderCount,
         broker.replicaCount,
@@ -83,10 +83,16 @@ async function gather(admin: Admin, signal: AbortSignal) {
 }
 
 /** Everything that is unusual about a broker, or "in". */
-function stateOf(broker: BrokerDescription, health: BrokerRepairState | undefined): string {
+function stateOf(
+  broker: BrokerDescription,
+  health: BrokerRepairState | undefined,
+  isSilent: boolean,
+): string {
   const states = [
     ...(broker.isLeaving === true ? ["leaving"] : []),
     ...presenceOf(broker, health),
+    // Without a controller nobody fences a broker.
+    ...(isSilent && !broker.isFenced ? ["no answer"] : []),
     ...(broker.isFull === true ? ["disk full"] : []),
   ];
   return states.join(", ") || "in";

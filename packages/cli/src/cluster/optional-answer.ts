@@ -1,8 +1,8 @@
 import { CodedError, machineTimers } from "@stratalog/base";
 import type { AdminCallOptions } from "@stratalog/client";
 
-/** A little more than the SDK gives one silent broker. */
-const ANSWER_MS = 3_000;
+/** A little more than the controller waits for a silent broker. */
+const ANSWER_MS = 4_000;
 
 /**
  * Makes a call that a report can do without, and resolves to its answer or its error. A report

@@ -74,6 +74,7 @@ Examples:
   strata cluster rebalance
 
 The cluster does this by itself unless auto.replica.rebalance.enable is false.
+A dry run lists the next moves; changes of preferred leaders, which copy nothing, may follow.
 ${WAITING_HELP}`,
     )
     .action(async (options: ChangeOptions) => {

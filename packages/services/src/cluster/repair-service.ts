@@ -11,7 +11,7 @@ import {
   topicByName,
 } from "@stratalog/metadata";
 import type { Access, Right } from "../access/access.ts";
-import type { Call } from "../call.ts";
+import { ANSWER_SHARE, type Call } from "../call.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import type { RepairRequest, Repairs, RepairsView } from "../ports/repairs.ts";
 import { existingPartition, type PartitionName } from "../topics/partition-finder.ts";
@@ -155,7 +155,10 @@ export class RepairService {
   }
 
   #request(request: RepairRequest, { timeoutMs }: Call): Promise<RepairsView> {
-    return this.#options.repairs.request(request, { timeoutMs });
+    // The caller must hear that there is no controller, or it takes this broker for silent.
+    return this.#options.repairs.request(request, {
+      timeoutMs: Math.ceil(timeoutMs * ANSWER_SHARE),
+    });
   }
 
   /** A dry run is decided by this broker's copy of the metadata. */

@@ -18,7 +18,7 @@ import {
   topicsByName,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
-import type { Call } from "../call.ts";
+import { ANSWER_SHARE, type Call } from "../call.ts";
 import { checkFormed, followChange, waitForChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
 import { existingTopic } from "./partition-finder.ts";
@@ -29,9 +29,6 @@ import {
 } from "./topic-config-service.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 import { describeTopic, isInternal, type TopicDetails } from "./topic-view.ts";
-
-/** Share of a call's time after which it is answered; the rest is for the answer's way back. */
-const ANSWER_SHARE = 0.8;
 
 /** Defaults for a new topic. */
 export interface TopicCreationDefaults {

@@ -7,6 +7,8 @@ import { repairsDescription } from "./describe.ts";
 import type { RepairsDescription, ReplicaChangeOptions } from "./repair-types.ts";
 
 const UINT32_MAX = 2 ** 32 - 1;
+/** The controller first asks every broker, and waits some seconds for a silent one. */
+const DESCRIBE_TIMEOUT_MS = 5_000;
 
 /**
  * The calls of `Admin` that change where replicas are. Each resolves when the controller has
@@ -124,6 +126,7 @@ export class RepairAdmin {
         method,
         request,
         effect,
+        attemptTimeoutMs: DESCRIBE_TIMEOUT_MS,
         signal,
       });
     } catch (cause) {
