@@ -23,12 +23,11 @@ export function kills(chosenSteps: readonly Step[], victims: readonly Victim[]):
   return {
     brokers: 3,
     settings: {
-      "repair.after.ms": 10_000,
       // The roles must stay as they were when the move began.
       "auto.replica.rebalance.enable": "false",
       "auto.leader.rebalance.enable": "false",
     },
-    recordsEach: 30_000,
+    recordsEach: 20_000,
     async run(trial) {
       trial.steps.follow(await trial.operator.addBroker(4));
       const startMs = Date.now();

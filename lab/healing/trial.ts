@@ -15,9 +15,10 @@ import { StepWatch } from "./step-watch.ts";
 export const TOPIC = "orders";
 const PARTITION_COUNT = 12;
 export const RATE_SHARE_MIN = 0.7;
+const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 const SETTINGS = {
   "wal.file.bytes": 32 * 1024 * 1024,
-  "wal.checkpoint.interval.ms": 30_000,
+  "wal.checkpoint.interval.ms": 5_000,
   "segment.bytes": 4 * 1024 * 1024,
   "repair.keep.files.ms": 200,
 } as const;
@@ -48,6 +49,9 @@ export async function runTrial(
   const startMs = Date.now();
   const settings = { ...SETTINGS, ...scenario.settings };
   await using cluster = await ProcessCluster.start({ ...scenario, settings });
+  const interrupt = (): void =>
+    void cluster[Symbol.asyncDispose]().finally(() => process.exit(130));
+  for (const signal of SIGNALS) process.on(signal, interrupt);
   using steps = new StepWatch();
   for (const broker of cluster.brokers) steps.follow(broker);
   // The clients get the address of broker 1 alone, which some scenarios decommission.
@@ -77,6 +81,7 @@ export async function runTrial(
     }
     return false;
   } finally {
+    for (const signal of SIGNALS) process.off(signal, interrupt);
     await client.close({ timeoutMs: 1_000 }).catch((error: Error) => console.log(error.message));
   }
 }

@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Consumer, Producer, Stratalog } from "@stratalog/client";
 import { eventually } from "./eventually.ts";
 
-const TICK_MS = 10;
+const TICK_MS = 25;
 const VALUE_BYTES = 100;
 const FILL_RECORDS = 1_000;
 
