@@ -30,6 +30,7 @@ export function nextFormationStep(
   self: FormationStatus,
   seedIds: readonly BrokerId[],
   others: ReadonlyMap<BrokerId, FormationStatus>,
+  callers: readonly BrokerId[],
 ): FormationStep {
   const statuses = [...others.values()];
   const [record] = statuses.flatMap((status) => status.formed ?? []);
@@ -37,6 +38,11 @@ export function nextFormationStep(
 
   if (!seedIds.includes(self.brokerId)) {
     return { type: "wait", why: "no seed belongs to a cluster yet" };
+  }
+  // All seeds may have lost their directories while their cluster lives on other brokers.
+  if (callers.length > 0) {
+    const why = `broker ${callers.join(", ")} of an existing cluster dials this one and does not admit it`;
+    return { type: "wait", why };
   }
   const missing = seedIds.filter((id) => id !== self.brokerId && !others.has(id));
   if (missing.length > 0) {

@@ -7,6 +7,7 @@ import {
 } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore, settle } from "@stratalog/base/testing";
 import { emptyImage } from "@stratalog/metadata";
+import { testHello } from "@stratalog/raft-host/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Seed } from "../config/broker-config.ts";
 import { FakeCallNetwork } from "../controller/testing/fake-call-network.ts";
@@ -210,6 +211,22 @@ describe("Formation", () => {
     const all = [1, 2, 3].map((id) => start(new FakeDirectory(id)));
     await time.advanceAsync(3_000);
     expect(joining.cluster).toEqual({ ...all[0]!.cluster, isFounder: false });
+  });
+
+  it("of seeds that are all empty gives way to a cluster that dials them", async () => {
+    const survivor = start(new FakeDirectory(4), []);
+    network.take(brokerId(4));
+    const first = start(new FakeDirectory(1));
+    await time.advanceAsync(500);
+    first.formation.checkHello({
+      ...testHello(brokerId(4)),
+      clusterId: survivor.cluster?.clusterId,
+    });
+    const [second] = [2, 3].map((id) => start(new FakeDirectory(id)));
+    await time.advanceAsync(1_000);
+    network.bringBack(brokerId(4));
+    await time.advanceAsync(1_000);
+    expect(second?.cluster).toEqual({ ...survivor.cluster, isFounder: false });
   });
 
   it("that lost its record is damage", async () => {

@@ -31,6 +31,8 @@ import { nextFormationStep } from "./formation-step.ts";
 
 const POLL_MS = 200;
 const STATUS_TIMEOUT_MS = 1_000;
+/** A broker that is refused dials again every second; after this many steps it counts as gone. */
+const CALLER_STEPS = 15;
 /** Interval at which the same reason for waiting is logged. */
 const WAITING_LOG_MS = 10_000;
 
@@ -73,6 +75,10 @@ export class Formation {
   readonly #seedIds: readonly BrokerId[];
   readonly #seedTexts: readonly string[];
   readonly #foreignSeeds = new Set<BrokerId>();
+  /**
+   * Brokers of a cluster that dial this one and are no seeds, with the steps that they count for.
+   */
+  readonly #callers = new Map<BrokerId, number>();
   #record: FormationRecord | undefined;
   #isStopped = false;
   #isMismatchReported = false;
@@ -123,6 +129,8 @@ export class Formation {
    */
   checkHello(hello: PeerHello): string | undefined {
     const own = this.#options.identity.identity.clusterId;
+    const isCaller = hello.clusterId !== undefined && !this.#seedIds.includes(hello.brokerId);
+    if (own === undefined && isCaller) this.#callers.set(hello.brokerId, CALLER_STEPS);
     if (own === undefined || hello.clusterId === undefined || hello.clusterId === own) {
       this.#foreignSeeds.delete(hello.brokerId);
       return undefined;
@@ -181,7 +189,14 @@ export class Formation {
   }
 
   async #step(): Promise<FormationRecord | undefined> {
-    const step = nextFormationStep(this.#status(), this.#seedIds, await this.#askSeeds());
+    for (const [caller, stepCount] of this.#callers) {
+      if (stepCount === 0) this.#callers.delete(caller);
+      else this.#callers.set(caller, stepCount - 1);
+    }
+    const others = await this.#askOthers();
+    const step = nextFormationStep(this.#status(), this.#seedIds, others, [
+      ...this.#callers.keys(),
+    ]);
     switch (step.type) {
       case "adopt":
         return step.record;
@@ -200,11 +215,13 @@ export class Formation {
     }
   }
 
-  /** Status of the other seeds, without those that do not answer. */
-  async #askSeeds(): Promise<ReadonlyMap<BrokerId, FormationStatus>> {
+  /** Status of the other seeds and of the callers, without those that do not answer. */
+  async #askOthers(): Promise<ReadonlyMap<BrokerId, FormationStatus>> {
     const { calls, identity, logger } = this.#options;
     const statuses = new Map<BrokerId, FormationStatus>();
-    const others = this.#seedIds.filter((id) => id !== identity.identity.brokerId);
+    const others = [...this.#seedIds, ...this.#callers.keys()].filter(
+      (id) => id !== identity.identity.brokerId,
+    );
     const ask = async (seed: BrokerId): Promise<void> => {
       try {
         const options = { timeoutMs: STATUS_TIMEOUT_MS };
