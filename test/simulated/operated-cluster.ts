@@ -60,6 +60,16 @@ export class OperatedCluster extends ChangingCluster {
     return outcome;
   }
 
+  /** Ends a founder after its next checkpoint, and removes the segments of its controller's log. */
+  async damageController(id: number): Promise<void> {
+    await this.pass(5_000);
+    this.crash(id);
+    const { fileSystem } = this.diskOf(id);
+    for (const path of fileSystem.files().keys()) {
+      if (/\/0-0\/\d+\.seg$/.test(path)) await fileSystem.remove(path);
+    }
+  }
+
   /** A copy of a broker's disk as it is now. */
   copyDisk(id: number): ReturnType<ChangingCluster["diskOf"]> {
     const { fileSystem, keyValue } = this.diskOf(id);

@@ -129,6 +129,16 @@ describe("a recovery", () => {
     expect(cluster.image.clusterId).toBe(clusterId);
   });
 
+  it("brings back a single broker whose controller's log is damaged", async () => {
+    using cluster = await OperatedCluster.found(1, 0);
+    await cluster.produce(0, ["a"]);
+    await cluster.damageController(1);
+    expect(await cluster.tryStart(1)).toContain("strata cluster recover");
+    await recover(cluster, [1]);
+    await cluster.start(1);
+    expect(await cluster.read(0)).toEqual(["a"]);
+  });
+
   it("takes the most recent log where a majority is left", async () => {
     using cluster = await stoppedCluster();
     await recover(cluster, [2, 3]);
@@ -158,8 +168,13 @@ describe("a recovery", () => {
     ];
     const on = (id: number) =>
       recoverCluster({ directories: [directoryOf(cluster, id)], surveys, isDryRun: false });
+    // Started by mistake, the two meet and count a start.
+    for (const id of [4, 5]) cluster.launch(id);
+    await cluster.pass(1_000);
+    for (const id of [4, 5]) cluster.crash(id);
     expect(await on(4)).toMatchObject({ rebuiltTopics: ["orders"] });
     await cluster.start(4);
+    expect(await cluster.tryStart(5)).toBe("waits");
     await on(5);
     cluster.setSeeds(1, [5]);
     await cluster.start(5, 1);

@@ -77,12 +77,7 @@ describe("the controller", () => {
 
   it("gives a damaged replica a successor, and its broker serves meanwhile", async () => {
     using cluster = await OperatedCluster.found(3, 0, [NO_REPAIR_YET]);
-    await cluster.pass(5_000);
-    cluster.crash(2);
-    const { fileSystem } = cluster.diskOf(2);
-    for (const path of fileSystem.files().keys()) {
-      if (/\/0-0\/\d+\.seg$/.test(path)) await fileSystem.remove(path);
-    }
+    await cluster.damageController(2);
     await cluster.start(2);
     const hasSuccessor = (): boolean =>
       cluster.image.controller.replicas.some(({ replicaEpoch }) => replicaEpoch > 0);

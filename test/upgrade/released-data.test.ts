@@ -57,6 +57,9 @@ describe.skipIf(OLD === undefined)("a cluster of the last release", () => {
       .toContain("`strata cluster replace 3`");
     await using client = connect({ brokers: cluster.addresses.slice(0, 2) });
     const admin = client.admin();
+    await expect
+      .poll(async () => (await admin.describeCluster()).brokers.map(({ isFenced }) => isFenced))
+      .toEqual([false, false, true]);
     await expect(admin.changeUpgrade("finish")).rejects.toThrow("add --without 3 if it is lost");
     await expect(admin.changeUpgrade("finish", { without: [2, 3] })).rejects.toThrow(
       "broker 2 runs;",

@@ -77,3 +77,20 @@ export function encodeSurveys(surveys: readonly DirectorySurvey[]): Uint8Array {
   const sorted = surveys.toSorted((a, b) => a.brokerId - b.brokerId);
   return encodeJson(decodeSurveys(encodeJson(sorted), "a survey"));
 }
+
+/**
+ * Whether a plan from an earlier survey still fits a directory. A broker that was started by
+ * mistake adds terms and empty entries, and other machines may have carried out that plan by then.
+ */
+export function stillDescribes(earlier: DirectorySurvey, now: DirectorySurvey): boolean {
+  const essenceOf = ({ clusterId, directoryId, logs }: DirectorySurvey): string => {
+    const ends = logs.map(({ group, replicaEpoch, content }) => [
+      group,
+      replicaEpoch,
+      content?.nextOffset,
+      content?.membership?.revision,
+    ]);
+    return JSON.stringify([clusterId, directoryId, ends]);
+  };
+  return essenceOf(earlier) === essenceOf(now);
+}

@@ -1,6 +1,6 @@
 import { CodedError, decodeUtf8 } from "@stratalog/base";
 import { applyRecovery } from "./apply-recovery.ts";
-import { type DirectorySurvey, encodeSurveys } from "./directory-survey.ts";
+import { type DirectorySurvey, encodeSurveys, stillDescribes } from "./directory-survey.ts";
 import { loadRecoveryNote, noteBegun, noteDone, type RecoveryNote } from "./recovery-note.ts";
 import { planRecovery } from "./recovery-plan.ts";
 import { type RecoveryReport, reportOfPlan } from "./recovery-report.ts";
@@ -45,7 +45,10 @@ export function recoverCluster(options: {
   readonly isDryRun: boolean;
 }): Promise<RecoveryReport> {
   return withSurveyed(options.directories, async (local) => {
-    const surveys = onePerBroker([...local.flatMap((each) => each.surveys), ...options.surveys]);
+    const isMissing = (now: DirectorySurvey): boolean =>
+      !options.surveys.some((earlier) => stillDescribes(earlier, now));
+    const own = local.flatMap((each) => each.note?.surveys ?? each.surveys.filter(isMissing));
+    const surveys = onePerBroker([...own, ...options.surveys]);
     for (const each of local) checkSamePlan(each, surveys);
     const plan = planRecovery(surveys);
     const report = reportOfPlan(plan);

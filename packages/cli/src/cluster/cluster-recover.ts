@@ -79,6 +79,6 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
     ...lists.flatMap(([what, names]) => (names.length > 0 ? `${what}: ${names.join(", ")}` : [])),
     isDryRun
       ? "nothing was changed: add --execute"
-      : "recovered: start the brokers once each of their directories is, then restart all clients",
+      : "done; when every directory is recovered, start the brokers and restart all clients",
   ];
 }
