@@ -19,7 +19,8 @@ const MUTATIONS: readonly Mutation[] = [
 
 /** A copy of a sample with one to four changes. */
 export function mutated(sample: Uint8Array, random: Random): Uint8Array {
-  let bytes: Uint8Array = sample.slice();
+  // A Buffer's `slice` is a view, through which the sample itself would change.
+  let bytes: Uint8Array = new Uint8Array(sample);
   const count = 1 + random.below(4);
   for (let index = 0; index < count; index++) {
     const mutation = MUTATIONS[random.below(MUTATIONS.length)] ?? flipBit;

@@ -33,6 +33,8 @@ export function requestTarget(): FuzzTarget {
         must(request.reason.length < 1_000, "a refusal without an end");
         return;
       }
+      // Methods refuse such a number. Rounded up to 2^64 it has no encoding.
+      if (hasRoundedNumber(request)) return;
       // What was understood must mean the same when it is said again.
       const again: unknown = definition.requestDeserialize(
         definition.requestSerialize(request as object),
@@ -41,6 +43,12 @@ export function requestTarget(): FuzzTarget {
       must(isDeepStrictEqual(normal(again), normal(request)), "a request changes");
     },
   };
+}
+
+function hasRoundedNumber(value: unknown): boolean {
+  if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;
+  return Object.values(value).some(hasRoundedNumber);
 }
 
 /** NaN and negative zero are what they are; bytes compare by content. */
