@@ -1,11 +1,14 @@
 /**
  * The same requests to Apache Kafka and to Stratalog, in every version that Stratalog serves, and
- * their answers compared field by field: `npm run lab -- kafka-compare --kafka HOST:PORT --stratalog
- * HOST:PORT [--api NAME]`. Both are clusters of one fresh broker on loopback. Ids, addresses, times
- * and texts are left out. Exit code 1 when there is a difference that accepted.ts does not explain.
+ * their answers compared field by field: `npm run lab -- kafka-compare [--api NAME]`. It starts one
+ * broker of each, which needs Java 17 and Maven. Ids, addresses, times and texts are left out. Exit
+ * code 1 when there is a difference that accepted.ts does not explain.
  */
 import process from "node:process";
 import { toolOptions } from "../../scripts/tool-options.ts";
+import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { ApacheKafka } from "../../test/kafka/tools/apache-kafka.ts";
+import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
 import { reasonFor } from "./accepted.ts";
 import { differencesOf } from "./difference.ts";
 import type { Question } from "./question.ts";
@@ -37,13 +40,11 @@ async function answerOf(side: Side, question: Question, version: number): Promis
 }
 
 async function main(): Promise<void> {
-  const options = toolOptions({
-    kafka: "127.0.0.1:21192",
-    stratalog: "127.0.0.1:9092",
-    api: String,
-  });
-  using kafka = await Side.open("Apache Kafka", options.kafka);
-  using stratalog = await Side.open("Stratalog", options.stratalog);
+  const options = toolOptions({ api: String });
+  await using reference = await ApacheKafka.start(await kafkaJars());
+  await using cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true });
+  using kafka = await Side.open("Apache Kafka", reference.bootstrap);
+  using stratalog = await Side.open("Stratalog", cluster.kafkaAddresses.join());
   const questions = [...recordQuestions, ...groupQuestions, ...administrationQuestions].filter(
     ({ api }) => options.api === undefined || api.name === options.api,
   );
