@@ -48,7 +48,7 @@ export function pemOf(directory: string, name: string): string {
 
 /** Settings that encrypt a listener with a directory's certificates. */
 export function tlsSettings(
-  listener: "client" | "external" | "http" | "peer",
+  listener: "client" | "external" | "http" | "kafka" | "peer",
   directory: string,
   clientAuth: "none" | "required",
 ): Record<string, string> {

@@ -2,9 +2,10 @@ import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { connect as connectTls } from "node:tls";
+import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { promisify } from "node:util";
 import { type ClientTls, connect, type Stratalog } from "@stratalog/client";
+import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../integration/process-cluster.ts";
 import { repositoryRoot } from "../skips.ts";
@@ -51,13 +52,38 @@ describe.skipIf(!canMakeCertificates("clusters over TLS"))("three brokers over m
     const settings = {
       ...tlsSettings("client", directory, "required"),
       ...tlsSettings("peer", directory, "required"),
+      ...tlsSettings("kafka", directory, "required"),
     };
-    cluster = await ProcessCluster.start({ brokers: 3, settings });
+    cluster = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
   });
 
   afterAll(async () => {
     await cluster?.[Symbol.asyncDispose]();
     await rm(directory, { recursive: true, force: true });
+  });
+
+  it("serve a client of Kafka that has a certificate, and no other", async () => {
+    const [ca, cert, key] = ["ca.crt", "client.crt", "client.key"].map((name) =>
+      pemOf(directory, name),
+    );
+    const countBrokers = async (ssl: ConnectionOptions | false): Promise<number> => {
+      const brokers = cluster?.kafkaAddresses ?? [];
+      const options = {
+        connectionTimeout: 15_000,
+        retry: { retries: 0 },
+        logLevel: kafkajs.logLevel.NOTHING,
+      };
+      const admin = new kafkajs.Kafka({ brokers, ssl, ...options }).admin();
+      try {
+        await admin.connect();
+        return (await admin.describeCluster()).brokers.length;
+      } finally {
+        await admin.disconnect();
+      }
+    };
+    expect(await countBrokers({ ca, cert, key })).toBeGreaterThan(0);
+    await expect(countBrokers({ ca })).rejects.toThrow(/connection/i);
+    await expect(countBrokers(false)).rejects.toThrow(/connection/i);
   });
 
   it("store and give back on three replicas, without a warning of Node's", async () => {

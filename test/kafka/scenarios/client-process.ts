@@ -12,7 +12,7 @@ const POLL_MS = 10;
 const WAIT_MS_MAX = 90_000;
 
 /** One run of a client's program, as ../clients/README.md describes it. */
-export class ClientProcess {
+export class ClientProcess implements AsyncDisposable {
   /** What it has written to its standard output. */
   readonly lines: string[] = [];
   readonly #child: ChildProcessByStdio<Writable, Readable, Readable>;
@@ -82,6 +82,10 @@ export class ClientProcess {
   async kill(): Promise<void> {
     this.#child.kill("SIGKILL");
     await this.#ended;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.kill();
   }
 
   #failure(what: string): Error {

@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
+import { isRequired } from "../../skips.ts";
 import { ClientProcess } from "./client-process.ts";
 import type { KafkaClient } from "./clients.ts";
 import { GroupWork, numbersOf } from "./group-work.ts";
 import type { KafkaServer } from "./kafka-server.ts";
-import { faultsOf, ProducerLoad } from "./producer-load.ts";
+import { faultsOf, KEY_COUNT, ProducerLoad } from "./producer-load.ts";
 import { asSent, inOrder, sampleRecords, type StoredRecord } from "./records.ts";
 
 const PARTITIONS = 6;
@@ -116,12 +117,22 @@ export function describeClient(client: KafkaClient, serverOf: () => KafkaServer)
       await run(["create", topic, PARTITIONS]);
       const load = new ProducerLoad(command, server.bootstrap, topic);
       await load.more(100);
+      // A reader makes the scenario longer than every `npm test` can afford.
+      const hasReader = isRequired("kafka-clients") && client.failsWithItsBroker !== true;
+      await using reader = hasReader
+        ? new ClientProcess(command, "read", server.bootstrap, topic, 0)
+        : undefined;
+      await reader?.until("every key", () => {
+        return new Set(reader.records.map(({ key }) => key)).size === KEY_COUNT;
+      });
       const start = await server.killLeader(topic);
       const isBack = start();
       await load.more(200);
       await isBack;
       const acknowledged = await load.stop();
-      expect(faultsOf(acknowledged, inOrder(await server.read(topic)))).toEqual([]);
+      const stored = inOrder(await server.read(topic));
+      expect(faultsOf(acknowledged, stored)).toEqual([]);
+      await reader?.until("every record", () => new Set(reader.lines).size === stored.length);
     });
   });
 }

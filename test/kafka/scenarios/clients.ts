@@ -12,6 +12,8 @@ export interface KafkaClient {
   readonly readsEmptyAsNull?: boolean;
   /** Whether members go on for a moment with partitions that a rebalance has taken from them. */
   readonly rereadsInGroups?: boolean;
+  /** Whether a consumer ends with an error when a broker that it fetches from stays away. */
+  readonly failsWithItsBroker?: boolean;
 }
 
 const CLIENTS = "test/kafka/clients";
@@ -28,6 +30,7 @@ export const NODE_CLIENTS: readonly KafkaClient[] = [
     command: [process.execPath, `${CLIENTS}/platformatic/client.mjs`],
     codecs: ["none", "gzip", "snappy", "lz4"],
     rereadsInGroups: true,
+    failsWithItsBroker: true,
   },
 ];
 

@@ -51,7 +51,8 @@ it.skipIf(!isPossible)(
         "-H",
         "from=shop",
       ]);
-      producer.write([`${codec}=paid`, `${codec}=sent`]);
+      // librdkafka compresses only what becomes shorter by it.
+      producer.write(["paid", "sent"].map((word) => `${codec}=${word.repeat(100)}`));
       await producer.finish();
     }
     const stored = inOrder(await server.read("kcat-codecs"));
@@ -140,3 +141,18 @@ it.skipIf(!isPossible)("loses and doubles nothing when a leader is killed under 
   expect(stored).toHaveLength(LOAD_COUNT);
   expect(faultsOf([], stored)).toEqual([]);
 });
+
+it.skipIf(!isPossible)(
+  "keeps the order without idempotence when it is faster than the disks",
+  async () => {
+    await createTopic("kcat-flood");
+    const kcat = ["kcat", "-b", server.bootstrap, "-t", "kcat-flood", "-p", "0", "-P"];
+    const producer = new ClientProcess(kcat);
+    const lines = Array.from({ length: 10_000 }, (_, number) => `${number}`.padEnd(10_000));
+    producer.write(lines);
+    await producer.finish();
+    const stored = inOrder(await server.read("kcat-flood"));
+    expect(stored.length).toBe(lines.length);
+    expect(faultsOf([], stored)).toEqual([]);
+  },
+);

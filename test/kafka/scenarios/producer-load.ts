@@ -1,7 +1,8 @@
 import { ClientProcess } from "./client-process.ts";
 import type { SentRecord, StoredRecord } from "./records.ts";
 
-const KEY_COUNT = 20;
+/** Different keys in a load. */
+export const KEY_COUNT = 20;
 /** Records on their way at one time. */
 const WINDOW = 200;
 

@@ -3,8 +3,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
+	"net"
 	"os"
 	"os/signal"
 	"strconv"
@@ -97,6 +99,10 @@ func show(running context.Context, reader *kafka.Reader) {
 		message, err := reader.ReadMessage(running)
 		if running.Err() != nil {
 			break
+		}
+		// The reader reports a lost connection, and connects again by itself.
+		if errors.As(err, new(*net.OpError)) {
+			continue
 		}
 		check(err)
 		headers := map[string]string{}

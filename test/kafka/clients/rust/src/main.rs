@@ -12,6 +12,8 @@ use futures_executor::block_on;
 use rdkafka::admin::{AdminClient, AdminOptions, NewTopic, TopicReplication};
 use rdkafka::client::DefaultClientContext;
 use rdkafka::consumer::{BaseConsumer, Consumer};
+use rdkafka::error::KafkaError::MessageConsumption;
+use rdkafka::error::RDKafkaErrorCode::{AllBrokersDown, BrokerTransportFailure};
 use rdkafka::message::{BorrowedMessage, DeliveryResult, Header, Headers, Message, OwnedHeaders};
 use rdkafka::producer::{BaseRecord, Producer, ProducerContext, ThreadedProducer};
 use rdkafka::{ClientConfig, ClientContext, Offset, TopicPartitionList};
@@ -121,8 +123,10 @@ fn show_until_stopped(consumer: &BaseConsumer) {
     let is_stopped = Arc::new(AtomicBool::new(false));
     signal_hook::flag::register(signal_hook::consts::SIGTERM, is_stopped.clone()).expect("a handler");
     while !is_stopped.load(Ordering::Relaxed) {
-        if let Some(message) = consumer.poll(Duration::from_millis(100)) {
-            show(&message.expect("a message"));
+        match consumer.poll(Duration::from_millis(100)) {
+            // The client reports a lost connection, and connects again by itself.
+            None | Some(Err(MessageConsumption(BrokerTransportFailure | AllBrokersDown))) => {}
+            Some(message) => show(&message.expect("a message")),
         }
     }
 }
