@@ -22,7 +22,8 @@ export interface CopyAttemptOptions extends SourceClientOptions {
   readonly logger: Logger;
   sources(): readonly BrokerId[];
   onProgress(progress: CopyProgress): void;
-  onReceived(sizeBytes: number): void;
+  /** The piece is not used any more. */
+  onWritten(piece: Uint8Array): void;
 }
 
 interface Offer extends SourceOffer {
@@ -128,10 +129,11 @@ export class CopyAttempt {
             position,
             endPosition: position + sizeBytes,
           };
-          const piece = awaitedLater(this.#client.read(source, range));
+          const reading = awaitedLater(this.#client.read(source, range));
           written = written.then(async () => {
-            await sink(await piece, pacer.budget.syncBytes);
-            this.#options.onReceived(sizeBytes);
+            const piece = await reading;
+            await sink(piece, pacer.budget.syncBytes);
+            this.#options.onWritten(piece);
             this.#report();
           });
           window.push(awaitedLater(written));

@@ -14,6 +14,7 @@ export function openCopies(
   const { environment, config, storage, peers, controller, metrics, stops } = parts;
   const copies = new ReplicaCopies({
     calls: peers.hub.calls,
+    memory: peers.hub.link.copyMemory,
     logs: storage.logs,
     time: environment.steadyTime,
     logger: environment.logger.child({ part: "copy" }),

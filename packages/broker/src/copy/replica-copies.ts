@@ -131,8 +131,9 @@ export class ReplicaCopies {
       clock: time.clock,
       pacer: this.#pacer,
       logger: logger.child({ topic, partition }),
-      onReceived: (sizeBytes: number) => {
-        this.bytes.in += sizeBytes;
+      onWritten: (piece: Uint8Array) => {
+        this.bytes.in += piece.length;
+        this.#options.memory?.giveBack(piece);
       },
     };
     try {

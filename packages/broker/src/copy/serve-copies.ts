@@ -6,7 +6,7 @@ import {
   type GroupNumber,
 } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
-import type { PeerHub, RaftGroup } from "@stratalog/raft-host";
+import type { CopyMemory, PeerHub, RaftGroup } from "@stratalog/raft-host";
 import type { HostedReplica } from "../replicas/hosting.ts";
 import {
   type CopyCall,
@@ -28,6 +28,7 @@ interface SourceReplica {
 /** What a broker serves copies from. */
 export interface CopySources {
   readonly calls: Pick<PeerHub["calls"], "call" | "handle">;
+  readonly memory: CopyMemory | undefined;
   readonly logs: LogStore;
   /** Whether a broker is registered. The peer port also answers brokers that only want to join. */
   isMember(broker: BrokerId): boolean;
@@ -70,7 +71,7 @@ export function serveCopies(
       const message = `a piece has 1 to ${PIECE_BYTES_MAX} bytes, not ${sizeBytes}`;
       throw new CodedError("INVALID_REQUEST", message);
     }
-    const piece = await find(sources, from, group).log.copySource.read(range);
+    const piece = await find(sources, from, group).log.copySource.read(range, sources.memory);
     hooks.onSent(sizeBytes);
     return piece;
   };

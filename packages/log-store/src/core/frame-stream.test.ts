@@ -7,7 +7,7 @@ const GROUP = 5;
 const FRAMES = [
   plainFrame({ term: 1, index: 1, baseOffset: 0 }, "noop"),
   dataFrame({ term: 1, index: 2, baseOffset: 0 }, new Uint8Array(90).fill(2), [1]),
-  plainFrame({ term: 1, index: 3, baseOffset: 1 }, "command", new Uint8Array([3])),
+  plainFrame({ term: 1, index: 3, baseOffset: 1 }, "command", new Uint8Array(150).fill(3)),
   plainFrame({ term: 2, index: 4, baseOffset: 1 }, "noop"),
 ];
 const BYTES = Uint8Array.from(
@@ -15,7 +15,7 @@ const BYTES = Uint8Array.from(
 );
 
 function stream(bytes: Uint8Array, pieceBytes: number) {
-  const frameStream = new FrameStream(GROUP, (sizeBytes) => new Uint8Array(sizeBytes).fill(0xc7));
+  const frameStream = new FrameStream(GROUP);
   const payloads: string[] = [];
   for (let at = 0; at < bytes.length; at += pieceBytes) {
     const { frames, error } = frameStream.push(bytes.subarray(at, at + pieceBytes));

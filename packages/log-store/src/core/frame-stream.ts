@@ -14,18 +14,17 @@ export interface StreamedFrames {
  */
 export class FrameStream {
   readonly #group: number;
-  readonly #allocate: (sizeBytes: number) => Uint8Array;
+  /** Used in turns, because one piece may end a frame and begin another. */
+  readonly #memories: [Uint8Array, Uint8Array] = [new Uint8Array(0), new Uint8Array(0)];
   /** The frame that the last piece began. It has the size of a header until its size is known. */
   #begun: Uint8Array | undefined;
   #begunBytes = 0;
 
-  /** The memory of `allocate` need not be zeroed. */
-  constructor(group: number, allocate: (sizeBytes: number) => Uint8Array) {
+  constructor(group: number) {
     this.#group = group;
-    this.#allocate = allocate;
   }
 
-  /** Takes the next piece. The stream must not be used after an error. */
+  /** Takes the next piece. The frames are valid until the next call, which must not follow an error. */
   push(piece: Uint8Array): StreamedFrames {
     const frames: Frame[] = [];
     let position = 0;
@@ -55,10 +54,18 @@ export class FrameStream {
   /** Makes room for a header, or for the whole frame of a header that is complete. */
   #begin(header: Uint8Array = new Uint8Array(0)): void {
     const decoded = decodeFrameHeader(this.#group, header, 0);
-    const payloadBytes = decoded.ok ? decoded.header.payloadBytes : 0;
-    this.#begun = this.#allocate(FRAME_HEADER_BYTES + payloadBytes);
+    this.#begun = decoded.ok
+      ? this.#nextMemory(FRAME_HEADER_BYTES + decoded.header.payloadBytes)
+      : new Uint8Array(FRAME_HEADER_BYTES);
     this.#begun.set(header);
     this.#begunBytes = header.length;
+  }
+
+  #nextMemory(sizeBytes: number): Uint8Array {
+    const memories = this.#memories;
+    memories.reverse();
+    if (memories[0].length < sizeBytes) memories[0] = new Uint8Array(sizeBytes);
+    return memories[0].subarray(0, sizeBytes);
   }
 
   #refusal({ reason }: FrameRefusal): CodedError {

@@ -43,7 +43,10 @@ export class CopySource {
    * Reads bytes of an offer without verifying them. Rejects with OFFSET_OUT_OF_RANGE when retention
    * has removed them, and with STORAGE_DAMAGED.
    */
-  read({ baseIndex, position, endPosition }: SegmentRange): Promise<Uint8Array> {
+  read(
+    { baseIndex, position, endPosition }: SegmentRange,
+    memory?: { take(sizeBytes: number): Uint8Array },
+  ): Promise<Uint8Array> {
     const { segments, context, reader } = this.#parts;
     const read = (): Promise<Uint8Array> => {
       const segment = segments.segmentOfIndex(baseIndex);
@@ -51,7 +54,8 @@ export class CopySource {
         const message = `group ${context.group} has no byte ${endPosition - 1} in a segment ${baseIndex}`;
         throw new CodedError("OFFSET_OUT_OF_RANGE", message);
       }
-      const allocate = (): Uint8Array => Buffer.allocUnsafeSlow(endPosition - position);
+      const sizeBytes = endPosition - position;
+      const allocate = (): Uint8Array => memory?.take(sizeBytes) ?? new Uint8Array(sizeBytes);
       return new SegmentScanner(context).read(segment, position, allocate);
     };
     return context.copyReadSemaphore.run(() => reader.untilSteady(read));

@@ -38,7 +38,7 @@ export interface Adoption {
   readonly alongWith: readonly KeyValueChange[];
 }
 
-/** Takes the next bytes of an extent, and syncs after every `syncBytes`. */
+/** Takes the next bytes of an extent, and syncs after every `syncBytes`. Keeps no view of them. */
 export type ExtentSink = (piece: Uint8Array, syncBytes: number) => Promise<void>;
 
 interface OpenFiles {
@@ -135,7 +135,7 @@ export class LogCopy {
    */
   receive(extent: Extent): ExtentSink {
     const { segments, shape, writer } = present(this.#files, "files of a copy");
-    const stream = new FrameStream(shape.group, (sizeBytes) => Buffer.allocUnsafe(sizeBytes));
+    const stream = new FrameStream(shape.group);
     let beginsSegment = extent.position === SEGMENT_HEADER_BYTES;
     return async (piece, syncBytes) => {
       const { frames, error } = stream.push(piece);

@@ -10,11 +10,13 @@ import {
 import { MalformedMessageError } from "../core/bytes.ts";
 import { MessageAssembler, PING_KIND } from "../core/message-framing.ts";
 import {
+  type CopyMemory,
   type Lane,
   PEER_MESSAGE,
   type PeerHello,
   type PeerMessageKind,
 } from "../ports/peer-link.ts";
+import { allocate } from "./block-pool.ts";
 import { readSocket } from "./socket-reader.ts";
 import type { TcpLimits } from "./tcp-options.ts";
 
@@ -36,6 +38,7 @@ export interface IncomingOptions {
   /** Refuses the connection whatever its hello contains. The peer gets only this reason. */
   readonly refusal: string | undefined;
   readonly limits: TcpLimits;
+  readonly copyMemory: CopyMemory;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly events: IncomingEvents;
@@ -47,11 +50,6 @@ const PONG_BACKLOG_MAX = 64;
 const HANDSHAKE_BYTES_MAX = HANDSHAKE_HEADER_BYTES + HANDSHAKE_TEXT_BYTES_MAX;
 const KINDS: ReadonlySet<number> = new Set(Object.values(PEER_MESSAGE));
 const NO_BYTES = new Uint8Array(0);
-
-/** Allocates a plain Uint8Array: its slice() copies, while a Buffer's slice() is a view. */
-function allocate(sizeBytes: number): Uint8Array {
-  return new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer);
-}
 
 function isPeerMessageKind(kind: number): kind is PeerMessageKind {
   return KINDS.has(kind);
@@ -77,7 +75,8 @@ export class IncomingConnection {
     this.#assembler = new MessageAssembler(
       limits.messageBytesMax,
       (kind, payload) => this.#deliver(kind, payload),
-      allocate,
+      (sizeBytes) =>
+        this.#sender?.lane === "copy" ? options.copyMemory.take(sizeBytes) : allocate(sizeBytes),
     );
     const socket = readSocket(options.socket, {
       target: () => (this.#sender === undefined ? this.#handshakeMemory : this.#assembler.target),

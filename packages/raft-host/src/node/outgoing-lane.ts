@@ -4,6 +4,7 @@ import { connect as connectTls } from "node:tls";
 import { decodeHandshake, encodeHandshake, type HandshakeDecoding } from "../core/handshake.ts";
 import { MessageBatch, PING_KIND } from "../core/message-framing.ts";
 import type {
+  CopyMemory,
   Lane,
   PeerAddress,
   PeerDownReason,
@@ -29,6 +30,8 @@ export interface OutgoingLaneOptions {
   readonly address: PeerAddress;
   readonly hello: PeerHello;
   readonly limits: TcpLimits;
+  /** Gets its parts back once the kernel has them. */
+  readonly memory: CopyMemory | undefined;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly warnings: RareWarnings;
@@ -146,12 +149,14 @@ export class OutgoingLane {
     this.#socket.cork();
     for (const [index, chunk] of chunks.entries()) {
       if (index < last) this.#socket.write(chunk);
-      else this.#socket.write(chunk, () => this.#handleWritten(bytes));
+      else this.#socket.write(chunk, () => this.#handleWritten(chunks, bytes));
     }
     this.#socket.uncork();
   }
 
-  #handleWritten(bytes: number): void {
+  #handleWritten(chunks: readonly Uint8Array[], bytes: number): void {
+    const { memory } = this.#options;
+    if (memory !== undefined) for (const chunk of chunks) memory.giveBack(chunk);
     this.#bytesInFlight -= bytes;
     const pendingBytes = this.#bytesInFlight + this.#batch.sizeBytes;
     if (!this.#isBlocked || this.#state !== "open" || pendingBytes > this.#budgetBytes / 2) return;

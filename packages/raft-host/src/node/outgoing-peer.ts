@@ -1,5 +1,6 @@
 import type { BrokerId, Logger, Random, Timer, Timers } from "@stratalog/base";
 import {
+  type CopyMemory,
   type Lane,
   LANES,
   type PeerAddress,
@@ -28,6 +29,7 @@ export interface OutgoingPeerOptions {
   readonly peer: BrokerId;
   readonly address: PeerAddress;
   readonly limits: TcpLimits;
+  readonly copyMemory: CopyMemory;
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
@@ -121,7 +123,8 @@ export class OutgoingPeer {
     const { limits, timers, logger, warnings, address, tls } = this.#options;
     const hello = this.#options.events.hello();
     const shared = { lane, address, hello, limits, timers, logger, warnings, tls };
-    return new OutgoingLane({ ...shared, events });
+    const memory = lane === "copy" ? this.#options.copyMemory : undefined;
+    return new OutgoingLane({ ...shared, memory, events });
   }
 
   #dialCopyLane(): OutgoingLane {

@@ -10,6 +10,7 @@ import {
   type PeerMessageKind,
   type LaneResult,
 } from "../ports/peer-link.ts";
+import { BlockPool } from "./block-pool.ts";
 import { UnlistedPeers } from "./unlisted-peers.ts";
 import { IncomingConnection, type IncomingEvents } from "./incoming-connection.ts";
 import { OutgoingPeer, type OutgoingPeerEvents } from "./outgoing-peer.ts";
@@ -25,6 +26,7 @@ import { DEFAULT_TCP_LIMITS, type TcpLimits, type TcpPeerLinkOptions } from "./t
  * `nodeEnvironment` (broker).
  */
 export class TcpPeerLink implements PeerLink {
+  readonly copyMemory = new BlockPool();
   readonly #options: TcpPeerLinkOptions;
   readonly #limits: TcpLimits;
   readonly #unlisted: UnlistedPeers;
@@ -147,6 +149,7 @@ export class TcpPeerLink implements PeerLink {
       const shared = { peer, address, limits: this.#limits, timers, random, logger, tls };
       const connection = new OutgoingPeer({
         ...shared,
+        copyMemory: this.copyMemory,
         warnings: this.#warnings,
         events: this.#outgoingEvents(),
       });
@@ -221,7 +224,7 @@ export class TcpPeerLink implements PeerLink {
     const limits = this.#limits;
     const events = this.#incomingEvents();
     const shared = { socket, refusal, limits, timers, logger, events };
-    this.#incoming.add(new IncomingConnection(shared));
+    this.#incoming.add(new IncomingConnection({ ...shared, copyMemory: this.copyMemory }));
   }
 
   #greetingCount(): number {

@@ -71,7 +71,7 @@ export interface RegisteredStart {
  * per peer and lane.
  */
 export interface PeerHandler {
-  /** `payload` belongs to the receiver; the link never reuses it. */
+  /** `payload` belongs to the receiver; the link reuses it only if it is given back. */
   onMessage(from: BrokerId, lane: Lane, kind: PeerMessageKind, payload: Uint8Array): void;
   onPeerUp(peer: BrokerId, hello: PeerHello): void;
   /** `problem` is the reason of a failed handshake, in words. */
@@ -90,12 +90,22 @@ export interface PeerAddress {
   readonly port: number;
 }
 
+/** Reusable memory for the messages of the copy lane. */
+export interface CopyMemory {
+  /** Memory with any content, for one part of one message. The link takes it back once it is sent. */
+  take(sizeBytes: number): Uint8Array;
+  /** Returns the memory of a received message by any view of it. No view may be used afterwards. */
+  giveBack(view: Uint8Array): void;
+}
+
 /**
  * Messages between brokers. Delivery is at most once, and in order per lane while a connection is
  * open. The link redials by itself. Parts are not copied: the caller must not change them after
  * `send`.
  */
 export interface PeerLink {
+  /** Absent when the link reuses no memory. */
+  readonly copyMemory?: CopyMemory;
   /** Starts to listen. Resolves with the port in use; port 0 takes a free one. */
   start(handler: PeerHandler): Promise<{ readonly port: number }>;
   stop(): Promise<void>;

@@ -45,6 +45,8 @@ class CopyNode {
     this.disk = disk;
     this.copies = new ReplicaCopies({
       calls: hub.calls,
+      // A view that is used after its return would put wrong bytes into the copy.
+      memory: { take: (sizeBytes) => new Uint8Array(sizeBytes), giveBack: (view) => view.fill(0) },
       logs: disk.store,
       time: { clock: time, timers: time },
       logger: silentLogger,
