@@ -113,10 +113,11 @@ export class CopyAttempt {
     }
   }
 
-  /** Asks for several pieces ahead and writes them in order. No write outlives the call. */
+  /** Asks for pieces ahead, verifies them as they come, and writes them. No write outlives the call. */
   async #pull(source: BrokerId, extents: readonly Extent[]): Promise<void> {
     const { copy, pacer, signal } = this.#options;
     const window: Promise<void>[] = [];
+    let lastVerified: Promise<unknown> = Promise.resolve();
     let written = Promise.resolve();
     try {
       for (const extent of extents) {
@@ -129,10 +130,12 @@ export class CopyAttempt {
             position,
             endPosition: position + sizeBytes,
           };
-          const reading = awaitedLater(this.#client.read(source, range));
+          const reading = Promise.all([this.#client.read(source, range), lastVerified]);
+          const verified = reading.then(([piece]) => ({ piece, write: sink(piece) }));
+          lastVerified = awaitedLater(verified);
           written = written.then(async () => {
-            const piece = await reading;
-            await sink(piece, pacer.budget.syncBytes);
+            const { piece, write } = await verified;
+            await write(pacer.budget.syncBytes);
             this.#options.onWritten(piece);
             this.#report();
           });

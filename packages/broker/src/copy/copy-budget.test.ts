@@ -14,7 +14,7 @@ test("the rate falls at once for producers, halves while they suffer, and grows 
   const budget = new CopyBudget(2048 * MIB);
   expect(after(budget, 1, "idle")).toBe(2048);
   const busy = after(budget, 1, "busy");
-  expect(busy).toBe(32);
+  expect(busy).toBe(16);
   expect(after(budget, 1, "disk")).toBe(busy / 2);
   expect(after(budget, 50, "loop")).toBe(1);
   expect(after(budget, 10, "busy")).toBeCloseTo(busy / 2);

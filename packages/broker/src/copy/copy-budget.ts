@@ -8,13 +8,13 @@ const MIB = 1024 * KIB;
 const FLOOR_BYTES_PER_SECOND = MIB;
 const FLOOR_GROWTH_FACTOR = 2;
 /** Beside producers copies get this share of the limit, but a low limit is not lowered further. */
-const BUSY_SHARE = 1 / 64;
-const BUSY_BYTES_PER_SECOND_MIN = 32 * MIB;
+const BUSY_SHARE = 1 / 128;
+const BUSY_BYTES_PER_SECOND_MIN = 12 * MIB;
 /** Intervals in which the rate grows back beside producers. */
 const RECOVERY_INTERVALS = 20;
 /** Beside producers a piece and its sync must be short against their own sync. */
 const BUSY_PIECE_BYTES = 256 * KIB;
-const IDLE_SYNC_BYTES = 8 * MIB;
+const IDLE_SYNC_BYTES = 16 * MIB;
 /** At a low rate pieces shrink, so that a change of the rate takes effect soon. */
 const PIECES_PER_SECOND_MIN = 10;
 /** Unused time that may be made up for. Timers are late by about this much. */

@@ -3,7 +3,7 @@ import { CopyBudget } from "./copy-budget.ts";
 import { type Load, LOAD_INTERVAL_MS, worstLoad } from "./load-watch.ts";
 
 /** Pieces that all incoming copies together have asked for and not yet written. */
-const WINDOW_PIECES = 8;
+const WINDOW_PIECES = 4;
 
 /** What one copy knows of its source. */
 export interface SourceLoad {
@@ -51,7 +51,9 @@ export class CopyPacer {
 
   /** Waits until the budget allows a piece of at most `leftBytes`; resolves with its size. */
   async nextPiece(leftBytes: number, signal: AbortSignal): Promise<number> {
-    const sizeBytes = Math.min(leftBytes, this.budget.pieceBytes);
+    // With more copies than pieces in the window, the pieces shrink.
+    const share = Math.min(1, WINDOW_PIECES / this.#sources.size);
+    const sizeBytes = Math.min(leftBytes, Math.ceil(this.budget.pieceBytes * share));
     const waitMs = this.budget.take(sizeBytes, this.#time.clock.monotonicMs());
     if (waitMs > 0) await sleep(this.#time.timers, waitMs, signal);
     return sizeBytes;

@@ -13,7 +13,7 @@ import type { Load } from "./load-watch.ts";
 
 /** An offer may have to read a segment's index. */
 const ASK_TIMEOUT_MS = 5_000;
-/** Enough for a whole window of pieces on a line of 5 Mbit/s. */
+/** Enough for a whole window of pieces on a line of 10 Mbit/s. */
 const READ_TIMEOUT_MS = 15_000;
 /** The growth of a partition is its mean over about this long. */
 const GROWTH_MS = 1_000;

@@ -18,8 +18,9 @@ function stream(bytes: Uint8Array, pieceBytes: number) {
   const frameStream = new FrameStream(GROUP);
   const payloads: string[] = [];
   for (let at = 0; at < bytes.length; at += pieceBytes) {
-    const { frames, error } = frameStream.push(bytes.subarray(at, at + pieceBytes));
+    const { frames, error, release } = frameStream.push(bytes.subarray(at, at + pieceBytes));
     payloads.push(...frames.map(({ payload }) => payload.join()));
+    release();
     if (error !== undefined) return { payloads, code: error.code };
   }
   return { payloads };

@@ -6,6 +6,8 @@ import { decodeFrame, decodeFrameHeader, type FrameRefusal } from "./frame-codec
 export interface StreamedFrames {
   readonly frames: readonly Frame[];
   readonly error?: CodedError;
+  /** Lets the stream reuse its memory. The frames must not be used afterwards. */
+  readonly release: () => void;
 }
 
 /**
@@ -14,8 +16,8 @@ export interface StreamedFrames {
  */
 export class FrameStream {
   readonly #group: number;
-  /** Used in turns, because one piece may end a frame and begin another. */
-  readonly #memories: [Uint8Array, Uint8Array] = [new Uint8Array(0), new Uint8Array(0)];
+  /** Memory of copied frames that were released. */
+  readonly #free: ArrayBufferLike[] = [];
   /** The frame that the last piece began. It has the size of a header until its size is known. */
   #begun: Uint8Array | undefined;
   #begunBytes = 0;
@@ -24,9 +26,11 @@ export class FrameStream {
     this.#group = group;
   }
 
-  /** Takes the next piece. The frames are valid until the next call, which must not follow an error. */
+  /** Takes the next piece. Results after an error mean nothing. */
   push(piece: Uint8Array): StreamedFrames {
     const frames: Frame[] = [];
+    const used: ArrayBufferLike[] = [];
+    const release = (): void => void this.#free.push(...used.splice(0));
     let position = 0;
     while (position < piece.length) {
       const begun = this.#begun;
@@ -42,13 +46,14 @@ export class FrameStream {
       if (decoded.ok) {
         frames.push(decoded.frame);
         if (begun === undefined) position = decoded.endPosition;
+        else used.push(begun.buffer);
       } else if (decoded.reason === "truncated") {
         this.#begin(begun);
       } else {
-        return { frames, error: this.#refusal(decoded) };
+        return { frames, release, error: this.#refusal(decoded) };
       }
     }
-    return { frames };
+    return { frames, release };
   }
 
   /** Makes room for a header, or for the whole frame of a header that is complete. */
@@ -62,10 +67,9 @@ export class FrameStream {
   }
 
   #nextMemory(sizeBytes: number): Uint8Array {
-    const memories = this.#memories;
-    memories.reverse();
-    if (memories[0].length < sizeBytes) memories[0] = new Uint8Array(sizeBytes);
-    return memories[0].subarray(0, sizeBytes);
+    const free = this.#free.pop();
+    const fits = free !== undefined && free.byteLength >= sizeBytes;
+    return fits ? new Uint8Array(free, 0, sizeBytes) : new Uint8Array(sizeBytes);
   }
 
   #refusal({ reason }: FrameRefusal): CodedError {

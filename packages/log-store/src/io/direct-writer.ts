@@ -13,6 +13,8 @@ export interface DirectWriterOptions {
   readonly segments: SegmentSet;
   /** Describes the frames in the segments. The writer keeps it current. */
   readonly shape: LogShape;
+  /** A place is recorded in the background after this many bytes. */
+  readonly commitBytes: number;
   /** Stores a place durably and atomically. */
   record(place: SyncedPlace): Promise<void>;
   /** Awaited before each sync, so that a more urgent one goes first. */
@@ -38,11 +40,6 @@ export class DirectWriter {
     this.#options = options;
   }
 
-  /** Bytes that a crash would lose. */
-  get unrecordedBytes(): number {
-    return this.#unrecordedBytes;
-  }
-
   /**
    * Appends frames. A sync begins in the background after every `syncBytes`, one at a time, which
    * bounds what a sync of the WAL can find in the disk's queue. With `newSegment` the frames begin a
@@ -60,7 +57,9 @@ export class DirectWriter {
     if (first === undefined) return;
     if (options.newSegment !== undefined) {
       const sealed = segments.list.at(-1);
-      await this.#beginSync();
+      if (this.#unsyncedBytes > 0) await this.#beginSync({ records: false });
+      // A sync and the seal both write the index.
+      await this.settled();
       await segments.roll(first, options.newSegment.createdMs);
       // Otherwise memory would grow with the log, which has no reader yet.
       sealed?.unloadIndex();
@@ -71,18 +70,14 @@ export class DirectWriter {
       this.#unsyncedBytes += frame.byteLength;
       this.#unrecordedBytes += frame.byteLength;
     }
-    if (this.#unsyncedBytes >= options.syncBytes) await this.#beginSync();
+    const records = this.#unrecordedBytes >= this.#options.commitBytes;
+    if (records || this.#unsyncedBytes >= options.syncBytes) await this.#beginSync({ records });
   }
 
   /** Makes everything that was appended durable, and records its place. */
   async commit(): Promise<void> {
-    const { segments, shape } = this.#options;
+    if (this.#unrecordedBytes > 0) await this.#beginSync({ records: true });
     await this.settled();
-    await this.#options.giveWay();
-    await segments.sync();
-    await this.#options.record({ bounds: shape.bounds(), segments: segments.takeChanges().put });
-    this.#unsyncedBytes = 0;
-    this.#unrecordedBytes = 0;
   }
 
   /** Waits for the sync in the background; rejects when it failed. */
@@ -90,14 +85,21 @@ export class DirectWriter {
     await this.#syncing;
   }
 
-  async #beginSync(): Promise<void> {
-    const segment = this.#options.segments.list.at(-1);
-    if (segment === undefined || this.#unsyncedBytes === 0) return;
+  async #beginSync({ records }: { readonly records: boolean }): Promise<void> {
     await this.settled();
     await this.#options.giveWay();
     this.#unsyncedBytes = 0;
-    this.#syncing = segment.sync();
+    this.#syncing = records ? this.#syncAndRecord() : this.#options.segments.list.at(-1)?.sync();
     // `settled` reports the failure.
-    this.#syncing.catch(() => {});
+    this.#syncing?.catch(() => {});
+  }
+
+  async #syncAndRecord(): Promise<void> {
+    const { segments, shape } = this.#options;
+    // The place is taken before the sync, which may miss the frames that are appended meanwhile.
+    const place = { bounds: structuredClone(shape.bounds()), segments: segments.takeChanges().put };
+    this.#unrecordedBytes = 0;
+    await segments.sync();
+    await this.#options.record(place);
   }
 }

@@ -91,7 +91,7 @@ test("frames that do not continue the copy are refused", async () => {
   const extent = present(extents[0], "extent");
   const filling = target.store.copies.fill(COPIED, async (copy) => {
     await copy.begin(origin);
-    await copy.receive(extent)(await log.copySource.read(extent), 1);
+    await copy.receive(extent)(await log.copySource.read(extent))(1);
   });
   await expect(filling).rejects.toMatchObject({ code: "CORRUPT_BATCH" });
 });

@@ -38,8 +38,11 @@ export interface Adoption {
   readonly alongWith: readonly KeyValueChange[];
 }
 
-/** Takes the next bytes of an extent, and syncs after every `syncBytes`. Keeps no view of them. */
-export type ExtentSink = (piece: Uint8Array, syncBytes: number) => Promise<void>;
+/**
+ * Verifies the next bytes of an extent, which may happen while earlier ones are written. Returns the
+ * function that writes them and syncs after every `syncBytes`. Call these in order, one at a time.
+ */
+export type ExtentSink = (piece: Uint8Array) => (syncBytes: number) => Promise<void>;
 
 interface OpenFiles {
   readonly segments: SegmentSet;
@@ -61,6 +64,8 @@ export class LogCopy {
   #files: OpenFiles | undefined;
   #sizeBytes = 0;
   #expectedBytes = 0;
+  /** The size at the last check of the room. */
+  #checkedBytes = 0;
   #hasFailed = false;
 
   constructor(parts: CopyParts, descriptor: GroupDescriptor) {
@@ -123,32 +128,36 @@ export class LogCopy {
     });
   }
 
-  /** Announces how much is still to come. The room for it is checked now and at every commit. */
+  /** Announces how much is still to come. The room for it is checked now and as the copy grows. */
   expect(leftBytes: number): Promise<void> {
     this.#expectedBytes = this.#sizeBytes + leftBytes;
+    this.#checkedBytes = this.#sizeBytes;
     return this.#parts.checkRoom(this.#descriptor);
   }
 
   /**
-   * Receives an extent that begins at `nextIndex`. The sink rejects with CORRUPT_BATCH at an invalid
+   * Receives an extent that begins at `nextIndex`. A write rejects with CORRUPT_BATCH at an invalid
    * frame. The frames before it are kept, and another extent may follow them.
    */
   receive(extent: Extent): ExtentSink {
     const { segments, shape, writer } = present(this.#files, "files of a copy");
     const stream = new FrameStream(shape.group);
     let beginsSegment = extent.position === SEGMENT_HEADER_BYTES;
-    return async (piece, syncBytes) => {
-      const { frames, error } = stream.push(piece);
-      const frameBytes = checkSequence(shape, frames);
-      beginsSegment ||= segments.list.at(-1)?.facts.isSealed ?? true;
-      const newSegment = beginsSegment ? extent : undefined;
-      await this.#changing(() => writer.append(frames, { syncBytes, newSegment }));
-      beginsSegment &&= frames.length === 0;
-      this.#sizeBytes += frameBytes;
-      if (error !== undefined) throw error;
-      if (writer.unrecordedBytes < this.#parts.store.settings.copyCommitBytes) return;
-      await this.#changing(() => writer.commit());
-      await this.#parts.checkRoom(this.#descriptor);
+    return (piece) => {
+      const { frames, error, release } = stream.push(piece);
+      return async (syncBytes) => {
+        const frameBytes = checkSequence(shape, frames);
+        beginsSegment ||= segments.list.at(-1)?.facts.isSealed ?? true;
+        const newSegment = beginsSegment ? extent : undefined;
+        await this.#changing(() => writer.append(frames, { syncBytes, newSegment }));
+        release();
+        beginsSegment &&= frames.length === 0;
+        this.#sizeBytes += frameBytes;
+        if (error !== undefined) throw error;
+        const { copyCommitBytes } = this.#parts.store.settings;
+        if (this.#sizeBytes - this.#checkedBytes >= copyCommitBytes)
+          await this.expect(this.leftBytes);
+      };
     };
   }
 
@@ -192,7 +201,7 @@ export class LogCopy {
     if (writer === undefined) return;
     await this.#changing(async () => {
       try {
-        if (!this.#hasFailed && writer.unrecordedBytes > 0) await writer.commit();
+        if (!this.#hasFailed) await writer.commit();
       } finally {
         await this.#release();
       }
@@ -213,6 +222,7 @@ export class LogCopy {
     const writer = new DirectWriter({
       segments,
       shape,
+      commitBytes: store.settings.copyCommitBytes,
       giveWay: () => this.#parts.giveWay(),
       record: (place) => {
         const changes = place.segments.map((each) => putSegment(group, each));

@@ -221,7 +221,8 @@ export class Segment {
     const index = this.#index;
     if (index === undefined) return;
     const persisted = this.#persisted ?? { rows: 0, fileBytes: 0 };
-    if (index.count === persisted.rows) return;
+    const rows = index.count;
+    if (rows === persisted.rows) return;
     const { sizeBytes, maxTimestampMs } = this.#facts;
     const block = encodeIndexBlock(this.#facts, index, {
       fromRow: persisted.rows,
@@ -238,7 +239,7 @@ export class Segment {
       if (isDiskFull(error)) return;
       throw error;
     }
-    this.#persisted = { rows: index.count, fileBytes: persisted.fileBytes + block.length };
+    this.#persisted = { rows, fileBytes: persisted.fileBytes + block.length };
   }
 
   /** Removes the index from memory; the next use reads it again. Only for sealed segments. */

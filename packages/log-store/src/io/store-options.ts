@@ -55,7 +55,7 @@ export interface LogStoreOptions {
    * votes, truncations, retention and checkpoints. 0 disables it. Default 256 MiB.
    */
   readonly diskReserveBytes?: number;
-  /** A copy records its progress after this many bytes, which a crash may lose. Default 48 MiB. */
+  /** A copy records its progress after this many bytes. Default 32 MiB. */
   readonly copyCommitBytes?: number;
 }
 
@@ -80,7 +80,7 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     flushMs: 1_000,
     openFilesMax: 4096,
     diskReserveBytes: 256 * MIB,
-    copyCommitBytes: 48 * MIB,
+    copyCommitBytes: 32 * MIB,
     ...options,
     segmentMs: options.segmentMs,
     onFatal: (error) => options.onFatal(error),

@@ -20,8 +20,8 @@ const COPIED = { group, kind: "partition", replicaEpoch: 3 } as const;
 const STATE = { type: "put", key: "state", value: new Uint8Array([1]) } as const;
 const PIECE_BYTES = 700;
 const SYNC_BYTES = 1_000;
-/** What a crash may lose: the bytes between two commits of a tight store, a piece and a frame. */
-const LOST_BYTES_MAX = 2_048 + PIECE_BYTES + 1_100;
+/** What a crash may lose: the bytes between two commits and two syncs, a piece and a frame. */
+const LOST_BYTES_MAX = 2_048 + SYNC_BYTES + PIECE_BYTES + 1_100;
 
 /** Continues a copy from a source for as long as `goesOn` says, which is asked after each piece. */
 export async function pullFrom(
@@ -35,7 +35,7 @@ export async function pullFrom(
     const sink = copy.receive(extent);
     for (let { position } = extent; position < extent.endPosition; position += PIECE_BYTES) {
       const endPosition = Math.min(extent.endPosition, position + PIECE_BYTES);
-      await sink(await source.copySource.read({ ...extent, position, endPosition }), SYNC_BYTES);
+      await sink(await source.copySource.read({ ...extent, position, endPosition }))(SYNC_BYTES);
       if (!goesOn()) return;
     }
   }

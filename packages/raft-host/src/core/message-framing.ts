@@ -19,7 +19,7 @@ export const PING_KIND = 0;
 const LENGTH_BYTES = 4;
 /** Size of the buffer for small messages and the beginnings of large ones. It is reused. */
 const SCRATCH_BYTES = 64 * 1024;
-/** Memory for a message before as many bytes of it have arrived; above any usual batch. */
+/** Above any usual batch. */
 const CLAIM_BYTES_MAX = 1024 * 1024 + SCRATCH_BYTES;
 
 /** Receives one whole message. The assembler never touches the payload again. */
@@ -33,12 +33,14 @@ export type Allocate = (sizeBytes: number) => Uint8Array;
  * large message is read directly into its own memory of exactly its size: its bytes are never
  * joined, and no neighbour keeps them alive.
  *
- * Invariant: the memory is at most the scratch buffer, CLAIM_BYTES_MAX, and twice the received
+ * Invariant: the memory is at most the scratch buffer, `claimBytesMax`, and twice the received
  * bytes of the current message. A claimed length alone allocates no more.
  *
  * Created by `IncomingConnection`.
  */
 export class MessageAssembler {
+  /** Memory for a message before as many bytes of it have arrived. */
+  claimBytesMax = CLAIM_BYTES_MAX;
   readonly #bytesMax: number;
   readonly #sink: MessageSink;
   readonly #allocate: Allocate;
@@ -118,7 +120,7 @@ export class MessageAssembler {
         const begun = scratch.subarray(position, end);
         this.#messageBytes = total;
         this.#messageFilled = begun.length;
-        this.#message = this.#grown(begun, CLAIM_BYTES_MAX);
+        this.#message = this.#grown(begun, this.claimBytesMax);
         position = end;
         break;
       }

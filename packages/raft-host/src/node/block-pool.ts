@@ -1,10 +1,10 @@
 import type { CopyMemory } from "../ports/peer-link.ts";
 
-/** A mebibyte and the headers of its message. */
-const BLOCK_BYTES = 1024 * 1024 + 64;
+/** The largest piece of a copy and the headers of its message. */
+export const BLOCK_BYTES = 4 * 1024 * 1024 + 64;
 /** Smaller messages would waste a block. */
 const POOLED_BYTES_MIN = 16 * 1024;
-const FREE_BLOCKS_MAX = 16;
+const FREE_BLOCKS_MAX = 8;
 
 /** Allocates a plain Uint8Array: its slice() copies, while a Buffer's slice() is a view. */
 export function allocate(sizeBytes: number): Uint8Array {

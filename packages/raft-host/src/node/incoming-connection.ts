@@ -16,7 +16,7 @@ import {
   type PeerHello,
   type PeerMessageKind,
 } from "../ports/peer-link.ts";
-import { allocate } from "./block-pool.ts";
+import { allocate, BLOCK_BYTES } from "./block-pool.ts";
 import { readSocket } from "./socket-reader.ts";
 import type { TcpLimits } from "./tcp-options.ts";
 
@@ -155,6 +155,7 @@ export class IncomingConnection {
       return;
     }
     this.#sender = { hello: handshake.hello, lane: handshake.lane };
+    if (handshake.lane === "copy") this.#assembler.claimBytesMax = BLOCK_BYTES;
     this.#greeting = NO_BYTES;
     this.#handshakeTimer.cancel();
     this.#socket.write(encodeHandshake({ type: "welcome", hello: answer.hello }));
