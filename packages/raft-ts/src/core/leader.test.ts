@@ -92,6 +92,13 @@ describe("a leader", () => {
     expect(sent).toMatchObject([{ prevIndex: 2 }, { prevIndex: 3 }, { prevIndex: 4 }]);
   });
 
+  it("begins no transfer to a learner", () => {
+    const { raft } = new Leader();
+    raft.applyConfState({ ...EMPTY_CONF_STATE, voters: [1, 2], learners: [3] });
+    raft.transferLeadership(3);
+    expect(raft.propose(Uint8Array.of(1))).toMatchObject({ accepted: true });
+  });
+
   it("heartbeats at its own pace, and drops a transfer that takes an election timeout", () => {
     const leader = new Leader();
     leader.raft.propose(Uint8Array.of(1));
