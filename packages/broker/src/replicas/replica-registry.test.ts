@@ -81,6 +81,7 @@ async function createFixture(found: readonly RecoveredGroup[] = []) {
   const time = new ManualTime();
   const { log, raft, replica: service } = await openReplica();
   const notes: string[] = [];
+  const founders: (readonly number[])[] = [];
   const told: string[] = [];
   const updated: string[] = [];
   const stored = new Map<GroupNumber, RecoveredGroup>(found.map((one) => [one.group, one]));
@@ -136,6 +137,7 @@ async function createFixture(found: readonly RecoveredGroup[] = []) {
     },
     host: {
       addGroup: (options) => {
+        founders.push(options.replicas);
         notes.push(`add ${options.group} ${options.priority} ${options.campaignAtOnce}`);
         return Object.assign(raft, {
           status: () => ({ commit: 0, progress: [] }),
@@ -154,7 +156,7 @@ async function createFixture(found: readonly RecoveredGroup[] = []) {
     timers: time,
     logger: { ...silentLogger, info: (_fields, message) => void told.push(message) },
   });
-  return { registry, metadata, notes, told, updated, leaders, time, failing, stored };
+  return { registry, metadata, notes, told, updated, leaders, time, failing, stored, founders };
 }
 
 describe("ReplicaRegistry", () => {
@@ -330,6 +332,13 @@ describe("replicas that change", () => {
   ): ReplicaSet => ({
     replicas: [from],
     wanted: { replicas: [to], reason: "moved", superseded },
+  });
+
+  it("start from the founders, so that empty ones cannot elect each other", async () => {
+    const { registry, metadata, founders } = await createFixture();
+    await registry.start();
+    await metadata.become(withSet(9, { ...moving(on(2, 8), on(1, 9)), founders: [on(3, 7)] }));
+    expect(founders).toEqual([[replicaNumber(on(3, 7))]]);
   });
 
   it("keep their files until the move has settled", async () => {

@@ -92,6 +92,15 @@ describe("a leader", () => {
     expect(sent).toMatchObject([{ prevIndex: 2 }, { prevIndex: 3 }, { prevIndex: 4 }]);
   });
 
+  it("takes a configuration change at its limit of uncommitted bytes", () => {
+    const { raft } = new Leader({ maxUncommittedBytes: 1 });
+    raft.propose(Uint8Array.of(1));
+    expect(raft.propose(Uint8Array.of(2))).toMatchObject({ reason: "too-many-bytes" });
+    const changes = [{ kind: "add-learner", replica: 4 }] as const;
+    const result = raft.proposeConfChange({ transition: "auto", changes });
+    expect(result).toEqual({ accepted: true, index: 3, term: 1 });
+  });
+
   it("begins no transfer to a learner", () => {
     const { raft } = new Leader();
     raft.applyConfState({ ...EMPTY_CONF_STATE, voters: [1, 2], learners: [3] });
