@@ -11,7 +11,7 @@ import { type GroupPlan, GroupReplay, type ReplayRun } from "../core/group-repla
 import type { StoredHardState } from "../core/hard-state.ts";
 import { judgeWal, type WalVerdict } from "../core/wal-verdict.ts";
 import { putGroup, putWal, readCheckpoints, type StoredCheckpoints } from "./checkpoint-store.ts";
-import { makeDurableDirectory } from "./durable-directory.ts";
+import { makeDurableDirectory, syncNewDirectories } from "./durable-directory.ts";
 import { Semaphore } from "./semaphore.ts";
 import { type GroupEntry, type StoreParts } from "./group-entry.ts";
 import { cutGroup, finishDrop, type RecoveringGroup } from "./group-recovery.ts";
@@ -79,7 +79,7 @@ export class Recovery {
     await makeDurableDirectory(fileSystem, directory);
     await fileSystem.makeDirectory(this.#walDirectory);
     await fileSystem.makeDirectory(`${directory}/groups`);
-    await fileSystem.syncDirectory(directory);
+    await syncNewDirectories(fileSystem, [this.#walDirectory, `${directory}/groups`]);
     const stored = await readCheckpoints(this.#parts.settings.keyValue);
     const place = { fileSystem, directory: this.#walDirectory, logger: this.#logger };
     const { replayFrom } = stored.wal ?? FRESH;
