@@ -41,8 +41,10 @@ async function answerOf(side: Side, question: Question, version: number): Promis
 
 async function main(): Promise<void> {
   const options = toolOptions({ api: String });
-  await using reference = await ApacheKafka.start(await kafkaJars());
-  await using cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true });
+  // Unknown topics must stay unknown after the first question about them.
+  const settings = { "auto.create.topics.enable": "false" };
+  await using reference = await ApacheKafka.start(await kafkaJars(), { settings });
+  await using cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true, settings });
   using kafka = await Side.open("Apache Kafka", reference.bootstrap);
   using stratalog = await Side.open("Stratalog", cluster.kafkaAddresses.join());
   const questions = [...recordQuestions, ...groupQuestions, ...administrationQuestions].filter(
