@@ -90,7 +90,9 @@ async function clusterCase(kind: "rf1" | "rf3", ending: FlipEnding): Promise<Mad
       if (change !== undefined) flipIn(fileSystem, change);
       const isStillThere = (): boolean =>
         change === undefined ||
-        [change.path, `${change.path}.damaged`].some((p) => fileSystem.files().has(p));
+        [...fileSystem.files().keys()].some(
+          (path) => path.replace(/\.aside-\d+|\.damaged$/g, "") === change.path,
+        );
       return judgeCluster({ image, disk: { fileSystem, openKeyValueStore }, isStillThere });
     },
   };

@@ -1,6 +1,13 @@
-import { type BrokerId, CodedError, decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import {
+  type BrokerId,
+  CodedError,
+  decodeUtf8,
+  encodeUtf8,
+  replicaIdentity,
+} from "@stratalog/base";
 import { settle } from "@stratalog/base/testing";
 import { frameCodec } from "@stratalog/log-store";
+import { allGroups, foundersOf, hasReplica } from "@stratalog/metadata";
 import { PEER_MESSAGE } from "@stratalog/raft-host/testing";
 import { decodeWireMessages } from "@stratalog/raft-host/testing";
 import { BatchBuilder, decodeBatch } from "@stratalog/record-batch";
@@ -18,8 +25,6 @@ export const PARTITIONS: readonly number[] = [0, 1];
 const PATIENCE_MS = 60_000;
 const CALL_MS = 5_000;
 const SILENT_AFTER_MS = 5;
-/** Link heartbeats, and the notice that a replica has stopped. */
-const PROMISES_NOTHING: ReadonlySet<string> = new Set(["beat", "beat-answer", "stopped"]);
 
 /** Brokers of one cluster in a world of their own, with time that passes as fast as it can. */
 export class SimulatedCluster {
@@ -49,11 +54,23 @@ export class SimulatedCluster {
     if (damaged === undefined || damaged.size === 0) return;
     for (const { group, message } of decodeWireMessages(payload, frameCodec, { from, to })) {
       const sinceMs = damaged.get(group);
+      if (message.type === "link-heartbeat" || message.type === "link-heartbeat-response") continue;
+      if (sinceMs === undefined || message.type === "stopped") continue;
+      if (this.#isSuccessor(group, message.from)) continue;
       // What left in the turn of the finding was on its way.
-      if (sinceMs === undefined || PROMISES_NOTHING.has(message.type)) continue;
       if (this.kernel.monotonicMs() <= sinceMs + SILENT_AFTER_MS) continue;
       this.promises.push(`broker ${from} sent ${message.type} for its damaged group ${group}`);
     }
+  }
+
+  /**
+   * Whether a replica came after the founders of its group, which are the ones that tests damage.
+   */
+  #isSuccessor(group: number, sender: number): boolean {
+    const replica = replicaIdentity(sender);
+    const image = this.machines[replica.brokerId - 1]?.services?.metadata.image;
+    const placed = image && allGroups(image).find((each) => each.group === group);
+    return placed?.set.revision !== undefined && !hasReplica(foundersOf(placed.set), replica);
   }
 
   boot(disks: readonly MachineDisk[]): void {
