@@ -1,13 +1,13 @@
 import type { BrokerId, DirectoryId, ReplicaIdentity } from "@stratalog/base";
 import type { BrokerRegistration, BrokerState, MetadataImage } from "./image.ts";
 
-/** The state of a broker id. Most have no record of their own. */
+/** The state of a broker id. An id whose state never changed has no entry, and gets the default. */
 export function brokerStateOf(image: MetadataImage, brokerId: BrokerId): BrokerState {
   const state = image.brokerStates.get(brokerId);
   return state ?? { brokerId, status: "in", firstEpoch: 0, retiredDirectories: [], isFull: false };
 }
 
-/** The registered brokers that stay in the cluster, fenced or not, by id. */
+/** The registered brokers that are not being decommissioned, fenced or not, sorted by id. */
 export function stayingBrokers(image: MetadataImage): readonly BrokerRegistration[] {
   return [...image.brokers.values()]
     .filter(({ brokerId }) => brokerStateOf(image, brokerId).status === "in")

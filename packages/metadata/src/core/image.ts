@@ -92,7 +92,7 @@ export interface TopicImage {
  */
 export interface MetadataImage {
   readonly clusterId: ClusterId | undefined;
-  /** The voters of the controller's group. Its founders formed the cluster. */
+  /** The voters of the controller's group. Its first voters (`founders`) formed the cluster. */
   readonly controller: ReplicaSet;
   readonly brokers: ReadonlyMap<BrokerId, BrokerRegistration>;
   /** See `brokerStateOf`. */

@@ -64,7 +64,7 @@ export const metadataRecordShape = shape.tagged({
   }),
   /** Later records, messages and files may need this level. */
   "feature-level-raised": shape.exact({ level: shape.integer(1) }),
-  /** The whole set after a change was wanted or has settled. */
+  /** A group's whole replica set, written when a change of it begins and when the change ends. */
   "replicas-changed": shape.exact({
     address: groupAddressShape,
     set: shape.exact(replicaSetFields),

@@ -18,16 +18,17 @@ export interface WantedReplicas {
   readonly replicas: readonly ReplicaIdentity[];
   readonly reason: ChangeReason;
   /**
-   * Replicas that only earlier, unsettled revisions wanted. They may vote by now, so they keep
-   * their files until the group has settled.
+   * Replicas that only an earlier, unfinished change wanted. They may vote by now, so they keep
+   * their files until this change ends.
    */
   readonly superseded: readonly ReplicaIdentity[];
 }
 
 /**
- * The replicas of one Raft group: a partition or the controller. The controller commits what is
- * wanted, the group's leader changes the members, and the controller commits that it is settled.
- * Invariant: every member of the Raft group is among `placedReplicas`.
+ * The replicas of one Raft group: a partition or the controller. A change has three steps: the
+ * controller commits `wanted`, the group's leader changes the Raft members, and the controller
+ * commits the wanted replicas as `replicas`. After the third step the change and those replicas are
+ * called settled. Invariant: every member of the Raft group is among `placedReplicas`.
  */
 export interface ReplicaSet {
   /** The settled replicas. The first one is the preferred leader. */
@@ -65,8 +66,8 @@ export function placedReplicas(set: ReplicaSet): readonly ReplicaIdentity[] {
 }
 
 /**
- * The replica that a broker runs. A replica that cannot run any more may get a successor on the
- * same broker, so the newest one counts.
+ * The replica that a broker runs. While a broken replica is replaced on the same broker, the set
+ * has both, and the one with the higher epoch counts.
  */
 export function replicaOn(set: ReplicaSet, broker: BrokerId): ReplicaIdentity | undefined {
   let newest: ReplicaIdentity | undefined;

@@ -5,7 +5,10 @@ import { namedTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 import { refuseConfig, refuseReplicationFactor } from "./create-topic.ts";
 
-/** Sets the replication factor of a topic, internal or not. Its partitions follow one by one. */
+/**
+ * Sets the replication factor of a topic, internal or not. The repair planner then adds or removes
+ * the replicas of each partition.
+ */
 export const alterReplicationFactorShape = shape.object({
   name: shape.text,
   replicationFactor: shape.integer(),

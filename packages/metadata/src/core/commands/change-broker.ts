@@ -45,7 +45,7 @@ export const replaceBrokerShape = shape.object({
 /** Notes whether a broker's disk is full. */
 export const markDiskShape = shape.object({ brokerId: brokerIdShape, isFull: shape.flag });
 
-/** Names that a refusal lists. */
+/** A refusal lists at most this many topics or groups. */
 const NAMES_MAX = 5;
 
 /** Refuses at once when the other brokers are too few, since the change would never end. */
@@ -82,7 +82,10 @@ export function handleRemoveBroker(
   return accept(canGo ? [stateRecord(image, brokerId, { status: "removed" })] : [], {});
 }
 
-/** Retires the directory with all of its replicas. Refuses a broker that runs. */
+/**
+ * Retires the broker's data directory: neither it nor a replica in it may take part again. Refuses
+ * a broker that runs.
+ */
 export function handleReplaceBroker(
   image: MetadataImage,
   { brokerId, acceptsLoss }: Shaped<typeof replaceBrokerShape>,
@@ -97,6 +100,7 @@ export function handleReplaceBroker(
   const loss = acceptsLoss ? undefined : refuseLoss(image, brokerId);
   const { retiredDirectories } = brokerStateOf(image, brokerId);
   const record = stateRecord(image, brokerId, {
+    // Every existing replica has a lower epoch, so this retires all replicas on the broker.
     firstEpoch: image.nextEpoch,
     retiredDirectories: [...retiredDirectories, broker.directoryId],
   });
@@ -140,6 +144,7 @@ function refuseTooFewLeft(image: MetadataImage, leaving: readonly BrokerId[]): R
   );
 }
 
+/** Refuses when a group's present or wanted voters have no majority without this broker. */
 function refuseLoss(image: MetadataImage, broker: BrokerId): Refusal | undefined {
   const dependent = allGroups(image).filter(
     ({ set }) =>

@@ -22,13 +22,16 @@ export const wantReplicasShape = shape.object({
   revision: counterShape,
   /** The preferred leader first. */
   brokers: shape.list(brokerIdShape),
-  /** Brokers among them whose replica cannot run any more and gets a successor there. */
+  /** Those of `brokers` whose replica cannot run any more and is replaced by an empty one there. */
   renewed: shape.list(brokerIdShape),
   reason: reasonShape,
 });
 export type WantReplicas = Shaped<typeof wantReplicasShape>;
 
-/** The report of a group's leader that the members are those of a revision. */
+/**
+ * Ends ("settles") a change. A group's leader sends it once the Raft members are the replicas that
+ * this revision wants.
+ */
 export const settleReplicasShape = shape.object({
   address: groupAddressShape,
   revision: counterShape,
@@ -45,8 +48,9 @@ export function refuseBeforeUpgrade({ featureLevel }: MetadataImage): Refusal | 
 }
 
 /**
- * A broker keeps the replica that it runs, and any other gets one in a new epoch: votes and
- * acknowledgements of a deleted replica must not count for its successor.
+ * Records the wanted replicas beside the present ones. A broker that has a replica keeps it, unless
+ * it is in `renewed`. Every other broker gets a replica with a new epoch: the votes and
+ * acknowledgements of a deleted replica must not count for a later one on the same broker.
  */
 export function handleWantReplicas(
   image: MetadataImage,
@@ -69,9 +73,11 @@ export function handleWantReplicas(
   });
   for (const { brokerId, replicaEpoch } of replicas) {
     const isIn = image.brokers.has(brokerId) && brokerStateOf(image, brokerId).status === "in";
+    // A leaving broker may keep a replica (it has an older epoch), but gets no new one.
     if (isIn || replicaEpoch < revision) continue;
     return refuse("INVALID_REQUEST", `broker ${brokerId} is not in the cluster, or is leaving it`);
   }
+  // Replicas that only an earlier, unfinished change wanted. They may be Raft members by now.
   const superseded = placedReplicas(set).filter(
     (replica) => !hasReplica(set.replicas, replica) && !hasReplica(replicas, replica),
   );
@@ -80,7 +86,10 @@ export function handleWantReplicas(
   return accept([{ type: "replicas-changed", address, set: changed }], {});
 }
 
-/** Makes the wanted replicas the settled ones. A report of another revision changes nothing. */
+/**
+ * Makes the wanted replicas the present ones, which ends the change. A report of another revision
+ * changes nothing.
+ */
 export function handleSettleReplicas(
   image: MetadataImage,
   { address, revision }: Shaped<typeof settleReplicasShape>,

@@ -112,8 +112,8 @@ function refuseName(
 }
 
 /**
- * Kafka's rule, so that names can be moved between the two. Metrics with such names would be
- * merged.
+ * Kafka's rule, so that names can be moved between Kafka and Stratalog. Metrics with such names
+ * would be merged.
  */
 function refuseCollision(image: MetadataImage, name: string): Refusal | undefined {
   if (!/[._]/.test(name)) return undefined;

@@ -39,8 +39,9 @@ export function handleRaiseFeatureLevel(
 }
 
 /**
- * The first release did not store whether a factor was chosen. A factor of 1 counts as the default
- * where it is the default, and for the cluster's own topics.
+ * Marks the topics whose replication factor rises from 1 to 3 once there are three brokers. The
+ * first release did not store whether a user chose the factor. So a factor of 1 counts as not
+ * chosen for internal topics, and for all topics of a cluster with fewer than three brokers.
  */
 export function markGrowingTopics(image: MetadataImage): readonly MetadataRecord[] {
   const isSmall = defaultReplicationFactor(image) === 1;

@@ -13,7 +13,7 @@ type Scope = "topic" | "cluster";
 
 type Pass = (loads: BrokerLoads, placed: PlacedGroup) => ReplicaChange | undefined;
 
-/** The scope of a topic comes first, so that a new broker gets a share of each and not all of one. */
+/** Topics are evened out first, so that a new broker gets a share of each topic. */
 const REPLICA_PASSES: readonly Pass[] = [
   (loads, placed) => moveReplica(loads, placed, "topic"),
   (loads, placed) => moveReplica(loads, placed, "cluster"),
@@ -26,7 +26,8 @@ const LEADER_PASSES: readonly Pass[] = [
 
 /**
  * Changes that spread healthy groups over racks, then even out the counts of replicas, then those
- * of preferred leaders. Each narrows a difference and undoes no earlier kind, so balancing ends.
+ * of preferred leaders. Each change narrows a difference and never undoes the work of an earlier
+ * stage, so repeated balancing comes to an end. Called by `planRepairs`.
  */
 export function balance(
   loads: BrokerLoads,

@@ -29,8 +29,8 @@ interface Counts {
 }
 
 /**
- * What each broker will hold once the changes under way and those of one plan have settled. The
- * controller's group is not counted: it stays where it is.
+ * What each broker will hold once the changes under way and those of one plan are complete. The
+ * controller's group is not counted: it is never moved to even out the counts.
  */
 export class BrokerLoads {
   readonly image: MetadataImage;

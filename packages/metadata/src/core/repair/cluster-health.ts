@@ -33,7 +33,10 @@ export interface ClusterHealth {
   copiedBytesOf(group: GroupNumber): number;
 }
 
-/** Whether a replica never runs again, so that a successor may take its place on its broker. */
+/**
+ * Whether a replica never runs again, so that a new, empty replica may take its place on its
+ * broker.
+ */
 export function isBeyondUse(trouble: ReplicaTrouble | undefined): boolean {
   return trouble?.kind === "damaged" || trouble?.kind === "retired";
 }
@@ -43,7 +46,7 @@ export function isDue(trouble: ReplicaTrouble | undefined): boolean {
   return trouble !== undefined && trouble.delay === undefined;
 }
 
-/** Whether most of these replicas can vote. */
+/** Whether a majority of these replicas can vote. One that is only behind still can. */
 export function hasMajority(
   health: ClusterHealth,
   group: GroupNumber,

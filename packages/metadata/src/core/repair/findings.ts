@@ -19,7 +19,10 @@ export interface Finding {
   readonly delay: string | undefined;
 }
 
-/** The groups that need other replicas: the controller first, then those with the fewest copies. */
+/**
+ * The groups that need other replicas: the controller first, then those with the fewest healthy
+ * replicas. Findings with a `delay` come last. Called by `planRepairs`.
+ */
 export function findFaults(
   image: MetadataImage,
   health: ClusterHealth,
@@ -62,7 +65,7 @@ function examine(
   if (due[0] !== undefined) return { ...finding, reason: reasonOf(troubleOf(due[0])) };
   if (leaving.length > 0) return { ...finding, reason: "decommission" };
   if (replicas.length !== factor) return { ...finding, reason: "factor" };
-  // Followers fall behind and catch up all the time, which is not worth a line.
+  // Followers fall behind and catch up all the time, so operators are not shown those.
   const absent = replicas.filter((replica) => (troubleOf(replica)?.kind ?? "behind") !== "behind");
   const trouble = absent[0] && troubleOf(absent[0]);
   return (

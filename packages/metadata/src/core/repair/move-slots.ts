@@ -11,8 +11,9 @@ const SMALL_BYTES = 1024 * 1024;
 const SMALL_SLOT_SHARE = 1 / 8;
 
 /**
- * Limits the copies into and out of each broker. Repairs count only each other, so that a long copy
- * for balance does not hold them up. Created by `planRepairs`.
+ * Limits the copies into and out of each broker. A repair (of a lost or damaged replica) competes
+ * only with other repairs, so that a long copy for balancing does not hold it up. Created by
+ * `planRepairs`.
  */
 export class MoveSlots {
   readonly #health: ClusterHealth;
@@ -20,7 +21,10 @@ export class MoveSlots {
   readonly #all = { incoming: new Tally(), outgoing: new Tally() };
   readonly #repairs = { incoming: new Tally(), outgoing: new Tally() };
 
-  /** Takes the slots of the changes under way. One that stands still holds none. */
+  /**
+   * Takes the slots of the changes under way. A stalled change takes none: its group has no
+   * majority, or one of its new replicas is in trouble.
+   */
   constructor(health: ClusterHealth, groups: readonly PlacedGroup[], movesMax: number) {
     this.#health = health;
     this.#movesMax = movesMax;
@@ -41,7 +45,8 @@ export class MoveSlots {
     const busy =
       receivers.find((id) => incoming.of(id) >= this.#movesMax) ??
       this.#source(placed).find((id) => outgoing.of(id) >= this.#movesMax);
-    // Every other change depends on the controller, so its own never waits.
+    // Every other change depends on the controller, so a change of its group (no topic) never
+    // waits.
     if (busy !== undefined && placed.topic !== undefined) return busy;
     this.#take(placed, receivers, reason);
     return undefined;

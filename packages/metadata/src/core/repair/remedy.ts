@@ -13,8 +13,9 @@ type Obstacle = Pick<DeferredChange, "state" | "detail">;
 const LISTED_MAX = 5;
 
 /**
- * The change that mends a finding, or why there is none. A settled replica leaves only for a
- * successor or for a lower factor, so the group never has fewer good copies than before.
+ * The change that mends a finding, or why there is none. A present replica (`set.replicas`) leaves
+ * only when a new one replaces it or the replication factor falls. A repair therefore never leaves
+ * the group with fewer good copies than before. Called by `planRepairs`.
  */
 export function remedy(loads: BrokerLoads, finding: Finding): ReplicaChange | DeferredChange {
   const { placed, reason, factor, unwanted, delay } = finding;
@@ -33,11 +34,11 @@ export function remedy(loads: BrokerLoads, finding: Finding): ReplicaChange | De
     if (target === undefined) break;
     added.push(target);
   }
-  // Settled replicas without a successor stay, and a new one that failed gives way to them.
+  // Where no broker was found for a new replica, present replicas stay to fill up the factor.
   const unreplaced = set.replicas.filter(({ brokerId }) => ![...kept, ...added].includes(brokerId));
   const left = bestReplicas(loads, placed, unreplaced, factor - kept.length - added.length);
   let brokers = inPlaceOf(brokersOf(current), [...kept, ...added, ...brokersOf(left)]);
-  // Two voters are less available than one.
+  // Two voters are less available than one, so a single replica waits until it can grow to three.
   if (set.replicas.length === 1 && brokers.length === 2 && factor > 2) {
     brokers = brokersOf(set.replicas);
   }
@@ -49,7 +50,7 @@ export function remedy(loads: BrokerLoads, finding: Finding): ReplicaChange | De
   return { placed, reason, brokers, renewed };
 }
 
-/** The replicas that need no successor. */
+/** The replicas that stay in the group, at most `factor` of them. */
 function keptReplicas(
   loads: BrokerLoads,
   { placed, factor, unwanted }: Finding,
@@ -64,7 +65,7 @@ function keptReplicas(
   const spare = copies.filter(
     ({ brokerId }) => !brokersOf(current).includes(brokerId) && loads.brokers.includes(brokerId),
   );
-  // One that is away must not take the place of a good copy when the factor falls.
+  // A replica in trouble must not take the place of a good copy when the factor falls.
   const absent = staying
     .filter((replica) => !isWell(replica))
     .slice(0, Math.max(0, factor - copies.length));
@@ -119,6 +120,8 @@ function bestReplicas(
   let best = replicas;
   while (best.length > count) {
     const brokers = brokersOf(best);
+    // Dropped first, in this order: due for replacement, in trouble, not yet a full member, in a
+    // shared rack, not the first of the list, on the broker with the most replicas.
     const worst = lowestBy(best, (replica) => [
       Number(!isDue(loads.health.troubleOf(group, replica))),
       Number(loads.health.troubleOf(group, replica) === undefined),
@@ -132,7 +135,10 @@ function bestReplicas(
   return best;
 }
 
-/** Orders brokers so that a successor inherits a position, and with it a preferred leadership. */
+/**
+ * Orders `brokers` so that each new one takes the position of one that left. The first position is
+ * that of the preferred leader.
+ */
 function inPlaceOf(before: readonly BrokerId[], brokers: readonly BrokerId[]): BrokerId[] {
   const successors = brokers.filter((id) => !before.includes(id));
   const placed = before.flatMap((id) => (brokers.includes(id) ? id : (successors.shift() ?? [])));
@@ -147,7 +153,7 @@ function candidates(
 ): readonly BrokerId[] {
   return loads.brokers.filter((id) => {
     const trouble = troubleOn(loads, placed, id);
-    // A replica that may still vote cannot make room for a successor.
+    // A broker runs one replica of a group, so one that may vote again is not replaced in place.
     const isFree = trouble === undefined || (isBeyondUse(trouble) && isDue(trouble));
     return isFree && !others.includes(id);
   });

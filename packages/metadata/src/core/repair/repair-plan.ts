@@ -12,7 +12,10 @@ import { type DeferredChange, type ReplicaChange, waitingChange } from "./replic
 export interface RepairPolicy {
   /** Copies into one broker, and out of one, at a time. */
   readonly movesMax: number;
-  /** steady: once all brokers are steady. now: once all are up. */
+  /**
+   * When balancing may begin. steady: once every broker has been up for a while. now: as soon as
+   * every broker is up.
+   */
   readonly balancing: "off" | "steady" | "now";
 }
 
@@ -24,7 +27,8 @@ export interface RepairPlan {
 
 /**
  * Compares the replicas of all groups with what they should be. A plan depends on no earlier one,
- * so a new controller continues where the last one stopped.
+ * so a new controller continues where the previous controller stopped. Called by
+ * `RepairTerm` (broker).
  */
 export function planRepairs(
   image: MetadataImage,

@@ -9,7 +9,7 @@ export interface ReplicaChange {
   readonly reason: ChangeReason;
   /** The preferred leader first. */
   readonly brokers: readonly BrokerId[];
-  /** Brokers among them whose replica gets a successor. */
+  /** Those of `brokers` whose replica cannot run any more and is replaced by an empty one there. */
   readonly renewed: readonly BrokerId[];
 }
 
