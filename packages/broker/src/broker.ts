@@ -207,7 +207,8 @@ class RunningBroker implements Broker {
   /** Registers with the controller, and waits as long as there is none. */
   async #register(parts: BrokerParts, node: ControllerNode, clusterId: ClusterId): Promise<void> {
     this.#status.enter("registering");
-    // An older copy that counted refused starts would pass for the newest after a few of them.
+    // A start is counted only once a peer admits this broker, or it is the controller. Peers refuse
+    // an outdated copy of a data directory by its low count, which refused starts must not raise.
     while (!node.isController && parts.peers.hub.peersUp().size === 0) {
       this.#refuseAfterStop();
       await sleep(this.#environment.steadyTime.timers, ADMISSION_POLL_MS);
@@ -246,7 +247,10 @@ class RunningBroker implements Broker {
     this.#environment.logger.info({}, "stopped");
   }
 
-  /** Refuses a directory that knows that it is out of its cluster, now or later. */
+  /**
+   * Rejects if the stored metadata says that this directory was replaced or its broker removed.
+   * Ends the broker if later metadata says so.
+   */
   async #openStoredMetadata({ directory }: Storage): Promise<StoredMetadata> {
     const { keyValue: store, incarnation, identity } = directory;
     const { timers } = this.#environment.steadyTime;

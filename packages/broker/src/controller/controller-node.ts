@@ -61,8 +61,8 @@ export interface HostedController {
 
 /**
  * The controller on one broker. A voter has a replica of the metadata's state machine; any other
- * broker follows the voters. The view and the client stay the same when a broker changes from one
- * to the other. Created by `ControllerGroup`.
+ * broker fetches the metadata from the voters (`MetadataFollower`). The view and the client stay
+ * the same when a broker changes from one to the other. Created by `ControllerGroup`.
  */
 export class ControllerNode {
   readonly view: ClusterView;
@@ -145,7 +145,10 @@ export class ControllerNode {
     return this.#options.voters();
   }
 
-  /** During a change of the voters a replica may be no member yet, or no member any more. */
+  /**
+   * Whether Raft brings this broker the metadata, so that it need not be fetched. During a change
+   * of the voters a replica may be no member yet, or no member any more.
+   */
   get #isFedByRaft(): boolean {
     const machine = this.#machine;
     if (machine === undefined) return false;
@@ -159,7 +162,7 @@ export class ControllerNode {
     return this.#machine?.isLeader === true;
   }
 
-  /** Starts to follow the metadata whenever Raft does not bring it. */
+  /** Starts to fetch the metadata whenever Raft does not bring it. */
   start(): void {
     this.#follower.start();
   }

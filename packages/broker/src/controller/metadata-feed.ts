@@ -20,7 +20,10 @@ import type { FeatureLevelGate } from "./feature-level-gate.ts";
 import type { Calls } from "./peer-calls.ts";
 import type { IndexedImage } from "./stored-metadata.ts";
 
-/** Peer call by which a broker without a controller replica follows the metadata. */
+/**
+ * Peer call by which a broker without a controller replica fetches the metadata. "Follower" in this
+ * file means such a caller, not a Raft follower.
+ */
 export const METADATA_FETCH = "metadata.fetch";
 
 const requestShape = shape.object({
@@ -61,8 +64,8 @@ interface Change {
 type MetadataChange = AppliedChange<MetadataImage, MetadataRecord>;
 
 /**
- * Merges the changes from this broker's replica and from its follower into one sequence, shows it
- * in the view, and serves it to other brokers. Created by `ControllerNode`.
+ * Merges the changes from this broker's replica and those that `MetadataFollower` fetches into one
+ * sequence, shows it in the view, and serves it to other brokers. Created by `ControllerNode`.
  */
 export class MetadataFeed {
   readonly #gate: FeatureLevelGate;
@@ -101,7 +104,8 @@ export class MetadataFeed {
   }
 
   #keep({ index, afterIndex, records }: MetadataChange): void {
-    // Where the two sources overlap, some of the records are in the last change too.
+    // A snapshot has no records, and a change that overlaps the previous one repeats some. Neither
+    // can be served as a delta, so the kept changes start over.
     if (records === undefined || afterIndex < this.#newest.index) {
       this.#changes = [];
       this.#fromIndex = index;

@@ -66,8 +66,9 @@ export class MetadataFollower {
   }
 
   /**
-   * Follows each voter while it has changes: one that is cut off from the others has none and
-   * cannot detect it. Resolves with whether a voter held a call until its time was over.
+   * Fetches from each voter until it has no more changes, then turns to the next: a voter that is
+   * cut off from the others just looks quiet. Resolves with whether a voter held a call until its
+   * time was over.
    */
   async #round(): Promise<boolean> {
     const { self, peers } = this.#options;

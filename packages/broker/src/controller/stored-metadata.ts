@@ -79,7 +79,7 @@ export class StoredMetadata {
     this.#callbacks.add(callback);
   }
 
-  /** Takes the images of a view once it has caught up with the stored one. */
+  /** Stores the view's images from now on, skipping those that are older than the stored one. */
   follow(view: ClusterView): void {
     this.#stopFollowing = view.onChange(() => this.#take(view));
     this.#take(view);

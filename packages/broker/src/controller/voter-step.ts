@@ -8,7 +8,8 @@ export const FOUNDING_EPOCH = 0 as ReplicaEpoch;
 export interface VoterFacts {
   readonly self: BrokerId;
   /**
-   * The newest metadata that the directory has seen; at least the one that its log was made for.
+   * The newest metadata that the directory has seen. It is never older than the metadata that
+   * caused the controller's log here to be created.
    */
   readonly image: MetadataImage;
   /** The image has the registration of this start, and so of this directory. */
@@ -20,9 +21,16 @@ export interface VoterFacts {
 }
 
 /**
- * follow: no replica runs here. run: the log is opened; a founder's is created at its first start.
- * join: an empty log is created. delete: the log is of a replica that was removed or succeeded.
- * missing: the replica may have voted and its log is not here, so it needs a successor.
+ * follow: no replica runs here; the broker fetches the metadata from the voters.
+ *
+ * run: the log is opened. A directory that formed the cluster creates it at its first start.
+ *
+ * join: an empty log is created for a replica that is being added.
+ *
+ * delete: the log belongs to a replica that was removed, or replaced by one of a later epoch.
+ *
+ * missing: the replica may have voted and its log is not here. With an empty log it could vote
+ * twice, so repair must replace it.
  */
 export type VoterStep =
   | { readonly type: "follow" }
@@ -32,15 +40,18 @@ export type VoterStep =
 export function nextVoterStep(facts: VoterFacts): VoterStep {
   const { self, image, isCurrent, isFounder, logEpoch } = facts;
   const stored = { brokerId: self, replicaEpoch: logEpoch ?? FOUNDING_EPOCH };
+  // The metadata names no voters yet, so the directory alone decides.
   if (image.controller.replicas.length === 0) {
     const isVoter = isFounder || logEpoch !== undefined;
     return isVoter ? { type: "run", replica: stored } : { type: "follow" };
   }
   const replica = replicaOn(image.controller, self);
+  // A retired replica was in a data directory that has been replaced, and never runs again.
   if (replica !== undefined && isRetiredReplica(image, replica)) return { type: "follow" };
   if (logEpoch !== undefined) {
     return { type: logEpoch === replica?.replicaEpoch ? "run" : "delete", replica: stored };
   }
+  // Outdated metadata may list a replica that was deleted since, so it never creates a log.
   if (replica === undefined || !isCurrent) return { type: "follow" };
   return { type: hasReplica(image.controller.replicas, replica) ? "missing" : "join", replica };
 }

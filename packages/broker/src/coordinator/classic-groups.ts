@@ -39,11 +39,13 @@ interface LiveGroup {
 }
 
 /**
- * The leader's classic groups of one partition of the groups' topic. Carries out what their cores
- * decide: stores records, answers requests behind them, and keeps the deadlines.
+ * The leader's classic groups of one partition of the groups' topic. Classic groups use Kafka's
+ * JoinGroup and SyncGroup, and one of the members assigns the partitions. Each has a pure state
+ * machine (`core`) whose effects this class carries out: it stores records, answers a request only
+ * once the earlier records are committed, and keeps the deadlines.
  *
- * A group whose record could not be stored is dropped with its requests, and the next request finds
- * it as it is stored. Created by `CoordinatorReplica`.
+ * A group whose record could not be stored is dropped with its requests, and the next request
+ * rebuilds it from the committed state. Created by `CoordinatorReplica`.
  */
 export class ClassicGroups {
   readonly #replica: GroupsReplica;
@@ -86,7 +88,7 @@ export class ClassicGroups {
     this.#takeOver(this.#ready);
   }
 
-  /** Another replica leads. Its clients find it, and their members are known there. */
+  /** Another replica leads. Waiting requests are refused, so that their clients turn to it. */
   stop(leader: BrokerId | undefined): void {
     this.#readyTimer?.cancel();
     this.#ready?.reject(notCoordinator("*", leader));
@@ -114,7 +116,10 @@ export class ClassicGroups {
     return Math.ceil(this.#sessions.leftMs(memberKey(groupId, memberId)) ?? 0);
   }
 
-  /** Parks a JoinGroup. Rejects with NOT_COORDINATOR, and with ABORTED when `signal` aborts. */
+  /**
+   * Holds a JoinGroup until the group answers it. Rejects with NOT_COORDINATOR, and with ABORTED
+   * when `signal` aborts.
+   */
   async join(groupId: GroupId, request: JoinClassic, signal: AbortSignal): Promise<JoinAnswer> {
     await this.#whenReady(groupId);
     const group = this.#replica.state.groups.get(groupId);
@@ -124,7 +129,7 @@ export class ClassicGroups {
     return answer as JoinAnswer;
   }
 
-  /** Parks a SyncGroup. Rejects like `join`. */
+  /** Holds a SyncGroup until the group answers it. Rejects like `join`. */
   async sync(groupId: GroupId, request: SyncClassic, signal: AbortSignal): Promise<SyncAnswer> {
     await this.#whenReady(groupId);
     const answer = await this.#park(groupId, signal, (core, ticket) => core.sync(request, ticket));
@@ -153,6 +158,7 @@ export class ClassicGroups {
         if (this.#ready !== ready) return;
         this.#isReady = true;
         for (const { groupId, classic } of state.groups.values()) {
+          // An empty event loads the group and starts its members' deadlines.
           if (classic !== undefined && classic.members.size > 0) this.#onEvent(groupId, () => {});
         }
         ready.resolve();
@@ -237,7 +243,7 @@ export class ClassicGroups {
     const submitted = this.#replica.submit({ type: "store-classic", record });
     const stored = allStored([live.stored ?? Promise.resolve(), submitted]);
     live.stored = stored;
-    // Only the last record ends the wait: before that, the stored group is older than this one.
+    // Only the last record ends the wait: before that, the committed group is behind `live.core`.
     stored.then(
       () => {
         if (live.stored !== stored) return;
@@ -259,7 +265,7 @@ export class ClassicGroups {
       this.#onEvent(groupId, () => {});
       return;
     }
-    // The records may still be committed, so the groups are taken over like another leader's.
+    // The records may still be committed, so all groups are reloaded as after a change of leader.
     this.stop(undefined);
     if (this.#replica.isLeader) this.start();
   }
@@ -276,7 +282,7 @@ export class ClassicGroups {
     else live.stored.then(send, () => {});
   }
 
-  /** Forgets a group that is as it is stored. */
+  /** Forgets an idle group, which the committed state describes completely. */
   #forgetIdle(groupId: GroupId, live: LiveGroup): void {
     if (!live.core.isIdle || live.stored !== undefined || live.tickets.size > 0) return;
     if (this.#groups.get(groupId) === live) this.#groups.delete(groupId);
@@ -291,7 +297,7 @@ export class ClassicGroups {
     for (const { memberId } of live.core.members) {
       this.#sessions.delete(memberKey(groupId, memberId));
     }
-    // Members to which the coordinator assigns partitions were faster.
+    // Members of the other protocol, in which the coordinator assigns, joined the group first.
     const isTaken = error.code === "GROUP_NOT_EMPTY";
     for (const answer of live.tickets.values()) {
       if (isTaken) answer.resolve(refuseClassic("INCONSISTENT_GROUP_PROTOCOL"));

@@ -13,7 +13,8 @@ export interface SeenGroup {
 }
 
 /**
- * A classic group, or one without members and without a trace of others. Undefined: the coordinator
+ * Describes a classic group: one that uses Kafka's JoinGroup and SyncGroup. A group that only ever
+ * had offsets counts as classic too. Undefined when the group does not exist, or the coordinator
  * assigns its partitions.
  */
 export function classicDetails({ groupId, stored, live }: SeenGroup): ClassicDetails | undefined {
@@ -43,7 +44,7 @@ export function classicDetails({ groupId, stored, live }: SeenGroup): ClassicDet
   };
 }
 
-/** The state of a classic group in the words for all groups. */
+/** The general group state that is shown for each phase of a classic group. */
 const STATES = {
   empty: "empty",
   preparing: "assigning",

@@ -1,8 +1,8 @@
 import type { Base64, NamedPartitions } from "@stratalog/groups";
 
-// What consumers send each other in JoinGroup and SyncGroup: a version, then the fields below, and
-// more behind them. Only descriptions and the deletion of offsets look into it; whatever is not
-// like this counts as empty.
+// What consumers send each other in JoinGroup and SyncGroup: a version, then the fields below, then
+// further fields that are not read here. Only describing a group and deleting offsets parse these
+// bytes. Malformed bytes count as an empty list.
 
 /** Reads 16- and 32-bit lengths and texts from the front. Throws a RangeError at the end. */
 class ClientBytes {

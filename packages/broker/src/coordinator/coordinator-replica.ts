@@ -24,7 +24,7 @@ import { type MemberKey, memberKey } from "./member-key.ts";
 import { MemberPolls } from "./member-polls.ts";
 import { MemberWatch } from "./member-watch.ts";
 
-/** Changes of topics are collected for this long before groups follow them. */
+/** Changes of topics are collected for this long before the groups are updated. */
 const TOPICS_BATCH_MS = 200;
 /** Interval of the search for unused groups; shorter when their retention is. */
 const EXPIRY_MS_MAX = 600_000;
@@ -47,9 +47,9 @@ export interface CoordinatorReplicaContext {
   readonly offsetsRetentionMs: number;
   /** Time in which a member must return after its connection was closed. */
   readonly reconnectMs: number;
-  /** How long a classic group without members waits for more after the first one. */
+  /** How long an empty classic group (Kafka's JoinGroup) waits for more members after the first. */
   readonly initialRebalanceDelayMs: number;
-  /** Interval of the heartbeats of members without a stream. */
+  /** Heartbeat interval of Kafka clients that poll for their assignment. */
   readonly heartbeatIntervalMs: number;
   onFatal(error: Error): void;
 }

@@ -27,14 +27,14 @@ interface PollingMember {
 type Refused = Extract<PollAnswer, { readonly ok: false }>;
 type Known = { readonly member: Member; readonly group: Group };
 
-/** Epochs in the answers to a member's last heartbeat. */
+/** Kafka's member epochs for a member that leaves for good, and for one that will return. */
 const LEFT_EPOCH = -1;
 const PAUSED_EPOCH = -2;
 
 /**
- * Members that ask for their assignment with every heartbeat, instead of having a stream on which
- * it is pushed. They use the same commands as the others, and may be in one group with them.
- * Created by `CoordinatorReplica`.
+ * Serves Kafka's ConsumerGroupHeartbeat, whose members poll for their assignment with every
+ * heartbeat. Native members have theirs pushed on a gRPC stream instead. Both kinds use the same
+ * commands and may share a group. Created by `CoordinatorReplica`.
  */
 export class MemberPolls {
   readonly #replica: CoordinatorReplica;
@@ -198,7 +198,7 @@ const POLL_REFUSALS = {
   THROTTLED: "GROUP_MAX_SIZE_REACHED",
 } as const satisfies Partial<Record<CodedError["code"], PollRefusalCode>>;
 
-/** The answer to a member's last heartbeat. */
+/** The answer to a heartbeat by which a member leaves or pauses. */
 function farewell(memberId: string, memberEpoch: number): PollAnswer {
   return { ok: true, memberId, memberEpoch, heartbeatIntervalMs: 0, assigned: undefined };
 }
@@ -211,7 +211,9 @@ function unknownMember(groupId: GroupId, memberId: MemberId): Refused {
   return refused("UNKNOWN_MEMBER", `group ${groupId} has no member ${memberId}; join again`);
 }
 
-/** The member's subscription, with what it does not repeat. */
+/**
+ * The member's subscription. Fields that a heartbeat omits are unchanged, and come from `known`.
+ */
 function subscriptionOf(poll: MemberPoll, known: Member | undefined) {
   const instanceId = poll.instanceId ?? known?.instanceId;
   const rack = poll.rack ?? known?.rack;

@@ -11,7 +11,7 @@ import type { CoordinatorReplica } from "./coordinator-replica.ts";
 type CommitCommand = Extract<GroupCommand, { readonly type: "commit-offsets" }>;
 
 /**
- * Commits the offsets that can be, and says of every one what became of it. Called by
+ * Commits the valid offsets of a request, and returns an outcome for each partition. Called by
  * `RequestedGroups`.
  */
 export async function commitEach(
@@ -20,7 +20,7 @@ export async function commitEach(
 ): Promise<readonly OffsetOutcome[]> {
   const groupId = id as GroupId;
   // Of offsets for the same partition the last one counts. Some clients reset a group by committing
-  // the number that stands for its first record.
+  // -2 ("earliest"), which becomes -1 here.
   const byPlace = new Map(
     all.map((one) => [
       `${one.topic}:${one.partition}`,
@@ -73,7 +73,8 @@ async function committerOf(
 ): Promise<Pick<CommitCommand, "member" | "isClassic"> | OffsetRefusalCode> {
   const { memberId, generation } = committer;
   if (memberId === "" && generation < 0) {
-    // The command sees stored members alone.
+    // A commit from outside the group needs an empty group. The command checks stored members only,
+    // so those that are still joining are checked here.
     const isEmpty = (classic.find(groupId)?.memberCount ?? 0) === 0;
     return isEmpty ? {} : "UNKNOWN_MEMBER";
   }

@@ -27,14 +27,18 @@ import type { CoordinatorReplica } from "./coordinator-replica.ts";
 import type { ReplicaFinder } from "./member-session.ts";
 import { commitEach, refuseMissing } from "./offset-commits.ts";
 
-/** Runs a call at a replica with a time limit, and names errors after the coordinator. */
+/** Runs a call at a replica with a time limit, and turns its errors into coordinator errors. */
 export type CoordinatorCall = <T>(
   groupId: GroupId,
   replica: CoordinatorReplica,
   answer: Promise<T>,
 ) => Promise<T>;
 
-/** Groups for members without a stream. Created by `GroupCoordinators`. */
+/**
+ * Routes the group requests of Kafka's clients to the replica that coordinates the group. Those
+ * clients poll by request and answer, whereas native members keep a gRPC stream open. Created by
+ * `GroupCoordinators`.
+ */
 export class RequestedGroups implements PolledGroups {
   readonly #find: ReplicaFinder;
   readonly #call: CoordinatorCall;
@@ -103,7 +107,7 @@ export class RequestedGroups implements PolledGroups {
     if (members === undefined || members.size === 0) return undefined;
     const known = members.get(member.memberId);
     if (known === undefined) return "UNKNOWN_MEMBER";
-    // The coordinator may have moved the member on since its last heartbeat.
+    // The coordinator may have raised the member's epoch since its last heartbeat.
     return member.generation <= known.memberEpoch ? undefined : "STALE_MEMBER_EPOCH";
   }
 

@@ -7,12 +7,15 @@ import type { CopyPacer } from "./copy-pacer.ts";
 import { worstLoad } from "./load-watch.ts";
 import { SourceClient, type SourceClientOptions } from "./source-client.ts";
 
-/** Raft brings the rest once it is below this, or below what the partition gets in `REST_SECONDS`. */
+/**
+ * Copying ends, and Raft replicates the rest, once fewer bytes are left than this or than the
+ * partition grows by in `REST_SECONDS`.
+ */
 const REST_BYTES = 1024 * 1024;
 const REST_SECONDS = 0.5;
 /**
- * Rounds without progress after which a source is given up. The offer of the second one makes a
- * source check the frame that arrived invalid.
+ * Rounds without progress after which a source is given up. It is 2 because asking for a second
+ * offer makes the source check the frame that arrived invalid.
  */
 const FAILURES_MAX = 2;
 
@@ -94,7 +97,8 @@ export class CopyAttempt {
   }
 
   #isWorthCopying({ extents, leftBytes }: Offer): boolean {
-    // Replayed segments would be new, and retention would keep their records for a second term.
+    // Several segments are copied however small they are: written by Raft they would count as new,
+    // and their retention time would start over.
     if (this.#options.copy.sizeBytes === 0 && extents.length > 1) return true;
     return leftBytes >= Math.max(REST_BYTES, this.#client.growthBytesPerSecond * REST_SECONDS);
   }

@@ -7,12 +7,12 @@ const MIB = 1024 * KIB;
 /** Every copy gets this much, and twice what its partition grows by, so that it ends. */
 const FLOOR_BYTES_PER_SECOND = MIB;
 const FLOOR_GROWTH_FACTOR = 2;
-/** Beside producers copies get this share of the limit, but a low limit is not lowered further. */
+/** While producers write, copies get this share of the limit, but at least the minimum below. */
 const BUSY_SHARE = 1 / 128;
 const BUSY_BYTES_PER_SECOND_MIN = 12 * MIB;
-/** Intervals in which the rate grows back beside producers. */
+/** Calls of `adjust` over which the rate grows back from zero while producers write. */
 const RECOVERY_INTERVALS = 20;
-/** Beside producers a piece and its sync must be short against their own sync. */
+/** While producers write, pieces are small, so that syncing one barely delays their syncs. */
 const BUSY_PIECE_BYTES = 256 * KIB;
 const IDLE_SYNC_BYTES = 16 * MIB;
 /** At a low rate pieces shrink, so that a change of the rate takes effect soon. */
@@ -25,8 +25,9 @@ const IDLE_BURST_MS = 50;
 export type Throttle = "producers" | "disk" | "loop" | "limit";
 
 /**
- * The rate that the incoming copies of one broker share. It is halved while producers suffer, here
- * or at a source, and grows back slowly. It has no clock and does no I/O. Created by `CopyPacer`.
+ * The rate that the incoming copies of one broker share. It is halved while producers are held up,
+ * here or at a source, and grows back slowly. It has no clock and does no I/O. Created by
+ * `CopyPacer`.
  */
 export class CopyBudget {
   /** Time that copies have waited, by its cause. */
@@ -37,7 +38,7 @@ export class CopyBudget {
   #floor = FLOOR_BYTES_PER_SECOND;
   #isIdle = false;
   #cause: Throttle = "producers";
-  /** When the bytes that were granted so far are paid for. */
+  /** When the bytes that were granted so far will have been sent at the allowed rate. */
   #paidMs = Number.NEGATIVE_INFINITY;
   #countedMs = Number.NEGATIVE_INFINITY;
 

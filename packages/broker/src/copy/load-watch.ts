@@ -21,7 +21,7 @@ const LOOP_LATE_MS = 20;
 const SLOW_SYNC_FACTOR = 3;
 /** A faster sync is never slow, whatever is usual. */
 const SLOW_SYNC_MS_MIN = 1;
-/** Weight of one interval in the usual sync time, which so follows the last half minute. */
+/** Weight of one interval in the usual sync time, a moving average over about half a minute. */
 const USUAL_WEIGHT = 1 / 300;
 
 type Stats = Pick<

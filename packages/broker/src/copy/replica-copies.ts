@@ -71,7 +71,7 @@ export class ReplicaCopies {
   async copy(request: CopyRequest): Promise<void> {
     const { descriptor, signal } = request;
     const control = new AbortController();
-    // Every call under way listens.
+    // Every pending peer call adds a listener, which may exceed Node's warning limit.
     setMaxListeners(0, control.signal);
     const abort = (): void =>
       control.abort(new CodedError("ABORTED", `the copy of group ${descriptor.group} was stopped`));
@@ -99,7 +99,8 @@ export class ReplicaCopies {
     const isStray = (each: GroupDescriptor): boolean => !isWanted(each.group, each.replicaEpoch);
     await this.#abort(isStray);
     for (const descriptor of copies.list().filter(isStray)) {
-      // The copy of a later replica of the group removes it, and would hold this call up.
+      // A running copy for a newer replica of the group removes these files itself, and `discard`
+      // would have to wait for that copy.
       const attempts = [...this.#attempts];
       if (attempts.some((attempt) => attempt.descriptor.group === descriptor.group)) continue;
       await copies.discard(descriptor);

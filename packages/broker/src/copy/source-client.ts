@@ -26,8 +26,8 @@ export interface SourceClientOptions {
 }
 
 /**
- * Calls the sources of one copy, and follows the load of the one that was read last. Created by
- * `CopyAttempt`.
+ * Calls the sources of one copy, and polls the load of the source that it last read from. Created
+ * by `CopyAttempt`.
  */
 export class SourceClient implements SourceLoad {
   load: Load = "busy";

@@ -26,8 +26,8 @@ interface Entry {
 /**
  * Where to dial each broker. Its address in `seeds`, its registered one and the one in its hello
  * may differ, and each may be the only right one: a broker may advertise an address that others
- * cannot reach, and one that has moved can register only once it is answered. An address is kept
- * while it works; otherwise all are tried in turn. Created by `Peers`.
+ * cannot reach, and one that has moved can register its new address only after others have dialled
+ * it there. An address is kept while it works; otherwise all are tried in turn. Created by `Peers`.
  */
 export class AddressBook {
   readonly #self: BrokerId;
@@ -107,7 +107,7 @@ export class AddressBook {
   }
 }
 
-/** Gives an address its full time. Returns whether it is another one. */
+/** Switches to an address and restarts its count of turns. Returns whether the address changed. */
 function dial(entry: Entry, address: PeerAddress): boolean {
   const isOther = !isSame(entry.dialled, address);
   entry.dialled = address;

@@ -10,7 +10,10 @@ import type { PeerHello } from "@stratalog/raft-host";
 /** A data directory under a broker id. */
 type Directory = Pick<PeerHello, "brokerId" | "directoryId">;
 
-/** The `firstEpoch` of a directory's hello: present once it is registered in place of another. */
+/**
+ * The `firstEpoch` that a directory sends in its hello (the peer handshake): the lowest replica
+ * epoch that it may hold. Undefined unless it is registered in place of an earlier directory.
+ */
 export function firstEpochOf(
   image: MetadataImage,
   { brokerId, directoryId }: Directory,
@@ -33,9 +36,9 @@ export function refuseForGood(
 }
 
 /**
- * Admits one data directory for each broker id. This broker may have missed a replacement, and the
- * replacement may be the only broker that can tell it, so a hello with a later `firstEpoch` counts
- * for more than the metadata. Created by `Peers`.
+ * Admits one data directory for each broker id. This broker's metadata may predate the replacement
+ * of a directory, and the broker with the new directory may be its only source of newer metadata.
+ * So a hello with a higher `firstEpoch` overrides the metadata. Created by `Peers`.
  */
 export class DirectoryCheck {
   /** The hello with the latest `firstEpoch` of each registered broker. */

@@ -21,10 +21,10 @@ export type FormationStep =
 /**
  * Decides the next step of formation, which can never create two clusters. The seed with the lowest
  * number forms the cluster, once all seeds answer, all have the same list, and none belongs to a
- * cluster. The others adopt the record that it has stored.
- * A seed whose directory was wiped cannot form a new cluster, because not every seed is without
- * one. It joins like any other broker once the others admit it, and is no founder. Called by
- * `Formation`.
+ * cluster. The others adopt the record that it has stored. A seed whose directory was wiped cannot
+ * form a new cluster, because not every seed is without one. It joins like any other broker once
+ * the others admit it, and not as one of the first voters. `callers` are brokers of an existing
+ * cluster that dial this one. Called by `Formation`.
  */
 export function nextFormationStep(
   self: FormationStatus,
@@ -68,7 +68,10 @@ export function nextFormationStep(
   return { type: "propose", voters, featureLevel };
 }
 
-/** An even number of voters tolerates no more failures than one fewer. Five is a choice. */
+/**
+ * An even number of voters tolerates no more failures than one fewer. Exactly five seeds are taken
+ * as a request for five voters.
+ */
 function voterCountOf(seedCount: number): number {
   if (seedCount < 3) return 1;
   return seedCount === 5 ? 5 : 3;
@@ -86,7 +89,8 @@ function stepIntoCluster(
     return { type: "refuse", why };
   }
   const voter = record.voters.find(({ brokerId }) => brokerId === self.brokerId);
-  // The first release would vote from any directory that has the record.
+  // The first release would let a wiped directory vote again, so one may join only an upgraded
+  // cluster.
   const isUpgraded = statuses.some(({ clusterLevel = 0 }) => clusterLevel >= LEVEL.replicaChanges);
   if (voter === undefined || voter.directoryId === self.directoryId || isUpgraded) {
     return { type: "adopt", record };

@@ -76,7 +76,8 @@ export class Formation {
   readonly #seedTexts: readonly string[];
   readonly #foreignSeeds = new Set<BrokerId>();
   /**
-   * Brokers of a cluster that dial this one and are no seeds, with the steps that they count for.
+   * Brokers of a cluster that dial this one and are no seeds, each with the number of `#step` calls
+   * until it is forgotten.
    */
   readonly #callers = new Map<BrokerId, number>();
   #record: FormationRecord | undefined;
@@ -136,7 +137,7 @@ export class Formation {
       return undefined;
     }
     const text = `broker ${hello.brokerId} belongs to cluster ${hello.clusterId}, this one to ${own}`;
-    // Until the record is loaded, the former cluster would count as a foreign one.
+    // Until the record is loaded, the cluster from before a recovery would count as a foreign one.
     if (this.#record === undefined) return text;
     if (hello.clusterId === this.#record.formerClusterId) {
       return `${text}, which was recovered without it: start it with an empty data directory`;
@@ -169,7 +170,10 @@ export class Formation {
     return isCurrent && isAlone && hasOtherVoters;
   }
 
-  /** A cluster that has topics goes on: the other one may be looking at the wrong address. */
+  /**
+   * Stops the broker, or only logs if it has clients' topics: the other cluster may be looking at
+   * the wrong address.
+   */
   #reportSecondCluster(text: string): void {
     const { identity, metadata, logger } = this.#options;
     const { brokerId: id } = identity.identity;

@@ -5,10 +5,7 @@ import { DrainedBrokers } from "./drained-brokers.ts";
 
 /** Interval of the reports to other brokers, and of looking for new leaderships. */
 const ROUND_MS = 1_000;
-/**
- * Rounds without a transfer after one that a replica did not take: its leader accepts no records
- * meanwhile.
- */
+/** Rounds to pause after a failed transfer, since a leader accepts no records during an attempt. */
 const PAUSE_ROUNDS = 10;
 
 export interface BrokerDrainOptions {
@@ -31,9 +28,9 @@ export interface BrokerDrainOptions {
 }
 
 /**
- * Keeps this broker without leaderships for some time. Nothing stores until when, so a restart ends
- * it, and a broker that never comes back delays its repair for that time at most. Created by
- * `moveLeaderships`.
+ * Keeps this broker without leaderships for some time. The deadline is not stored, so a restart
+ * ends the drain. If the broker stops and never returns, the drain delays the replacement of its
+ * replicas until the deadline at most. Created by `moveLeaderships`.
  */
 export class BrokerDrain implements Drains {
   readonly #options: BrokerDrainOptions;

@@ -18,8 +18,9 @@ interface Report {
 }
 
 /**
- * The brokers that are drained. Each reports it once a second, and nothing stores it: a broker of
- * an older release ignores the reports. Created by `BrokerDrain`.
+ * The other brokers that are drained: kept without leaderships for maintenance. Each reports it
+ * once a second, and nothing stores it: a broker of an older release ignores the reports. Created
+ * by `BrokerDrain`.
  */
 export class DrainedBrokers {
   readonly #channel: GossipChannel;
@@ -51,7 +52,9 @@ export class DrainedBrokers {
     return Math.max(0, report.endsMs - nowMs);
   }
 
-  /** The same, also for a broker that was stopped while drained and has not started again. */
+  /**
+   * Like `leftMs`, but also for a broker that was stopped while drained and has not started again.
+   */
   maintenanceLeftMs(broker: BrokerId): number {
     const report = this.#reports.get(broker);
     if (report === undefined || report.incarnation !== this.#incarnationOf(broker)) return 0;

@@ -26,9 +26,9 @@ const REST_MS = 5 * 60_000;
  * depend on how many groups a broker leads, so two brokers cannot pass a group to and fro. New
  * topics are placed so that each broker is preferred for its share.
  *
- * Groups that coordinate go last, and only while all of their replicas are settled: their members
- * reconnect after each move, and during a rolling restart that would be at every step. A pure state
- * machine, created by `PreferredLeaders`.
+ * Groups that coordinate consumers go last, and only once all of their brokers are settled (ready
+ * to lead for some time): the consumers reconnect after each move, and during a rolling restart
+ * that would be at every step. A pure state machine, created by `PreferredLeaders`.
  */
 export class LeaderReturns {
   readonly #settleMs: number;
@@ -72,7 +72,7 @@ export class LeaderReturns {
     const readyMs = settledSince(preferred);
     if (readyMs === undefined || !caughtUp.has(preferred)) return false;
     if (nowMs - (this.#led.get(group)?.sinceMs ?? nowMs) < this.#settleMs) return false;
-    // A preferred leader that has been away since then lost the group for a known reason.
+    // A preferred leader is asked once per `REST_MS`, unless it has been away and returned since.
     const askedMs = this.#askedMs.get(group);
     if (askedMs !== undefined && askedMs >= readyMs) return false;
     return (

@@ -19,15 +19,15 @@ interface Watched {
   readonly lossCount: number;
 }
 
-/** After this many settling times without a loss the earlier ones are forgotten. */
+/** A broker's losses are forgotten once it has been ready for this many times `settleMs`. */
 const FORGET_TIMES = 20;
-/** The longest settling time is two to this power of the configured one. */
+/** The wait of `settleMs` is doubled at most this often. */
 const DOUBLINGS_MAX = 5;
 
 /**
- * Brokers that have been ready for long enough to get leaderships back. Each further loss doubles
- * the wait: a broker that crashes under its load again and again would otherwise interrupt its
- * partitions every time. A pure state machine, created by `PreferredLeaders`.
+ * Tracks which brokers are settled: ready for long enough to get leaderships back. Each further
+ * loss doubles the wait: a broker that crashes under its load again and again would otherwise
+ * interrupt its partitions every time. A pure state machine, created by `PreferredLeaders`.
  */
 export class SettledBrokers {
   readonly #settleMs: number;

@@ -23,15 +23,18 @@ export interface OpenController {
   readonly node: ControllerNode;
   /** The Raft group of the replica that runs here now. */
   readonly group: RaftGroup | undefined;
-  /** The replica that is placed here and cannot run: it needs a successor. */
+  /** The replica that the metadata places here and that cannot run. Repair must replace it. */
   readonly damagedReplica: ReplicaIdentity | undefined;
 }
 
 /**
- * Makes this broker's replica of the controller match the metadata: opens one when the broker
- * becomes a voter, and deletes it when its removal has settled. The metadata is durable before a
- * log is created or deleted for it, so a start at any point comes to the same decision. Created by
- * `startBroker`.
+ * Reconciles this broker's replica of the controller (the Raft group that holds the cluster's
+ * metadata) with that metadata. It opens a replica when the broker is to become a voter, and
+ * deletes it once the metadata no longer lists it. A broker without a replica fetches the metadata
+ * from the voters.
+ *
+ * The metadata must be durable here before a log is created or deleted because of it: a restart at
+ * any point then comes to the same decision. Created by `startBroker`.
  */
 export class ControllerGroup implements OpenController {
   readonly node: ControllerNode;
@@ -41,7 +44,7 @@ export class ControllerGroup implements OpenController {
   #damagedReplica: ReplicaIdentity | undefined;
   /** Why the running replica has stopped. */
   #failure: string | undefined;
-  /** Comparisons run one after the other; this is the last requested one. */
+  /** End of the queue of `#reconcile` calls, which run one at a time. */
   #reconciling: Promise<void> = Promise.resolve();
   #isQueued = false;
   #retryTimer: Timer | undefined;
@@ -54,8 +57,8 @@ export class ControllerGroup implements OpenController {
   }
 
   /**
-   * Opens the replica on a voter, and follows later changes. Rejects with STORAGE_DAMAGED when the
-   * only replica of the controller is damaged.
+   * Opens the replica on a voter, and reconciles again after each change of the metadata. Rejects
+   * with STORAGE_DAMAGED when the only replica of the controller is damaged.
    */
   async start(): Promise<void> {
     const { storedMetadata, stops } = this.#parts;
@@ -79,7 +82,10 @@ export class ControllerGroup implements OpenController {
     return this.#damagedReplica;
   }
 
-  /** Closes the replica, which must not continue. The broker ends if it was the only one. */
+  /**
+   * Closes the replica for good. `broker.ts` calls this when the log store or the Raft host reports
+   * that the controller's group has failed here. The failure is fatal if no other broker votes.
+   */
   handleFailure(reason: string): void {
     if (this.#group === undefined || this.#failure !== undefined) return;
     this.#failure = reason;
@@ -87,12 +93,14 @@ export class ControllerGroup implements OpenController {
     this.#wake();
   }
 
+  /** The controller's first voters: from the metadata, or from formation while there is none. */
   get #founders(): readonly ReplicaIdentity[] {
     const founders = foundersOf(this.#parts.storedMetadata.image.controller);
     if (founders.length > 0) return founders;
     return this.#cluster.founders.map((brokerId) => ({ brokerId, replicaEpoch: FOUNDING_EPOCH }));
   }
 
+  /** The controller's log in any state, also when it was too damaged to open. */
   get #storedLog(): ReturnType<LogStore["groups"]>[number] | undefined {
     return this.#parts.storage.logs.groups().find(({ group }) => group === CONTROLLER_GROUP);
   }
@@ -122,6 +130,7 @@ export class ControllerGroup implements OpenController {
   #nextStep(): VoterStep {
     const { brokerId: self, storedMetadata, storage } = this.#parts;
     const { image, isCurrent } = storedMetadata;
+    // The first lookup is cheap but finds only an open log. The second scans all logs on disk.
     const log = storage.logs.group(CONTROLLER_GROUP) ?? this.#storedLog;
     const logEpoch = log?.descriptor.replicaEpoch as ReplicaEpoch | undefined;
     return nextVoterStep({ self, image, isCurrent, isFounder: this.#cluster.isFounder, logEpoch });
@@ -131,6 +140,7 @@ export class ControllerGroup implements OpenController {
     if (this.#isStopped) return;
     const step = this.#nextStep();
     switch (step.type) {
+      // No replica belongs here. "follow" means fetching the metadata, not being a Raft follower.
       case "follow":
         this.#damagedReplica = undefined;
         return this.#close();
@@ -170,6 +180,8 @@ export class ControllerGroup implements OpenController {
     this.#damagedReplica = undefined;
     this.#group = peers.raftHost.addGroup({
       group,
+      // Raft starts from the first voters and learns later members from the log. With today's
+      // voters here, new replicas with empty logs could elect each other.
       replicas: this.#founders.map(replicaNumber),
       self: replicaNumber(self),
       appliedIndex: replica.appliedIndex,
@@ -178,6 +190,7 @@ export class ControllerGroup implements OpenController {
         if (leader !== undefined) leaders.learn(group, leader);
       }),
       priority: isPreferred ? "preferred" : "normal",
+      // Only in a new cluster: later the preferred leader may be behind the others.
       campaignAtOnce: isPreferred && replicaEpoch === FOUNDING_EPOCH && log.lastIndex === 0,
     });
     replica.attach(this.#group);
@@ -195,13 +208,17 @@ export class ControllerGroup implements OpenController {
     await this.#close();
     await storedMetadata.flush();
     await this.node.deleteState();
+    // `setAside` renames the files, and `OldFiles` deletes them later.
     await storage.logs.dropGroup(CONTROLLER_GROUP, { setAside: true });
     this.#failure = undefined;
     if (replicaOn(storedMetadata.image.controller, brokerId) !== undefined) return;
     environment.logger.info({}, "this broker no longer votes on the controller");
   }
 
-  /** Leaves a replica closed for good. The broker follows the other voters. */
+  /**
+   * Leaves a replica closed for good. The broker then fetches the metadata from the other voters.
+   * Throws STORAGE_DAMAGED when there are none.
+   */
   async #giveUp(replica: ReplicaIdentity, reason: string): Promise<void> {
     const { peers, environment } = this.#parts;
     if (this.#damagedReplica?.replicaEpoch === replica.replicaEpoch) return;
@@ -237,6 +254,7 @@ function createNode(parts: BrokerParts, cluster: FormedCluster): ControllerNode 
     logger: environment.logger.child({ part: "controller" }),
     liveness: config.liveness,
     featureLevels: environment.featureLevels,
+    // The directory records the highest feature level in use, so that an older release refuses it.
     levelMark: storage.directory,
     onFatal: (error) => environment.onFatal("the controller's state cannot be trusted", error),
   });

@@ -63,7 +63,7 @@ export async function openUpgrade(
   return upgrade;
 }
 
-/** Warns for as long as the view lives. The first level of a new cluster is no rise. */
+/** Logs each rise of the feature level. The first level of a new cluster is no rise. */
 function warnOfRise(view: ClusterView, logger: Logger): void {
   view.onChange((image, previous) => {
     if (previous.clusterId === undefined || image.featureLevel === previous.featureLevel) return;

@@ -13,7 +13,10 @@ import type { JoinedParts } from "./broker-parts.ts";
 
 type Trouble = BrokerReport["troubles"][number];
 
-/** The report of this broker for the controller, but for its steps. Called by `openRepairs`. */
+/**
+ * The report of this broker for the controller, without the `steps` that `MemberChanges` adds.
+ * Called by `openRepairs`.
+ */
 export function ownReport(
   parts: JoinedParts,
   replicas: ReplicaRegistry,
@@ -47,7 +50,10 @@ export function ownReport(
   };
 }
 
-/** Bytes that new replicas may take. A second reserve stays free, so that producers go on. */
+/**
+ * Bytes that new replicas may take. Producers are refused at the disk's reserve, so copies leave
+ * twice the reserve free.
+ */
 export function roomBytes({ storage, config }: JoinedParts): number {
   const bytes = Math.floor(storage.freeSpace.bytes - 2 * config.storage.diskReserveBytes);
   return bytes > 0 ? Math.min(bytes, Number.MAX_SAFE_INTEGER) : 0;

@@ -202,7 +202,7 @@ export class Peers {
   #checkDirectory(hello: PeerHello): string | undefined {
     const refusal = this.#directories.check(this.#image, hello);
     const { directoryId } = this.#image.brokers.get(hello.brokerId) ?? hello;
-    // A replacement counts its starts from the beginning.
+    // A new directory counts its starts from the beginning, and would look like an outdated copy.
     if (refusal !== undefined || directoryId !== hello.directoryId) return refusal;
     return this.#olderCopies.check(hello);
   }

@@ -13,8 +13,9 @@ import type { PlannedGroup, RecoveryPlan } from "./recovery-plan.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
 
 /**
- * Makes one directory what a plan says. Every step may be repeated until the broker has run. No
- * log is deleted: those that do not go on are set aside.
+ * Makes one directory what a plan says. Every step may be repeated until the broker has run. No log
+ * is deleted: those that the plan does not keep are set aside (renamed). Called by
+ * `recoverCluster`.
  */
 export async function applyRecovery(stopped: StoppedDirectory, plan: RecoveryPlan): Promise<void> {
   const { directory } = stopped;
@@ -39,7 +40,10 @@ export async function applyRecovery(stopped: StoppedDirectory, plan: RecoveryPla
   await directory.changeCluster(clusterId);
 }
 
-/** Other logs of a group that restarts may have entries which its only voter lacks. */
+/**
+ * Sets aside the logs that the plan does not keep. A group that restarts with one voter keeps only
+ * that voter's log: the others may have entries which it lacks.
+ */
 async function setOthersAside(
   { directory, logs }: StoppedDirectory,
   plan: RecoveryPlan,

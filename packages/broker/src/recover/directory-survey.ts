@@ -23,7 +23,10 @@ const contentShape = shape.exact({
   nextOffset: count,
   /** The highest term that the replica has seen. */
   term: count,
-  /** Absent while the founders vote. A joint membership has two halves. */
+  /**
+   * Absent while the group has its first voters. `halves` has one list of voters, or the new and
+   * the old list during Raft's joint consensus.
+   */
   membership: shape.optional(
     shape.exact({ revision: count, halves: shape.list(shape.list(count)) }),
   ),

@@ -6,7 +6,8 @@ const DONE_KEY = "recovery/done";
 
 /**
  * A recovery that has begun to change a directory. The directory no longer is what it was surveyed
- * as, so a repeated command plans from these surveys. The next start of the broker deletes it.
+ * as, so a repeated command plans from these surveys. The next start of the broker deletes the
+ * note.
  */
 export interface RecoveryNote {
   readonly surveys: readonly DirectorySurvey[];

@@ -174,7 +174,8 @@ function brokerRecords(
     const fenced = { type: "broker-registered", ...broker, isFenced: true } as const;
     const survey = surveys.find((each) => each.brokerId === brokerId);
     if (survey !== undefined) {
-      // An id without the number of a start admits an older copy, which is the newest one now.
+      // Peers refuse an outdated copy of a directory by the start number in the registered
+      // incarnation. This copy is all that is left, so it gets an incarnation without a number.
       return [isBehindItself(survey, image) ? { ...fenced, incarnation: directoryId } : fenced];
     }
     const state = brokerStateOf(image, brokerId);

@@ -22,7 +22,7 @@ export interface GroupRemains {
   readonly term: number;
   /** A majority of its voters is left, so the best log has all that was acknowledged. */
   readonly isComplete: boolean;
-  /** It is complete, and its members are the settled replicas of the metadata. */
+  /** It can run as it is: it is complete, and no change of its members is under way or unknown. */
   readonly canContinue: boolean;
   readonly damagedCount: number;
 }
@@ -32,7 +32,10 @@ export function compareLogs(a: LogContent, b: LogContent): number {
   return b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex;
 }
 
-/** Whether the metadata has a start of a directory that this copy of it has not counted. */
+/**
+ * Whether a directory is an outdated copy, such as a restored backup: the metadata has a later
+ * start of it than it has counted.
+ */
 export function isBehindItself(survey: DirectorySurvey, image: MetadataImage): boolean {
   const registered = image.brokers.get(survey.brokerId);
   if (registered?.directoryId !== survey.directoryId) return false;

@@ -21,7 +21,7 @@ const reportShape = shape.object({
   ),
   /** The step of each changing group that it leads. */
   steps: shape.list(shape.object({ group: groupShape, text: shape.text })),
-  /** Its new replicas, until their group has settled. */
+  /** Its new replicas, until the change that adds them is complete. */
   copies: shape.list(
     shape.object({
       group: groupShape,
@@ -34,7 +34,7 @@ const reportShape = shape.object({
   sizes: shape.list(shape.object({ group: groupShape, sizeBytes: count })),
 });
 
-/** What a broker knows of its disk and its replicas. That of a healthy one is a few bytes. */
+/** What a broker knows of its disk and its replicas. A healthy broker's report is a few bytes. */
 export type BrokerReport = Shaped<typeof reportShape>;
 
 /** Peer call by which the controller asks a broker for its report. */

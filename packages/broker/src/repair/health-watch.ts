@@ -35,9 +35,9 @@ const BRAKED =
   "so many are away that it looks like a network fault; `strata cluster repairs --now` goes on";
 
 /**
- * Judges brokers and replicas by the brokers' reports. Its clocks begin with the controller's term:
- * a late repair is cheap, and a repair of everything after a failover is not. Created by
- * `RepairTerm`.
+ * Judges brokers and replicas by the brokers' reports. Outages are timed from the start of this
+ * controller's term. That may delay a repair, which is cheaper than needless repairs after a
+ * failover. Created by `RepairTerm`.
  */
 export class HealthWatch implements ClusterHealth {
   readonly #rules: HealthRules;
@@ -52,6 +52,7 @@ export class HealthWatch implements ClusterHealth {
   readonly #copiedBytes = new Map<GroupNumber, number>();
   #reports: ReadonlyMap<BrokerId, BrokerReport> = new Map();
   #image = emptyImage();
+  /** So many brokers are away that a network fault is likely, so none becomes lost by timeout. */
   #isBraked = false;
   #nowMs = 0;
 
@@ -143,7 +144,10 @@ export class HealthWatch implements ClusterHealth {
     return `${fault}; repaired in ${left}`;
   }
 
-  /** A successor that fails too waits, or a bad disk would be filled with one after the other. */
+  /**
+   * Time until a damaged replica is replaced. If it is itself a recent replacement, it waits up to
+   * a minute: a bad disk would otherwise fill with one damaged copy after another.
+   */
   #damagePauseMs(group: GroupNumber, { replicaEpoch }: ReplicaIdentity): number {
     const last = this.#lastDamage.get(group);
     return last === undefined || replicaEpoch <= last.epoch

@@ -7,7 +7,10 @@ export interface JsonCall<Request, Answer> {
   serve(calls: Calls, answer: (request: Request) => Answer | Promise<Answer>): void;
 }
 
-/** Declares a call. A request of another shape is invalid; such an answer is of another version. */
+/**
+ * Declares a call. A malformed request rejects with INVALID_REQUEST, and a malformed answer with
+ * UNSUPPORTED_VERSION.
+ */
 export function jsonCall<Request, Answer>(
   method: string,
   requestShape: Shape<Request>,

@@ -38,8 +38,8 @@ interface MemberChangesOptions {
 
 /**
  * Takes each group that this broker leads towards its wanted replicas, and reports to the
- * controller when it has them. It remembers nothing that another leader would need. Created by
- * `openRepairs`.
+ * controller once they are its Raft members ("settled"). It remembers nothing that another leader
+ * would need. Created by `openRepairs`.
  */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;

@@ -18,8 +18,9 @@ interface OldFilesOptions {
 }
 
 /**
- * Deletes the files of replicas that were set aside. Those of a group that has not settled stay:
- * a damaged replica may hold the last copy of a record. Created by `openRepairs`.
+ * Deletes the files of replicas that were set aside (renamed when the replica was dropped), after
+ * `keepMs` or when the disk needs room. They stay while their group's replicas are changing: a
+ * damaged replica may hold the last copy of a record. Created by `openRepairs`.
  */
 export class OldFiles {
   readonly #options: OldFilesOptions;
@@ -52,6 +53,7 @@ export class OldFiles {
     const purged = await logs.purgeSetAside(({ group, setAsideMs }) => {
       groups ??= new Map(allGroups(view.image).map((placed) => [placed.group, placed]));
       const placed = groups.get(group);
+      // An unknown group below `nextGroup` was deleted. Any other is newer than this metadata.
       if (placed === undefined) return group < view.image.nextGroup;
       const isOld = wallClock.wallMs() - setAsideMs >= keepMs;
       return placed.set.wanted === undefined && (isOld || this.#options.needsRoom());

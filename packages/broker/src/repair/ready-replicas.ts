@@ -32,7 +32,7 @@ export class ReadyReplicas {
     });
   }
 
-  /** Reports all such replicas of this broker. */
+  /** Reports the replicas of changing groups that run on this broker. */
   report(running: readonly { readonly group: GroupNumber; readonly self: number }[]): void {
     const values = running.map(({ group, self }) => ({ group, value: self }));
     if (values.length > 0) this.#channel.broadcast(TOPIC, encodeGroupValues(values));

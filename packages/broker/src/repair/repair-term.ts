@@ -91,6 +91,7 @@ export class RepairTerm {
     await this.#submitAll(upkeep.map((command) => this.#submit(command)));
     if (this.#health.isCalm && this.#idleImage === view.image) return;
     const changes = this.#plan();
+    // A plan without sizes could overfill a disk. It has set `isBusy`, so the repeat gets them.
     if (withSizes) await this.#submitAll(changes.map((change) => this.#begin(change)));
     else if (changes.length > 0) await this.round();
   }

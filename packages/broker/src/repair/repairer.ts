@@ -11,7 +11,7 @@ interface RepairerOptions extends RepairTermOptions {
 }
 
 const ROUND_MS = 1_000;
-/** A change that settles frees a slot, so the next round comes early. */
+/** Delay after a change of the metadata during repairs: a finished move lets another begin. */
 const EARLY_ROUND_MS = 100;
 /** Planning takes at most this share of the controller's time, however large the cluster is. */
 const PLANNING_SHARE = 0.05;
@@ -27,7 +27,7 @@ export class Repairer {
   #current: { readonly term: number; readonly repairs: RepairTerm } | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #queuedCount = 0;
-  /** A description that has not begun, which later callers share. */
+  /** A queued "describe" request, whose answer later callers share until it starts. */
   #nextDescription: Promise<RepairsView> | undefined;
   #timer: Timer | undefined;
   #isEarly = false;

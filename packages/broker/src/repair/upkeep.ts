@@ -39,7 +39,8 @@ function brokerCommand(
     allGroups(image).every(({ set }) => replicaOn(set, brokerId) === undefined);
   if (isEmptied) return { type: "remove-broker", brokerId };
   if (report === undefined) return undefined;
-  // The mark goes only with room to spare, so a disk at its reserve does not fill the log.
+  // The mark is cleared only with room to spare. A disk that hovers at its reserve would otherwise
+  // flood the controller's log with changes.
   const shouldBeFull = report.isFull || (isFull && report.roomBytes === 0);
   return shouldBeFull === isFull
     ? undefined

@@ -43,12 +43,12 @@ export function wantedReplicas(
   return wanted;
 }
 
-/** Whether a replica is among the settled ones of its partition. */
+/** Whether a replica is settled: it was created with its partition, or has finished joining. */
 export function isSettledReplica({ partition, self }: WantedReplica): boolean {
   return hasReplica(partition.replicas, self);
 }
 
-/** Whether a replica is wanted and not settled yet. */
+/** Whether a replica is being added by a change that is still under way. */
 export function isJoining({ partition, self }: WantedReplica): boolean {
   return hasReplica(joiningReplicas(partition), self);
 }
@@ -71,8 +71,8 @@ export function descriptorOf({ topic, partition, self }: WantedReplica): GroupDe
 }
 
 /**
- * Whether a stored replica has moved away or got a successor, so that its files can go. Metadata
- * that is behind does not have newer epochs, and their replicas must stay.
+ * Whether a stored replica has moved away or was replaced by one of a later epoch, so that its
+ * files can go. Metadata that is behind does not have newer epochs, and their replicas must stay.
  */
 export function isObsoleteReplica(
   image: MetadataImage,

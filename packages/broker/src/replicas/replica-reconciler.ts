@@ -32,10 +32,10 @@ type Wanted = ReadonlyMap<GroupNumber, WantedReplica>;
 const PARALLEL_MAX = 8;
 
 /**
- * Makes the replicas on this broker match an image of the metadata. It compares the two instead of
- * following events, so it works from any state. After a comparison that left nothing open the next
- * one covers only changed topics; otherwise the cost of each new topic would grow with the number
- * of topics. Created by `ReplicaRegistry`.
+ * Makes the replicas on this broker match an image of the metadata. It reconciles states instead of
+ * handling events, so it works from any state. After a `reconcile` that left no work undone, the
+ * next call covers only changed topics; otherwise the cost of each new topic would grow with the
+ * number of topics. Created by `ReplicaRegistry`.
  */
 export class ReplicaReconciler {
   readonly running = new Map<GroupNumber, RunningReplica>();
@@ -45,19 +45,20 @@ export class ReplicaReconciler {
   /** Replicas that the last attempt could not open. */
   readonly unopened = new Map<GroupNumber, WantedReplica>();
   readonly #options: ReconcilerOptions;
-  /** Topics of the last comparison, if that left nothing open. */
+  /** The topics as of the last `reconcile`, if that left no work undone. */
   #matchedTopics: MetadataImage["topics"] | undefined;
 
-  /** `onCopied` asks for another comparison. */
+  /** `onCopied` asks for another call of `reconcile`. */
   constructor(options: ReconcilerOptions, onCopied: () => void) {
     this.#options = options;
     this.copies = new IncomingCopies({ ...options, onDone: onCopied });
   }
 
   /**
-   * Compares once; one call at a time. Logs are created only from a current image: in an older one
-   * a replica without files may have been deleted, and with an empty log it would vote again.
-   * Resolves with the number of replicas that could not be opened or removed.
+   * One call at a time. Logs are created only from a current image, which has everything that was
+   * committed before this broker started: in an older one a replica without files may have been
+   * deleted, and with an empty log it would vote again. Resolves with the number of replicas that
+   * could not be opened or removed.
    */
   async reconcile(image: MetadataImage, isCurrent: boolean): Promise<number> {
     const { broker, logs } = this.#options;
@@ -82,6 +83,7 @@ export class ReplicaReconciler {
     if (this.#matchedTopics === undefined) return undefined;
     const changed: TopicImage[] = [];
     for (const [, topic] of image.topics.changesSince(this.#matchedTopics)) {
+      // The topic was deleted, or one of its partitions has had a change of replicas.
       if (topic?.partitions.every(({ revision }) => revision === undefined) !== true)
         return undefined;
       changed.push(topic);
@@ -89,7 +91,7 @@ export class ReplicaReconciler {
     return changed;
   }
 
-  /** Removes first, since a successor takes the place of an obsolete replica. */
+  /** Reconciles all topics. Removes first: a new replica may replace an old one of its group. */
   async #compareAll(image: MetadataImage, isCurrent: boolean): Promise<number> {
     const { broker, logs, copier } = this.#options;
     const wanted = wantedReplicas(image, broker);
@@ -109,7 +111,8 @@ export class ReplicaReconciler {
       if (epochs.has(group) && !this.copies.all.has(group)) {
         return epochs.get(group) === replica.self.replicaEpoch;
       }
-      // A superseded replica without a log has never been a member, and is not needed.
+      // A joining replica opens after its copy, a settled one (a full member) at once. Any other is
+      // left from an abandoned change: without a log it never was a member, and is not needed.
       return (
         isCurrent && (isJoining(replica) ? this.copies.ensure(replica) : isSettledReplica(replica))
       );
@@ -117,7 +120,7 @@ export class ReplicaReconciler {
     return failures + (await this.#runAll(this.#openings(wanted, mayOpen)));
   }
 
-  /** Deletes the replicas of deleted topics, and sets obsolete ones aside. */
+  /** Deletes the replicas of deleted topics, and sets aside those that moved or were replaced. */
   async #removeUnwanted(image: MetadataImage, wanted: Wanted): Promise<number> {
     const { logs, leaders, logger } = this.#options;
     const placed = placedGroups(image);
@@ -197,8 +200,9 @@ export class ReplicaReconciler {
   }
 
   /**
-   * The log goes before the state beside it: after a crash older metadata may open the log once
-   * more, and a log that was trimmed is of no use without that state.
+   * Closes a replica and renames its files, which `OldFiles` deletes later. The log must go before
+   * the state that is stored outside it: after a crash older metadata may open the log once more,
+   * and a log that was trimmed is of no use without that state.
    */
   async #setAside(descriptor: GroupDescriptor): Promise<void> {
     const { logs, logger } = this.#options;

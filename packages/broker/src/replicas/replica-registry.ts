@@ -41,8 +41,8 @@ const RETRY_MS = 1_000;
 const MAINTENANCE_MS = 1_000;
 
 /**
- * The replicas on this broker. It has them compared with the metadata after each change and each
- * failure, one comparison at a time. Created by `hostReplicas`.
+ * The replicas on this broker. It runs `ReplicaReconciler` after each change of the metadata and
+ * after a failed attempt, one run at a time. Created by `hostReplicas`.
  */
 export class ReplicaRegistry implements ReplicaLookup, Startable {
   readonly name = "replicas";
@@ -66,7 +66,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     this.#damaged = this.#reconciler.damaged;
   }
 
-  /** Opens the replicas of the current metadata. Later changes are followed automatically. */
+  /** Opens the replicas of the current metadata, and reconciles again after each change. */
   async start(): Promise<void> {
     const { logs, logger, metadata, host, broker } = this.#options;
     this.#state = "running";
@@ -153,7 +153,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     return [...this.#reconciler.unopened.values(), ...failing.map(({ replica }) => replica)];
   }
 
-  /** Whether every settled replica that the metadata places here runs or is damaged. */
+  /** Whether every replica placed here runs or is damaged, except those that are still joining. */
   get isComplete(): boolean {
     const { metadata, broker } = this.#options;
     if (this.#hasOtherDirectory) return false;
@@ -211,11 +211,11 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
       this.#retryTimer = this.#options.timers.after(RETRY_MS, () => this.#wake());
     }
     // Cleared in the same step as the last check of `#isStale`: a change in between would see a
-    // running comparison and not start another.
+    // running reconciliation and not start another.
     this.#reconciling = undefined;
   }
 
-  /** Compares once. Resolves with the number of replicas that could not be opened or closed. */
+  /** Reconciles once. Resolves with the number of replicas that could not be opened or closed. */
   async #reconcile(): Promise<number> {
     const { metadata, broker, directoryId, incarnation, logger } = this.#options;
     if (this.#closing.size > 0) await Promise.allSettled(this.#closing);

@@ -31,7 +31,8 @@ export async function startReplica(
   const isPreferred = partition.replicas[0]?.brokerId === self.brokerId;
   const group = host.addGroup({
     group: partition.group,
-    // With today's replicas as their voters, empty ones could elect each other.
+    // Raft starts from the founders (the first voters) and learns later members from the log. With
+    // today's voters here, new replicas with empty logs could elect each other.
     replicas: foundersOf(partition).map(replicaNumber),
     self: replicaNumber(self),
     appliedIndex: replica.appliedIndex,

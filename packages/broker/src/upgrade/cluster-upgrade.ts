@@ -36,8 +36,9 @@ export interface BrokerUpgradeOptions {
 }
 
 /**
- * The rise of the cluster's feature level, as any broker can show and direct it. What must outlast
- * a controller is in the notes of its voters. Created by `openUpgrade`.
+ * Shows, holds or finishes the rise of the cluster's feature level, from any broker. An operator's
+ * hold and the start of the waiting time must outlast a controller, so each voter stores them in a
+ * note of its own (`UpgradeNote`). Created by `openUpgrade`.
  */
 export class BrokerUpgrade implements ClusterUpgrade {
   readonly #options: BrokerUpgradeOptions;

@@ -16,13 +16,14 @@ export interface FeatureLevelRaiserOptions {
 const CHECK_MS = 1_000;
 const RAISE_TIMEOUT_MS = 5_000;
 
-/** Checks of the controller from one exchange of notes to the next, until the day is over. */
+/** While the waiting time runs, the controller asks the voters only at every this many checks. */
 const EXCHANGE_CHECKS = 10;
 
 /**
- * Keeps a voter's note up to date. While this broker is the controller, exchanges the voters' notes,
- * and raises the feature level once the day is over for a majority of them and no operator holds
- * it. Created by `openUpgrade`.
+ * Raises the feature level a day after every broker supports the next one. Each voter stores a note
+ * of when that day began, which this class keeps up to date. On the controller it also collects the
+ * notes, and raises the level once the day is over for a majority and no operator holds it. Created
+ * by `openUpgrade`.
  */
 export class FeatureLevelRaiser {
   readonly #options: FeatureLevelRaiserOptions;

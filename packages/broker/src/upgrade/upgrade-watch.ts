@@ -14,9 +14,10 @@ export interface UpgradeWatchOptions {
 }
 
 /**
- * Notes on a controller voter since when every broker supports the next level. Each voter does so
- * by itself, so that the day survives any change of the controller, and one voter that was away
- * does not shorten it. Created by `openUpgrade`.
+ * Notes on a controller voter since when every broker supports the next level. The level rises a
+ * day later (`WAY_BACK_MS`). Each voter keeps the time by itself, so that the day survives any
+ * change of the controller, and one voter that was away does not shorten it. Created by
+ * `openUpgrade`.
  */
 export class UpgradeWatch {
   readonly #options: UpgradeWatchOptions;

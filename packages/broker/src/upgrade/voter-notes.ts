@@ -12,7 +12,11 @@ import { buildShape, type KnownBuilds } from "./known-builds.ts";
 import { type Hold, holdShape, type UpgradeNote } from "./upgrade-note.ts";
 import type { UpgradeWatch } from "./upgrade-watch.ts";
 
-/** Peer call that exchanges the notes of the upgrade. The first release does not answer it. */
+/**
+ * Peer call that exchanges the voters' notes: how long each still waits before the feature level
+ * may rise, and an operator's latest decision to hold or release the rise. The first release does
+ * not answer it.
+ */
 const UPGRADE_NOTE = "upgrade.note";
 const TIMEOUT_MS = 1_000;
 
@@ -35,8 +39,8 @@ export interface VoterNotes {
   readonly hold: Hold | undefined;
   readonly answeredCount: number;
   /**
-   * Voters that did not answer, or do not wait for the next level yet. Empty once a majority does:
-   * one of it knows what any other majority has decided or seen.
+   * Voters that did not answer, or do not wait for the next level yet. Empty once a majority waits:
+   * it overlaps every other majority, so it knows what any of them has decided or seen.
    */
   readonly silent: readonly BrokerId[];
 }
