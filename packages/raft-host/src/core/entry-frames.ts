@@ -61,7 +61,7 @@ export interface SnapshotContent {
   readonly bytes: Uint8Array;
   /** Offset that the first record above the snapshot takes. */
   readonly nextOffset: number;
-  /** Contains every change up to the snapshot's index, and possibly later ones. */
+  /** Reflects every membership change up to the snapshot's index, and possibly later changes. */
   readonly membership: Membership;
 }
 

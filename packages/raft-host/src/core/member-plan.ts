@@ -12,7 +12,7 @@ import type { Membership, MemberStep, WantedMembers } from "../ports/membership.
 export interface MemberProgress {
   /** Highest index that is durable there. */
   readonly match: number;
-  /** It runs, can be reached and has answered lately. */
+  /** The member runs, can be reached and has answered lately. */
   readonly isLive: boolean;
 }
 
@@ -23,18 +23,20 @@ export interface LeaderView {
   /** The log may have a configuration entry that is not applied. */
   readonly isApplying: boolean;
   /**
-   * A committed entry follows the last change of the voters and was proposed after it took effect.
-   * A replica stores that entry with a commit index that covers the change. So a majority of the
-   * voters knows after any crash that the former voters are not needed.
+   * Whether a further entry was proposed and committed after the last change of the voters took
+   * effect. A replica stores that entry with a commit index that covers the change. So a majority
+   * of the voters knows after any crash that the former voters are not needed.
    */
   readonly areVotersConfirmed: boolean;
   readonly lastIndex: number;
-  /** The commit index of at most an election timeout ago. */
+  /**
+   * The commit index as it was up to one election timeout ago. Replicas in sync have reached it.
+   */
   readonly recentCommitIndex: number;
   readonly progressOf: (member: ReplicaId) => MemberProgress;
 }
 
-/** A step with its effect, if it has one. */
+/** The step to report, and the proposal or leadership transfer that the caller must carry out. */
 export interface MemberPlan {
   readonly step: MemberStep;
   readonly propose?: ConfChange;
@@ -42,9 +44,13 @@ export interface MemberPlan {
 }
 
 /**
- * The leader's next step: learners join, catch up, and replace the unwanted voters in one joint
- * change; those leave last. It depends on no earlier step, so any leader continues any change.
- * Called by `MemberSteps`.
+ * Plans the leader's next step of a membership change. New replicas join as learners and catch up.
+ * One joint-consensus change promotes them and demotes the unwanted voters to learners, which are
+ * removed last. The step is "settled" when the change is complete.
+ *
+ * A revision numbers the controller's decisions about the wanted replicas, and each configuration
+ * entry carries one. The plan keeps no state, so a new leader continues any change. Called by
+ * `MemberSteps`.
  */
 export function planMemberStep(view: LeaderView, wanted: WantedMembers): MemberPlan {
   const { confState, revision } = view.membership;
@@ -54,7 +60,10 @@ export function planMemberStep(view: LeaderView, wanted: WantedMembers): MemberP
   return addLearner(view, wanted) ?? changeVoters(view, wanted) ?? finish(view, wanted);
 }
 
-/** A joint membership ends with its incoming voters, also when others are wanted by now. */
+/**
+ * Leaves joint consensus with the incoming voters, even if other replicas are wanted by now. A
+ * leader that is not an incoming voter transfers its leadership first.
+ */
 function leaveJoint(view: LeaderView, wanted: WantedMembers): MemberPlan {
   const { voters } = view.membership.confState;
   if (voters.includes(view.self)) {
@@ -79,7 +88,7 @@ function changeVoters(view: LeaderView, wanted: WantedMembers): MemberPlan | und
   const promoted = wanted.replicas.filter((id) => !confState.voters.includes(id));
   const demoted = confState.voters.filter((id) => !wanted.replicas.includes(id));
   if (promoted.length === 0 && demoted.length === 0) return undefined;
-  // In an idle group a dead replica lacks nothing. A new entry shows who is in sync now.
+  // In an idle group even a dead replica has the whole log. A new entry shows which are in sync.
   if (revision < wanted.revision) return restate(view);
   const replica = promoted.find((id) => !isInSync(view, id));
   if (replica !== undefined) {
@@ -102,14 +111,15 @@ function finish(view: LeaderView, wanted: WantedMembers): MemberPlan {
   return isFinal ? { step: { type: "settled" } } : restate(view);
 }
 
-/** An entry that changes no member and carries the wanted revision. */
+/** Proposes a no-op configuration entry, which records the wanted revision in the log. */
 function restate({ self }: LeaderView): MemberPlan {
   return { step: { type: "applying" }, propose: one("update", self) };
 }
 
 /**
- * Lag is measured in time. A share of the log would be gigabytes of a long one, and under steady
- * load no follower is ever at the end.
+ * A member is in sync when it has what was committed an election timeout ago, and the last
+ * configuration entry. A limit as a percentage would allow gigabytes of lag in a long log. A limit
+ * of zero would never be met under steady load.
  */
 function isInSync(view: LeaderView, member: ReplicaId): boolean {
   const { match, isLive } = view.progressOf(member);

@@ -1,7 +1,9 @@
 /**
- * A membership in a snapshot and in the context of a configuration entry: voters, learners,
- * outgoing voters and next learners, each as a count and the replicas, then one byte of flags.
- * Index and revision follow unless the members are the founders. All numbers are varints.
+ * Encodes a group's membership, as it appears in a snapshot and in the context of a configuration
+ * entry: voters, learners, outgoing voters and next learners, each as a count and the replicas,
+ * then one byte of flags. If the members have ever changed, two numbers follow: the index of the
+ * configuration entry, and the revision (the number of the controller's decision that caused the
+ * entry). All numbers are varints.
  */
 import type { ConfChangeEntry } from "raft-ts";
 import type { Membership } from "../ports/membership.ts";

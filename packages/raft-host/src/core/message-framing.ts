@@ -19,7 +19,7 @@ export const PING_KIND = 0;
 const LENGTH_BYTES = 4;
 /** Size of the buffer for small messages and the beginnings of large ones. It is reused. */
 const SCRATCH_BYTES = 64 * 1024;
-/** Above any usual batch. */
+/** Default of `claimBytesMax`. It exceeds any usual batch, so most messages need one allocation. */
 const CLAIM_BYTES_MAX = 1024 * 1024 + SCRATCH_BYTES;
 
 /** Receives one whole message. The assembler never touches the payload again. */
@@ -39,7 +39,7 @@ export type Allocate = (sizeBytes: number) => Uint8Array;
  * Created by `IncomingConnection`.
  */
 export class MessageAssembler {
-  /** Memory for a message before as many bytes of it have arrived. */
+  /** Most bytes that are allocated for a message on the strength of its length field alone. */
   claimBytesMax = CLAIM_BYTES_MAX;
   readonly #bytesMax: number;
   readonly #sink: MessageSink;
@@ -103,8 +103,8 @@ export class MessageAssembler {
   }
 
   /**
-   * Emits the complete messages of the scratch buffer. A last one that does not fit gets its own
-   * memory.
+   * Emits the complete messages of the scratch buffer. An incomplete message that is larger than
+   * the buffer gets its own memory.
    */
   #fillScratch(count: number): void {
     const scratch = this.#scratch;

@@ -56,7 +56,7 @@ export class Applier {
         frames.push(frame);
       }
       if (entry.type !== "conf-change") continue;
-      // After a restart, a snapshot or a copy, the membership may be newer than the entry.
+      // After a restart, a snapshot or a log copy, the membership may be newer than the entry.
       if (entry.index <= members.current.index) continue;
       // A new member may need a snapshot at once: the listener must have all frames up to here.
       tell();

@@ -120,7 +120,10 @@ export class GroupStorage {
   }
 }
 
-/** The founders are never stored, so that a release without membership changes reads the log. */
+/**
+ * The membership of a snapshot; undefined while the group has its initial members. Those are never
+ * stored, so that a release without membership changes can still read the log.
+ */
 function changedMembership({ data }: Snapshot): Membership | undefined {
   const { membership } = snapshotData(data);
   return membership.index === 0 ? undefined : membership;

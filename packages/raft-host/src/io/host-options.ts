@@ -117,8 +117,9 @@ export interface GroupHost {
   onCandidateRefused(group: HostedGroup): void;
   /** Hands a write that no message depends on to the storage. */
   store(group: HostedGroup, write: GroupWrite): void;
-  /** A change took the vote of the leader that this replica follows. */
+  /** After a membership change, the leader that this replica follows is no longer a voter. */
   onLeaderDemoted(group: HostedGroup): void;
+  /** Whether the replica's host cannot be reached. */
   isAbsent(replica: number): boolean;
   /** This replica hibernates under its leader. */
   follow(group: HostedGroup): void;

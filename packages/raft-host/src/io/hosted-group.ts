@@ -319,7 +319,7 @@ export class HostedGroup implements RaftGroup {
     this.#reads.rejectAll();
   }
 
-  /** Nothing waits for the write: until it is durable, a restart applies the entry again. */
+  /** Nothing awaits the membership's write: if a crash loses it, the restart replays the entry. */
   #applyMembership(membership: Membership): void {
     const { node, members } = this;
     const { host, electionTicks } = this.#options;

@@ -97,9 +97,10 @@ export class Inbox {
 }
 
 /**
- * A replica that missed its removal campaigns until its broker deletes it. It must neither wake the
- * group nor delay its elections. A candidate that is no voter here may also be ahead of this
- * replica, so it is ignored only when it lacks a committed entry.
+ * Whether a pre-vote request comes from a removed voter. A replica that missed its removal
+ * campaigns until its broker deletes it. It must neither wake the group nor delay its elections. An
+ * unknown candidate may also be a new voter whose promotion is not applied here yet, so it is
+ * ignored only when it lacks a committed entry.
  */
 function isOfFormerVoter({ members, node, view }: HostedGroup, request: VoteRequest): boolean {
   if (members.isVoter(request.from)) return false;

@@ -13,7 +13,7 @@ export interface LeadershipOptions {
 }
 
 /**
- * The time in which a replica may assign offsets. It begins once the entries of the turn in which
+ * The period in which a leader may assign offsets. It begins once the entries of the turn in which
  * the replica won are written, since the end of the log is known then. It ends when the core's role
  * or term changes. Created by `HostedGroup`.
  */

@@ -67,7 +67,7 @@ export class PeerHub {
     this.gossip = new Gossip(options.link, () => this.#up.keys());
   }
 
-  /** Sets the receiver of Raft messages. They are dropped before. */
+  /** Sets the receiver of Raft messages. Messages that arrive before this call are dropped. */
   attach(raft: RaftEndpoint): void {
     this.#raft = raft;
   }

@@ -318,7 +318,7 @@ export class RaftHost {
     if (isCommitTick) this.#turns.writeStates(commits);
   }
 
-  /** Another member on this broker is an earlier epoch of the replica here, and dead for good. */
+  /** False for this broker: a second member here can only be a replaced replica, which is dead. */
   #reaches(broker: BrokerId): boolean {
     return broker !== this.#options.brokerId && this.#options.peers.isUp(broker);
   }

@@ -11,7 +11,7 @@ export interface SnapshotSource {
   readonly log: LogStorage;
   readonly listener: GroupListener;
   readonly delivery: Delivery;
-  /** The membership in force. */
+  /** The newest membership that this replica has applied. */
   readonly membership: Membership;
   /** Fetches a frame that is not in memory. */
   readonly fetch: (index: number) => void;
@@ -39,7 +39,7 @@ export function createSnapshot(source: SnapshotSource): Snapshot | "pending" {
 
 /**
  * A membership with all changes up to `index`; undefined while it is being fetched. After a crash
- * the listener's state may be ahead of the membership in force.
+ * the listener's state may be ahead of the applied membership.
  */
 function membershipThrough(source: SnapshotSource, index: number): Membership | undefined {
   const configIndex = source.view.configIndexes.findLast((each) => each <= index) ?? 0;

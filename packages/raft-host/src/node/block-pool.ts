@@ -1,6 +1,6 @@
 import type { CopyMemory } from "../ports/peer-link.ts";
 
-/** The largest piece of a copy and the headers of its message. */
+/** Fits the largest message of a log copy: 4 MiB of a segment, and the headers. */
 export const BLOCK_BYTES = 4 * 1024 * 1024 + 64;
 /** Smaller messages would waste a block. */
 const POOLED_BYTES_MIN = 16 * 1024;
@@ -12,9 +12,9 @@ export function allocate(sizeBytes: number): Uint8Array {
 }
 
 /**
- * Reuses the memory of the copy lanes. V8 collects the whole heap for every 64 MiB of new buffers,
- * and producers wait meanwhile. A block that is never given back is garbage-collected. Created by
- * `TcpPeerLink`.
+ * Reuses the message buffers of the copy lanes: the connections that carry segments to new
+ * replicas. V8 collects the whole heap for every 64 MiB of new buffers, and producers wait
+ * meanwhile. A block that is never given back is garbage-collected. Created by `TcpPeerLink`.
  */
 export class BlockPool implements CopyMemory {
   readonly #free: ArrayBufferLike[] = [];

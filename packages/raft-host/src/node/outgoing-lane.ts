@@ -30,7 +30,7 @@ export interface OutgoingLaneOptions {
   readonly address: PeerAddress;
   readonly hello: PeerHello;
   readonly limits: TcpLimits;
-  /** Gets its parts back once the kernel has them. */
+  /** The pool to which message buffers return once the kernel has taken their bytes. */
   readonly memory: CopyMemory | undefined;
   readonly timers: Timers;
   readonly logger: Logger;

@@ -44,8 +44,8 @@ export interface OutgoingPeerOptions {
  * is dead.
  *
  * The peer is up while the control and the bulk lane are open to the same incarnation. When one
- * closes, all are closed. The copy lane is dialled by its first message and closes alone.
- * Created by `TcpPeerLink`.
+ * closes, all are closed. The copy lane, which carries segments to new replicas, is dialled for its
+ * first message. Its closing leaves the peer up. Created by `TcpPeerLink`.
  */
 export class OutgoingPeer {
   readonly address: PeerAddress;

@@ -4,17 +4,18 @@ import type { ConfState, ReplicaId } from "raft-ts";
 export interface Membership {
   readonly confState: ConfState;
   /**
-   * Index of the entry that made it; 0 for the founders. It may lie above the end of a replica's
-   * log, since a snapshot or a copy brings the sender's newest membership.
+   * Index of the configuration entry that resulted in these members; 0 for the group's initial
+   * members. It may lie above the end of a replica's log, since a snapshot or a log copy brings the
+   * sender's newest membership.
    */
   readonly index: number;
-  /** Revision of the wanted replicas that this entry led towards; 0 for the founders. */
+  /** The `WantedMembers.revision` for which that entry was proposed; 0 for the initial members. */
   readonly revision: number;
 }
 
 /** The replicas that a group should consist of. */
 export interface WantedMembers {
-  /** Positive, and higher for each later decision about the group. */
+  /** Numbers the controller's decisions about the group's replicas: positive and increasing. */
   readonly revision: number;
   /** At least one. The first is the preferred leader. */
   readonly replicas: readonly ReplicaId[];
@@ -22,12 +23,12 @@ export interface WantedMembers {
   readonly isReady: (replica: ReplicaId) => boolean;
 }
 
-/** What a leader did, or waits for, on the way to the wanted replicas. */
+/** The result of `RaftGroup.stepTowards`: what the leader did, or what it waits for. */
 export type MemberStep =
   | { readonly type: "not-leader" }
   /** The log has a higher revision: the caller's metadata is stale. */
   | { readonly type: "outdated" }
-  /** An entry is not applied yet, or a transfer of the leadership delays the next one. */
+  /** An entry is not applied yet, or a transfer of the leadership delays the next entry. */
   | { readonly type: "applying" }
   | { readonly type: "awaiting-replica"; readonly replica: ReplicaId }
   | { readonly type: "adding" }
@@ -38,5 +39,5 @@ export type MemberStep =
   | { readonly type: "handing-over" }
   | { readonly type: "leaving-joint" }
   | { readonly type: "removing" }
-  /** The wanted replicas are the members and need no other replica again, also after a crash. */
+  /** The change is complete and survives any crash: the removed replicas may be deleted. */
   | { readonly type: "settled" };

@@ -41,7 +41,10 @@ export interface PeerHello {
   readonly clusterId: string | undefined;
   readonly brokerId: BrokerId;
   readonly directoryId: string;
-  /** The first replica epoch of a directory that has replaced another; absent for all others. */
+  /**
+   * Present when this data directory has replaced a lost one under the same broker id. The broker's
+   * replicas with a lower replica epoch were in an earlier directory.
+   */
   readonly firstEpoch?: number | undefined;
   /** A UUID drawn at each start of the process. */
   readonly incarnation: string;
@@ -92,7 +95,7 @@ export interface PeerAddress {
 
 /** Reusable memory for the messages of the copy lane. */
 export interface CopyMemory {
-  /** Memory with any content, for one part of one message. The link takes it back once it is sent. */
+  /** Uninitialised memory for one part of one message. The link takes it back once it is sent. */
   take(sizeBytes: number): Uint8Array;
   /** Returns the memory of a received message by any view of it. No view may be used afterwards. */
   giveBack(view: Uint8Array): void;

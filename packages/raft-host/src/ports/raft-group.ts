@@ -66,8 +66,8 @@ export interface GroupListener {
 export interface AddGroupOptions {
   readonly group: GroupNumber;
   /**
-   * The founders: the voters at index 0, the preferred one first. A replica that joins later is not
-   * among them. A membership that is stored with the log overrides them.
+   * The voters that the group was created with, the preferred leader first. A replica that joins
+   * later is not among them. A membership that is stored with the log overrides them.
    */
   readonly replicas: readonly ReplicaId[];
   readonly self: ReplicaId;
@@ -146,7 +146,7 @@ export interface Replication {
   /**
    * Asks a quorum whether this replica still leads. Resolves with an index once everything up to it
    * is applied here; rejects with NOT_LEADER. A caller needs its own timeout: a leader that is cut
-   * off from the quorum learns of its successor only later.
+   * off from the quorum learns of the new leader only later.
    */
   confirmLeadership(): Promise<number>;
 }
@@ -156,11 +156,12 @@ export interface RaftGroup extends Replication {
   readonly group: GroupNumber;
   readonly commitIndex: number;
   readonly lastIndex: number;
-  /** The membership in force at this replica. */
+  /** The newest membership that this replica has applied. */
   readonly membership: Membership;
   /**
    * Takes at most one safe step towards the wanted replicas. Call it on the leader several times
-   * per election timeout until it returns "settled"; the group does not hibernate meanwhile.
+   * per election timeout until it returns "settled": the change is complete. The group does not
+   * hibernate meanwhile.
    */
   stepTowards(wanted: WantedMembers): MemberStep;
   /**

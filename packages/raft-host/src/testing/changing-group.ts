@@ -28,7 +28,7 @@ export class ChangingGroup extends HostCluster {
     this.#entry = options.entry ?? { kind: "data", payload: Uint8Array.of(65), span: 1 };
   }
 
-  /** The first founder leads, and twenty records are committed. */
+  /** The first of the initial voters leads, and twenty records are committed. */
   static async found(
     founders: readonly number[],
     options: ChangingGroupOptions = {},

@@ -14,8 +14,8 @@ const PLACE_SHARE = 1 / 6;
 /**
  * Draws what a replica adds to its election timeout: `bound` is the timeout in ticks, and the
  * result is below it. The replicas campaign one after the other in their configured order. So a
- * silent leader has a successor soon after the timeout, and no two candidates split the votes. If
- * the first replica cannot win, the next one follows in its own slot.
+ * silent leader is replaced soon after the timeout, and no two candidates split the votes. If the
+ * first replica cannot win, the next one follows in its own slot.
  *
  * All replicas wait a little longer than the timeout. Their clocks tick at different moments, and a
  * replica that still trusts the leader does not answer a vote request.

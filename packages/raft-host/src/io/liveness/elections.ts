@@ -26,8 +26,9 @@ interface EarlyRequest {
 }
 
 /**
- * Failover by evidence: the jitter of the first live replica, and the extra delay of each next one.
- * All groups of one dead leader campaign together, so that their votes share a sync.
+ * Campaign delays when the leader is known to be dead: the jitter of the first live voter, and the
+ * extra delay of each further voter. All groups of one dead leader campaign together, so that their
+ * votes share a sync.
  */
 const EVIDENCE_JITTER_MS = 10;
 const EVIDENCE_RANK_MS = 150;
@@ -115,7 +116,7 @@ export class Elections {
     }
   }
 
-  /** A replica stopped or lost its vote. If it led, the group needs a new leader. */
+  /** A replica stopped or is no longer a voter. If it led, the group needs a new leader. */
   handleStopped(hosted: HostedGroup, replica: number): void {
     if (hosted.node.leader !== replica) return;
     hosted.node.forgetLeader();

@@ -8,7 +8,7 @@ export interface GroupHibernationOptions {
   readonly node: RaftNode;
   readonly storage: GroupStorage;
   readonly members: GroupMembers;
-  /** Whether this leader is on the way to other members. */
+  /** Whether this leader is carrying out a membership change. */
   readonly isChanging: () => boolean;
   /** Whether the replica's host cannot be reached. */
   readonly isAbsent: (replica: number) => boolean;
@@ -84,8 +84,8 @@ export class GroupHibernation {
 
   /**
    * Whether a follower's agreement is a repetition. A distant follower still answers heartbeats
-   * that left before the leader hibernated. Each would wake the leader, which would send more of
-   * them.
+   * that left before the leader hibernated. Each such response would wake the leader, which would
+   * send more heartbeats.
    */
   isRepeatedAgreement({ type, term, from }: WireMessage["message"]): boolean {
     if (!this.isHibernating || type !== "heartbeat-response") return false;

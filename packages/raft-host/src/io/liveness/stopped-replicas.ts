@@ -29,7 +29,9 @@ export class StoppedReplicas {
 
   /**
    * Answers a message for a replica that does not run here. `hosted` is this host's replica of the
-   * group. Its earlier epochs, which have lower numbers, stopped for good. A later one may come.
+   * group. A lower replica number belongs to a replica that it replaced, so the sender gets a
+   * `stopped` notice. A higher number gets no answer, because that replica may still be opened
+   * here.
    */
   answer({ group, message }: WireMessage, hosted: number | undefined): void {
     this.strayCount++;

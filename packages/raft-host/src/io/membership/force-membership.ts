@@ -4,10 +4,12 @@ import type { GroupLogStorage } from "../../ports/log-storage.ts";
 
 /**
  * Makes the replica in `storage` the only voter of a group that lost its majority. Resolves when
- * that is durable. No host may run the group meanwhile.
+ * that is durable. No host may run the group meanwhile. `revision` is the number of this decision
+ * in the cluster's metadata.
  *
- * The replica then commits its whole log, without applying the configuration entries in it.
- * Entries that only other replicas had are lost, and those replicas must never run again.
+ * The replica then commits its whole log, without applying the configuration entries in it. Entries
+ * that only other replicas had are lost, and those replicas must never run again. Called by
+ * `apply-recovery.ts` (broker).
  */
 export function forceMembership(
   storage: GroupLogStorage,

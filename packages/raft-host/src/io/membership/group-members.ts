@@ -11,7 +11,8 @@ import { snapshotAt, snapshotData } from "../../core/entry-frames.ts";
 import type { Membership } from "../../ports/membership.ts";
 
 /**
- * The membership in force at one replica. Invariant: its index never falls. Created by
+ * The membership that one replica has applied. Until the first change it consists of the founders:
+ * the voters that the group was created with. Invariant: its index never decreases. Created by
  * `HostedGroup`.
  */
 export class GroupMembers {
@@ -29,12 +30,15 @@ export class GroupMembers {
     return this.#current;
   }
 
-  /** The last entry was applied in this run and left the voters as they were; see `LeaderView`. */
+  /**
+   * Whether the newest configuration entry was applied since this replica started, and left the
+   * voters unchanged. `planMemberStep` needs such an entry before it reports a change as complete.
+   */
   get areVotersConfirmed(): boolean {
     return this.#areVotersConfirmed;
   }
 
-  /** The voters in the order in which they campaign: outgoing ones last. */
+  /** The voters in the order in which they campaign: those being demoted come last. */
   get candidates(): readonly ReplicaId[] {
     const { voters, learnersNext } = this.#current.confState;
     return [...voters, ...learnersNext];
@@ -62,8 +66,8 @@ export class GroupMembers {
   }
 
   /**
-   * A received snapshot with the newer one of its membership and this replica's. A new leader may
-   * not have applied the change that an earlier leader's snapshot brought here.
+   * Replaces the membership in a received snapshot by this replica's, if that is newer. A new
+   * leader may not have applied the change that an earlier leader's snapshot brought here.
    */
   withNewest(message: SnapshotMessage): SnapshotMessage {
     const { index, term, data } = message.snapshot;

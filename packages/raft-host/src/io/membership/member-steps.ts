@@ -25,8 +25,9 @@ export interface SteppedGroup {
 const SAMPLE_COUNT_MAX = 16;
 
 /**
- * Carries out what `planMemberStep` decides, during one leadership. Created by `HostedGroup` with
- * the first step, so a group whose members never change has none.
+ * Carries out the steps of a membership change that `planMemberStep` decides, during one term as
+ * leader. Created by `HostedGroup` with the first step, so a group whose members never change has
+ * none.
  */
 export class MemberSteps {
   readonly #group: SteppedGroup;
@@ -42,11 +43,12 @@ export class MemberSteps {
     this.#electionMs = time.electionMs;
   }
 
-  /** Whether a step was asked for lately, and the members were not settled then. */
+  /** Whether `take` ran within the last election timeout and found the change incomplete. */
   get isUnderWay(): boolean {
     return this.#clock.monotonicMs() < this.#underWayUntilMs;
   }
 
+  /** Takes at most one step. "settled" means that the wanted replicas are the members. */
   take(wanted: WantedMembers): MemberStep {
     const { replicas, revision } = wanted;
     assert(
@@ -80,7 +82,7 @@ export class MemberSteps {
     };
   }
 
-  /** Notes the commit index, and returns the oldest one of the last election timeout. */
+  /** Notes the commit index, and returns the oldest sample of the last election timeout. */
   #sampleCommit(nowMs: number): number {
     this.#commits = this.#commits.filter(({ atMs }) => nowMs - atMs <= this.#electionMs);
     const last = this.#commits.at(-1);
@@ -90,12 +92,16 @@ export class MemberSteps {
     return present(this.#commits[0], "sample of the commit index").index;
   }
 
-  /** Proposes a change together with its result. False when the core cannot take it now. */
+  /**
+   * Proposes a change together with the resulting membership. False when the core cannot take it
+   * now.
+   */
   #propose(change: ConfChange, { replicas, revision }: WantedMembers): boolean {
     const { node, members } = this.#group;
     const outcome = changeConfiguration(members.current.confState, change);
     assert(outcome.ok, "a planned change does not fit the membership");
     const { voters } = outcome.confState;
+    // Voters campaign in the order of this list, so it follows the order of the wanted replicas.
     const ordered = new Set([...replicas.filter((id) => voters.includes(id)), ...voters]);
     const confState = { ...outcome.confState, voters: [...ordered] };
     const context = membershipContext({ confState, index: node.lastIndex + 1, revision });
@@ -111,8 +117,8 @@ export class MemberSteps {
     if (transferee === NO_REPLICA || this.#group.isAbsent(transferee)) {
       node.transferLeadership(to);
     } else if (view.progressOf(transferee).match === view.lastIndex) {
-      // A replica ignores the request until it has applied its promotion. The core asks only once,
-      // and would refuse proposals for a whole election timeout.
+      // A replica ignores "timeout-now" until it has applied its promotion. The core sends it only
+      // once, and would refuse proposals for a whole election timeout.
       this.#group.deliver({ type: "timeout-now", from: node.id, to: transferee, term });
     }
   }
