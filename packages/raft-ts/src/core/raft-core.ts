@@ -105,7 +105,7 @@ function enterLaterTerm(state: ReplicaState, message: Message): boolean {
       // A pre-vote request changes no term.
       return message.force || !isInLease(state);
     case "vote-request":
-      // A replica with a live leader ignores the request of one without.
+      // A replica with a live leader ignores a vote request that is not forced.
       if (!message.force && isInLease(state)) return false;
       becomeFollower(state, message.term, NO_REPLICA);
       return true;

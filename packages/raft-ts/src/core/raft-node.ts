@@ -145,7 +145,7 @@ export class RaftNode {
 
   /**
    * Replaces `applyConfChange` for applications whose changes carry their result, which the leader
-   * computed with `changeConfiguration`. A replica then need not know the configuration before.
+   * computed with `changeConfiguration`. A replica then need not know the previous configuration.
    */
   applyConfState(confState: ConfState): void {
     applyConfState(this.#state, confState);

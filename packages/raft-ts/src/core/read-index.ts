@@ -55,7 +55,7 @@ export function confirmReads(
   answerConfirmedReads(state, leader);
 }
 
-/** Answers the reads that a quorum of the configuration in force has confirmed. */
+/** Answers the reads that a quorum of the current configuration has confirmed. */
 export function answerConfirmedReads(state: ReplicaState, leader: LeaderRole): void {
   if (leader.reads === undefined) return;
   for (const read of leader.reads.takeConfirmed(state.confState)) answer(state, read, read.index);

@@ -19,7 +19,7 @@ export interface PendingRead extends ReadRequest {
 
 /**
  * The reads of one leader's term, numbered in their order. A heartbeat carries the number of the
- * last one, and a voter's response confirms the leader for all reads up to that number. So the
+ * newest read, and a voter's response confirms the leader for all reads up to that number. So the
  * quorum's number is computed like a commit index, without a set of acknowledgements per read.
  * Created by `handleReadRequest`.
  */

@@ -2,10 +2,10 @@ import type { ReplicaState } from "./replica-state.ts";
 import { NO_REPLICA, type ReplicaId } from "./types.ts";
 
 /**
- * Whether a replica only exchanges heartbeats at the moment. Everything in its log is durable,
- * committed and applied. On a leader the same is true for every member that is not absent, and no
- * read, transfer or membership change is pending. An integrator may then omit ticks and heartbeats
- * while it knows by other means that the other replicas are alive.
+ * Whether a replica is settled: idle, so that it only exchanges heartbeats. Everything in its log
+ * is durable, committed and applied. On a leader the same is true for every member that is not
+ * absent, and no read, transfer or membership change is pending. An integrator may then omit ticks
+ * and heartbeats while it knows by other means that the other replicas are alive.
  */
 export function isSettled(state: ReplicaState, isAbsent: (peer: ReplicaId) => boolean): boolean {
   const { log, role, confState, leader } = state;

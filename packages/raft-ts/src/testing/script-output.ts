@@ -1,5 +1,5 @@
 /**
- * Levels of output, from all to nothing. Only the last one has an effect here: it silences
+ * Levels of output, from all to nothing. Only the last level has an effect here: it silences
  * everything but errors.
  */
 const LEVELS = ["DEBUG", "INFO", "WARN", "ERROR", "FATAL", "NONE"];

@@ -22,7 +22,7 @@ export function applyConfChange(state: ReplicaState, change: ConfChange): ConfSt
   return outcome.confState;
 }
 
-/** Makes the configuration that a committed change resulted in effective. */
+/** Like `applyConfChange`, but takes the resulting configuration instead of the change. */
 export function applyConfState(state: ReplicaState, result: ConfState): void {
   const confState = restoreConfState(result);
   const added = memberIds(confState).filter((id) => !isMember(state.confState, id));
