@@ -41,7 +41,7 @@ export interface GroupCheckpoint {
   readonly termRuns: readonly TermRun[];
   /** Indexes of the membership changes in the log, so that a start need not scan for them. */
   readonly configIndexes: readonly number[];
-  /** Absent while the group has the members that it was founded with. */
+  /** Absent while the group has the members that it was created with. */
   readonly membership?: StoredMembership;
   readonly hardState: StoredHardState;
   /** Why the replica may not vote, lead or acknowledge. Stays set until the group is dropped. */
@@ -60,7 +60,7 @@ export interface WalCheckpoint {
 export type Stored<T> = T | "later" | undefined;
 
 const VERSION = 1;
-/** A value with a membership. A release that would ignore the field must refuse the value. */
+/** Version of a value with a membership: an older release must refuse it, not ignore the field. */
 const MEMBERSHIP_VERSION = 2;
 const GROUP_DIGITS = 10;
 const INDEX_DIGITS = 20;
@@ -76,7 +76,7 @@ export function groupKey(group: number): string {
   return `${PREFIX}group/${String(group).padStart(GROUP_DIGITS, "0")}`;
 }
 
-/** Key of the checkpoint of a group's partial copy. */
+/** Key of the checkpoint of a partial copy: a log still being copied from another broker. */
 export function copyKey(group: number): string {
   return `${PREFIX}copy/${String(group).padStart(GROUP_DIGITS, "0")}`;
 }

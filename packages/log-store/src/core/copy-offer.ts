@@ -16,20 +16,22 @@ export interface SegmentRange {
 /** Whole committed frames of one segment. */
 export interface Extent extends SegmentRange {
   /**
-   * The creation time of a segment that begins with these frames: every earlier frame was written
-   * by then. Retention counts the age of the segment before it from this time.
+   * The creation time that the receiver records if it begins a segment with this extent. Every
+   * earlier frame was written by then: retention counts the age of the previous segment from this
+   * time.
    */
   readonly createdMs: number;
 }
 
 /**
- * What a log can give to a copy. Committed frames are the same bytes on every replica, but each
- * replica cuts its segments elsewhere, so the extents hold for this log only.
+ * The byte ranges of a log's segments that a new replica on another broker may copy. `CopySource`
+ * makes the offer, and `LogCopy` receives its extents. Committed frames are the same bytes on every
+ * replica, but segment boundaries differ, so the extents are valid for the offering log only.
  */
 export interface CopyOffer {
   readonly origin: LogOrigin;
   /** From the index that was asked for, or from the origin when that is higher; without a gap. */
   readonly extents: readonly Extent[];
-  /** Bytes of these extents and of those that did not fit into the list. */
+  /** All bytes that are left to copy, including extents beyond the length limit of the list. */
   readonly leftBytes: number;
 }

@@ -48,7 +48,7 @@ export function parseWalFileName(name: string): number | undefined {
   return match === null ? undefined : Number(match[1]);
 }
 
-/** A replica that was dropped, and whose files are kept for a while. */
+/** A replica that is set aside: it was dropped, but its directory was renamed and kept. */
 export interface SetAsideReplica {
   readonly group: GroupNumber;
   readonly replicaEpoch: number;

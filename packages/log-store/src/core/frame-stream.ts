@@ -2,7 +2,7 @@ import { CodedError, laterRelease } from "@stratalog/base";
 import { FRAME_HEADER_BYTES, type Frame } from "./frame.ts";
 import { decodeFrame, decodeFrameHeader, type FrameRefusal } from "./frame-codec.ts";
 
-/** The frames that a piece completes, and why the stream ends after them, if it does. */
+/** The frames that a piece completes. `error` is set when an invalid frame follows them. */
 export interface StreamedFrames {
   readonly frames: readonly Frame[];
   readonly error?: CodedError;
@@ -18,7 +18,9 @@ export class FrameStream {
   readonly #group: number;
   /** Memory of copied frames that were released. */
   readonly #free: ArrayBufferLike[] = [];
-  /** The frame that the last piece began. It has the size of a header until its size is known. */
+  /**
+   * The incomplete frame at the end of the previous piece; header-sized until its size is known.
+   */
   #begun: Uint8Array | undefined;
   #begunBytes = 0;
 

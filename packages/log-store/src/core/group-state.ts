@@ -165,7 +165,10 @@ export class GroupState implements Evictable {
     this.#pending.push({ type: "reset", batch, reset });
   }
 
-  /** Files were cut or replaced: a concurrent read may have seen a mixture, or a missing file. */
+  /**
+   * Files were cut or replaced: a concurrent read may have seen old and new bytes mixed, or a
+   * missing file.
+   */
   filesWereCut(): void {
     this.generation++;
   }

@@ -2,7 +2,7 @@ import { isCount } from "./group-descriptor.ts";
 
 /**
  * The members of a group after the configuration frame at `index`. The index may lie below the
- * log's start, and above its end: a snapshot or a copy brings the sender's newest membership.
+ * log's start, and above its end: a snapshot or a log copy brings the sender's newest membership.
  */
 export interface StoredMembership {
   readonly confState: {
@@ -13,7 +13,7 @@ export interface StoredMembership {
     readonly autoLeave: boolean;
   };
   readonly index: number;
-  /** Revision of the replica set that the change led towards. */
+  /** Number of the controller's decision about the replicas that caused this frame. */
   readonly revision: number;
 }
 

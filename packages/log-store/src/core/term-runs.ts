@@ -63,8 +63,8 @@ export class TermRuns {
   }
 
   /**
-   * The largest term at or below the given one, and where its records end. A term before the first
-   * known one ends where that begins. Undefined for a term after the last one.
+   * The largest term in the log that is at most `term`, and the offset after its records. A term
+   * older than all runs ends where the first run begins. Undefined when `term` is above `lastTerm`.
    */
   endOfTerm(
     term: number,

@@ -4,7 +4,10 @@ import { walFileName } from "./file-names.ts";
 import { WAL_ALIGNMENT_BYTES } from "./wal-batch-header.ts";
 import { batchBytes, type FoundBatch } from "./wal-scan.ts";
 
-/** Which batches of the WAL are valid, according to its files, its mark and the checkpoints. */
+/**
+ * Which batches of the WAL are valid, according to its files, its mark (a file with the number of
+ * the last synced batch) and the checkpoints.
+ */
 export interface WalVerdict {
   /** The batches to replay, in order, without a gap. */
   readonly replay: readonly FoundBatch[];
@@ -30,9 +33,10 @@ export interface WalMarks {
 
 /**
  * Distinguishes a torn tail from corruption. A batch is written only after the one before it was
- * synced. So the header of a later batch, a seal, a mark or a checkpoint proves that earlier
- * batches were durable. The disk lost whatever is damaged or missing at or below that point. Above
- * it nothing was acknowledged, and recovery cuts it. Called by `inspectLogs` and `Recovery`.
+ * synced. So the header of a later batch, a seal (the batch that a clean stop writes), a mark or a
+ * checkpoint proves that earlier batches were durable. The disk lost whatever is damaged or missing
+ * at or below that point. Above it nothing was acknowledged, and recovery cuts it. Called by
+ * `inspectLogs` and `Recovery`.
  */
 export function judgeWal(found: readonly FoundBatch[], marks: WalMarks): WalVerdict {
   const byNumber = new Map<number, FoundBatch>();

@@ -27,7 +27,9 @@ export interface StoredCheckpoints {
   /** Undefined in a new directory. */
   readonly wal: WalCheckpoint | undefined;
   readonly groups: ReadonlyMap<number, GroupCheckpoint>;
-  /** Partial copies, which are no groups yet. */
+  /**
+   * Partial copies: logs that are still being copied from another broker, and are not in `groups`.
+   */
   readonly copies: ReadonlyMap<number, GroupCheckpoint>;
   /** Facts by group, ascending by base index. */
   readonly segments: ReadonlyMap<number, readonly SegmentFacts[]>;

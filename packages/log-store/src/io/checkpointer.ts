@@ -76,7 +76,10 @@ export class Checkpointer {
     await this.#wal.advanceReplayFrom(replayFrom);
   }
 
-  /** The head with which recovery has to begin once the prepared checkpoints are durable. */
+  /**
+   * The head (first batch of a WAL file) with which recovery has to begin once the prepared
+   * checkpoints are durable.
+   */
   #replayFrom(prepared: ReadonlySet<GroupEntry>): number {
     let needed = this.#wal.durableBatch + 1;
     for (const entry of this.#groups.values()) {

@@ -20,8 +20,9 @@ interface CopySourceParts {
 }
 
 /**
- * Reads the committed bytes of a log's segments for a copy on another broker. It pins nothing, so a
- * slow copy never keeps retention from freeing the disk. Created by `GroupLog`.
+ * Reads the committed bytes of a log's segments for a copy on another broker. It keeps no segment
+ * from being deleted, so a slow copy never keeps retention from freeing the disk. Created by
+ * `GroupLog`.
  */
 export class CopySource {
   readonly #parts: CopySourceParts;
@@ -31,9 +32,10 @@ export class CopySource {
   }
 
   /**
-   * The committed frames in segments from an index on, those of the active segment included. The
-   * first one is verified: a receiver that asks again for a frame that arrived invalid makes this
-   * log find its damage. Rejects with STORAGE_DAMAGED.
+   * Lists the byte ranges of the committed frames from an index on, the active segment included.
+   * Only the frames near the two ends are verified. A receiver that gets a corrupt frame asks for a
+   * new offer from that frame, so this log then detects its own damage. Rejects with
+   * STORAGE_DAMAGED.
    */
   offer(fromIndex: number): Promise<CopyOffer> {
     return this.#parts.reader.untilSteady(() => this.#offer(fromIndex));

@@ -3,7 +3,7 @@ import type { Frame } from "../core/frame.ts";
 import type { LogBounds, LogShape } from "../core/log-shape.ts";
 import type { SegmentSet } from "./segment-set.ts";
 
-/** Where synced frames are: the bounds of the log, and the segments that changed. */
+/** A place is a checkpoint of the writer: the log's synced bounds and the changed segments. */
 export interface SyncedPlace {
   readonly bounds: LogBounds;
   readonly segments: readonly SegmentFacts[];
@@ -17,12 +17,12 @@ export interface DirectWriterOptions {
   readonly commitBytes: number;
   /** Stores a place durably and atomically. */
   record(place: SyncedPlace): Promise<void>;
-  /** Awaited before each sync, so that a more urgent one goes first. */
+  /** Awaited before each sync, so that a sync of the write-ahead log (WAL) goes first. */
   giveWay(): Promise<void>;
 }
 
 /**
- * Writes frames to segments past the write-ahead log, so that they reach the disk once.
+ * Writes copied frames straight to segments. It bypasses the WAL, so each byte is written once.
  *
  * The order of effects is: write, sync the files, sync their directory, record the place. Only a
  * recorded place counts after a crash, and `cutGroup` removes the bytes and files above it. A failed
@@ -41,8 +41,8 @@ export class DirectWriter {
   }
 
   /**
-   * Appends frames. A sync begins in the background after every `syncBytes`, one at a time, which
-   * bounds what a sync of the WAL can find in the disk's queue. With `newSegment` the frames begin a
+   * Appends frames. A sync begins in the background after every `syncBytes`, one at a time, so that
+   * a sync of the WAL never waits for many bytes of the copy. With `newSegment` the frames begin a
    * segment.
    */
   async append(
@@ -58,7 +58,7 @@ export class DirectWriter {
     if (options.newSegment !== undefined) {
       const sealed = segments.list.at(-1);
       if (this.#unsyncedBytes > 0) await this.#beginSync({ records: false });
-      // A sync and the seal both write the index.
+      // `roll` seals the segment, which writes its index file. A running sync writes that file too.
       await this.settled();
       await segments.roll(first, options.newSegment.createdMs);
       // Otherwise memory would grow with the log, which has no reader yet.

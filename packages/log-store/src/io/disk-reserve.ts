@@ -3,8 +3,8 @@ import type { FileSystem } from "../ports/file-system.ts";
 
 /**
  * Interval between checks when little is written. It is shorter than the interval at which the
- * broker checks its ballast file, so that producers are refused before they use the space that the
- * ballast frees.
+ * broker checks its ballast file (deleted to free space on a full disk), so that producers are
+ * refused before they use the space that the ballast frees.
  */
 const CHECK_INTERVAL_MS = 250;
 /**

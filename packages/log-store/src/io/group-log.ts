@@ -113,8 +113,8 @@ export class GroupLog {
 
   /**
    * The first record whose timestamp is at or after `timestampMs` and whose offset is below
-   * `endOffset`. Records with timestamps after `nowMs` count as old as those behind them; by
-   * default there are none.
+   * `endOffset`. A search for a past time skips a batch dated after `nowMs` when the next batch
+   * that is not future-dated is older than `timestampMs`.
    */
   findByTimestamp(
     timestampMs: number,
@@ -124,21 +124,21 @@ export class GroupLog {
     return this.#reader.findByTimestamp({ timestampMs, nowMs }, endOffset);
   }
 
-  /** The first record below `endOffset` with the largest timestamp. */
+  /** The record with the largest timestamp below `endOffset`; the lowest offset wins a tie. */
   findNewest(
     endOffset: number,
   ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
     return this.#reader.findNewest(endOffset);
   }
 
-  /** The epoch in which the record at an offset was written, or that of the last one. */
+  /** The leader epoch (Raft term) of the record at `offset`; at the end, the last frame's term. */
   epochOf(offset: number): number {
     return this.#state.shape.runs.termOfOffset(offset);
   }
 
   /**
-   * The end of the records of an epoch. An epoch without records here has the end of the one before
-   * it. Undefined for an epoch after the last one.
+   * The largest leader epoch in the log that is at most `epoch`, and the offset after its records.
+   * Undefined when `epoch` is newer than the last frame's.
    */
   endOfEpoch(epoch: number): { readonly epoch: number; readonly endOffset: number } | undefined {
     const { runs, nextOffset } = this.#state.shape;

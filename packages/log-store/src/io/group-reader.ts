@@ -250,7 +250,7 @@ export class GroupReader {
     return next && this.#recordOfTime(next, query, rest);
   }
 
-  /** The first record below `endOffset` with the largest timestamp. */
+  /** The record with the largest timestamp below `endOffset`; the lowest offset wins a tie. */
   async findNewest(
     endOffset: number,
   ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
@@ -336,8 +336,8 @@ export class GroupReader {
   }
 
   /**
-   * Repeats a read when frames were removed meanwhile: it may have seen a mixture, or a missing
-   * file.
+   * Repeats a read when frames were removed meanwhile: it may have seen old and new bytes mixed, or
+   * a missing file.
    */
   async untilSteady<T>(read: () => T | Promise<T>): Promise<T> {
     for (;;) {

@@ -61,8 +61,8 @@ export async function cutGroup(
 }
 
 /**
- * Removes the files of a partial copy, or of a group whose DROP record is durable; returns the
- * changes that remove its keys. Called by `Recovery` and `LogCopy`.
+ * Removes the files of an unfinished copy of another broker's log, or of a group whose DROP record
+ * is durable; returns the changes that remove its keys. Called by `Recovery` and `LogCopy`.
  */
 export async function finishDrop(
   { settings }: StoreParts,

@@ -85,14 +85,18 @@ export class GroupTable {
     return this.#groups.has(group) || this.#damaged.has(group) || this.#creating.has(group);
   }
 
-  /** Adds a group whose segments and their keys are durable, atomically with other changes. */
+  /**
+   * Adds a group whose log was copied from another broker. Its segments and their keys must be
+   * durable. Its checkpoint is stored atomically with `alongWith`.
+   */
   async adopt(
     copied: GroupCheckpoint,
     facts: readonly SegmentFacts[],
     alongWith: readonly KeyValueChange[],
   ): Promise<void> {
     const { group } = copied.descriptor;
-    // Earlier batches may hold records of a removed replica of the same group.
+    // Recovery must skip earlier WAL batches: they may hold records of a removed replica of the
+    // same group.
     const checkpoint = { ...copied, batch: this.#wal.currentBatch.batch - 1 };
     await this.#parts.settings.keyValue.write([...alongWith, putGroup(checkpoint)], { sync: true });
     this.#groups.set(group, newGroupEntry(this.#parts, checkpoint, facts));
@@ -188,7 +192,10 @@ export class GroupTable {
     if (await fileSystem.exists(deleted)) await fileSystem.removeDirectory(deleted);
   }
 
-  /** The files get the frames that only the WAL has, as far as the disk has room for them. */
+  /**
+   * Flushes the frames that only the WAL has, as far as the disk has room. Then marks the
+   * directory, so that recovery keeps it too if a crash interrupts the drop.
+   */
   async #prepareToSetAside(directory: string, entry: GroupEntry | undefined): Promise<void> {
     const { settings } = this.#parts;
     if (!(await settings.fileSystem.exists(directory))) return;

@@ -10,7 +10,7 @@ const SCAN_BLOCK_BYTES = 512 * 1024;
 
 /**
  * The largest timestamp of the records from the log start to `endOffset`; −1 when none has one. A
- * segment is read only when one of these bounds is inside it and it may have the largest one.
+ * segment is read only when one of these bounds is inside it and it may have the largest timestamp.
  * Called by `GroupReader`.
  */
 export async function largestTimestamp(

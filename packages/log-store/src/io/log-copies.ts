@@ -7,17 +7,23 @@ import type { WalWriter } from "./wal-writer.ts";
 
 /** Room for indexes, and for the records that come during a copy. */
 const ROOM_FACTOR = 1.1;
-/** A copy stops this many reserves short of a full disk, so that it never costs producers theirs. */
+/**
+ * Free space that a copy must leave, as a multiple of `diskReserveBytes`. Producers are refused at
+ * one reserve, and a copy must not cause that.
+ */
 const RESERVES_LEFT = 2;
 /** Longest wait for a sync of the WAL, which on a full disk does not end. */
 const GIVE_WAY_MS_MAX = 100;
 
-/** The partial copies of a log store, one use per group at a time. Created by `LogStore`. */
+/**
+ * Manages a store's partial copies: logs that are still being copied from another broker. Calls of
+ * `fill` and `discard` for one group run one at a time. Created by `LogStore`.
+ */
 export class LogCopies {
   readonly #parts: CopyParts;
   readonly #wal: WalWriter;
   readonly #open = new Set<LogCopy>();
-  /** The end of the last use that was requested, by group. */
+  /** By group: resolves when the last queued `fill` or `discard` has ended. */
   readonly #uses = new Map<number, Promise<unknown>>();
 
   constructor(options: {
@@ -47,8 +53,9 @@ export class LogCopies {
   }
 
   /**
-   * Lends `work` the copy of a replica, as far as earlier attempts came. Unless `work` adopts or
-   * discards it, it stays for the next attempt. The group must have no log here.
+   * Opens a replica's copy where earlier attempts left off, and runs `work` on it. Unless `work`
+   * adopts the copy (makes it the group's log) or discards it, the copy stays for the next attempt.
+   * The group must have no log here.
    */
   fill(descriptor: GroupDescriptor, work: (copy: LogCopy) => Promise<void>): Promise<void> {
     const { group } = descriptor;
@@ -85,7 +92,10 @@ export class LogCopies {
     }
   }
 
-  /** Earlier copies go first, so that two which fit only one by one do not refuse each other. */
+  /**
+   * Rejects with STORAGE_FULL unless the disk has room for this copy and those that began earlier.
+   * Later copies are not counted: two copies that do not fit together would both be refused.
+   */
   async #checkRoom(descriptor: GroupDescriptor): Promise<void> {
     const { fileSystem, directory, diskReserveBytes } = this.#parts.store.settings;
     const { group } = descriptor;
@@ -103,6 +113,7 @@ export class LogCopies {
     throw new CodedError("STORAGE_FULL", message, { details: { group, freeBytes, neededBytes } });
   }
 
+  /** Waits for the running sync of the WAL, so that a copy's sync does not delay commits. */
   #giveWay(): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#parts.store.settings.timers.after(GIVE_WAY_MS_MAX, resolve);

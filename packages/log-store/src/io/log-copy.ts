@@ -32,15 +32,16 @@ export interface CopyParts {
 /** What a copy needs beside its frames to become a log. */
 export interface Adoption {
   readonly logStartOffset: number;
-  /** The newest one of a replica that has applied all copied frames. */
+  /** The newest membership of a replica that has applied all copied frames. */
   readonly membership?: StoredMembership;
   /** State that is derived from the frames. It is stored atomically with the log. */
   readonly alongWith: readonly KeyValueChange[];
 }
 
 /**
- * Verifies the next bytes of an extent, which may happen while earlier ones are written. Returns the
- * function that writes them and syncs after every `syncBytes`. Call these in order, one at a time.
+ * Verifies the next piece of an extent (a byte range of a source's segment), possibly while earlier
+ * pieces are being written. Returns the function that writes the piece and syncs after every
+ * `syncBytes`. Call the returned functions in order, one at a time.
  */
 export type ExtentSink = (piece: Uint8Array) => (syncBytes: number) => Promise<void>;
 
@@ -52,8 +53,8 @@ interface OpenFiles {
 
 /**
  * A log that is being filled with the committed frames of another replica. It has the directory and
- * the segment keys of the log that it will be, but its checkpoint is under another key. So it is no
- * group yet, and one write of the key-value store makes it one.
+ * the segment keys of the log that it will be, but its checkpoint is under another key. So the
+ * store does not list it as a group until `adopt` moves the checkpoint, in one atomic write.
  *
  * Callers make one call at a time. Each may reject with STORAGE_FULL, which ends the use of this
  * object. Created by `LogCopies`.
@@ -64,7 +65,7 @@ export class LogCopy {
   #files: OpenFiles | undefined;
   #sizeBytes = 0;
   #expectedBytes = 0;
-  /** The size at the last check of the room. */
+  /** `#sizeBytes` at the last check of the free disk space. */
   #checkedBytes = 0;
   #hasFailed = false;
 
@@ -195,7 +196,9 @@ export class LogCopy {
     });
   }
 
-  /** Records what has come, for the next attempt, and closes the files. */
+  /**
+   * Checkpoints the copied frames, so that the next attempt resumes there, and closes the files.
+   */
   async close(): Promise<void> {
     const writer = this.#files?.writer;
     if (writer === undefined) return;
@@ -244,7 +247,7 @@ export class LogCopy {
     }
   }
 
-  /** A disk that fails for a copy fails the store, as it does for any log. A full one does not. */
+  /** Runs a change of the disk. Any error but a full disk is fatal for the whole store. */
   async #changing(work: () => Promise<void>): Promise<void> {
     try {
       await work();

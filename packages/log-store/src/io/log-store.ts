@@ -209,7 +209,10 @@ export class LogStore {
     return this.#table.drop(group, options);
   }
 
-  /** Removes the files of the chosen replicas that were set aside; returns those replicas. */
+  /**
+   * Deletes the files that `dropGroup` kept with `setAside`, for the replicas that `shouldGo`
+   * chooses. Returns those replicas.
+   */
   purgeSetAside(
     shouldGo: (replica: SetAsideReplica) => boolean,
   ): Promise<readonly SetAsideReplica[]> {

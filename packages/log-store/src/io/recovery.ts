@@ -35,7 +35,7 @@ export interface DamagedGroup {
 export interface Recovered {
   readonly entries: readonly GroupEntry[];
   readonly damaged: readonly DamagedGroup[];
-  /** Partial copies. Their files are checked when they are resumed. */
+  /** Unfinished copies of other brokers' logs. Their files are checked when they are resumed. */
   readonly copies: readonly GroupCheckpoint[];
   readonly hardStates: ReadonlyMap<number, StoredHardState>;
   readonly nextBatch: number;

@@ -13,7 +13,10 @@ export interface SegmentResources {
   readonly indexes: IndexCache;
   /** Limits concurrent reads from disk, so that the WAL's sync never queues behind them. */
   readonly readSemaphore: Semaphore;
-  /** Reads for copies queue here first, so that a consumer's read waits for one of them at most. */
+  /**
+   * Reads for log copies queue here before `readSemaphore`, so that a consumer waits for at most
+   * one such read.
+   */
   readonly copyReadSemaphore: Semaphore;
   readonly buffers: BufferPool;
   readonly clock: Clock;

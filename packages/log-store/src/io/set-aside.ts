@@ -1,5 +1,7 @@
-// A group is set aside in three steps: a mark in its directory, the DROP record, the rename. The
-// mark tells recovery that a drop which a crash interrupted must keep the files.
+// To set a group aside is to drop it but keep its files, in a renamed directory, until they are
+// purged. `GroupTable` does it in three steps: a mark file in the directory, the DROP record in the
+// WAL, the rename. The mark tells recovery that a drop which a crash interrupted must keep the
+// files.
 import { parseSetAsideName, type SetAsideReplica, setAsideSuffix } from "../core/file-names.ts";
 import type { LogStoreSettings } from "./store-options.ts";
 

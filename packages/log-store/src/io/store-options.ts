@@ -55,7 +55,7 @@ export interface LogStoreOptions {
    * votes, truncations, retention and checkpoints. 0 disables it. Default 256 MiB.
    */
   readonly diskReserveBytes?: number;
-  /** A copy records its progress after this many bytes. Default 32 MiB. */
+  /** A copy of another broker's log records its progress after this many bytes. Default 32 MiB. */
   readonly copyCommitBytes?: number;
 }
 
