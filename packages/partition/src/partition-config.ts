@@ -21,8 +21,8 @@ export const PARTITION_CONFIG_DEFAULTS: PartitionConfig = {
 /** Limits of one replica's memory and waiting times. */
 export interface PartitionLimits {
   /**
-   * When a proposal waits longer than this, replicas are unreachable; otherwise producers are too
-   * fast.
+   * Chooses the error of an overloaded partition. If its oldest proposal has waited longer than
+   * this, a disk or the replicas have stalled; otherwise producers are too fast.
    */
   readonly stalledAfterMs: number;
   /** Producers to remember for the detection of duplicates. The least recently used are evicted. */

@@ -33,7 +33,7 @@ export class ProducerTable {
   /** In the order of last use: the first producer is the next to be evicted. */
   readonly #committed = new Map<number, ProducerEntry>();
   readonly #proposed = new Map<number, ProposedBatches>();
-  /** The earliest refused batch of producers without a history, the oldest producer first. */
+  /** For each producer without a history, its earliest refused batch. In the order of eviction. */
   readonly #refused = new Map<number, BatchIdentity>();
 
   constructor(producersMax: number) {
@@ -53,8 +53,9 @@ export class ProducerTable {
   }
 
   /**
-   * Notes a batch that was not proposed. An unknown producer may begin with any sequence, so the
-   * batches in flight behind this one would overtake it, and its retry would be out of order.
+   * Remembers a refused batch of an unknown producer, so that `check` refuses its later batches
+   * too. An unknown producer may begin with any sequence. So a later batch in flight would
+   * otherwise be stored first, and the retry of the refused batch would be out of order.
    */
   refuse(identity: BatchIdentity): void {
     const { producerId } = identity;

@@ -32,7 +32,8 @@ interface Reply {
 /**
  * The write path of a leader. Everything up to the proposal happens synchronously in `produce`. So
  * the calls of one connection are stored in their order, and base offset and epoch are exact when
- * they are written into the batch. Calls that wait for room keep their order in a queue.
+ * they are written into the batch. Calls that wait out backpressure (`waitsForRoom`) keep their
+ * order in a queue.
  *
  * After the proposal a call has three possible outcomes: stored, unknown (leadership moved or the
  * timeout expired), or the process died.

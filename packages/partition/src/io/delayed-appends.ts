@@ -1,19 +1,20 @@
 import { type Clock, CodedError } from "@stratalog/base";
 import type { Deadline, Deadlines } from "./deadlines.ts";
 
-/** A produce call that may wait for room. */
+/** A produce call that waits out backpressure instead of failing at once. */
 export interface DelayedAppend {
-  /** Proposes the batch with the time that is left. Throws THROTTLED while there is no room. */
+  /** Proposes the batch with the time that is left. Throws THROTTLED under backpressure. */
   attempt(leftMs: number): void;
   refuse(error: unknown): void;
 }
 
-/** Room that other partitions or the disk make is announced by no event of this one. */
+/** Polling interval: this partition gets no event when the disk or other partitions catch up. */
 const RETRY_MS = 10;
 
 /**
- * Produce calls that wait for room, in the order of their arrival. The broker's budget of unanswered
- * batches bounds them. Created by `Appender`.
+ * Queues the throttled produce calls of one partition and retries them in order of arrival, until
+ * their timeouts. The queue needs no limit, because the broker limits its unanswered batches.
+ * Created by `Appender`.
  */
 export class DelayedAppends {
   readonly #clock: Clock;
@@ -33,7 +34,7 @@ export class DelayedAppends {
     if (this.#waiting.size === 1) this.#advance();
   }
 
-  /** There may be room, or no reason to wait any more. */
+  /** Retries the waiting calls: a commit has freed capacity, or leadership has ended. */
   wake(): void {
     // The caller is in the middle of a change of the replica, which a proposal must not see.
     if (this.#waiting.size > 0) void Promise.resolve().then(() => this.#advance());

@@ -15,8 +15,8 @@ interface Waiter {
 }
 
 /**
- * Moves the log start of all replicas, through their Raft log: when records have expired, and when
- * a user deletes records. Created by `PartitionReplica`.
+ * Moves the log start (the first readable offset) of all replicas, through their Raft log: when
+ * records have expired, and when a user deletes records. Created by `PartitionReplica`.
  */
 export class LogStart {
   readonly #state: ReplicaProgress;
@@ -114,7 +114,7 @@ export class LogStart {
       const waiter: Waiter = {
         offset,
         onMoved: () => settle(resolve),
-        // The records may be deleted, and the same call finds out.
+        // The deletion may still commit. It is idempotent, so the client can retry it.
         onLost: () => {
           const state = this.#state;
           settle(() => reject(state.isClosed ? replicaClosed(state) : notLeader(state)));

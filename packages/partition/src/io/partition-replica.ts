@@ -192,7 +192,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
 
   /**
    * A leader has deleted the records below an offset. The command for it may be far ahead in the
-   * log, behind records that this replica has no space for, so it deletes its own copies now. It
+   * log, after records that this replica has no space for, so it deletes its own copies now. It
    * deletes nothing above its own high watermark, and the log start never decreases.
    */
   forgetBelow(offset: number): void {
@@ -261,12 +261,18 @@ export class PartitionReplica implements PartitionService, GroupListener {
     return this.#encodeSnapshotAt({ index: this.#state.appliedIndex, nextOffset });
   }
 
-  /** The snapshot for a copy of this log; undefined until the copy's last frame is applied here. */
+  /**
+   * The snapshot for a new replica that copied this log up to `end`; undefined until `end` is
+   * applied here.
+   */
   snapshotAt(end: SnapshotEnd): Uint8Array | undefined {
     return end.index > this.#state.appliedIndex ? undefined : this.#encodeSnapshotAt(end);
   }
 
-  /** Batches that later ones have pushed out are missing; the receiver would forget them too. */
+  /**
+   * The producer state as of an earlier point of the log. It lacks batches that have since left a
+   * producer's deduplication window; the receiver would evict those too as it catches up.
+   */
   #encodeSnapshotAt({ index, nextOffset }: SnapshotEnd): Uint8Array {
     const { logStartOffset } = this;
     const producers = this.#producers.entriesBelow(nextOffset);

@@ -19,8 +19,8 @@ export class ReplicaProgress {
   #appliedIndex: number;
   #appliedEndOffset: number;
   /**
-   * Bytes of data frames that were committed since the replica was opened. Fetch waiters count in
-   * it.
+   * Bytes of data frames that were committed since the replica was opened. A waiting fetch wakes
+   * when this reaches its target.
    */
   committedBytes = 0;
   isClosed = false;

@@ -26,14 +26,18 @@ export interface PartitionService {
    */
   onAvailable(callback: () => void): () => void;
   /**
-   * A quorum confirms "latest". By timestamp: the first record at or after it. "newest": the first
-   * record with the largest timestamp. Without such a record: the end, without a timestamp.
-   * `leaderEpoch` is the client's.
+   * Looks up an offset. "earliest" is the log start. "latest" is the high watermark, once a quorum
+   * has confirmed this leader. A timestamp finds the first record at or after it, and "newest" the
+   * record with the largest timestamp. When no record matches, the result is that of "latest".
+   * `leaderEpoch` is the epoch that the client takes to be current.
    */
   listOffset(target: OffsetTarget, leaderEpoch?: number): Promise<ListedOffset>;
   /** Deletes records on all replicas. Resolves with the first offset that is left. */
   deleteRecords(deletion: RecordDeletion): Promise<number>;
-  /** Undefined when this replica does not know the epoch. Fails like `fetch`. */
+  /**
+   * Where the records of a leader epoch end. Undefined when the epoch is negative or newer than the
+   * log's last entry. Fails like `fetch`.
+   */
   endOfEpoch(query: EpochQuery): EpochEnd | undefined;
   describe(): PartitionStatus;
 }
@@ -42,7 +46,10 @@ export interface ProduceRequest {
   /** One RecordBatch v2, uncompressed or not. */
   readonly batch: Uint8Array;
   readonly acks: Acks;
-  /** Whether a busy partition or disk delays the call, up to its timeout, before THROTTLED. */
+  /**
+   * When the partition or the disk is busy, the call waits up to `timeoutMs` before it fails with
+   * THROTTLED. By default it fails at once.
+   */
   readonly waitsForRoom?: boolean;
   /** The call fails with WRONG_EXPECTED_OFFSET when the partition does not end at this offset. */
   readonly expectedOffset?: number | undefined;
@@ -92,9 +99,9 @@ export type OffsetTarget = "earliest" | "latest" | "newest" | { readonly timesta
 export interface ListedOffset {
   readonly offset: number;
   readonly timestampMs?: number;
-  /** The current one. */
+  /** The partition's current leader epoch. */
   readonly leaderEpoch: number;
-  /** The one in which the record at the offset was written, or the last record. */
+  /** The leader epoch of the record at `offset`; at the log's end, that of the last entry. */
   readonly recordEpoch: number;
 }
 
@@ -111,7 +118,7 @@ export interface EpochQuery {
   readonly leaderEpoch?: number;
 }
 
-/** The end of the records of an epoch: the asked one, or the last one before it with records. */
+/** Where the queried epoch ends. If the log lacks it, where the closest earlier epoch ends. */
 export interface EpochEnd {
   readonly epoch: number;
   readonly endOffset: number;

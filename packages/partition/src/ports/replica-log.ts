@@ -2,8 +2,10 @@ import type { BatchRange, BatchRead } from "@stratalog/log-store";
 import type { RetentionSegment } from "../core/retention.ts";
 
 /**
- * The log of a partition; implemented by log-store's `GroupLog`. Offsets are record offsets, and
- * ends are exclusive.
+ * The log of a partition; implemented by log-store's `GroupLog`. `PartitionReplica` reads and trims
+ * the log through this port; appends go through Raft. Indexes count Raft entries, offsets count
+ * records, and end offsets are exclusive. An epoch is a leader epoch: the Raft term in which an
+ * entry was written.
  */
 export interface ReplicaLog {
   /** Index of the first entry in the log. */
@@ -17,7 +19,10 @@ export interface ReplicaLog {
   appliedIndex: number;
   /** Bytes on disk and in memory. */
   readonly sizeBytes: number;
-  /** Deletes the records below an offset; whole segments are removed later. Never decreases. */
+  /**
+   * Deletes the records below an offset; whole segments are removed later. A lower offset than
+   * `logStartOffset` is ignored.
+   */
   setLogStart(offset: number): void;
   /**
    * Whole batches below `endOffset`, beginning with the one that contains `fromOffset`: at least
@@ -25,22 +30,31 @@ export interface ReplicaLog {
    */
   readBatches(range: BatchRange): BatchRead | Promise<BatchRead>;
   /**
-   * The first record below `endOffset` whose timestamp is at or after the requested one. A record
-   * with a timestamp after `nowMs` counts as old as the records behind it.
+   * The first record below `endOffset` whose timestamp is at or after `timestampMs`.
+   *
+   * A batch dated after `nowMs`, the broker's clock, would match every search for a past time. Such
+   * a search skips it when the next batch that is not future-dated is older than `timestampMs`.
    */
   findByTimestamp(
     timestampMs: number,
     endOffset: number,
     nowMs: number,
   ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined>;
-  /** The first record below `endOffset` with the largest timestamp. */
+  /**
+   * The record with the largest timestamp below `endOffset`, which need not be the last record. The
+   * lowest offset wins a tie. Undefined when no record has a timestamp.
+   */
   findNewest(
     endOffset: number,
   ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined>;
-  /** The epoch in which the record at an offset was written, or that of the last one. */
+  /** The epoch of the record at `offset`. From `nextOffset` on: the epoch of the last entry. */
   epochOf(offset: number): number;
-  /** Undefined for an epoch after the last one. */
+  /**
+   * The largest epoch in the log that is at most `epoch`, and the offset after its records. Clients
+   * detect truncation with it (Kafka's OffsetForLeaderEpoch). An epoch older than the whole log
+   * ends where the first entry begins. Undefined when `epoch` is newer than the last entry's.
+   */
   endOfEpoch(epoch: number): { readonly epoch: number; readonly endOffset: number } | undefined;
-  /** The log's segments, oldest first; the last one is being written. */
+  /** The log's segments, oldest first; appends go to the newest. */
   segments(): readonly RetentionSegment[];
 }
