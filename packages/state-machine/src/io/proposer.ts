@@ -122,7 +122,7 @@ export class Proposer<State, Command, Record, Response> {
       this.#parked.park({ index: outcome.index, term: outcome.term, answers });
       return;
     }
-    // The log has none of it: the state returns to the one before these commands.
+    // Nothing was proposed, so the speculative state is rolled back to before these commands.
     this.#speculative = before;
     const reason = outcome.reason === "overloaded" ? "overloaded" : "not-proposed";
     for (const answer of answers) answer.reject(reason);
@@ -156,8 +156,8 @@ export class Proposer<State, Command, Record, Response> {
   }
 
   /**
-   * Commands without records may have seen the entries in flight, so they wait for those. Without
-   * any, they saw the applied state.
+   * Commands without records may have seen the entries in flight, so they wait for those. With no
+   * entry in flight, they saw the applied state.
    */
   #answerWithoutRecords(answers: readonly ParkedAnswer[]): void {
     for (const answer of answers) {

@@ -91,8 +91,8 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
   }
 
   /**
-   * The applied state. It may be old on a follower, and on a leader that does not know its
-   * successor yet.
+   * The applied state. It may be old on a follower, and on a leader that does not know the new
+   * leader yet.
    */
   get state(): State {
     return this.#state;

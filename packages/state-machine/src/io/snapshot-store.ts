@@ -92,6 +92,7 @@ export class StateSnapshotStore {
   /** Deletes the stored snapshot; durable when it resolves. */
   async clear(): Promise<void> {
     const changes: KeyValueChange[] = [{ type: "delete", key: `${this.#prefix}/head` }];
+    // "0" is the character after "/", so the range covers every key under "chunk/".
     const chunks = { from: this.#chunkKey(0), to: `${this.#prefix}/chunk0` };
     for await (const [key] of this.#store.entries(chunks)) changes.push({ type: "delete", key });
     await this.#store.write(changes, { sync: true });

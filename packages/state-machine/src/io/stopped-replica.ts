@@ -18,8 +18,9 @@ interface ReadableLog {
 const READ_BYTES = 1_048_576;
 
 /**
- * The state of a replica that does not run, after all entries of its log, committed or not. Rejects
- * with STORAGE_DAMAGED or UNSUPPORTED_VERSION.
+ * Rebuilds the state of a stopped replica for offline recovery: loads its snapshot and replays all
+ * later entries, committed or not. Rejects with STORAGE_DAMAGED or UNSUPPORTED_VERSION. Called by
+ * `take-survey.ts` (broker) and `committed-offsets.ts` (broker).
  */
 export async function replayWholeLog<State, Record>(
   definition: StoredForms<State, Record>,

@@ -112,7 +112,7 @@ export class FakeRaftCluster {
 
   propose(group: FakeRaftGroup, kind: FrameKind, payload: Uint8Array): ProposalResult {
     if (group.role !== "leader") return { ok: false, reason: "not-leader" };
-    // A deposed leader that does not know its successor accepts entries that will never commit.
+    // A deposed leader that does not know of the new leader accepts entries that will never commit.
     if (group !== this.#leader) {
       return { ok: true, index: this.#log.length + 1, term: group.term, baseOffset: 0 };
     }
