@@ -127,7 +127,7 @@ export class SimKernel implements Clock {
   }
 }
 
-/** Node runs a tick that a microtask asked for only when no microtask is left. */
+/** Waits for all microtasks: Node runs a `nextTick` from a microtask only when none is left. */
 async function afterMicrotasks(): Promise<void> {
   await Promise.resolve();
   await new Promise((resolve) => {

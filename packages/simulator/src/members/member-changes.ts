@@ -18,7 +18,7 @@ export interface ChangingCluster<Member extends ChangingMember> extends FaultTar
   raftOf(member: Member, group: GroupNumber): RaftGroup | undefined;
   /**
    * Begins to delete the machine's replica and to open `replica` instead. Does nothing while the
-   * process starts, stops or is still at it.
+   * process starts, stops or is still replacing that group's replica.
    */
   replace(member: Member, group: GroupNumber, replica: number | undefined): void;
 }
@@ -41,10 +41,11 @@ const ACTIONS: ReadonlySet<MemberStep["type"]> = new Set([
 ]);
 
 /**
- * Changes the members of all groups again and again. It draws the controller's decisions, and acts
- * for each broker on its own view of them: it opens and deletes replicas, asks leaders for steps
- * and reports what is settled. Faults and changes of mind are aimed at the steps. Created by
- * `runPartitionSimulation` and `runRaftSimulation`.
+ * Keeps changing the members of all groups. It plays the controller, which picks random replica
+ * sets and numbers each decision with a revision. It also reconciles each broker with its possibly
+ * stale view of those decisions: it opens and deletes replicas, asks leaders for the next step, and
+ * reports a completed change as "settled". Faults and new decisions are timed to hit half-done
+ * steps. Created by `runPartitionSimulation` and `runRaftSimulation`.
  */
 export class MemberChanges<Member extends ChangingMember> {
   readonly #cluster: ChangingCluster<Member>;
@@ -119,7 +120,7 @@ export class MemberChanges<Member extends ChangingMember> {
     this.#want(group, [...brokers]);
   }
 
-  /** A replica loses its files, with or without its process. Its broker often gets the next one. */
+  /** Wipes a replica's files, and may crash its process. Its broker often gets the replacement. */
   #wipe(group: GroupNumber, member: Member): void {
     const { placements } = this.#cluster.ledger(group);
     if (!placements.wipe(member.id)) return;
@@ -190,7 +191,8 @@ export class MemberChanges<Member extends ChangingMember> {
     kernel.note(`settled ${group} revision ${revision}`);
     rules.checkSettled(revision);
     if (this.#isOver || this.#random.below(8) > 0) return;
-    // The worst moment: no other replica runs again, and the rest has only what it synced.
+    // The worst moment for a crash: the removed replicas never run again, and the members have only
+    // what they synced.
     for (const { id } of members) placements.inform(id);
     this.#faults.strike(this.#pick(members), "crash-all");
   }

@@ -8,7 +8,11 @@ import type { PlacementHistory } from "./placement-history.ts";
 /** The election timeout of the simulated hosts. */
 const ELECTION_MS = 1500;
 
-/** The committed memberships of one group, and the rules about them. Created by `CommitLedger`. */
+/**
+ * Records the committed memberships of one group and checks the safety rules of membership changes.
+ * A revision is the number of the controller's decision that caused a change. Created by
+ * `CommitLedger`.
+ */
 export class MemberRules {
   readonly #placements: PlacementHistory;
   readonly #committed: Membership[];
@@ -27,7 +31,7 @@ export class MemberRules {
 
   /**
    * Whether these replicas may commit the next entry. A membership takes effect when it is applied,
-   * so the leader may still count by the one before.
+   * so the leader may still use the quorum of the previous membership.
    */
   isQuorum(has: (replica: number) => boolean): boolean {
     const isMajority = (half: readonly number[]): boolean =>
@@ -53,7 +57,7 @@ export class MemberRules {
     this.#committed.push(after);
   }
 
-  /** Checks the membership in force at a replica whose log begins at `firstIndex`. */
+  /** Checks the applied membership of a replica whose log begins at `firstIndex`. */
   checkReplica(raft: RaftGroup, firstIndex: number): void {
     const { membership, self, group } = raft;
     const last = this.#lastSeen.get(raft);
@@ -87,7 +91,7 @@ export class MemberRules {
     }
   }
 
-  /** Checks the group when the controller takes `revision` as settled. */
+  /** Checks the group when the controller records the change of `revision` as complete. */
   checkSettled(revision: number): void {
     const { newest } = this;
     const isWanted = membersOf(newest.confState).join() === this.#placements.target.join();

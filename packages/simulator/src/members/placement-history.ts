@@ -8,9 +8,9 @@ import {
 
 /** One version of a group's metadata. */
 export interface PlacementVersion {
-  /** The settled replicas, then each set that was wanted since; the last one is wanted now. */
+  /** The replicas after the last completed change, then each set wanted since, oldest first. */
   readonly sets: readonly (readonly number[])[];
-  /** Revision of the wanted set; undefined when the group is settled. */
+  /** Number of the decision for the newest set; undefined when no change is in progress. */
   readonly revision: number | undefined;
 }
 
@@ -20,11 +20,12 @@ export interface PlacementVersion {
  * `RaftCluster`.
  */
 export class PlacementHistory {
+  /** The replicas that the group was created with. */
   readonly founders: readonly number[];
   readonly #history: PlacementVersion[];
   readonly #knownVersions = new Map<BrokerId, number>();
   readonly #lost = new Set<number>();
-  /** Revisions and replica epochs. */
+  /** The source of both revisions and replica epochs. */
   #counter = 0;
   settledCount = 0;
 
@@ -72,7 +73,7 @@ export class PlacementHistory {
     this.#history.push({ sets: [...newest.sets, set], revision: ++this.#counter });
   }
 
-  /** Takes a leader's report; false when another revision is wanted by now. */
+  /** Records a leader's report that a change is complete; false when the report is outdated. */
   settle(revision: number): boolean {
     if (this.newest.revision !== revision) return false;
     this.#history.push({ sets: [this.target], revision: undefined });

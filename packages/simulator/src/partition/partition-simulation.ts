@@ -25,7 +25,7 @@ export interface PartitionSimulationReport {
   readonly simulatedMs: number;
   readonly acknowledgedCount: number;
   readonly readCount: number;
-  /** Changes of members that the controller took as settled. */
+  /** Changes of members that the controller recorded as complete. */
   readonly settledCount: number;
   readonly faults: readonly string[];
   /** Equal for equal histories. */

@@ -118,7 +118,7 @@ export class CoreWork {
     });
   }
 
-  /** Proposes a valid change, if the leader knows the configuration in force. */
+  /** Proposes a valid change, if the leader knows the current configuration. */
   #change(leader: CoreReplica): void {
     if (leader.node.state !== "running" || leader.raft.role !== "leader") return;
     const { confState } = leader.application;

@@ -13,7 +13,7 @@ interface Committed {
   readonly digest: number;
 }
 
-/** Whether a replica may have an entry after a crash now. */
+/** Whether a replica may still have an entry if it crashed now. */
 export type DurableWitness = (replica: number, frame: Frame) => boolean;
 
 /**

@@ -76,7 +76,7 @@ export class FaultPlan<Member extends FaultMember> {
     }
   }
 
-  /** Causes one more fault now, by default of a kind of this run. */
+  /** Causes one more fault now, by default of a random kind that this run uses. */
   strike(member: Member, kind = this.#pick(this.#kinds)): void {
     this.#cause(kind, member);
   }

@@ -30,7 +30,7 @@ export interface RaftSimulationReport {
   readonly proposedCount: number;
   readonly committedCount: number;
   readonly confirmedCount: number;
-  /** Changes of members that the controller took as settled. */
+  /** Changes of members that the controller recorded as complete. */
   readonly settledCount: number;
   readonly faults: readonly string[];
   /** Equal for equal histories. */

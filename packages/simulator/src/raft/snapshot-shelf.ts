@@ -17,7 +17,10 @@ export class SnapshotShelf {
     this.#latencyMs = latencyMs;
   }
 
-  /** Gives a group's place to a replica. False when it has it; else the old snapshot is deleted. */
+  /**
+   * Makes a replica the owner of a group's snapshot, and deletes the previous owner's snapshot.
+   * False when the replica is the owner already.
+   */
   assign(group: GroupNumber, replica: number | undefined): boolean {
     if (this.#owners.get(group) === replica) return false;
     this.#owners.set(group, replica);
