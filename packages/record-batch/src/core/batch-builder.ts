@@ -165,7 +165,7 @@ export class BatchBuilder {
     return bytes;
   }
 
-  /** Starts the next batch in a new buffer with the size of the last one. */
+  /** Starts the next batch in a new buffer with the size of the previous buffer. */
   reset(options: BatchBuilderOptions = this.#options): void {
     this.#options = options;
     // After `build` the caller owns the buffer; otherwise it is reused.

@@ -1,6 +1,6 @@
 import type { LzOutput } from "./lz-output.ts";
 
-/** Number of a length field that continues in the following bytes. */
+/** This value in a 4-bit length field means that the length continues in the following bytes. */
 const LONG_LENGTH = 15;
 const MATCH_BYTES_MIN = 4;
 

@@ -38,8 +38,8 @@ interface Lz4Frame {
 
 /**
  * Decompresses one LZ4 frame, which must be all of the input. Matches may always reach into earlier
- * blocks, as in a frame with linked ones. At most `maxBytes` are returned, whatever size the input
- * declares.
+ * blocks, as in a frame with linked blocks. At most `maxBytes` are returned, whatever size the
+ * input declares.
  */
 export function decodeLz4(
   bytes: Uint8Array,

@@ -2,16 +2,16 @@ import { readInt32, readLittleEndian, readUint8 } from "./integers.ts";
 import { LzOutput } from "./lz-output.ts";
 
 // Snappy's format is a length and one block of literals and matches. Java's clients cut the records
-// into several of them, in the framing of the xerial library: this magic, two version numbers, and
-// before each part its length. No block begins like the magic, whose second tag would be a match
-// without earlier output.
+// into several such parts, in the framing of the xerial library: this magic, two version numbers,
+// and before each part its length. No block begins like the magic, whose second tag would be a
+// match without earlier output.
 const XERIAL_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0];
 const XERIAL_HEADER_BYTES = 16;
 
-/** A match of 3 bytes stands for 64 at most. */
+/** Largest ratio of output to input: a match takes 3 bytes and yields at most 64. */
 const EXPANSION_MAX = 22;
 const SIZE_FIELD_BYTES_MAX = 5;
-/** Literals above this length have it in the 1 to 4 bytes after the tag. */
+/** A longer literal stores its length in the 1 to 4 bytes after the tag. */
 const SHORT_LITERAL_BYTES_MAX = 60;
 
 /** One part: its compressed bytes and the size that it declares. */
@@ -58,7 +58,7 @@ function partsOf(bytes: Uint8Array): readonly SnappyPart[] | undefined {
   return position === bytes.length && parts.length > 0 ? parts : undefined;
 }
 
-/** Reads the size before a block; undefined when no block can have it. */
+/** Reads a block's declared output size; undefined when it is malformed or impossibly large. */
 function partAt(bytes: Uint8Array, start: number, end: number): SnappyPart | undefined {
   let outputBytes = 0;
   for (let index = 0; index < SIZE_FIELD_BYTES_MAX && start + index < end; index++) {

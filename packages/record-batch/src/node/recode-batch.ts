@@ -10,8 +10,9 @@ const NO_BYTES = new Uint8Array(0);
  * more than `plainBytesMax`. Works for tens of milliseconds when the batch is large, so brokers call
  * it outside of the event loop.
  *
- * A batch that cannot be decompressed is replaced by one that cannot be either. So its reader
- * reports it as in any other codec, once it has read everything before.
+ * A batch that is corrupt or decompresses to too many bytes becomes a gzip batch with the same
+ * fault. So the consumer reads all earlier batches and then reports the usual error. Called by
+ * `recoder-thread.ts` (broker).
  */
 export async function recodeBatch(batch: Uint8Array, plainBytesMax: number): Promise<Uint8Array> {
   const compression = compressionTypeOf(batch, 0);
