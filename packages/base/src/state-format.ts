@@ -11,8 +11,8 @@ export interface StateFormat<State, StateRecord> {
 }
 
 /**
- * The formats of a state that consists of its records. A snapshot is a list of records that create
- * the same state, so there is no second format, and a loaded state equals a replayed one.
+ * The formats of a state that is built by replaying records. A snapshot is a list of records that
+ * create the same state, so there is no second format, and a loaded state equals a replayed one.
  */
 export function stateFormat<State, StateRecord extends object>(definition: {
   /** Version of the records' layout. Readers refuse later versions. */
