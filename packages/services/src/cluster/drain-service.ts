@@ -12,7 +12,10 @@ export interface DrainServiceOptions {
   readonly drains: Drains;
 }
 
-/** Drains this broker for maintenance. Throws CodedErrors. Created by `createServices`. */
+/**
+ * Drains this broker for maintenance: it gives its leaderships away and takes none back. Throws
+ * CodedErrors. Created by `createServices`.
+ */
 export class DrainService {
   readonly #options: DrainServiceOptions;
 
@@ -20,7 +23,7 @@ export class DrainService {
     this.#options = options;
   }
 
-  /** `broker`: who the caller means; another one is refused. */
+  /** `broker`: the broker that the caller means, which must be this one. */
   describe(broker: number, { principal }: Pick<Call, "principal">): DrainView {
     this.#options.access.demand(principal, "describe", "cluster", "");
     this.#checkBroker(broker);

@@ -34,7 +34,10 @@ export function waitForChange(
   });
 }
 
-/** Waits until this broker's copy has a change, so that its next answers agree with this one. */
+/**
+ * Waits until this broker's copy of the metadata shows a change that the controller accepted, so
+ * that the client's next read sees it. Resolves at the timeout as well.
+ */
 export async function followChange(
   metadata: ClusterMetadata,
   call: { readonly timeoutMs: number; readonly timers: Timers },

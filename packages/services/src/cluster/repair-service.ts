@@ -32,8 +32,8 @@ export interface RepairServiceOptions {
 }
 
 /**
- * Changes where replicas are. A call resolves when the change is wanted, before anything has moved,
- * and may be repeated. Rejects with CodedErrors. Created by `createServices`.
+ * Changes where replicas are. A call resolves when the controller has accepted the change, before
+ * anything has moved, and may be repeated. Rejects with CodedErrors. Created by `createServices`.
  */
 export class RepairService {
   readonly #options: RepairServiceOptions;
@@ -71,7 +71,10 @@ export class RepairService {
     if (!isDryRun) await this.#followTarget(move, brokers, call);
   }
 
-  /** Takes a partition back to its settled replicas. Resolves with whether it was moving. */
+  /**
+   * Takes a partition back to the replicas that it had before the move. Resolves with whether it
+   * was moving.
+   */
   async cancelMove({ topic, partition }: PartitionName, call: Call): Promise<boolean> {
     this.#admit("manage", call);
     const before = existingPartition(this.#options.metadata, { topic, partition });
@@ -148,14 +151,15 @@ export class RepairService {
   /** A broker that is or was in the cluster. */
   #knownBroker(id: number): BrokerId {
     const { brokers, brokerStates } = this.#options.metadata.image;
-    // A number that is no id is in neither map.
+    // The casts are safe: an invalid id is in neither map.
     const known = brokers.get(id as BrokerId) ?? brokerStates.get(id as BrokerId);
     if (known !== undefined) return known.brokerId;
     throw new CodedError("UNKNOWN_BROKER", `there is no broker ${id}`);
   }
 
   #request(request: RepairRequest, { timeoutMs }: Call): Promise<RepairsView> {
-    // The caller must hear that there is no controller, or it takes this broker for silent.
+    // Ends before the caller's own timeout, so that the caller learns that the controller is
+    // missing and does not blame this broker.
     return this.#options.repairs.request(request, {
       timeoutMs: Math.ceil(timeoutMs * ANSWER_SHARE),
     });
@@ -189,6 +193,7 @@ export class RepairService {
     });
   }
 
+  /** Waits until this broker's metadata shows a change, so that the caller's next read sees it. */
   #follow({ timeoutMs }: Call, isApplied: (image: MetadataImage) => boolean): Promise<void> {
     const { metadata, timers } = this.#options;
     return followChange(metadata, { timers, timeoutMs }, () => isApplied(metadata.image));

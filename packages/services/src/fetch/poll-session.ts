@@ -208,7 +208,7 @@ export class PollSession {
 
   #nameOf(topicId: string): string {
     const { topics } = this.#options.metadata.image;
-    // An id that is none is not in the map.
+    // The cast is safe: a malformed id finds no topic.
     const topic = topics.get(topicId as TopicId);
     if (topic !== undefined) return topic.name;
     const message = `this broker knows no topic with id ${topicId}`;
@@ -225,7 +225,10 @@ export class PollSession {
     outcome.result.release?.();
   }
 
-  /** A partition that had no turn: its bounds, from which clients compute their lag. */
+  /**
+   * For a partition that was not read in this poll: its start and end, from which clients compute
+   * their lag.
+   */
   #boundsOf(entry: Entry): Outcome {
     try {
       const { highWatermark, logStartOffset, leaderEpoch } = this.#replicaOf(entry);
@@ -251,7 +254,8 @@ export class PollSession {
         if (bytes > 0) metrics.fetched(batches.length, bytes);
       }
       results.push({ ...entry.partition, ...outcome });
-      // Until the client moves on, the same batches or the same error are what it gets.
+      // The entry stays due: until the client sets another offset, the next poll repeats this
+      // answer.
       if ("error" in outcome || outcome.result.bytes > 0) this.#due.add(entry);
     }
     if (answer === "all") {

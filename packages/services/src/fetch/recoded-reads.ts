@@ -10,7 +10,7 @@ export interface RecodedRead extends PartitionReadRequest {
   readonly compressions: readonly Compression[];
   /** Records up to this size are sent uncompressed, larger ones in gzip. */
   readonly plainBytesMax: number;
-  /** Aborts when the client is gone: its read then has no turn. */
+  /** Aborts when the client is gone: its waiting read is then skipped. */
   readonly signal: AbortSignal;
 }
 
@@ -18,10 +18,10 @@ export interface RecodedRead extends PartitionReadRequest {
 const WAITING_MAX = 1_000;
 
 /**
- * Reads partitions for clients that do not know the codecs of all batches. What they know passes as
- * it is. For the rest, reads take turns over the whole broker: the one that has its turn holds its
- * batches and their decompressed records, the others hold nothing. Rejects with THROTTLED when too
- * many wait. Created by `createServices`.
+ * Reads partitions for clients that do not know the codecs of all batches. A read whose codecs the
+ * client knows passes unchanged. Other reads are recoded one at a time on the whole broker, which
+ * bounds memory: a waiting read releases its batches, and reads them again in its turn. Rejects
+ * with THROTTLED when too many wait. Created by `createServices`.
  */
 export class RecodedReads {
   readonly #recoder: BatchRecoder;

@@ -26,8 +26,9 @@ import { checkGroupId } from "./group-service.ts";
 type Caller = Pick<Call, "principal">;
 
 /**
- * Consumer groups for members without a stream. What a member did wrong is in the answer; other
- * failures reject with CodedErrors. Created by `createServices`.
+ * Consumer groups for Kafka's clients, which send a request for each step where native members keep
+ * a gRPC stream open. Checks access and passes each call to the coordinator. What a member did
+ * wrong is in the answer; other failures reject with CodedErrors. Created by `createServices`.
  */
 export class PolledGroupService {
   readonly #access: Access;

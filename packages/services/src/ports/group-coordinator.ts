@@ -167,6 +167,6 @@ export interface GroupCoordinator {
   describeGroup(groupId: string): Promise<GroupDetails>;
   /** Rejects with GROUP_NOT_FOUND or GROUP_NOT_EMPTY. */
   deleteGroup(groupId: string): Promise<void>;
-  /** Groups for members without a stream. Throws COORDINATOR_NOT_AVAILABLE. */
+  /** Groups for Kafka's clients, which poll. Throws COORDINATOR_NOT_AVAILABLE. */
   readonly polled: PolledGroups;
 }

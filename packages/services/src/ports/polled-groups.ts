@@ -42,7 +42,9 @@ export type PollRefusalCode =
   /** The group's members are classic ones. */
   | "GROUP_NOT_FOUND";
 
-/** A member's heartbeat. Fields that are undefined have not changed since the last one. */
+/**
+ * A member's heartbeat. Fields that are undefined have not changed since its previous heartbeat.
+ */
 export interface MemberPoll {
   readonly groupId: string;
   /** Empty: the coordinator draws one. */
@@ -127,9 +129,10 @@ export interface ClassicDetails {
 }
 
 /**
- * Groups for members without a stream: every step is a request of its own. All methods reject with
- * NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE, like the `GroupCoordinator`. What a member did wrong
- * is in the answer.
+ * Groups for Kafka's clients, which send a request for each step where native members keep a gRPC
+ * stream open. "Classic" members use JoinGroup and SyncGroup, and assign the partitions themselves.
+ * All methods reject with NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE, like the
+ * `GroupCoordinator`. What a member did wrong is in the answer.
  */
 export interface PolledGroups {
   /** Waits for the next generation. `signal` ends the wait. */

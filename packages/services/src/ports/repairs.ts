@@ -65,7 +65,7 @@ export type RepairRequest =
       readonly brokers: readonly BrokerId[];
       readonly isDryRun?: boolean;
     }
-  /** Takes a partition back to its settled replicas; does nothing when none is changing. */
+  /** Takes a partition back to the replicas that it had before its move, if it is moving. */
   | { readonly type: "cancel-move"; readonly topic: string; readonly partition: number };
 
 /** The controller's repairs, from any broker. */

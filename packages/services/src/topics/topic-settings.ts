@@ -15,7 +15,7 @@ export interface TopicSettingDetails {
   readonly name: string;
   readonly type: TopicSettingType;
   readonly meaning: string;
-  /** The value in force, then those that would follow if it were not set. */
+  /** The value in force, then the values that it overrides. */
   readonly values: readonly [SettingValue, ...SettingValue[]];
 }
 
