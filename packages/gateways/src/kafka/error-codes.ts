@@ -26,7 +26,7 @@ const ERRORS: Readonly<Partial<Record<ErrorCode, KafkaError>>> = {
   NOT_LEADER: "NOT_LEADER_OR_FOLLOWER",
   LEADER_NOT_AVAILABLE: "LEADER_NOT_AVAILABLE",
   NOT_ENOUGH_REPLICAS: "NOT_ENOUGH_REPLICAS",
-  // The records may be stored, and the client sends them again under the same numbers.
+  // The records may be stored, and the client sends them again under the same sequence numbers.
   OUTCOME_UNKNOWN: "NOT_ENOUGH_REPLICAS_AFTER_APPEND",
   MESSAGE_TOO_LARGE: "MESSAGE_TOO_LARGE",
   CORRUPT_BATCH: "CORRUPT_MESSAGE",
@@ -69,8 +69,8 @@ export function partitionErrorOf(error: unknown, call: { readonly logger: Logger
 }
 
 /**
- * Kafka's error code for a failed change of topics or settings. Clients try again, at once or after
- * they have looked for the controller, when it is this error and few others.
+ * Kafka's error code for a failed change of topics or settings. NOT_CONTROLLER is one of the few
+ * errors that admin clients retry.
  */
 export function administrationErrorOf(error: unknown, call: { readonly logger: Logger }): number {
   const code = kafkaErrorOf(error, call);
@@ -107,8 +107,8 @@ export function groupErrorOf(code: keyof typeof GROUP_ERRORS): number {
 }
 
 /**
- * Kafka's error code for a failed call to a coordinator. Clients of groups know few errors; after
- * one that may pass they look for the coordinator again.
+ * Kafka's error code for a failed call to a coordinator. Clients of groups know few errors; after a
+ * transient one they look for the coordinator again.
  */
 export function coordinatorErrorOf(error: unknown, call: { readonly logger: Logger }): number {
   if (!CodedError.is(error)) return kafkaErrorOf(error, call);

@@ -22,10 +22,10 @@ export interface KafkaEnvironment {
   readonly listener: string;
   readonly handlers: ReadonlyMap<number, KafkaHandler>;
   readonly services: Services;
-  /** Time of the broker's state. */
+  /** The clock for timestamps and expiry, which a test may move. */
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Time that follows the machine. */
+  /** The machine's own clock, for durations of requests and connections. */
   readonly steadyClock: Clock;
   readonly logger: Logger;
   readonly metrics: KafkaMetrics;
@@ -284,7 +284,10 @@ export class KafkaConnection {
     this.#account();
   }
 
-  /** An incomplete request counts as state while reading pauses, because its client is not late. */
+  /**
+   * Reports held memory to the guard. While this side pauses reading, an incomplete request counts
+   * as state bytes: as request bytes it would make the guard close the connection as stalled.
+   */
   #account(): void {
     const pausedBytes = this.#socket.isPaused() ? this.#splitter.heldBytes : 0;
     this.#guard.setStateBytes(this.#heldBytes + pausedBytes);

@@ -19,8 +19,8 @@ const MIB = 1024 * 1024;
 const CROWDED_STALLED_MS = 1_000;
 
 /**
- * Time limit for slow clients while their connection or the broker is at its limit. Created by
- * `ClientPorts` (broker).
+ * The memory budgets of all client calls. Ends the calls of stalled clients, and does so sooner
+ * while their connection or the broker is at its limit. Created by `ClientPorts` (broker).
  */
 export class CallMemory {
   readonly total: ByteBudget;

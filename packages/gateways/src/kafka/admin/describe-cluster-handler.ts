@@ -3,7 +3,7 @@ import { addressOn } from "../../leader-address.ts";
 import { kafkaHandler } from "../handler.ts";
 import { failure } from "./resource-calls.ts";
 
-/** Brokers that clients reach. The other type are controllers, which take no requests. */
+/** Kafka's endpoint type for brokers. The type for controllers is not served. */
 const BROKERS = 1;
 
 /** Describes the cluster. Used by `adminHandlers`. */
@@ -20,7 +20,7 @@ export const describeClusterHandler = kafkaHandler(describeClusterApi, (request,
       errorCode: KAFKA_ERRORS.NONE,
       endpointType,
       clusterId,
-      // Every broker passes on what is for the controller.
+      // This broker names itself, since every broker forwards requests to the real controller.
       controllerId: call.services.brokerId,
       brokers: brokers.flatMap(({ registration }) => {
         const address = addressOn(registration, call.listener);

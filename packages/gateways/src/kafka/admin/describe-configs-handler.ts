@@ -58,7 +58,7 @@ function settingsOf(
         };
       });
     case RESOURCE.broker: {
-      // The defaults that all brokers share have no name. There are none.
+      // An empty name asks for Kafka's cluster-wide broker defaults, which do not exist here.
       if (resourceName === "") return [];
       const own = call.services.broker.settings(Number(resourceName), call);
       return kafkaBrokerSettings(own, settings).map(({ name, value, isChanged }) => {

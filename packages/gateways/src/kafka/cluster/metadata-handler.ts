@@ -51,7 +51,7 @@ export function metadataHandler({ autoCreateTopics }: KafkaSettings): KafkaHandl
     return {
       brokers: brokers.flatMap((broker) => brokerToWire(broker, call.listener)),
       clusterId: services.metadata.image.clusterId ?? null,
-      // Every broker passes on what is for the controller.
+      // This broker names itself, since every broker forwards requests to the real controller.
       controllerId: services.brokerId,
       topics,
     };
@@ -73,7 +73,7 @@ async function answerTopic(
   call: KafkaCall,
 ): Promise<Topic> {
   const { image } = call.services.metadata;
-  // An id that is none is not in the map.
+  // The cast is safe: a malformed id finds no topic.
   const wantedName = name ?? image.topics.get(topicId as TopicId)?.name;
   if (wantedName === undefined) {
     return failedTopic({ name: null, topicId, errorCode: KAFKA_ERRORS.UNKNOWN_TOPIC_ID });
@@ -134,7 +134,8 @@ function partitionToWire(partition: PartitionImage, { services, listener }: Kafk
   const { brokers } = services.metadata.image;
   const leader = services.leaders.leaderOf(partition.group);
   const { replicaIds: replicaNodes, move } = partitionView(partition, leader);
-  // Only the leader knows how far a new replica is, so it is out of sync until it leads or settles.
+  // Only the leader knows how far a new replica is, so it is out of sync until it leads or its move
+  // is complete.
   const caughtUp =
     move === undefined
       ? replicaNodes

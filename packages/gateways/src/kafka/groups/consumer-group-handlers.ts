@@ -16,7 +16,7 @@ import { hostToWire } from "./member-fields.ts";
 
 type Described = ResponseTo<typeof consumerGroupDescribeApi>["groups"][number];
 
-/** Epochs that stand for a step. */
+/** Member epochs with a special meaning. -2: a static member leaves and will return. */
 const STEPS: Readonly<Record<number, MemberPoll["step"]>> = {
   0: "join",
   [-1]: "leave",

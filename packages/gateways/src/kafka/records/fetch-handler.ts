@@ -90,7 +90,7 @@ function failedPartition({ partition }: PolledResult, errorCode: number): Partit
 
 function errorOf({ topicId }: PolledResult, error: unknown, call: KafkaCall): number {
   const isById = call.version >= TOPIC_IDS_SINCE;
-  // An id that is none is not in the map.
+  // The cast is safe: a malformed id finds no topic.
   const isKnown = call.services.metadata.image.topics.has(topicId as TopicId);
   return isById && !isKnown ? KAFKA_ERRORS.UNKNOWN_TOPIC_ID : partitionErrorOf(error, call);
 }

@@ -8,7 +8,10 @@ type Request = RequestOf<typeof fetchApi>;
 /** First version that names topics by their ids. */
 export const TOPIC_IDS_SINCE = 13;
 const SESSION_ID_MAX = 0x7fff_ffff;
-/** Partitions of one session. A client with more gets none, and names them in each request. */
+/**
+ * Partitions of one session. A client with more gets no session, and names its partitions in each
+ * request.
+ */
 const SESSION_PARTITIONS_MAX = 10_000;
 
 /** The partitions of a fetch, and how it is answered. */
@@ -94,14 +97,14 @@ export class FetchSessions {
   }
 }
 
-/** Takes over the partitions of a request. */
+/** Applies the partitions that a request adds, changes or forgets to the session. */
 function update(poll: PollSession, request: Request, { client, services }: KafkaCall): void {
   for (const { topic, topicId, partitions } of request.forgottenTopicsData) {
     for (const partition of partitions) poll.remove({ ...nameOf(topic, topicId), partition });
   }
   for (const { topic, topicId, partitions } of request.topics) {
     const name = nameOf(topic, topicId);
-    // An id that is none is not in the map.
+    // The cast is safe: a malformed id finds no topic.
     const { name: used = topic } = services.metadata.image.topics.get(topicId as TopicId) ?? {};
     noteTopic(client, used);
     for (const wanted of partitions) {

@@ -6,7 +6,7 @@ import { type KafkaCall, kafkaHandler } from "../handler.ts";
 
 type Partition = ResponseTo<typeof listOffsetsApi>["topics"][number]["partitions"][number];
 
-/** Targets that are no time. */
+/** Kafka's special timestamps, which name a position instead of a time. */
 const TARGETS: Readonly<Record<number, OffsetTarget>> = {
   [-1]: "latest",
   [-2]: "earliest",

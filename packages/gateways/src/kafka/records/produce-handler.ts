@@ -45,7 +45,7 @@ export const produceHandler = kafkaHandler(
     if (hasFailed) call.disconnect();
     return undefined;
   },
-  // librdkafka compresses only when it finds version 0 in the list. It never asks for it.
+  // librdkafka compresses only when it finds version 0 in ApiVersions, but never sends it.
   { listedSince: 0, isPipelined: true },
 );
 
@@ -72,7 +72,8 @@ async function append(
   try {
     const timeoutMs = Math.min(Math.max(0, request.timeoutMs), call.timeoutMs);
     const { baseOffset, logStartOffset } = await call.services.produce.append(
-      // Without idempotence, the batches in flight behind a refused one would overtake it.
+      // Waits instead of refusing: without idempotence, later batches in flight would overtake a
+      // refused one.
       { topic, partition, batch: records, acks, timeoutMs, waitsForRoom: true },
       call.principal,
     );
