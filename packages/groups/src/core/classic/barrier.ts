@@ -131,7 +131,7 @@ export class Barrier {
     this.#answerSync(member, code);
   }
 
-  /** Follows the departure of members. */
+  /** Begins a rebalance after members were removed, or empties the group if none is left. */
   afterRemoval(): void {
     if (this.roster.members.size > 0) this.prepare();
     else this.phase = "preparing";
@@ -147,8 +147,9 @@ export class Barrier {
   }
 
   /**
-   * Answers a member's JoinGroup with the current generation. `asFollowerOf`: the member leads, but
-   * must not assign anything, and its client has no field for that.
+   * Answers a member's JoinGroup with the current generation. `asFollowerOf`: the leader id to
+   * report instead. It keeps a leader from assigning when its client is too old for
+   * `skipAssignment`.
    */
   answerJoin(
     member: LiveMember,
@@ -199,7 +200,7 @@ export class Barrier {
       this.#wait(delayMs);
       return;
     }
-    // A member with a static name is starting again, and keeps its place for its session.
+    // A member with a static name may be restarting, so it stays until its session times out.
     const missing = [...this.roster.members.values()].filter(({ join, profile }) => {
       return join === undefined && profile.instanceId === undefined;
     });

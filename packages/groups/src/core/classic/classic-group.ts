@@ -26,7 +26,8 @@ export interface ClassicCommitter extends MemberIdentity {
 
 /**
  * A group whose members assign the partitions among themselves, as most of Kafka's clients do. The
- * coordinator keeps their barrier and their bytes.
+ * coordinator only makes them wait for each other at a rebalance (`Barrier`), and passes their
+ * subscriptions and assignments on unread. A request that waits is "parked" under its ticket.
  *
  * Every method is one event. What follows from it is in `takeEffects`, which the caller carries out
  * before the next event. Created by `ClassicGroups` (broker).
@@ -63,7 +64,7 @@ export class ClassicGroup {
     return this.#barrier.roster.members.size;
   }
 
-  /** Without members and expected ones, the stored generation is the whole group. */
+  /** No member is here or about to join, so the stored generation describes the whole group. */
   get isIdle(): boolean {
     return this.memberCount === 0 && this.#barrier.roster.expected.size === 0;
   }
@@ -150,7 +151,7 @@ export class ClassicGroup {
 
   /**
    * The connection of a parked request was closed. A member that has not been in a generation is
-   * forgotten, but may return with its id. Others have their session to return.
+   * forgotten, but may return with its id. Any other member stays until its session times out.
    */
   disconnect(ticket: Ticket): void {
     const { roster } = this.#barrier;
@@ -304,7 +305,10 @@ export class ClassicGroup {
   }
 }
 
-/** Names are stored with every generation, and protocols are compared each with each. */
+/**
+ * Bounds names, which are stored with every generation, and the number of protocols, whose matching
+ * takes quadratic time.
+ */
 function isWithinLimits({
   clientId,
   instanceId = "",

@@ -84,8 +84,8 @@ export type PlainAnswer = { readonly ok: true } | ClassicRefusal;
 export type Ticket = number;
 
 /**
- * What the coordinator carries out after an event, in this order. Answers after a record wait until
- * it is committed, also those of later events.
+ * What the coordinator carries out after an event, in this order. An answer must wait until every
+ * earlier record is committed, including the records of earlier events.
  */
 export type ClassicEffect =
   | { readonly type: "store"; readonly record: ClassicRecord }

@@ -64,7 +64,10 @@ export class Roster {
     return this.members.get(memberId) ?? refuseClassic("UNKNOWN_MEMBER");
   }
 
-  /** Whether a member with this profile fits the others. `replaces`: the member that it is. */
+  /**
+   * Why a member with this profile does not fit the others; undefined when it does. `replaces` is
+   * its own earlier entry, which is left out of the check.
+   */
   accepts(
     profile: ClassicMember,
     protocolType: string,

@@ -34,7 +34,7 @@ export interface CommitOffsets {
   readonly groupId: GroupId;
   /** Absent for manual assignment, which is refused while the group has members. */
   readonly member?: { readonly memberId: MemberId; readonly memberEpoch: number };
-  /** A classic member commits. `ClassicGroup` has let it. */
+  /** The committer joined by Kafka's JoinGroup, and `ClassicGroup` has checked it already. */
   readonly isClassic?: boolean;
   readonly offsets: readonly OffsetToCommit[];
 }
