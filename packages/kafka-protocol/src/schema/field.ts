@@ -61,7 +61,7 @@ export class Field<Read = unknown, Written = unknown, HasDefault extends boolean
     return new Field(this.kind, { ...this.rules, fallback });
   }
 
-  /** The field stands behind the others, under a number, and only when it is not at its default. */
+  /** A tagged field: sent after the others under this tag, and only when not at its default. */
   tagged(tag: number): Field<Read, Written, true> {
     return new Field(this.kind, { fallback: this.kind.zero, ...this.rules, tag });
   }

@@ -53,7 +53,7 @@ export const uuid = primitive<string>(NO_UUID, {
   },
 });
 
-/** The content behind a length, which is not null. */
+/** The part of a non-null value that comes after its length prefix. */
 interface Content<Read, Written> {
   read(reader: MessageReader, length: number): Read;
   write(writer: MessageWriter, value: Written, length: ValueCodec<number>): void;

@@ -12,7 +12,7 @@ export class MalformedMessage extends Error {
 const ELEMENTS_MAX = 250_000;
 const TWO_32 = 2 ** 32;
 
-/** Reads the primitive values of one message. Throws `MalformedMessage` at its end. */
+/** Reads the primitive values of one message. Throws `MalformedMessage` on a read past its end. */
 export class MessageReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;

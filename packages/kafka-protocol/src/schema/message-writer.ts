@@ -70,7 +70,7 @@ export class MessageWriter {
     return this.#pieces;
   }
 
-  /** Makes room, for which `#view` may change: it is read afterwards. */
+  /** Makes room and returns its position. May replace `#view`, so call it before reading that. */
   #reserve(count: number): number {
     if (this.#position + count > this.#buffer.length) {
       this.#cut();
