@@ -8,7 +8,7 @@ import { stepOf } from "./repairs-text.ts";
 export interface Goal {
   /** The last line when it is reached. */
   readonly text: string;
-  /** Whether a change of the controller is part of the way there. */
+  /** Whether one of the controller's replica changes belongs to this goal. */
   includes(repair: Repair): boolean;
   /** superseded: the cluster wants something else by now. */
   check(left: readonly Repair[]): Promise<"done" | "pending" | "superseded">;
@@ -32,8 +32,9 @@ export interface WaitParts {
 const POLL_MS = 500;
 
 /**
- * How long a state must last before it counts. A broker's metadata may be behind, and a broker that
- * restarts blocks moves for a moment.
+ * How long a state must last before it ends the wait, or for "pending" before the lack of progress
+ * is explained. A broker's metadata may be behind, and a broker that restarts blocks moves for a
+ * moment.
  */
 const PATIENCE_MS = {
   done: 0,

@@ -3,9 +3,11 @@ import type { Repair } from "@stratalog/client";
 import { formatCounted, formatSpan, shareBar } from "../output/figures.ts";
 
 const BAR_COLUMNS = 16;
-/** The rate is that of this last time, because the budget of copies changes with the load. */
+/**
+ * The rate is averaged over this window only, because the budget of copies changes with the load.
+ */
 const RATE_WINDOW_MS = 30_000;
-/** Brokers report with their heartbeats, so a shorter time gives no rate. */
+/** Progress arrives in steps, so a shorter time gives no useful rate. */
 const RATE_MS_MIN = 3_000;
 
 /** Turns what is left of a change, poll by poll, into a progress line. Created by `awaitGoal`. */

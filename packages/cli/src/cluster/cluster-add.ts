@@ -59,6 +59,7 @@ export function newBrokerSettings(
     seeds: seeds.map((seed) => `${seed.brokerId}@${bracketed(seed.host)}:${seed.port}`),
     ...(rack !== undefined && { rack }),
   };
+  // On a machine that already has a broker, the new one needs other ports.
   const isShared = isLoopback(host) || listeners.some((listener) => listener.host === host);
   for (const { name, port, brokerId } of new Map(
     listeners.map((each) => [each.name, each]),

@@ -78,6 +78,7 @@ function placement(
   };
 }
 
+/** The brokers of a partition, leaving out a move that is under way. */
 function settledOf(partition: PartitionDescription): readonly number[] {
   return partition.move?.before ?? partition.replicas;
 }

@@ -17,7 +17,7 @@ export interface DevClusterOptions {
   readonly signal: AbortSignal;
   /** Called when a broker ends that this cluster did not stop or kill. */
   readonly onUnexpectedEnd: (id: number, end: ProcessEnd) => void;
-  /** Called when a broker has left the cluster for good, and with it the plan. */
+  /** Called when a broker was decommissioned and has been removed from the plan. */
   readonly onDecommissioned: (id: number) => void;
 }
 
