@@ -4,8 +4,8 @@ import type { AdminCallOptions, TopicClient } from "./admin-types.ts";
 const BROKER_TIMEOUT_MS = 2_000;
 
 /**
- * The clients of a topic by name, from every broker that answers: the first release cannot tell.
- * Called by `Admin`.
+ * The Kafka clients of a topic, sorted by client id. A broker whose call fails is skipped, since
+ * the first release lacks the method. Called by `Admin`.
  */
 export async function listTopicClients(
   cluster: Cluster,
