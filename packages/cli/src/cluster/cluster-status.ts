@@ -91,7 +91,7 @@ function stateOf(
   const states = [
     ...(broker.isLeaving === true ? ["leaving"] : []),
     ...presenceOf(broker, health),
-    // Without a controller nobody fences a broker.
+    // Without a controller a silent broker is not fenced.
     ...(isSilent && !broker.isFenced ? ["no answer"] : []),
     ...(broker.isFull === true ? ["disk full"] : []),
   ];
