@@ -32,7 +32,9 @@ export function leftovers(cluster: ChangingCluster): readonly string[] {
     const named = groups.map(({ group, set }) => `${group}-${replicaOn(set, id)?.replicaEpoch}`);
     for (const path of cluster.diskOf(id).fileSystem.files().keys()) {
       const [, folder] = new RegExp(`^${DATA_DIRECTORY}/\\w+/(\\d+-[^/]+)/`).exec(path) ?? [];
-      if (folder !== undefined && !named.includes(folder)) found.push(`broker ${id} has ${path}`);
+      // What a recovery keeps is for the operator to delete.
+      if (folder?.endsWith(".kept") === false && !named.includes(folder))
+        found.push(`broker ${id} has ${path}`);
     }
   }
   return found;

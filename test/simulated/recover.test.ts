@@ -119,6 +119,20 @@ describe("a recovery", () => {
     expect(await committed(cluster)).toBe(2);
   });
 
+  it("keeps the files of a damaged last copy", async () => {
+    using cluster = await OperatedCluster.found(3, 0);
+    await cluster.produce(0, ["a", "b"]);
+    await cluster.pass(5_000);
+    for (const id of [1, 2, 3]) cluster.crash(id);
+    const files = (): readonly string[] => [...cluster.diskOf(3).fileSystem.files().keys()];
+    const segment = files().find((path) => /\/1-\d+\/\d+\.seg$/.test(path))!;
+    cluster.diskOf(3).fileSystem.damage(segment, 0, new Uint8Array(200));
+    await recover(cluster, [3]);
+    await cluster.start(3);
+    await cluster.pass(5_000);
+    expect(files().filter((path) => /\.kept\/\d+\.seg$/.test(path))).not.toEqual([]);
+  });
+
   it("changes nothing while every majority is there", async () => {
     using cluster = await OperatedCluster.found(3, 0);
     const { clusterId } = cluster.image;

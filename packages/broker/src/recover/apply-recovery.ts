@@ -62,6 +62,11 @@ async function setOthersAside(
     else await forgetPartition(keyValue, group);
     await logs.dropGroup(group, { setAside: true });
   }
+  // A damaged log may hold the last copy of records that its partition has lost.
+  await logs.keepSetAside(({ group }) => {
+    const each = planned.get(group);
+    return each?.topic?.kind === "clients" && !each.remains.isComplete;
+  });
 }
 
 async function restartGroup(

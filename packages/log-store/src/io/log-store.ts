@@ -13,7 +13,7 @@ import { type DropOptions, GroupTable, type RecoveredGroup } from "./group-table
 import { LogCopies } from "./log-copies.ts";
 import { type Recovered, Recovery } from "./recovery.ts";
 import { Semaphore } from "./semaphore.ts";
-import { purgeSetAside } from "./set-aside.ts";
+import { purgeSetAside, keepSetAside } from "./set-aside.ts";
 import type { LogStoreOptions } from "./store-options.ts";
 import type { LogStoreStats } from "./store-stats.ts";
 import { createStoreParts, type OpenStoreParts } from "./store-parts.ts";
@@ -217,6 +217,11 @@ export class LogStore {
     shouldGo: (replica: SetAsideReplica) => boolean,
   ): Promise<readonly SetAsideReplica[]> {
     return this.#purges.run(() => purgeSetAside(this.#parts.settings, shouldGo));
+  }
+
+  /** Keeps the chosen replicas that were set aside until an operator deletes them. */
+  keepSetAside(isChosen: (replica: SetAsideReplica) => boolean): Promise<void> {
+    return this.#purges.run(() => keepSetAside(this.#parts.settings, isChosen));
   }
 
   /** Makes a checkpoint now, so that a restart has little to replay. */

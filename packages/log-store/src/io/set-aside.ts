@@ -40,3 +40,17 @@ export async function purgeSetAside(
   }
   return purged;
 }
+
+/** Gives the chosen directories that were set aside a name that no purge matches. */
+export async function keepSetAside(
+  { fileSystem, directory }: Place,
+  isChosen: (replica: SetAsideReplica) => boolean,
+): Promise<void> {
+  const groups = `${directory}/groups`;
+  for (const name of await fileSystem.list(groups)) {
+    const replica = parseSetAsideName(name);
+    if (replica === undefined || !isChosen(replica)) continue;
+    await fileSystem.rename(`${groups}/${name}`, `${groups}/${name}.kept`);
+  }
+  await fileSystem.syncDirectory(groups);
+}
