@@ -22,7 +22,6 @@ export {
   encodeJson,
   type JsonDecoding,
   type JsonRefusal,
-  type OptionalShape,
   type Shape,
   type Shaped,
   ShapeError,

@@ -61,7 +61,7 @@ export const reasonShape = shape.oneOf(CHANGE_REASONS);
 
 const replicasShape = shape.list(replicaShape);
 
-export const replicaSetFields = {
+const replicaSetFields = {
   replicas: replicasShape,
   wanted: shape.optional(
     shape.exact({ replicas: replicasShape, reason: reasonShape, superseded: replicasShape }),
@@ -70,6 +70,8 @@ export const replicaSetFields = {
   founders: shape.optional(replicasShape),
   isPinned: shape.optional(shape.flag),
 };
+
+export const replicaSetShape = shape.exact(replicaSetFields);
 
 export const groupAddressShape = shape.tagged({
   controller: shape.exact({}),

@@ -8,7 +8,7 @@ import {
   groupAddressShape,
   listenerFields,
   partitionImageShape,
-  replicaSetFields,
+  replicaSetShape,
   textMapShape,
   topicIdShape,
   uuidShape,
@@ -67,7 +67,7 @@ export const metadataRecordShape = shape.tagged({
   /** A group's whole replica set, written when a change of it begins and when the change ends. */
   "replicas-changed": shape.exact({
     address: groupAddressShape,
-    set: shape.exact(replicaSetFields),
+    set: replicaSetShape,
   }),
   "replication-factor-changed": shape.exact({
     topicIds: shape.list(topicIdShape),
