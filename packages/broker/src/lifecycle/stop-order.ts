@@ -7,7 +7,6 @@ export const STOP_ORDER = [
   "announcement",
   "upgrade",
   "repairs",
-  "old files",
   "preferred leaders",
   "drain",
   "disk watch",
@@ -30,6 +29,7 @@ export const STOP_ORDER = [
   "free space",
   "exposure warning",
   "deadlines",
+  "old files",
   "log store",
   "data directory",
 ] as const;

@@ -25,6 +25,7 @@ interface OldFilesOptions {
 export class OldFiles {
   readonly #options: OldFilesOptions;
   #timer: Timer | undefined;
+  #isStopped = false;
   #purging: Promise<void> | undefined;
 
   constructor(options: OldFilesOptions) {
@@ -33,6 +34,7 @@ export class OldFiles {
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true;
     await this.#purging;
     this.#timer?.cancel();
   }
@@ -51,6 +53,7 @@ export class OldFiles {
     const { logs, view, keepMs, wallClock, logger } = this.#options;
     let groups: ReadonlyMap<number, PlacedGroup> | undefined;
     const purged = await logs.purgeSetAside(({ group, setAsideMs }) => {
+      if (this.#isStopped) return false;
       groups ??= new Map(allGroups(view.image).map((placed) => [placed.group, placed]));
       const placed = groups.get(group);
       // An unknown group below `nextGroup` was deleted. Any other is newer than this metadata.

@@ -39,6 +39,10 @@ export interface RepairTermOptions {
 
 const REPORT_TIMEOUT_MS = 1_500;
 const SUBMIT_TIMEOUT_MS = 3_000;
+/** Planning takes at most this share of the controller's time, however large the cluster is. */
+const PLANNING_SHARE = 0.05;
+/** An idle cluster is planned this often too, since room on disks is not in the metadata. */
+const IDLE_PLAN_MS = 60_000;
 
 /**
  * The repairs during one term of this broker as the controller. A round asks all brokers for their
@@ -53,8 +57,10 @@ export class RepairTerm {
   #sinceMs: ReadonlyMap<GroupNumber, number> = new Map();
   /** The image of the last plan, if that found nothing to do in a calm cluster. */
   #idleImage: MetadataImage | undefined;
+  #plannedImage: MetadataImage | undefined;
   #isRebalancing = false;
   #planningMs = 0;
+  #plannedAtMs = 0;
 
   constructor(options: RepairTermOptions) {
     this.#options = options;
@@ -66,9 +72,13 @@ export class RepairTerm {
     return this.#sinceMs.size > 0;
   }
 
-  /** For how long the last plan held up the event loop. */
-  get planningMs(): number {
-    return this.#planningMs;
+  /** The time that should pass between two plans. */
+  get pauseMs(): number {
+    return this.#planningMs / PLANNING_SHARE;
+  }
+
+  get #planAgeMs(): number {
+    return this.#options.clock.monotonicMs() - this.#plannedAtMs;
   }
 
   get facts(): RepairFacts {
@@ -89,7 +99,8 @@ export class RepairTerm {
     await this.#survey(withSizes);
     const upkeep = upkeepCommands(view.image, this.#reports);
     await this.#submitAll(upkeep.map((command) => this.#submit(command)));
-    if (this.#health.isCalm && this.#idleImage === view.image) return;
+    const isIdle = this.#health.isCalm && this.#idleImage === view.image;
+    if (isIdle && this.#planAgeMs < IDLE_PLAN_MS) return;
     const changes = this.#plan();
     // A plan without sizes could overfill a disk. It has set `isBusy`, so the repeat gets them.
     if (withSizes) await this.#submitAll(changes.map((change) => this.#begin(change)));
@@ -98,6 +109,12 @@ export class RepairTerm {
 
   /** Does what an operator asks for. Rejects with the reason of a refusal. */
   async handle(request: RepairRequest): Promise<RepairsView> {
+    // Commands that watch a repair must not keep the controller of a large cluster planning.
+    const isFresh =
+      this.#pending.length > 0 &&
+      this.#plannedImage === this.#options.view.image &&
+      this.#planAgeMs < this.pauseMs;
+    if (request.type === "describe" && isFresh) return repairsView(this.facts);
     await this.#survey(true);
     const { image } = this.#options.view;
     if (request.type === "rebalance" && request.isDryRun) {
@@ -143,13 +160,15 @@ export class RepairTerm {
     const { changes, pending } = this.#planWith(this.#isRebalancing ? "now" : automatic);
     this.#warnOfBlocked(pending);
     this.#pending = pending;
+    this.#plannedImage = view.image;
     const changing = allGroups(view.image).filter(({ set }) => set.wanted !== undefined);
     const open = [...changing, ...[...changes, ...pending].map(({ placed }) => placed)];
     this.#sinceMs = new Map(open.map(({ group }) => [group, this.#sinceMs.get(group) ?? startMs]));
     const isDone = changing.length + changes.length === 0 && pending.every(isBlocked);
     if (isDone) this.#isRebalancing = false;
     this.#idleImage = open.length === 0 && this.#health.isCalm ? view.image : undefined;
-    this.#planningMs = clock.monotonicMs() - startMs;
+    this.#plannedAtMs = clock.monotonicMs();
+    this.#planningMs = this.#plannedAtMs - startMs;
     return changes;
   }
 

@@ -13,8 +13,6 @@ interface RepairerOptions extends RepairTermOptions {
 const ROUND_MS = 1_000;
 /** Delay after a change of the metadata during repairs: a finished move lets another begin. */
 const EARLY_ROUND_MS = 100;
-/** Planning takes at most this share of the controller's time, however large the cluster is. */
-const PLANNING_SHARE = 0.05;
 const QUEUED_MAX = 100;
 
 /**
@@ -91,7 +89,7 @@ export class Repairer {
 
   #schedule(): void {
     if (this.#isStopped) return;
-    const pauseMs = (this.#current?.repairs.planningMs ?? 0) / PLANNING_SHARE;
+    const pauseMs = this.#current?.repairs.pauseMs ?? 0;
     const delayMs = Math.max(pauseMs, this.#isEarly ? EARLY_ROUND_MS : ROUND_MS);
     this.#timer?.cancel();
     this.#timer = this.#options.timers.after(delayMs, () => void this.#round());

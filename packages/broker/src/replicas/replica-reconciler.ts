@@ -155,7 +155,9 @@ export class ReplicaReconciler {
         if (!this.damaged.has(group) && mayOpen(wanted)) tasks.push(() => this.#open(wanted));
       } else if (running.wanted.topic !== wanted.topic) {
         this.running.set(group, { ...running, wanted });
-        running.replica.updateTopic?.(wanted.topic);
+        const { topic, partition } = running.wanted;
+        const isAffected = topic.config !== wanted.topic.config || partition !== wanted.partition;
+        if (isAffected) running.replica.updateTopic?.(wanted.topic);
       }
     }
     return tasks;
