@@ -62,12 +62,18 @@ describe("a broker", () => {
     expect(verdict(3)).toMatch(/in 13 min/);
   });
 
+  it("is lost also while another is away whose replicas were replaced before", () => {
+    const { pass, verdict } = watchOf(5);
+    pass(20, [3, 4]);
+    expect(verdict(3)).toBe("due");
+  });
+
   it("is not lost while a third of the brokers are away, until an operator says so", () => {
     const { watch, pass, verdict } = watchOf(6);
-    pass(20, [3, 4]);
+    pass(20, [2, 3]);
     expect(verdict(3)).toMatch(/network fault/);
     watch.giveUp();
-    pass(1, [3, 4, 5]);
+    pass(1, [2, 3, 5]);
     expect([verdict(3), verdict(5)]).toEqual(["due", expect.stringMatching(/network fault/)]);
   });
 });
@@ -94,6 +100,15 @@ describe("a replica", () => {
     expect(verdict(3, 10)).toMatch(/in 29 s/);
     pass(0.5, [], trouble("damaged", 10));
     expect(verdict(3, 10)).toBe("due");
+  });
+
+  it("that has failed keeps balance from its broker for an hour", () => {
+    const { watch, pass } = watchOf(3);
+    pass(0, [], trouble("damaged"));
+    pass(59, []);
+    expect(watch.brokerOf(brokerId(3)).isSuspect).toBe(true);
+    pass(1, []);
+    expect(watch.brokerOf(brokerId(3)).isSuspect).toBe(false);
   });
 
   it("is replaced only on command when repair.after.ms is -1", () => {

@@ -5,8 +5,10 @@ import {
   replicaNumber,
 } from "@stratalog/base";
 import {
+  allGroups,
   awaitsDirectory,
   type BrokerCondition,
+  brokersOf,
   type ClusterHealth,
   emptyImage,
   isRetiredReplica,
@@ -30,6 +32,8 @@ export interface HealthRules {
 const MINUTE_MS = 60_000;
 /** A follower is behind for a moment after each election. */
 const BEHIND_AFTER_MS = 2_000;
+/** For this long after one of its replicas has failed a broker gets none for balance. */
+const SUSPECT_MS = 60 * MINUTE_MS;
 const NOT_AUTOMATIC = "repair.after.ms is -1; `strata cluster repairs --now` replaces it";
 const BRAKED =
   "so many are away that it looks like a network fault; `strata cluster repairs --now` goes on";
@@ -45,6 +49,7 @@ export class HealthWatch implements ClusterHealth {
   /** By `keyOf`. They run only while the replica's broker answers. */
   readonly #replicaOutages: Outages<string>;
   readonly #upSinceMs = new Map<BrokerId, number>();
+  readonly #suspectUntilMs = new Map<BrokerId, number>();
   readonly #kinds = new Map<string, "behind" | "damaged">();
   /** The last replica of each group that was replaced for damage, for a minute. */
   readonly #lastDamage = new Map<GroupNumber, { readonly epoch: number; readonly atMs: number }>();
@@ -77,10 +82,9 @@ export class HealthWatch implements ClusterHealth {
     this.#brokerOutages.update(away, nowMs);
     for (const id of away) this.#upSinceMs.delete(id);
     for (const id of reports.keys()) this.#upSinceMs.set(id, this.#upSinceMs.get(id) ?? nowMs);
-    const staying = stayingBrokers(image).map(({ brokerId }) => brokerId);
-    const missed = staying.filter((id) => away.has(id) && !awaitsDirectory(image, id)).length;
-    this.#isBraked = missed >= 2 && 3 * missed >= staying.length;
+    this.#isBraked = areManyAway(image, away);
     this.#noteTroubles();
+    this.#noteSuspects();
     this.#noteSizes();
   }
 
@@ -98,7 +102,8 @@ export class HealthWatch implements ClusterHealth {
     const { roomBytes } = report;
     if (this.#rules.maintenanceLeftMs(broker) > 0) return { state: "drained", roomBytes };
     const upMs = this.#nowMs - (this.#upSinceMs.get(broker) ?? this.#nowMs);
-    return { state: upMs >= this.#rules.steadyAfterMs ? "steady" : "up", roomBytes };
+    const isSuspect = this.#nowMs < (this.#suspectUntilMs.get(broker) ?? 0);
+    return { state: upMs >= this.#rules.steadyAfterMs ? "steady" : "up", roomBytes, isSuspect };
   }
 
   /** Time until a broker that is away counts as lost; Infinity when that takes an operator. */
@@ -172,6 +177,18 @@ export class HealthWatch implements ClusterHealth {
     this.#replicaOutages.update(new Set(this.#kinds.keys()), this.#nowMs);
   }
 
+  #noteSuspects(): void {
+    for (const { troubles } of this.#reports.values()) {
+      for (const { group, replica } of troubles) {
+        const trouble = this.troubleOf(group, replica);
+        const hasFailed =
+          trouble?.kind === "damaged" ||
+          (trouble?.kind === "behind" && trouble.delay === undefined);
+        if (hasFailed) this.#suspectUntilMs.set(replica.brokerId, this.#nowMs + SUSPECT_MS);
+      }
+    }
+  }
+
   #noteSizes(): void {
     this.#sizeBytes.clear();
     this.#copiedBytes.clear();
@@ -190,6 +207,20 @@ export class HealthWatch implements ClusterHealth {
 export function knownBrokers(image: MetadataImage): readonly BrokerId[] {
   const voters = image.controller.replicas.map(({ brokerId }) => brokerId);
   return [...new Set([...image.brokers.keys(), ...voters])];
+}
+
+/**
+ * Whether a third of the brokers, and at least two, are away. A broker whose replicas were replaced
+ * long ago does not count, or it would hold up the repair of the next one.
+ */
+function areManyAway(image: MetadataImage, away: ReadonlySet<BrokerId>): boolean {
+  if (away.size < 2) return false;
+  const holders = new Set(allGroups(image).flatMap(({ set }) => brokersOf(set.replicas)));
+  const counted = stayingBrokers(image)
+    .map(({ brokerId }) => brokerId)
+    .filter((id) => !away.has(id) || (holders.has(id) && !awaitsDirectory(image, id)));
+  const awayCount = counted.filter((id) => away.has(id)).length;
+  return awayCount >= 2 && 3 * awayCount >= counted.length;
 }
 
 function keyOf(group: GroupNumber, replica: ReplicaIdentity): string {

@@ -145,6 +145,16 @@ describe("a broker", () => {
     expect(isRetiredReplica(model.image, old)).toBe(true);
   });
 
+  it("counts as needed when an abandoned move may have made it the only voter", () => {
+    const model = modelOf(3);
+    model.createTopic("single", 1, 1);
+    model.register(4);
+    model.want("single/0", [4]);
+    model.want("single/0", model.brokersOf("single/0"));
+    model.fence(4);
+    expect(() => model.run(replace(4))).toThrow(/no majority of single/);
+  });
+
   it("is replaced with the only copy of a partition only when the loss is accepted", () => {
     const model = modelOf(3);
     model.createTopic("single", 3, 1);

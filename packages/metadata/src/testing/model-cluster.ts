@@ -37,6 +37,7 @@ export class ModelCluster implements ClusterHealth {
   readonly states = new Map<number, BrokerCondition["state"]>();
   /** Brokers with limited room. */
   readonly roomBytes = new Map<number, number>();
+  readonly suspects = new Set<number>();
   readonly #damaged = new Set<string>();
   readonly #clusterId: ClusterId;
 
@@ -140,7 +141,11 @@ export class ModelCluster implements ClusterHealth {
 
   brokerOf(broker: BrokerId): BrokerCondition {
     const roomBytes = this.roomBytes.get(broker) ?? 1_000 * GIB;
-    return { state: this.states.get(broker) ?? "steady", roomBytes };
+    return {
+      state: this.states.get(broker) ?? "steady",
+      roomBytes,
+      isSuspect: this.suspects.has(broker),
+    };
   }
 
   troubleOf(group: GroupNumber, replica: ReplicaIdentity): ReplicaTrouble | undefined {

@@ -4,6 +4,7 @@ import {
   type Done,
   type Refusal,
   refuse,
+  type ReplicaIdentity,
   shape,
   type Shaped,
 } from "@stratalog/base";
@@ -22,7 +23,7 @@ import {
 } from "../image.ts";
 import { allGroups } from "../placed-group.ts";
 import type { MetadataRecord } from "../records.ts";
-import { replicaOn, targetReplicas } from "../replica-set.ts";
+import { brokersOf, replicaOn, targetReplicas } from "../replica-set.ts";
 import { refuseBeforeUpgrade } from "./change-replicas.ts";
 import type { CommandResult } from "./command-result.ts";
 
@@ -146,16 +147,20 @@ function refuseTooFewLeft(image: MetadataImage, leaving: readonly BrokerId[]): R
 
 /** Refuses when a group's present or wanted voters have no majority without this broker. */
 function refuseLoss(image: MetadataImage, broker: BrokerId): Refusal | undefined {
-  const dependent = allGroups(image).filter(
-    ({ set }) =>
-      replicaOn(set, broker) !== undefined &&
-      [set.replicas, targetReplicas(set)].some((voters) => {
-        const left = voters.filter(
-          (voter) => voter.brokerId !== broker && !isRetiredReplica(image, voter),
-        );
-        return 2 * left.length <= voters.length;
-      }),
-  );
+  const needsBroker = (voters: readonly ReplicaIdentity[]): boolean => {
+    const left = voters.filter(
+      (each) => each.brokerId !== broker && !isRetiredReplica(image, each),
+    );
+    return 2 * left.length <= voters.length;
+  };
+  const dependent = allGroups(image).filter(({ set }) => {
+    if (replicaOn(set, broker) === undefined) return false;
+    // A replica of an abandoned move may have become one of so few voters that none can be spared.
+    const mayVote = brokersOf(set.wanted?.superseded ?? []).includes(broker);
+    return [set.replicas, targetReplicas(set)].some(
+      (voters) => needsBroker(voters) || (mayVote && voters.length < 3),
+    );
+  });
   if (dependent.length === 0) return undefined;
   return refuse(
     "INVALID_REQUEST",

@@ -68,7 +68,7 @@ function spreadRacks(loads: BrokerLoads, placed: PlacedGroup): ReplicaChange | u
     -loads.total.replicas.of(id),
   ]);
   const to = from && bestTarget(loads, placed, brokers);
-  if (from === undefined || to === undefined) return undefined;
+  if (from === undefined || to === undefined || isSuspect(loads, to)) return undefined;
   const after = brokers.with(brokers.indexOf(from), to);
   if (rackMates(loads, to, after) >= rackMates(loads, from, brokers)) return undefined;
   return { placed, reason: "rack", brokers: after, renewed: [] };
@@ -89,6 +89,7 @@ function moveReplica(
         isUneven(total, from, to) &&
         (scope === "cluster" || isUneven(topic, from, to)) &&
         !others.includes(to) &&
+        !isSuspect(loads, to) &&
         rackMates(loads, to, others) <= rackMates(loads, from, others) &&
         loads.hasRoom(to, placed),
     );
@@ -119,4 +120,8 @@ function moveLeader(
 
 function isUneven(counts: Tally, more: BrokerId, fewer: BrokerId): boolean {
   return counts.of(more) - counts.of(fewer) > Math.max(1, MARGIN * counts.of(more));
+}
+
+function isSuspect({ health }: BrokerLoads, broker: BrokerId): boolean {
+  return health.brokerOf(broker).isSuspect === true;
 }

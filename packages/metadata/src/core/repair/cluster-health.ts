@@ -20,6 +20,8 @@ export interface BrokerCondition {
   readonly state: "steady" | "up" | "drained" | "away" | "lost";
   /** Bytes that new replicas may take on its disk. */
   readonly roomBytes: number;
+  /** A replica has failed on it lately. Balance would only bring it the next one to fail. */
+  readonly isSuspect?: boolean;
 }
 
 /** What the controller knows besides the metadata. Nothing of it is stored. */

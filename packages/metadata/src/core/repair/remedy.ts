@@ -21,7 +21,7 @@ export function remedy(loads: BrokerLoads, finding: Finding): ReplicaChange | De
   const { placed, reason, factor, unwanted, delay } = finding;
   const { group, set } = placed;
   const pending = { placed, reason, from: brokersOf(unwanted), to: [] };
-  if (set.wanted === undefined && !hasMajority(loads.health, group, set.replicas)) {
+  if (!hasMajority(loads.health, group, set.replicas)) {
     return { ...pending, ...noMajority(loads, placed) };
   }
   if (delay !== undefined) return { ...pending, state: "waiting", detail: delay };

@@ -75,6 +75,14 @@ describe("repair", () => {
     expect(model.heal()).toMatchObject({ changes: [], pending: [blocked] });
   });
 
+  it("renews no replica of a group that loses its majority during a change", () => {
+    const model = withOrders(1, 4);
+    model.states.set(3, "lost");
+    model.plan();
+    model.damage("orders/0", 2);
+    expect(model.plan()).toMatchObject({ changes: [], pending: [{ state: "blocked" }] });
+  });
+
   it("says what is missing: a broker, or room, with other moves counted", () => {
     const model = withOrders(2);
     model.states.set(3, "lost");
@@ -136,6 +144,12 @@ describe("balance", () => {
       [6, 6, 6, 6],
     ]);
     expect(counts(model, "orders", 1)).toEqual([3, 3, 3, 3]);
+  });
+
+  it("gives nothing to a broker on which replicas fail", () => {
+    const model = withOrders(12, 4);
+    model.suspects.add(4);
+    expect(model.heal().changes).toEqual([]);
   });
 
   it("spreads replicas over racks, whatever that does to the counts", () => {
