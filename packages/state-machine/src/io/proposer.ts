@@ -105,10 +105,10 @@ export class Proposer<State, Command, Record, Response> {
     for (let count = 0; count < commandsPerEntryMax && bytes < entryBytesMax; count++) {
       const submission = this.#queue.shift();
       if (submission === undefined) break;
-      const decision = this.#handle(submission);
-      if (decision === undefined) continue;
-      answers.push(this.#answerOf(submission.answer, decision));
-      for (const text of this.#speculate(decision)) {
+      const handled = this.#handle(submission);
+      if (handled === undefined) continue;
+      answers.push(this.#answerOf(submission.answer, handled.decision));
+      for (const text of handled.texts) {
         records.push(text);
         bytes += text.length;
       }
@@ -128,13 +128,18 @@ export class Proposer<State, Command, Record, Response> {
     for (const answer of answers) answer.reject(reason);
   }
 
-  #handle(submission: Submission<Command, Response>): Decision<Record, Response> | undefined {
+  #handle(
+    submission: Submission<Command, Response>,
+  ):
+    | { readonly decision: Decision<Record, Response>; readonly texts: readonly string[] }
+    | undefined {
     const { definition, clock, random, logger } = this.#options;
     try {
       const context = { nowMs: clock.wallMs(), random };
-      return definition.handle(this.#state(), submission.command, context);
+      const decision = definition.handle(this.#state(), submission.command, context);
+      return { decision, texts: this.#speculate(decision) };
     } catch (error) {
-      // A handler changes nothing, so its bug fails only this command.
+      // Nothing has changed yet, so a bug fails only this command.
       logger.error({ stateMachine: definition.name, error }, "a command's handler failed");
       submission.answer.reject(CodedError.from(error));
       return undefined;
@@ -145,10 +150,13 @@ export class Proposer<State, Command, Record, Response> {
   #speculate(decision: Decision<Record, Response>): readonly string[] {
     if (!decision.ok || decision.records.length === 0) return [];
     const { definition } = this.#options;
+    const texts = decision.records.map((record) => JSON.stringify(definition.recordToJson(record)));
+    // A committed record that cannot be read would stop every replica, at every start.
+    for (const text of texts) definition.recordFromJson(JSON.parse(text));
     let state = this.#state();
     for (const record of decision.records) state = definition.replay(state, record);
     this.#speculative = { state };
-    return decision.records.map((record) => JSON.stringify(definition.recordToJson(record)));
+    return texts;
   }
 
   #state(): State {

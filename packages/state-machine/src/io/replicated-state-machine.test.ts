@@ -379,3 +379,13 @@ stateMachineContract({
   commands: fc.array(fc.record({ add: fc.integer({ min: -10, max: 20 }) }), { maxLength: 40 }),
   plain: (state) => state,
 });
+
+it("a command whose record could not be read again fails alone", async () => {
+  const one = await replica(1);
+  elect(one);
+  const answers = Promise.allSettled([0.5, 2].map((add) => one.machine.submit({ add })));
+  await time.advanceAsync(1);
+  raft.commit();
+  expect(await answers).toMatchObject([{ reason: { code: "INTERNAL" } }, { value: 2 }]);
+  expect(one.fatal).toEqual([]);
+});

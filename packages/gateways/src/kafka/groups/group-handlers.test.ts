@@ -61,12 +61,14 @@ describe("JoinGroup", () => {
     expect(answer).toMatchObject({ generationId: 4, leader: "one", skipAssignment: true });
     expect(Buffer.from(answer.members[0]!.metadata).toString()).toBe("topics");
     await port.client.call(joinGroupApi, 0, joinRequest);
+    await port.client.call(joinGroupApi, 9, { ...joinRequest, rebalanceTimeoutMs: 0 });
     const requests = port.calls.map(([, , request]) => request);
     const able = { canJoinTwice: true, canSkipAssignment: true, rebalanceTimeoutMs: 60_000 };
     const old = { canJoinTwice: false, canSkipAssignment: false, rebalanceTimeoutMs: 10_000 };
     expect(requests).toMatchObject([
       { ...able, instanceId: "till-1", clientId: "wire", clientAddress: "127.0.0.1" },
       old,
+      { rebalanceTimeoutMs: 10_000 },
     ]);
     expect(requests[0]).toMatchObject({ protocols: [{ metadata: base64("topics") }] });
   });

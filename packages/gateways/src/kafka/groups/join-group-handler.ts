@@ -22,7 +22,7 @@ export const joinGroupHandler = kafkaHandler(joinGroupApi, async (request, call)
     clientId,
     clientAddress: client.address,
     sessionTimeoutMs,
-    rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
+    rebalanceTimeoutMs: rebalanceTimeoutMs <= 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
     protocolType,
     protocols: request.protocols.map(({ name, metadata }) => ({
       name,
