@@ -30,9 +30,11 @@ export async function largestTimestamp(
   };
   const cut: Segment[] = [];
   for (const segment of log.segments.list) {
-    const { baseOffset, nextOffset, maxTimestampMs } = segment.facts;
+    const { baseOffset, nextOffset, lastIndex, maxTimestampMs } = segment.facts;
     if (segment.isEmpty || nextOffset <= logStartOffset || baseOffset >= endOffset) continue;
-    const isWhole = baseOffset >= logStartOffset && nextOffset <= endOffset;
+    // Frames above `flushedIndex` were truncated, and the file has not been cut yet.
+    const isWhole =
+      baseOffset >= logStartOffset && nextOffset <= endOffset && lastIndex <= flushedIndex;
     if (isWhole) largestMs = Math.max(largestMs, maxTimestampMs);
     else cut.push(segment);
   }
