@@ -278,8 +278,8 @@ Examples:
   strata topic alter orders --replication-factor 3
   strata topic alter __groups --replication-factor 5 --dry-run
 
-Retention never deletes the newest segment of a partition: to empty a topic, delete it and create it
-again.
+Retention never deletes the newest segment of a partition: "strata topic delete-records" empties a
+topic.
 
 With --replication-factor the command waits until every partition has its replicas.
 ${WAITING_HELP}`,

@@ -6,7 +6,7 @@ const SAFE_MAX = Number.MAX_SAFE_INTEGER;
 const AS_PRODUCED = "Unused: batches are kept as the producer compressed them.";
 const NO_COMPACTION = "Unused: there is no compaction.";
 const NO_TIERS = "Unused: there is no remote storage.";
-const NO_MOVES = "Unused: replicas do not move between brokers.";
+const ONE_BUDGET = "Unused: the brokers' repair.bytes.per.second limits all copies.";
 const SYNCED = "Unused: a record is synced to disk before it is acknowledged.";
 
 /**
@@ -83,7 +83,7 @@ function flag(meaning: string, because?: string): TopicSettingRule {
 }
 
 function replicas(): TopicSettingRule {
-  return { kind: "replicas", type: "list", default: "", meaning: NO_MOVES };
+  return { kind: "replicas", type: "list", default: "", meaning: ONE_BUDGET };
 }
 
 function timestampBound(): TopicSettingRule {
