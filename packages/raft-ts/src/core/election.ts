@@ -13,7 +13,8 @@ import {
 import { NO_REPLICA } from "./types.ts";
 
 /**
- * How an election starts: with a pre-vote, at once, or at once and over the lease of a live leader.
+ * How an election starts. `vote` skips the pre-vote. `forced` skips it too, and is answered even by
+ * replicas that have a live leader.
  */
 export type CampaignKind = "pre-vote" | "vote" | "forced";
 
@@ -63,8 +64,9 @@ function campaign(state: ReplicaState, kind: CampaignKind): void {
       force: kind === "forced",
       ...commitHint(state),
     };
-    // A vote is granted to the log in the request. If a crash took a part of that log, and this
-    // term too, the vote could elect the remaining log. So the request waits for the disk.
+    // The request waits until the log that it describes is durable. Otherwise a crash could lose
+    // both the end of that log and this term. The replica could then campaign in the same term
+    // again, and win with votes that were granted to its longer log.
     if (kind !== "pre-vote" && state.log.unstable.hasEntries) state.sendAfterAppend(request);
     else state.send(request);
   }
@@ -111,6 +113,9 @@ export function learnCommit(state: ReplicaState, message: VoteRequest | VoteResp
   }
 }
 
+/**
+ * This replica's commit position, which a vote message carries for the receiver's `learnCommit`.
+ */
 function commitHint(state: ReplicaState): { commit?: number; commitTerm?: number } {
   const commit = state.log.committed;
   const commitTerm = state.log.term(commit);
@@ -118,8 +123,8 @@ function commitHint(state: ReplicaState): { commit?: number; commitTerm?: number
 }
 
 /**
- * Refuses a pre-vote of an earlier term and returns the later one. Without a response, a group that
- * mixes both kinds of votes could deadlock.
+ * Refuses a pre-vote of an earlier term and returns the later one. Without a response, a group in
+ * which only some replicas use pre-votes could deadlock.
  */
 export function refusePreVote(state: ReplicaState, request: VoteRequest): void {
   const refusal = { to: request.from, term: state.term, reject: true, ...commitHint(state) };

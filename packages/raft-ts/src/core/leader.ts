@@ -98,9 +98,9 @@ function handleAppendResponse(
 }
 
 /**
- * The follower's log ends differently. Its hint is where it may match; since terms never decrease
- * along a log, positions of this log with a term above the hint's cannot match either. So there is
- * at most one probe per term (Raft paper, end of section 5.3).
+ * Steps back after a follower rejected an append. The hint is the follower's last position that may
+ * match. Terms never decrease along a log, so this leader skips its entries with a term above the
+ * hint's. That leaves at most one probe per term (Raft paper, end of section 5.3).
  */
 function handleRejection(
   state: ReplicaState,
@@ -140,7 +140,7 @@ function handleAcknowledgement(
     maybeSendAppend(state, progress, "even-if-empty");
   }
   if (!isOther) return;
-  // The window has room again.
+  // The acknowledgement made room for more appends in flight.
   sendAppends(state, progress);
   if (progress.id === leader.transferee && progress.match === state.log.lastIndex) {
     sendTimeoutNow(state, progress.id);
@@ -185,8 +185,8 @@ export function handleUnreachable(leader: LeaderRole, id: ReplicaId): void {
 }
 
 /**
- * A snapshot transfer ended. Delivered: probe after the snapshot, once the follower or a heartbeat
- * response allows it. Failed: try again after a heartbeat response.
+ * A snapshot transfer ended. Sending pauses until the follower's next response. The leader then
+ * probes after a delivered snapshot, or repeats a failed one.
  */
 export function handleSnapshotOutcome(
   leader: LeaderRole,

@@ -44,7 +44,7 @@ export function proposeAsLeader(
   leader: LeaderRole,
   drafts: readonly EntryDraft[],
 ): ProposeResult {
-  // A configuration that it applied removed this replica. It still leads until the others know.
+  // A leader that has applied its own removal may still lead, but accepts no proposals.
   if (!isMember(state.confState, state.id)) return { accepted: false, reason: "removed" };
   if (leader.transferee !== NO_REPLICA) return { accepted: false, reason: "transferring" };
   const { term } = state;

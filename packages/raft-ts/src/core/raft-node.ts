@@ -29,9 +29,9 @@ import {
 } from "./types.ts";
 
 /**
- * The result of a stepped message. `taken` includes messages without effect, such as stale ones.
- * The others need no reaction, at most a log line: a refused proposal, a response from a replica
- * that is not a member, or a local worker's message from another sender.
+ * The result of `RaftNode.step`. None needs a reaction beyond a log line. `taken` includes messages
+ * without effect, such as stale ones. `unknown-sender` is a response from a replica that is not a
+ * member. `not-a-peer-message` is a storage message that is not a local worker's response.
  */
 export type StepResult = StepOutcome | "unknown-sender" | "not-a-peer-message";
 
@@ -78,8 +78,7 @@ export class RaftNode {
 
   /**
    * Makes a follower forget its leader, so that it may grant its vote to another replica. Ignored
-   * in other roles. Also ignored with lease reads, which depend on the leader's lease: the result
-   * tells.
+   * in other roles. Also ignored with lease reads, which depend on the leader's lease.
    */
   forgetLeader(): "done" | "ignored-for-lease" {
     const state = this.#state;
@@ -194,7 +193,7 @@ export class RaftNode {
     return this.#assembly.take();
   }
 
-  /** Synchronous mode: the work of the open Ready is done. */
+  /** Synchronous mode: the work of the last Ready is done. */
   advance(_ready: Ready): void {
     for (const message of this.#assembly.takeStepsOnAdvance()) {
       stepReplica(this.#state, message);

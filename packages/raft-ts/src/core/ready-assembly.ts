@@ -23,8 +23,15 @@ interface StorageWork {
 const NOTHING: readonly never[] = [];
 
 /**
- * Turns a replica's collected outputs into Readies, and tracks what was handed out. Created by
- * `RaftNode`.
+ * Turns a replica's collected outputs into Readies. A Ready is one batch of work for the
+ * application: what to store, to send and to apply.
+ *
+ * In synchronous mode the application does the work in order and then calls `advance`. It stores
+ * before it applies, so a Ready may ask it to apply entries that are still unstable (not durable).
+ * In asynchronous mode two local workers store and apply independently, so only durable entries may
+ * be applied. That is why the log's methods get `!this.#isAsync` as their `allowUnstable`.
+ *
+ * Created by `RaftNode`.
  */
 export class ReadyAssembly {
   readonly #state: ReplicaState;
@@ -32,8 +39,9 @@ export class ReadyAssembly {
   #lastHardState: HardState;
   #lastLeader: ReplicaId;
   #lastRole: RoleName;
-  /** Synchronous mode: messages to step once the open Ready is done. */
+  /** Synchronous mode: messages to this replica itself, which it handles in `advance`. */
   #stepsOnAdvance: Message[] = [];
+  /** Synchronous mode: a Ready is out from `take` until the application calls `advance`. */
   #isOut = false;
 
   constructor(state: ReplicaState) {
@@ -87,13 +95,14 @@ export class ReadyAssembly {
       mustSync: work.entries.length > 0 || this.#hasNewVote(),
       wants: take(state.wants),
     };
+    // Both methods add to `state.messages`, which is the same array as `ready.messages`.
     if (this.#isAsync) this.#addStorageMessages(work, committedEntries);
     else this.#deferOwnSteps(work, committedEntries);
     this.#accept(ready);
     return ready;
   }
 
-  /** The messages that waited for the open Ready. */
+  /** Finishes the Ready that is out, and returns the messages that waited for its work. */
   takeStepsOnAdvance(): readonly Message[] {
     assert(!this.#isAsync, "advance() has no place with asyncStorageWrites");
     assert(this.#isOut, "advance() without a Ready that is out");
@@ -103,6 +112,7 @@ export class ReadyAssembly {
     return steps;
   }
 
+  /** Marks the content of `ready` as handed out, so that the next Ready does not repeat it. */
   #accept(ready: Ready): void {
     const state = this.#state;
     if (ready.hardState !== undefined) this.#lastHardState = ready.hardState;
@@ -118,6 +128,10 @@ export class ReadyAssembly {
     this.#isOut = !this.#isAsync;
   }
 
+  /**
+   * The next entries to apply. If they are not in memory, returns none and adds a request to
+   * `wants`, the ranges that the application must read from disk.
+   */
   #takeCommitted(): readonly Entry[] {
     const { log } = this.#state;
     const read = log.nextCommitted(!this.#isAsync);
@@ -141,8 +155,9 @@ export class ReadyAssembly {
     const waiting = state.messagesAfterAppend;
     if (hasWork(work) || waiting.length > 0) {
       const responses: Message[] = waiting;
-      // Comes after the leader's own acknowledgement, which reads the term of its entry faster
-      // while that is unstable.
+      // For speed, this response comes last. It drops the entries from the unstable log. The
+      // leader's own acknowledgement, in `waiting`, would otherwise have to ask the storage for
+      // their term.
       const response = this.#appendResponse(work.snapshot);
       if (response !== undefined) responses.push(response);
       state.messages.push({
@@ -186,9 +201,11 @@ export class ReadyAssembly {
   }
 
   /**
-   * Confirms the whole log, not only the entries of this write. An earlier response is dropped when
-   * the term has changed since (see `stableTo`), and each change of term writes again, so that one
-   * response always counts. It carries the current term for that check.
+   * The message that reports a finished write to this replica. It confirms the whole log, not only
+   * the entries of this write.
+   *
+   * The reason: the replica ignores a confirmation from an earlier term (see `handleEarlierTerm`).
+   * Every change of term causes another write, whose response must make up for the ignored ones.
    */
   #appendResponse(snapshot: Snapshot | undefined): StorageAppendResponse | undefined {
     const { id, term, log } = this.#state;
@@ -215,6 +232,7 @@ export class ReadyAssembly {
     };
   }
 
+  /** Whether the term or the vote changed. Unlike the commit index, these two need a sync. */
   #hasNewVote(): boolean {
     const { term, vote } = this.#state;
     return term !== this.#lastHardState.term || vote !== this.#lastHardState.vote;

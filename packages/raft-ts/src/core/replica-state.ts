@@ -38,9 +38,7 @@ export class ReplicaState {
   pendingApplyTicks = 0;
   /** Messages to other replicas that may leave at once. */
   messages: Message[] = [];
-  /**
-   * Messages that may leave, or be stepped here, once everything that is unstable now is durable.
-   */
+  /** Messages, also to this replica itself, that wait until all state so far is durable. */
   messagesAfterAppend: (AppendResponse | VoteRequest | VoteResponse)[] = [];
   readStates: ReadState[] = [];
   /** Ranges of the log that are not in memory: the caller reads them from disk. */

@@ -19,7 +19,7 @@ export function appendOwn(
 ): boolean {
   const bytes = totalPayloadBytes(entries);
   // Without uncommitted entries, an entry of any size is accepted. An empty payload is never
-  // refused. Neither is a configuration change, which steady load would starve.
+  // refused. Neither is a configuration change, which steady load would otherwise starve.
   if (
     leader.uncommittedBytes > 0 &&
     bytes > 0 &&
@@ -35,8 +35,8 @@ export function appendOwn(
 }
 
 /**
- * The leader counts its own acknowledgement only when its disk has the entries: the message returns
- * to it then.
+ * The leader sends an acknowledgement to itself, which arrives once the entries are durable. Only
+ * then does its own log count towards a quorum.
  */
 function acknowledgeOwn(state: ReplicaState): void {
   if (state.options.coalesceAppends) {
@@ -62,7 +62,7 @@ export function announceAppend(state: ReplicaState, leader: LeaderRole): void {
   else broadcastAppend(state, leader);
 }
 
-/** Sends as many messages as the window and the log allow. */
+/** Sends appends until none is left or the follower's window (its limit in flight) is full. */
 export function sendAppends(state: ReplicaState, progress: Progress): void {
   while (maybeSendAppend(state, progress, "if-not-empty")) {
     // Each call sends one message of limited size.
@@ -148,10 +148,7 @@ function sendAppend(
   progress.sentCommit(state.log.committed);
 }
 
-/**
- * Sends the storage's snapshot to a follower that is alive. The follower gets no other message
- * before its response.
- */
+/** Sends the storage's snapshot to a follower that is alive. Appends to it pause meanwhile. */
 function maybeSendSnapshot(state: ReplicaState, progress: Progress): boolean {
   if (!progress.recentActive) return false;
   const snapshot = state.log.unstable.snapshot ?? state.log.storage.snapshot();

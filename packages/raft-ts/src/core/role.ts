@@ -28,10 +28,7 @@ export interface LeaderRole {
   pendingConfIndex: number;
   /** Payload bytes proposed in this term and not applied; may be too low, never too high. */
   uncommittedBytes: number;
-  /**
-   * Whether the followers lack own entries that were not sent yet; see
-   * `RaftOptions.coalesceAppends`.
-   */
+  /** Whether new entries wait to be sent with the next Ready; see `RaftOptions.coalesceAppends`. */
   hasUnsentAppends: boolean;
   /** Reads that wait for a quorum; created with the first one. */
   reads: ReadQueue | undefined;

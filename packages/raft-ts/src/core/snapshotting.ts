@@ -26,8 +26,8 @@ function maybeRestore(state: ReplicaState, snapshot: Snapshot): boolean {
     state.log.commitTo(snapshot.index);
     return false;
   }
-  // Entries that are being applied may contain configuration changes, which must not follow those
-  // in the snapshot. The leader sends another snapshot.
+  // Refused while entries are being applied. A configuration change among them would otherwise be
+  // applied on top of the snapshot's newer configuration. The leader sends another snapshot.
   if (state.log.applying > state.log.applied) return false;
   state.log.restore(snapshot);
   switchConfiguration(state, restoreConfState(snapshot.confState), []);

@@ -8,8 +8,8 @@ import type { Entry } from "../types.ts";
 export class ConfigurationIndexes {
   #indexes: number[] = [];
   /**
-   * Entries up to this index may be configuration changes: the stored log at the start, when the
-   * storage keeps no list.
+   * Any entry up to this index may be a configuration change. Above 0 only when the storage did not
+   * list its configuration entries at the start.
    */
   #unknownThrough: number;
 

@@ -23,8 +23,8 @@ export interface RaftLogStart {
 }
 
 /**
- * The log as the replica sees it: the entries that the storage confirmed, the unstable end above
- * them, and three cursors.
+ * The log as the replica sees it: the entries that the storage confirmed, the unstable (not yet
+ * durable) entries after them, and three cursors.
  *
  * Invariant: firstIndex - 1 <= applied <= applying <= committed <= lastIndex.
  *
@@ -210,6 +210,7 @@ export class RaftLog {
     return this.#maxApplyingBytes - this.#applyingBytes;
   }
 
+  /** Records that `entries` were handed out for applying. */
   acceptApplying(entries: readonly Entry[], allowUnstable: boolean): void {
     const last = entries.at(-1);
     if (last === undefined) return;

@@ -44,8 +44,8 @@ export function switchConfiguration(
   if (leader.name !== "leader") return;
   leader.progress.reconfigure(confState, added, state.log.lastIndex);
   if (!isVoter(confState, state.id)) {
-    // Without stepping down it continues to lead, without counting itself, until another replica is
-    // elected (thesis, section 4.2.2).
+    // This leader is no longer a voter. Unless it steps down, it leads until another replica is
+    // elected, but counts in no quorum (thesis, section 4.2.2).
     if (state.options.stepDownOnRemoval) becomeFollower(state, state.term, NO_REPLICA);
     return;
   }

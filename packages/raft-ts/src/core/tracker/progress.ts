@@ -3,7 +3,7 @@ import type { ProgressState } from "../status.ts";
 import type { ReplicaId } from "../types.ts";
 import { Inflights } from "./inflights.ts";
 
-/** The limits of every follower's window. */
+/** The limits of a follower's window: the appends that were sent to it and are not acknowledged. */
 export interface WindowLimits {
   readonly maxInflightMessages: number;
   readonly maxInflightBytes: number;
