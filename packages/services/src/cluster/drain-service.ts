@@ -3,7 +3,7 @@ import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
 import type { Drains, DrainView } from "../ports/drains.ts";
 
-/** Maintenance that takes longer would leave the other brokers with all the work. */
+/** Longest drain. A forgotten one would otherwise leave the other brokers with all the work. */
 const DURATION_MS_MAX = 24 * 60 * 60 * 1_000;
 
 export interface DrainServiceOptions {
@@ -44,7 +44,7 @@ export class DrainService {
     return this.#options.drains.change(durationMs);
   }
 
-  /** Refuses a request that an address led to the wrong broker. */
+  /** Refuses a request that was meant for another broker. */
   #checkBroker(broker: number): void {
     const { brokerId } = this.#options;
     if (broker === brokerId) return;

@@ -2,8 +2,8 @@ import { CodedError, type Timers } from "@stratalog/base";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 
 /**
- * This broker's copy normally follows the controller's within one hop; after this time the broker
- * is cut off.
+ * Longest wait for a change to reach this broker's copy of the metadata. That normally takes one
+ * network hop, so a broker that waits this long is cut off from the controller.
  */
 const FOLLOW_TIMEOUT_MS = 5_000;
 

@@ -47,7 +47,7 @@ export class RepairService {
     return await this.#request({ type: "describe" }, call);
   }
 
-  /** Replaces the replicas that are away or damaged now. */
+  /** Replaces unreachable and damaged replicas at once, without the usual grace period. */
   async repairNow(call: Call): Promise<RepairsView> {
     this.#admit("manage", call);
     return await this.#request({ type: "repair-now" }, call);
@@ -101,7 +101,7 @@ export class RepairService {
     );
   }
 
-  /** Gives up the data directory of a broker. */
+  /** Declares a broker's data directory lost, so that the broker may join with a new one. */
   async replace(
     change: Change & { readonly broker: number; readonly acceptsLoss: boolean },
     call: Call,
@@ -136,7 +136,10 @@ export class RepairService {
     this.#checkLevel();
   }
 
-  /** A controller of the first release must not get requests that it cannot decode. */
+  /**
+   * Throws unless the cluster's feature level allows repairs. A controller of the first release
+   * could otherwise get a request that it cannot decode.
+   */
   #checkLevel(): void {
     const { metadata } = this.#options;
     checkFormed(metadata);

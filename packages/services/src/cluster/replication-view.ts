@@ -58,8 +58,8 @@ export function underReplicatedCount(sources: ReplicationSources): number {
 }
 
 /**
- * Whether a follower gets new records directly. A follower on a fenced broker is out of sync even
- * if it has every record so far.
+ * Whether a follower gets new records directly. A follower on a fenced broker (one that the
+ * controller takes for down) is out of sync even if it has every record so far.
  */
 function isInSync({ metadata }: ReplicationSources, follower: FollowerProgress): boolean {
   const isFenced = metadata.image.brokers.get(follower.brokerId)?.isFenced ?? true;

@@ -43,10 +43,11 @@ const CONSUME_SESSION_LIMITS: ConsumeSessionLimits = {
 };
 
 /**
- * One client's stream of partitions. Subscriptions that may have records wait in a queue and take
- * turns, so that a busy partition does not starve the others. Batches are sent while there is
- * credit and the stream is writable; nothing is read ahead of that. There is no timer: partitions
- * call back when records are available.
+ * Pushes the records of a client's subscribed partitions over one stream. Subscriptions that may
+ * have records take turns in a queue, so that a busy partition does not starve the others. The
+ * client grants credit: the bytes that it is ready to receive. Batches are read only while there is
+ * credit and the stream is writable. Partitions call back when they have records.
+ *
  * Invariants: each subscription has at most one read at a time, so its pushes are in order of
  * offset. The bytes read but not sent are at most `readCount` reads and one message.
  *
@@ -63,6 +64,7 @@ export class ConsumeSession {
   readonly #subscriptions = new Map<number, PartitionSubscription>();
   /** Queued subscriptions in order of turn, including some that were removed. */
   #queue: PartitionSubscription[] = [];
+  /** Content of the next message; `#pushedBytes` is the size of its batches. */
   #pushes: ConsumePush[] = [];
   #pushedBytes = 0;
   /** Errors in `#pushes`. */

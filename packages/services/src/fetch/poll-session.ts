@@ -33,7 +33,7 @@ export interface PollLimits {
   /** Soft limit: the first batch of all is returned at any size. */
   readonly maxBytes: number;
   readonly maxWaitMs: number;
-  /** Ends the wait. */
+  /** Makes the poll return at once with what it has read. */
   readonly signal: AbortSignal;
 }
 
@@ -166,7 +166,8 @@ export class PollSession {
           return true;
         }
         this.#readBytes += bytes;
-        // Whole batches stay below the partition's limit, so a backlog may never reach `minBytes`.
+        // The read stopped at a byte limit, so waiting adds nothing to it. A client with a backlog
+        // could otherwise wait for `minBytes` in every poll.
         if (bytes > 0 && nextOffset < highWatermark) isEnough = true;
       }
       this.#outcomes.set(entry, outcome);

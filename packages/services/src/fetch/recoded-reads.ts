@@ -14,7 +14,7 @@ export interface RecodedRead extends PartitionReadRequest {
   readonly signal: AbortSignal;
 }
 
-/** Reads that wait for their turn. Each takes milliseconds, so more would wait for seconds. */
+/** Most reads that may wait to be recoded. Each takes milliseconds, so more would wait seconds. */
 const WAITING_MAX = 1_000;
 
 /**

@@ -13,7 +13,9 @@ export interface PartitionSubscription {
   isPaused: boolean;
   /** At most one read runs at a time, so that pushes stay in order. */
   isReading: boolean;
-  /** The partition changed or the client seeked during the read. */
+  /**
+   * The partition changed or the client seeked while a read was running, so another must follow.
+   */
   hasChanged: boolean;
   /** Whether the subscription waits in the session's queue. */
   isQueued: boolean;

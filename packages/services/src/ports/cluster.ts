@@ -7,8 +7,8 @@ export interface ClusterMetadata {
   /** Index of the controller's log that the image reflects; 0 before the first image. */
   readonly appliedIndex: number;
   /**
-   * Whether anything missing from the image does not exist. False after a start until this broker
-   * has caught up, because it starts from stored metadata.
+   * Whether this broker has caught up with the controller since its start. Until then the image is
+   * the stored one, and a topic that it lacks may exist all the same.
    */
   readonly isCurrent: boolean;
   /** Calls back after each change of the image. Returns a function that removes the callback. */

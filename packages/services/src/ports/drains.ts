@@ -4,9 +4,9 @@ import type { BrokerId } from "@stratalog/base";
 export interface DrainView {
   /** Until when it is drained, in milliseconds since 1970. */
   readonly untilMs: number | undefined;
-  /** Groups that it leads, the controller's included. */
+  /** Raft groups that it leads, the controller's included. */
   readonly leaderCount: number;
-  /** Names of those that no other broker can lead now. */
+  /** Names of the groups that it leads and that no other broker can take over now. */
   readonly stuck: readonly string[];
 }
 

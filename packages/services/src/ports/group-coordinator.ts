@@ -99,7 +99,10 @@ export interface GroupListing {
   readonly groupId: string;
   readonly state: string;
   readonly memberCount: number;
-  /** Present when the last members were classic ones, or there never was one. */
+  /**
+   * Present when the group's last members were "classic" (they used Kafka's JoinGroup and
+   * SyncGroup), or when it never had a member.
+   */
   readonly classic?: { readonly phase: ClassicPhase; readonly protocolType: string };
 }
 

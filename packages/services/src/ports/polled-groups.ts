@@ -27,7 +27,7 @@ export type {
   TopicPartitionList,
 } from "@stratalog/groups";
 
-/** JoinGroup without the new id, which the coordinator draws. */
+/** JoinGroup without the id for a new member, which the coordinator generates. */
 export type JoinClassicGroup = Omit<JoinClassic, "newMemberId">;
 
 /** Why the coordinator refuses a member that polls for its partitions. */
@@ -47,7 +47,7 @@ export type PollRefusalCode =
  */
 export interface MemberPoll {
   readonly groupId: string;
-  /** Empty: the coordinator draws one. */
+  /** Empty: the coordinator generates one. */
   readonly memberId: string;
   readonly clientId: string;
   readonly clientAddress: string;

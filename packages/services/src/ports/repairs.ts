@@ -38,11 +38,11 @@ export interface BrokerHealthView {
 
 /** What the controller is changing, and what it has yet to change. */
 export interface RepairsView {
-  /** Those that move, then blocked ones, then waiting ones by urgency; at most 1,000. */
+  /** At most 1,000 repairs: moving ones, then blocked ones, then waiting ones by urgency. */
   readonly repairs: readonly RepairView[];
-  /** Number of all of them by state. */
+  /** Number of repairs by state, including those that `repairs` has no room for. */
   readonly counts: Readonly<Record<RepairView["state"], number>>;
-  /** Bytes that all of them have yet to copy. */
+  /** Bytes that all repairs have yet to copy. */
   readonly bytesLeft: number;
   readonly brokers: readonly BrokerHealthView[];
 }
@@ -57,7 +57,10 @@ export type RepairRequest =
    * the changes as waiting.
    */
   | { readonly type: "rebalance"; readonly isDryRun: boolean }
-  /** Moves a partition to these brokers, as many as its factor, the preferred leader first. */
+  /**
+   * Moves a partition to these brokers, as many as its replication factor, the preferred leader
+   * first.
+   */
   | {
       readonly type: "move";
       readonly topic: string;

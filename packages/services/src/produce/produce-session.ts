@@ -42,7 +42,7 @@ const PRODUCE_SESSION_LIMITS: ProduceSessionLimits = {
 
 /**
  * One client's stream of batches. Each batch reaches its partition synchronously, so that the
- * partition's order is the stream's order. Answers that are ready in the same turn leave in one
+ * partition's order is the stream's order. Answers that are ready at the same time leave in one
  * message. Reading stops while the stream or the broker has too much in flight. After `close`
  * answers are dropped; the batches stay in flight and release their bytes when their partitions
  * answer. Created by `produceMethods` (gateways).
@@ -59,6 +59,7 @@ export class ProduceSession {
   #isFlushing = false;
   #isReading = true;
   #state: "open" | "ending" | "closed" = "open";
+  /** Set while the broker's budget of bytes in flight is exhausted; cancels the wait for room. */
   #stopWaiting: (() => void) | undefined;
 
   constructor(options: {

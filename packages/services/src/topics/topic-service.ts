@@ -47,7 +47,7 @@ export interface TopicCreation {
   readonly name: string;
   readonly partitionCount?: number | undefined;
   readonly replicationFactor?: number | undefined;
-  /** Brokers of each partition, which cannot be chosen. Undefined: not asked for. */
+  /** Refused when present: the cluster chooses the brokers of each partition. */
   readonly placement?: ReplicaPlacement | undefined;
   readonly config: TopicConfigOverrides;
   /** Checks whether the topic could be created, without creating it. */
@@ -218,6 +218,7 @@ export class TopicService {
     return this.#describe(change.name);
   }
 
+  /** What is known of a new topic without this broker's metadata; its partitions are not listed. */
   #undescribed(
     created: ControllerResponseOf<{ readonly type: "create-topic" } & ControllerCommand>,
     config: TopicConfigOverrides,
@@ -229,7 +230,7 @@ export class TopicService {
     return { ...undescribed, partitionCount, replicationFactor, settings };
   }
 
-  /** The controller's response to a command, by this broker's copy of the metadata. */
+  /** A dry run: computes the controller's response from this broker's copy of the metadata. */
   #check<C extends ControllerCommand>(command: C): ControllerResponseOf<C> {
     const { metadata, random } = this.#options;
     const verdict = handleControllerCommand(metadata.image, command, { random });

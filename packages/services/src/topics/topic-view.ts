@@ -16,7 +16,10 @@ export interface PartitionView {
   readonly partition: number;
   /** Undefined while this broker knows no leader. */
   readonly leader: GroupLeader | undefined;
-  /** The first is the preferred leader. During a move the old and the new ones, since any may lead. */
+  /**
+   * The brokers that hold a replica, the preferred leader first. During a move it lists both the
+   * old and the new brokers, since any of them may lead.
+   */
   readonly replicaIds: readonly BrokerId[];
   readonly move?: PartitionMove;
 }
@@ -53,6 +56,7 @@ export function partitionView(
   partition: PartitionImage,
   leader: GroupLeader | undefined,
 ): PartitionView {
+  // `wanted` is the target of a move under way. `replicas` stays the old set until the move ends.
   const { replicas, wanted } = partition;
   const view = { partition: partition.partition, leader, replicaIds: holdersOf(partition) };
   if (wanted === undefined) return view;
@@ -64,7 +68,10 @@ export function partitionView(
   return { ...view, move };
 }
 
-/** The brokers that have a replica of a partition, each once. */
+/**
+ * The brokers that hold a replica of a partition, each once. During a move the "placed" replicas
+ * include both the old and the new ones, and two of those can be on the same broker.
+ */
 export function holdersOf(partition: PartitionImage): readonly BrokerId[] {
   const brokers = brokersOf(placedReplicas(partition));
   return partition.wanted === undefined ? brokers : [...new Set(brokers)];
@@ -100,7 +107,10 @@ export function describeTopic(
   };
 }
 
-/** Settings without an effect are shown only when they were set. */
+/**
+ * The "kept" settings that are set on a topic: Kafka settings that are stored and shown for
+ * compatibility, but have no effect. `TOPIC_CONFIG_NAMES` lists those with an effect.
+ */
 function keptSettingsOf(topic: TopicImage): readonly string[] {
   const applied: readonly string[] = TOPIC_CONFIG_NAMES;
   return Object.keys(topic.config).filter((name) => !applied.includes(name));
