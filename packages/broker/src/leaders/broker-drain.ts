@@ -11,7 +11,7 @@ const PAUSE_ROUNDS = 10;
 export interface BrokerDrainOptions {
   readonly broker: BrokerId;
   readonly channel: GossipChannel;
-  /** The registered start of a broker. */
+  /** A broker's incarnation in the metadata: an id that differs at each of its starts. */
   readonly incarnationOf: (broker: BrokerId) => string | undefined;
   /** The leaderships of this broker. */
   leaderships(): Omit<DrainView, "untilMs">;
@@ -20,7 +20,7 @@ export interface BrokerDrainOptions {
    * none of them took.
    */
   handOver(): Promise<{ readonly notTaken: number }>;
-  /** Time of the broker's state, for answers. */
+  /** Only for the end time that operators see; `clock` times the drain. */
   readonly wallClock: Clock;
   readonly clock: Clock;
   readonly timers: Timers;

@@ -13,13 +13,13 @@ const reportShape = shape.object({
 interface Report {
   readonly endsMs: number;
   readonly reportedMs: number;
-  /** The registered start of the broker at that time. */
+  /** The sender's incarnation at `reportedMs`: an id that differs at each of its starts. */
   readonly incarnation: string | undefined;
 }
 
 /**
  * The other brokers that are drained: kept without leaderships for maintenance. Each reports it
- * once a second, and nothing stores it: a broker of an older release ignores the reports. Created
+ * once a second, and nothing stores it. A broker of an older release ignores the reports. Created
  * by `BrokerDrain`.
  */
 export class DrainedBrokers {

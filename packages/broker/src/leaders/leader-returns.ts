@@ -27,8 +27,8 @@ const REST_MS = 5 * 60_000;
  * topics are placed so that each broker is preferred for its share.
  *
  * Groups that coordinate consumers go last, and only once all of their brokers are settled (ready
- * to lead for some time): the consumers reconnect after each move, and during a rolling restart
- * that would be at every step. A pure state machine, created by `PreferredLeaders`.
+ * to lead for some time). Consumers reconnect after each move, and would otherwise do so at every
+ * step of a rolling restart. A pure state machine, created by `PreferredLeaders`.
  */
 export class LeaderReturns {
   readonly #settleMs: number;

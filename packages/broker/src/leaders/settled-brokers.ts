@@ -25,9 +25,10 @@ const FORGET_TIMES = 20;
 const DOUBLINGS_MAX = 5;
 
 /**
- * Tracks which brokers are settled: ready for long enough to get leaderships back. Each further
- * loss doubles the wait: a broker that crashes under its load again and again would otherwise
- * interrupt its partitions every time. A pure state machine, created by `PreferredLeaders`.
+ * Tracks which brokers are settled: ready for long enough to get leaderships back. That takes
+ * `settleMs`, doubled for each loss of the broker after its first. A broker that crashes under its
+ * load again and again would otherwise interrupt its partitions every time. A pure state machine,
+ * created by `PreferredLeaders`.
  */
 export class SettledBrokers {
   readonly #settleMs: number;

@@ -19,7 +19,7 @@ const reportShape = shape.object({
       kind: shape.oneOf(["behind", "damaged"]),
     }),
   ),
-  /** The step of each changing group that it leads. */
+  /** Progress of each change of replicas in the groups that the broker leads, for operators. */
   steps: shape.list(shape.object({ group: groupShape, text: shape.text })),
   /** Its new replicas, until the change that adds them is complete. */
   copies: shape.list(
@@ -30,7 +30,7 @@ const reportShape = shape.object({
       failure: shape.optional(shape.text),
     }),
   ),
-  /** Empty unless asked for. */
+  /** Sizes of its replicas; empty unless the request has `withSizes`. */
   sizes: shape.list(shape.object({ group: groupShape, sizeBytes: count })),
 });
 

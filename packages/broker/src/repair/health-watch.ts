@@ -19,7 +19,7 @@ import {
 import type { BrokerReport } from "./broker-report.ts";
 import { Outages } from "./outages.ts";
 
-/** When a broker or a replica counts as lost. */
+/** When a broker or a replica counts as lost, so that the controller replaces it. */
 export interface HealthRules {
   /** Length of an outage after which replicas are replaced; Infinity for never. */
   readonly lostAfterMs: number;
@@ -30,7 +30,7 @@ export interface HealthRules {
 }
 
 const MINUTE_MS = 60_000;
-/** A follower is behind for a moment after each election. */
+/** A follower that is behind for less than this is healthy: that happens after each election. */
 const BEHIND_AFTER_MS = 2_000;
 /** For this long after one of its replicas has failed a broker gets none for balance. */
 const SUSPECT_MS = 60 * MINUTE_MS;
@@ -46,10 +46,11 @@ const BRAKED =
 export class HealthWatch implements ClusterHealth {
   readonly #rules: HealthRules;
   readonly #brokerOutages: Outages<BrokerId>;
-  /** By `keyOf`. They run only while the replica's broker answers. */
+  /** By `keyOf`. A replica's outage is timed only while its broker answers. */
   readonly #replicaOutages: Outages<string>;
   readonly #upSinceMs = new Map<BrokerId, number>();
   readonly #suspectUntilMs = new Map<BrokerId, number>();
+  /** The trouble of each replica that has one in the latest reports, by `keyOf`. */
   readonly #kinds = new Map<string, "behind" | "damaged">();
   /** The last replica of each group that was replaced for damage, for a minute. */
   readonly #lastDamage = new Map<GroupNumber, { readonly epoch: number; readonly atMs: number }>();
@@ -88,7 +89,7 @@ export class HealthWatch implements ClusterHealth {
     this.#noteSizes();
   }
 
-  /** Ends the wait for brokers and replicas that are out now. */
+  /** Counts the brokers and replicas that are out now as lost, without waiting `lostAfterMs`. */
   giveUp(): void {
     this.#brokerOutages.giveUp();
     this.#replicaOutages.giveUp();
@@ -141,6 +142,7 @@ export class HealthWatch implements ClusterHealth {
     return this.#copiedBytes.get(group) ?? 0;
   }
 
+  /** Why a repair does not begin yet, for operators; undefined when it may begin. */
   #delay(fault: string, leftMs: number): string | undefined {
     if (leftMs <= 0) return undefined;
     if (!Number.isFinite(leftMs)) return `${fault}, and ${this.#isBraked ? BRAKED : NOT_AUTOMATIC}`;

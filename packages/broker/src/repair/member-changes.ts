@@ -37,8 +37,9 @@ interface MemberChangesOptions {
 }
 
 /**
- * Takes each group that this broker leads towards its wanted replicas, and reports to the
- * controller once they are its Raft members ("settled"). It remembers nothing that another leader
+ * Changes the members of the Raft groups that this broker leads. The controller writes a group's
+ * target into the metadata as its "wanted" replicas. This class moves the group there step by step,
+ * and then reports it to the controller as "settled". It remembers nothing that another leader
  * would need. Created by `openRepairs`.
  */
 export class MemberChanges {

@@ -1,13 +1,17 @@
 interface Outage {
   readonly startMs: number;
-  /** Since when it works again; undefined while it is out. */
+  /** Since when the broker or replica works again; undefined while it is out. */
   backMs: number | undefined;
+  /** An operator asked for its replacement without the grace period; see `giveUp`. */
   isGivenUp: boolean;
 }
 
 /**
- * For how long each of some things has been out. A short return does not end an outage: a broker in
- * a crash loop would never count as lost. Created by `HealthWatch`.
+ * Times the outages of brokers or of replicas, each named by a `Key`. The controller replaces what
+ * has been out for longer than a grace period.
+ *
+ * A short return does not end an outage. Otherwise a broker in a crash loop would restart its grace
+ * period again and again, and never be replaced. Created by `HealthWatch`.
  */
 export class Outages<Key> {
   readonly #outages = new Map<Key, Outage>();
@@ -19,7 +23,7 @@ export class Outages<Key> {
     this.#recoveryMs = recoveryMs;
   }
 
-  /** Sets everything that is out now. */
+  /** `out` has all keys that are out now; every other key counts as working. */
   update(out: ReadonlySet<Key>, nowMs: number): void {
     this.#nowMs = nowMs;
     for (const [key, outage] of this.#outages) {
@@ -34,14 +38,14 @@ export class Outages<Key> {
     }
   }
 
-  /** Length of the outage so far; undefined while the thing works. */
+  /** Length of the outage so far; undefined while the broker or replica works. */
   lengthMs(key: Key): number | undefined {
     const outage = this.#outages.get(key);
     if (outage === undefined || outage.backMs !== undefined) return undefined;
     return this.#nowMs - outage.startMs;
   }
 
-  /** Ends the wait for everything that is out now, until it works again. */
+  /** Marks all that is out now to be replaced at once. A key loses the mark when it works again. */
   giveUp(): void {
     for (const outage of this.#outages.values()) outage.isGivenUp = outage.backMs === undefined;
   }

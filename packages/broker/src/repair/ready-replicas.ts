@@ -13,8 +13,9 @@ interface Report {
 }
 
 /**
- * The replicas of changing groups that other brokers run. A leader adds no learner that could not
- * answer. Created by `MemberChanges`.
+ * Tracks which replicas already run on other brokers, for Raft groups whose members are changing. A
+ * leader adds a new replica as a learner only once it runs, since it could not answer before.
+ * Created by `MemberChanges`.
  */
 export class ReadyReplicas {
   readonly #channel: GossipChannel;

@@ -57,7 +57,7 @@ export const REPAIR_REQUEST = jsonCall<RepairRequest, RepairsView>(
 );
 
 const RETRY_MS = 100;
-/** A controller that is cut off does not answer, and another may have taken over. */
+/** Limit of one attempt. A controller that is cut off never answers, but its successor would. */
 const ATTEMPT_MS = 5_000;
 
 /** The controller's repairs from any broker. Every request can be repeated without harm. */

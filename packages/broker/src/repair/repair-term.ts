@@ -46,7 +46,8 @@ const IDLE_PLAN_MS = 60_000;
 
 /**
  * The repairs during one term of this broker as the controller. A round asks all brokers for their
- * reports, plans, and commits the wanted replicas. One call runs at a time. Created by `Repairer`.
+ * reports, plans, and commits the "wanted" replicas (the target set) of each group that must
+ * change. One call runs at a time. Created by `Repairer`.
  */
 export class RepairTerm {
   readonly #options: RepairTermOptions;
@@ -55,9 +56,13 @@ export class RepairTerm {
   #pending: RepairPlan["pending"] = [];
   /** Since when each group has been changing or in need of a change. */
   #sinceMs: ReadonlyMap<GroupNumber, number> = new Map();
-  /** The image of the last plan, if that found nothing to do in a calm cluster. */
+  /**
+   * The metadata for which the last plan found nothing to do. Rounds skip planning while the
+   * metadata is the same and the cluster is calm: every broker answers, and none reports trouble.
+   */
   #idleImage: MetadataImage | undefined;
   #plannedImage: MetadataImage | undefined;
+  /** An operator asked for a rebalance, which has not finished. */
   #isRebalancing = false;
   #planningMs = 0;
   #plannedAtMs = 0;
@@ -102,7 +107,8 @@ export class RepairTerm {
     const isIdle = this.#health.isCalm && this.#idleImage === view.image;
     if (isIdle && this.#planAgeMs < IDLE_PLAN_MS) return;
     const changes = this.#plan();
-    // A plan without sizes could overfill a disk. It has set `isBusy`, so the repeat gets them.
+    // A plan made without sizes is not carried out, since it could overfill a disk. Planning has
+    // set `isBusy`, so the repeated round asks for the sizes.
     if (withSizes) await this.#submitAll(changes.map((change) => this.#begin(change)));
     else if (changes.length > 0) await this.round();
   }
@@ -196,7 +202,7 @@ export class RepairTerm {
     await this.#options.client.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS });
   }
 
-  /** Waits for commands of the controller's own. The next round repeats one that failed. */
+  /** Waits for submitted commands. A failure is only logged, since the next round tries again. */
   async #submitAll(submitted: readonly Promise<void>[]): Promise<void> {
     for (const result of await Promise.allSettled(submitted)) {
       if (result.status === "fulfilled") continue;

@@ -28,6 +28,7 @@ export class Repairer {
   /** A queued "describe" request, whose answer later callers share until it starts. */
   #nextDescription: Promise<RepairsView> | undefined;
   #timer: Timer | undefined;
+  /** The next round comes after `EARLY_ROUND_MS` instead of `ROUND_MS`. */
   #isEarly = false;
   #isStopped = false;
 

@@ -9,13 +9,14 @@ import {
 } from "@stratalog/metadata";
 import type { BrokerReport } from "./broker-report.ts";
 
+/** Replication factor of `growsWithCluster` topics once the cluster has this many brokers. */
 const GROWN_FACTOR = 3;
-/** Topics whose factor one round raises. */
+/** Most topics whose replication factor is raised in one call. */
 const TOPICS_MAX = 100;
 
 /**
- * What the controller commits by itself besides wanted replicas: factors that grow with the
- * cluster, full disks, and the end of a decommission.
+ * The controller's routine commands besides moves of replicas. They remove a decommissioned broker
+ * once it is empty, mark full disks, and raise replication factors in a cluster that has grown.
  */
 export function upkeepCommands(
   image: MetadataImage,
@@ -39,7 +40,7 @@ function brokerCommand(
     allGroups(image).every(({ set }) => replicaOn(set, brokerId) === undefined);
   if (isEmptied) return { type: "remove-broker", brokerId };
   if (report === undefined) return undefined;
-  // The mark is cleared only with room to spare. A disk that hovers at its reserve would otherwise
+  // The mark is cleared only with room to spare. A disk that hovers at its limit would otherwise
   // flood the controller's log with changes.
   const shouldBeFull = report.isFull || (isFull && report.roomBytes === 0);
   return shouldBeFull === isFull

@@ -12,8 +12,8 @@ type LedGroupStatus = Pick<RaftGroup, "self" | "status">;
 const LAG_ENTRIES_MAX = 100;
 
 /**
- * Whether a follower gets new records directly. Nothing is sent to one that has every record, so
- * without new records only the connection shows that it is gone.
+ * Whether the leader streams to a follower, or the follower has every committed entry. In an idle
+ * group this stays true for a follower that is gone, so callers must check its connection too.
  */
 export function isFed(
   { match, state }: { readonly match: number; readonly state: string },

@@ -10,9 +10,11 @@ const FULL = new Uint8Array([1]);
 const ROOMY = new Uint8Array([0]);
 
 /**
- * Brokers whose disk is below the reserve. Each reports it once a second. A leader checks this
- * before it accepts records, because followers store every record of their leader, even into the
- * reserve, which is kept for votes and for commands that free space. Created by `hostReplicas`.
+ * Tracks which brokers have a full disk; each reports that once a second. A disk is full when only
+ * its reserve is left: space kept for votes and for commands that free space.
+ *
+ * A leader checks this before it accepts records. Its followers would otherwise use up their
+ * reserve, since they store every record that it sends. Created by `hostReplicas`.
  */
 export class FullDisks {
   readonly #channel: GossipChannel;

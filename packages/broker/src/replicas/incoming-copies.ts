@@ -47,8 +47,8 @@ interface IncomingCopiesOptions {
 const RETRY_MS = 1_000;
 
 /**
- * The copies into this broker. They take up to hours, so they run beside the opening and closing of
- * other replicas. Created by `ReplicaReconciler`.
+ * Copies the logs of this broker's new replicas from other brokers. Copies take up to hours, so
+ * they run beside the opening and closing of other replicas. Created by `ReplicaReconciler`.
  */
 export class IncomingCopies {
   readonly #options: IncomingCopiesOptions;
@@ -85,7 +85,7 @@ export class IncomingCopies {
     this.#copies.delete(group);
   }
 
-  /** Ends all other copies, and resolves when they write no more. */
+  /** Aborts the copies that `isWanted` rejects, and resolves when they write no more. */
   async retain(isWanted: (group: GroupNumber, replicaEpoch: number) => boolean): Promise<void> {
     for (const [group, { replica, abort, ended }] of this.#copies) {
       if (isWanted(group, replica.self.replicaEpoch)) continue;

@@ -37,6 +37,7 @@ export class LeadershipLog {
   /** Terms of the led groups at the last log line. */
   #logged: ReadonlyMap<GroupNumber, number> = new Map();
   #timer: Timer | undefined;
+  /** Another change came during the current `QUIET_MS`, so the burst is not over. */
   #isMoving = false;
 
   constructor(options: LeadershipLogOptions) {

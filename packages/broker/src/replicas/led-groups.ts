@@ -7,10 +7,7 @@ export interface LedGroup {
   readonly term: number;
 }
 
-/**
- * Encodes the groups that a broker leads. Groups beyond the size of a message follow in a later
- * one.
- */
+/** Encodes the groups that a broker leads. Groups beyond the limit of one message are left out. */
 export function encodeLedGroups(groups: readonly LedGroup[]): Uint8Array {
   return encodeGroupValues(groups.map(({ group, term }) => ({ group, value: term })));
 }

@@ -33,11 +33,12 @@ export interface DirectGossipChannel extends GossipChannel {
 }
 
 /**
- * Sends the log starts of the groups that this broker leads to a broker with a full disk. The
- * command that moved a log start may follow records that the full disk has no room for, and only
- * that command would free space; so the log start also travels outside the log. A leader has
- * applied it, so it is committed and holds for every replica under any leader. Created by
- * `hostReplicas`.
+ * Sends the log starts (first retained offsets) of the partitions led here to a broker with a full
+ * disk, so that it can delete older records.
+ *
+ * A follower normally learns a new log start from a command in the log. With a full disk it may
+ * never get that command, because it has no room for the records before it. Bypassing the log is
+ * safe: the leader has applied the command, so it is committed. Created by `hostReplicas`.
  */
 export class LogStartGossip {
   readonly #channel: DirectGossipChannel;

@@ -25,7 +25,8 @@ export interface WantedReplica {
 
 /**
  * All replicas of some topics that the metadata places on a broker. Those of a data directory that
- * was replaced are left out: with empty logs they would vote again.
+ * was replaced are left out. They would otherwise start with empty logs and could vote twice in a
+ * term.
  */
 export function wantedReplicas(
   image: MetadataImage,
@@ -72,7 +73,8 @@ export function descriptorOf({ topic, partition, self }: WantedReplica): GroupDe
 
 /**
  * Whether a stored replica has moved away or was replaced by one of a later epoch, so that its
- * files can go. Metadata that is behind does not have newer epochs, and their replicas must stay.
+ * files can go. A replica with an epoch from `nextEpoch` on is newer than this metadata and must
+ * stay.
  */
 export function isObsoleteReplica(
   image: MetadataImage,
@@ -93,9 +95,9 @@ export function placedGroups(image: MetadataImage): ReadonlySet<GroupNumber> {
 }
 
 /**
- * Whether the topic of a group was deleted, so that its files can go: the metadata does not have
- * the group although its next group number is higher. Metadata that is behind does not have newer
- * groups either, and they must not be deleted.
+ * Whether the topic of a group was deleted, so that its files can go. Groups are numbered in order
+ * of creation, so a missing group below `nextGroup` was deleted. Any other missing group is newer
+ * than this metadata and must stay.
  */
 export function isDeletedGroup(
   image: MetadataImage,

@@ -55,10 +55,11 @@ export class ReplicaReconciler {
   }
 
   /**
-   * One call at a time. Logs are created only from a current image, which has everything that was
-   * committed before this broker started: in an older one a replica without files may have been
-   * deleted, and with an empty log it would vote again. Resolves with the number of replicas that
-   * could not be opened or removed.
+   * Resolves with the number of replicas that could not be opened or removed. One call at a time.
+   *
+   * `isCurrent`: the image has everything that was committed before this broker started. Only then
+   * are logs created. An older image may still list a replica whose files were deleted since.
+   * Created again with an empty log, that replica could vote twice in a term.
    */
   async reconcile(image: MetadataImage, isCurrent: boolean): Promise<number> {
     const { broker, logs } = this.#options;
@@ -203,8 +204,8 @@ export class ReplicaReconciler {
 
   /**
    * Closes a replica and renames its files, which `OldFiles` deletes later. The log must go before
-   * the state that is stored outside it: after a crash older metadata may open the log once more,
-   * and a log that was trimmed is of no use without that state.
+   * the state that is stored outside it. Otherwise a crash in between could leave a trimmed log
+   * without that state, and older metadata could open it again.
    */
   async #setAside(descriptor: GroupDescriptor): Promise<void> {
     const { logs, logger } = this.#options;

@@ -54,6 +54,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   readonly #closing = new Set<Promise<void>>();
   #state: "new" | "running" | "stopped" = "new";
   #reconciling: Promise<void> | undefined;
+  /** Something changed since the last reconciliation began, so another must run. */
   #isStale = false;
   #stopWatching: (() => void) | undefined;
   #retryTimer: Timer | undefined;
@@ -185,9 +186,9 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   }
 
   /**
-   * Whether the metadata has this broker with another data directory. Its replicas have voted and
-   * acknowledged from that directory; with empty logs they would do so again. Registration will
-   * refuse this broker, but it may receive its placements long before.
+   * Whether the metadata has this broker with another data directory. Then no replica may open: it
+   * would lack the votes and the acknowledged entries that the other directory holds. The
+   * controller will refuse this broker's registration, but the metadata may arrive long before.
    */
   get #hasOtherDirectory(): boolean {
     const { metadata, broker, directoryId } = this.#options;
@@ -210,8 +211,8 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
       this.#retryTimer?.cancel();
       this.#retryTimer = this.#options.timers.after(RETRY_MS, () => this.#wake());
     }
-    // Cleared in the same step as the last check of `#isStale`: a change in between would see a
-    // running reconciliation and not start another.
+    // Cleared in the same step as the last check of `#isStale`: a change in between would otherwise
+    // see a running reconciliation and not start another.
     this.#reconciling = undefined;
   }
 
@@ -227,7 +228,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
         logger.error({ broker }, message);
       return 0;
     }
-    // The registration of this start comes after everything that was committed before it.
+    // An image with this start's registration also has all that was committed before the start.
     const isCurrent = image.brokers.get(broker)?.incarnation === incarnation;
     return this.#reconciler.reconcile(image, isCurrent);
   }
