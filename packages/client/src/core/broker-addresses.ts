@@ -7,7 +7,7 @@ const PORT_MAX = 65_535;
 /**
  * The addresses of some brokers, each once. One text may hold several, separated by commas, as on
  * the command line. Throws INVALID_CONFIG for an address that can never be reached, because it
- * would look like a cluster that is down.
+ * would otherwise look like a cluster that is down.
  */
 export function brokerAddresses(brokers: readonly string[]): readonly string[] {
   const addresses = brokers

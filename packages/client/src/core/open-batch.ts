@@ -54,7 +54,7 @@ export class OpenBatch {
     this.#waiterIndexes.push(this.#builder.recordCount - 1);
   }
 
-  /** Closes the batch with the lane's next sequence numbers and adds it to the lane. */
+  /** Closes the batch and adds it to `lane`, its partition's send queue, which numbers it. */
   close(lane: ProduceLane, options: { readonly expectedOffset?: number } = {}): ProduceBatch {
     const sequence = lane.takeSequence(this.#builder.recordCount);
     const batch = this.seal({ sequence, identity: lane.identity, ...options });

@@ -16,7 +16,7 @@ export interface RecordWaiter {
   onFailed(error: CodedError): void;
 }
 
-/** A closed batch that is not stored yet. Only its lane changes it. */
+/** A closed batch that is not stored yet. Only its lane (its partition's send queue) changes it. */
 export interface ProduceBatch {
   bytes: Uint8Array;
   readonly recordCount: number;

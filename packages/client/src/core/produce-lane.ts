@@ -18,7 +18,7 @@ export interface LaneOptions {
 /** The broker does not accept the sequence numbers; the batch may be sent again with others. */
 const BROKEN_ORDER: readonly ErrorCode[] = ["OUT_OF_ORDER_SEQUENCE", "INVALID_PRODUCER_EPOCH"];
 
-/** Well below one day, after which a broker forgets an idle producer. */
+/** How long a broker is trusted to remember an idle producer; it forgets one after a day. */
 const KNOWN_MS = 60 * 60 * 1000;
 
 /**
@@ -67,6 +67,7 @@ export class ProduceLane {
    */
   #knownUntilMs = Number.NEGATIVE_INFINITY;
   #topicId: string | undefined;
+  /** A pending renumbering: from `#rewindSequence` (rule 3), or with a new identity (rule 4). */
   #reset: "none" | "rewind" | "new-identity" = "none";
   #rewindSequence = 0;
   /** Earliest time of the next send after a failure, on the monotonic clock. */
@@ -254,6 +255,7 @@ export class ProduceLane {
     return "retry";
   }
 
+  /** Ends a batch's flight. It counts as failed unless the caller removes it. */
   #leave(batch: ProduceBatch): void {
     if (batch.phase === "sent") this.#sentCount--;
     batch.phase = "failed";
@@ -264,6 +266,7 @@ export class ProduceLane {
     if (index >= 0) this.#batches.splice(index, 1);
   }
 
+  /** Whether a batch may be in the log already, because one of its sends had no known outcome. */
   #hasDoubtful(): boolean {
     for (const { mayBeStored, attempts } of this.#batches) {
       if (mayBeStored) return true;

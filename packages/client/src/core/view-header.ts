@@ -3,7 +3,7 @@ import { CodedError, decodeJson, encodeJson, shape } from "@stratalog/base";
 /** Header of a view's snapshot: its topic, the version of its fold, and its positions. */
 export interface ViewHeader {
   readonly topicId: string;
-  /** Version of the fold. */
+  /** Version of the fold: the application's function that builds the view's state from records. */
   readonly foldVersion: number;
   /** Offset of the next record by partition number. */
   readonly positions: ReadonlyMap<number, number>;

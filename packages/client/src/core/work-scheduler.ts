@@ -2,7 +2,8 @@ import { assert } from "@stratalog/base";
 import type { Work, WorkWindow } from "./work-window.ts";
 
 /**
- * Decides which works of all partitions start now: the ready ones, oldest first, at most
+ * A "work" is one record to handle, and a "window" holds the works of one partition. This class
+ * decides which works of all partitions start now: the ready ones, oldest first, at most
  * `concurrency` at a time. Created by `HandlerRun`.
  */
 export class WorkScheduler<Item> {
@@ -41,7 +42,7 @@ export class WorkScheduler<Item> {
     this.offer(work.window.finish(work));
   }
 
-  /** Pauses a work until `resume`, so that another may run; it keeps its place in its lane. */
+  /** Pauses a work until `resume`, so that another may run; works that wait for it keep waiting. */
   suspend(work: Work<Item>): void {
     this.#leave(work);
     work.state = "suspended";

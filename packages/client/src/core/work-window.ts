@@ -8,7 +8,10 @@ export interface Work<Item> {
   readonly window: WorkWindow<Item>;
   readonly offset: number;
   readonly item: Item;
-  /** Works of one lane run one after the other; undefined for a work that waits for no other. */
+  /**
+   * Works of one lane (one key, or the whole partition) run one after the other. Undefined for a
+   * work that waits for no other.
+   */
   readonly lane: string | undefined;
   /** The next work of its lane. */
   follower: Work<Item> | undefined;
@@ -146,8 +149,9 @@ export class WorkWindow<Item> {
   }
 
   /**
-   * Accepts no more works and drops those after the last started one. Earlier ones still run, so
-   * that records that are done after a gap are not handled again.
+   * Accepts no more works and drops those after the last started one. Earlier ones still run.
+   * Otherwise `doneTo` would stop before them, and later records that are done would be handled
+   * again.
    */
   close(): void {
     this.#isClosed = true;
