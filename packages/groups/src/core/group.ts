@@ -93,8 +93,9 @@ export interface Group {
    * record. Stays when the members leave; removed with the topic or its offsets.
    */
   readonly begun: ReadonlyMap<TopicId, number>;
-  /** Persistent, because one rebalance changes many members with a record each. */
+  /** A map that is cheap to copy, because one rebalance changes many members with a record each. */
   readonly members: PersistentMap<MemberId, Member>;
+  /** Each member's target: the partitions that it should own once the rebalance is complete. */
   readonly targets: ReadonlyMap<MemberId, ReadonlySet<PartitionKey>>;
   readonly offsets: PersistentMap<PartitionKey, StoredOffset>;
   /** Present when the last members were classic ones. */

@@ -20,10 +20,10 @@ export interface RebalanceCause {
 }
 
 /**
- * Adapts a group to its members and topics: a new epoch, new targets, and the first steps towards
- * them. reason "members": a member joined, left or changed its subscription. reason "topics":
- * rebalances only if the group's topics changed. Called by `handleJoin`, `handleExpireMember` and
- * others.
+ * Adapts a group to its members and topics: a new epoch, new targets (the partitions that each
+ * member should own), and the first steps towards them. reason "members": a member joined, left or
+ * changed its subscription. reason "topics": rebalances only if the group's topics changed. Called
+ * by `handleJoin`, `handleExpireMember` and others.
  */
 export function rebalance(draft: Draft, groupId: GroupId, change: RebalanceCause): void {
   const group = draft.group(groupId);
@@ -37,8 +37,9 @@ export function rebalance(draft: Draft, groupId: GroupId, change: RebalanceCause
 }
 
 /**
- * Records how many partitions each topic has when the group begins to read it. When members
- * subscribed to a topic before it existed, all of its partitions count as newer ones.
+ * Records how many partitions each topic has when the group begins to read it. Partitions added
+ * later are read from their first record. A topic that members subscribed to before it existed is
+ * recorded with 0, so that this holds for all of its partitions.
  */
 function beginTopics(
   draft: Draft,

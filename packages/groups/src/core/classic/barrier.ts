@@ -9,12 +9,18 @@ import {
 import { type ClassicEffect, type ClassicJoined, refuseClassic } from "./classic-requests.ts";
 import { type LiveMember, Roster } from "./roster.ts";
 
-/** Where a classic group is between two generations. */
+/**
+ * Where a classic group is between two generations. A classic group's members assign the partitions
+ * themselves, by Kafka's JoinGroup and SyncGroup. A generation is its set of members after one
+ * rebalance. A request that waits for other members is "parked".
+ */
 export type ClassicPhase = "empty" | "preparing" | "completing" | "stable";
 
 /** The wait of a new group for its first members. */
 interface FirstWait {
+  /** By how much the wait may still be extended. */
   leftMs: number;
+  /** A member joined during the current delay, so the wait is extended once more. */
   hasGrown: boolean;
 }
 
@@ -114,7 +120,7 @@ export class Barrier {
     if (isEmpty || (this.#firstWait === undefined && this.roster.isComplete)) this.#complete();
   }
 
-  /** The end of the wait for members. */
+  /** Called when the time for the members' JoinGroups or SyncGroups has run out. */
   waitIsOver(): void {
     if (this.phase === "preparing") this.#endJoins();
     else this.#endSyncs();

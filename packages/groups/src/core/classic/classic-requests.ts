@@ -34,7 +34,7 @@ export interface JoinClassic extends ClassicMember {
   readonly protocolType: string;
   /** The id of the member if it has none. */
   readonly newMemberId: MemberId;
-  /** The client joins a second time when it gets its id. Older ones would join for ever. */
+  /** The client understands MEMBER_ID_REQUIRED, and joins again with the id in that answer. */
   readonly canJoinTwice: boolean;
   /** The client knows that a leader may keep the assignment. */
   readonly canSkipAssignment: boolean;
@@ -97,7 +97,7 @@ export type ClassicEffect =
       readonly memberId: MemberId;
       readonly timeoutMs: number | undefined;
     }
-  /** The end of the wait for members; undefined: there is none. */
+  /** Sets the timeout for the members' JoinGroups or SyncGroups; undefined cancels it. */
   | { readonly type: "wait"; readonly timeoutMs: number | undefined };
 
 export function refuseClassic(code: ClassicRefusalCode): ClassicRefusal {

@@ -25,7 +25,7 @@ export interface LiveMember {
 export class Roster {
   /** In the order in which they joined. */
   readonly members = new Map<MemberId, LiveMember>();
-  /** True: a rebalance waits for the client's second JoinGroup. */
+  /** Ids that clients may join with. The value is whether a rebalance waits for that join. */
   readonly expected = new Map<MemberId, boolean>();
   protocolType = "";
 

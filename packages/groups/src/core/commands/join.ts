@@ -95,7 +95,8 @@ function refuseNewMember(
 ): Refusal | undefined {
   const { groupId, memberId } = command;
   if (command.memberEpoch !== 0) {
-    // With UNKNOWN_MEMBER both consumers would take the place from each other again and again.
+    // Another consumer has taken over this instance id, so this one is fenced. It would otherwise
+    // join again, and the two would replace each other for ever.
     if (group !== undefined && replacedMember(group, command) !== undefined) {
       const message = `another consumer is in group ${groupId} as ${command.instanceId}`;
       return refuse("FENCED_INSTANCE_ID", message);

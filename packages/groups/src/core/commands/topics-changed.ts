@@ -20,8 +20,8 @@ export interface TopicsFollowed {
 }
 
 /**
- * Partitions and offsets that change in one run. All records of a run are one log entry, and a run
- * blocks the coordinator. The group that reaches the limit is the last one.
+ * Limit of the partitions and offsets that one run of the command changes. A run blocks the
+ * coordinator, and its records form one log entry. It ends after the group that reaches the limit.
  */
 const CHANGED_PER_RUN_MAX = 1_000;
 /**
