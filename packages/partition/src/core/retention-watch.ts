@@ -18,6 +18,9 @@ export interface RetentionFinding {
   readonly clockMovedMs: number | undefined;
 }
 
+/**
+ * A first check's finding that the records below `start` have expired; a second must confirm it.
+ */
 interface Suspicion {
   readonly start: number;
   readonly sinceMs: number;

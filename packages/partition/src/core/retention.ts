@@ -21,7 +21,7 @@ export interface RetentionPolicy {
  * A segment's age counts from the later of two times: its newest record timestamp, and the creation
  * of the next segment, after which nothing was written to it. So imported history is kept for the
  * whole retention time after its import. A record timestamp ahead of the broker's clock is ignored:
- * one such record would keep all later records for ever.
+ * one such record would otherwise keep all later records for ever.
  *
  * Retention by size deletes as much as possible while at least `retentionBytes` stay.
  */

@@ -36,7 +36,7 @@ export class DelayedAppends {
 
   /** Retries the waiting calls: a commit has freed capacity, or leadership has ended. */
   wake(): void {
-    // The caller is in the middle of a change of the replica, which a proposal must not see.
+    // Deferred, because the caller is still changing the replica's state, which a proposal reads.
     if (this.#waiting.size > 0) void Promise.resolve().then(() => this.#advance());
   }
 

@@ -24,6 +24,7 @@ export class LogStart {
   readonly #deadlines: Deadlines;
   readonly #logger: Logger;
   readonly #waiters = new Set<Waiter>();
+  /** The highest log start that retention has proposed during this leadership. */
   #expiredOffset = 0;
   #retention = new RetentionWatch();
 

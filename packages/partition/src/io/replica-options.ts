@@ -16,7 +16,7 @@ export interface PartitionReplicaOptions {
   readonly logger: Logger;
   readonly config: PartitionConfig;
   readonly limits?: Partial<PartitionLimits>;
-  /** Stores snapshots of the derived state. Without it a restart replays the whole log. */
+  /** Stores snapshots of the producer state. Without it a restart replays the whole log. */
   readonly snapshots?: SnapshotPlace;
   /** Called before each append. Producers are refused unless it returns "none". Default: "none". */
   readonly pressure?: () => StoragePressure;

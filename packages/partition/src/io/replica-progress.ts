@@ -71,7 +71,7 @@ export class ReplicaProgress {
     return this.#highWatermark;
   }
 
-  /** Index of the last entry that is part of the derived state. */
+  /** Index of the last entry that the producer table and the offsets here reflect. */
   get appliedIndex(): number {
     return this.#appliedIndex;
   }

@@ -13,9 +13,10 @@ export interface SnapshotPlace {
 }
 
 /**
- * Stores a snapshot of the derived state periodically, so that a restart replays only the end of
- * the log. Most snapshots are not synced: losing one costs time at the next start, not state.
- * Snapshots with state that the log does not contain are synced. Created by `PartitionReplica`.
+ * Periodically stores a snapshot of what a replica derives from its log: its offsets and its
+ * producers' sequences. A restart then replays only the end of the log. Most snapshots are not
+ * synced: losing one costs time at the next start, not state. Snapshots with state that the log
+ * does not contain are synced. Created by `PartitionReplica`.
  */
 export class SnapshotKeeper {
   readonly #place: SnapshotPlace | undefined;
