@@ -45,7 +45,7 @@ interface HeartbeatOf<Type extends "link-heartbeat" | "link-heartbeat-response">
   readonly from: number;
   readonly to: number;
   readonly term: number;
-  /** The groups that hibernated under this host are awake. */
+  /** The sender's side of the hibernating (idle) groups is awake or gone: wake the other side. */
   readonly isReset: boolean;
 }
 

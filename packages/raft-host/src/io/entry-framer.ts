@@ -19,9 +19,9 @@ export class DivergenceError extends Error {
 }
 
 /**
- * Gives each entry of one group its frame. Proposals and received entries already have one. Entries
- * that the core makes itself (a new leader's no-op, configuration changes) get theirs when they are
- * first written.
+ * Gives each Raft entry of one group its frame: the form in which it is stored and sent. Proposals
+ * and received entries already have one. Entries that the core makes itself (a new leader's no-op,
+ * configuration changes) get theirs when they are first written.
  *
  * Every frame passes here on its way into the log. So this class checks that frames follow each
  * other without a gap in index and offset. Created by `GroupStorage`.

@@ -7,7 +7,7 @@ import type { Membership } from "../ports/membership.ts";
 import { EntryFramer } from "./entry-framer.ts";
 import type { LogAdapter } from "./log-adapter.ts";
 
-/** One group's storage write of a turn, and what depends on it. */
+/** One group's storage write in one turn of the event loop, and what depends on it. */
 export interface GroupWork {
   readonly write: GroupWrite | undefined;
   /** Messages to step or send once everything that the group has written so far is durable. */

@@ -61,6 +61,7 @@ export class HostedGroup implements RaftGroup {
   readonly #applier: Applier;
   #steps: MemberSteps | undefined;
   #turn: Turn | undefined;
+  /** The listener is storing a leader's snapshot; `#turn` waits until it is done. */
   #isInstalling = false;
   #failure: string | undefined;
   #role: RoleName = "follower";

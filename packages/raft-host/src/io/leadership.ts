@@ -13,9 +13,9 @@ export interface LeadershipOptions {
 }
 
 /**
- * The period in which a leader may assign offsets. It begins once the entries of the turn in which
- * the replica won are written, since the end of the log is known then. It ends when the core's role
- * or term changes. Created by `HostedGroup`.
+ * The period in which a leader may assign offsets. It begins once the new leader's first entries
+ * are handed to the storage, since only then is the end offset of the log known. It ends when the
+ * core's role or term changes. Created by `HostedGroup`.
  */
 export class Leadership {
   readonly #options: LeadershipOptions;

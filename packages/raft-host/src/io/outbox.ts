@@ -4,7 +4,10 @@ import type { WireMessage } from "../core/wire-message.ts";
 import type { FrameCodec } from "../ports/frame.ts";
 import { type Lane, PEER_MESSAGE, type PeerLink } from "../ports/peer-link.ts";
 
-/** Appends and snapshots take the bulk lane, so that votes and heartbeats never wait for them. */
+/**
+ * The lane (one of the connections to a peer) for a message. Appends and snapshots take the bulk
+ * lane, so that votes and heartbeats never wait for them.
+ */
 export function laneOf(message: WireMessage): Exclude<Lane, "copy"> {
   const { type } = message.message;
   return type === "append" || type === "snapshot-part" ? "bulk" : "control";

@@ -22,9 +22,9 @@ const RESOLUTION_MS = 10;
 /** Campaigns per timer call: thousands at once would delay each other. */
 const CAMPAIGN_COUNT_MAX = 64;
 /**
- * Doubles with each attempt: the votes of a busy host take a while, and more requests add to its
- * load. Up to half is added at random, so that two candidates that split the votes do not repeat
- * it.
+ * First pause between two attempts. It doubles each time, since more requests would only slow a
+ * busy host down. Up to half is added at random, so that two candidates do not split the votes
+ * again.
  */
 const RETRY_MS = 100;
 const ATTEMPT_COUNT_MAX = 6;

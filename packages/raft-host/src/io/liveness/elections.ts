@@ -35,8 +35,8 @@ const EVIDENCE_RANK_MS = 150;
 /** Jitter of a replica that campaigns because it refused a candidate with a shorter log. */
 const REFUSED_JITTER_MS = 5;
 /**
- * A replica that is asked for its vote delays its own campaign by this: two replicas that interrupt
- * each other's elections would both lose. Long enough for a few syncs of a busy disk.
+ * A replica that is asked for its vote delays its own campaign by this. Two replicas could
+ * otherwise interrupt each other's elections. Long enough for a few syncs of a busy disk.
  */
 const ASKED_MS = 600;
 /**

@@ -15,9 +15,10 @@ export interface GroupHibernationOptions {
 }
 
 /**
- * Decides when one group may hibernate. A leader without pending work asks its followers with each
- * heartbeat. A follower without pending work agrees in its response and hibernates. The leader
- * hibernates once all followers that it can reach have agreed. Created by `HostedGroup`.
+ * Decides when one group may hibernate: go without ticks and heartbeats while it is idle. A leader
+ * without pending work asks its followers with each heartbeat. A follower without pending work
+ * agrees in its response and hibernates. The leader hibernates once all followers that it can reach
+ * have agreed. Created by `HostedGroup`.
  */
 export class GroupHibernation {
   readonly #options: GroupHibernationOptions;
@@ -25,6 +26,7 @@ export class GroupHibernation {
   isHibernating = false;
   /** Leader: the followers that agreed since the group was last active. */
   #agreed: number[] = [];
+  /** Follower: a heartbeat asked it to hibernate, and it has not responded yet. */
   #isAsked = false;
 
   constructor(options: GroupHibernationOptions) {
@@ -53,9 +55,9 @@ export class GroupHibernation {
 
   /** Whether an outgoing message asks to hibernate, or agrees to. */
   hibernatesWith({ type, to }: RaftWireMessage): boolean {
-    // Each heartbeat starts a new agreement. With an earlier response of the last follower the
-    // leader would hibernate before that follower's next response, which would wake the leader
-    // again, in an endless cycle.
+    // Each heartbeat starts a new agreement. Otherwise the leader could hibernate while a
+    // follower's response is still in flight. That response would wake it again, in an endless
+    // cycle.
     if (type === "append" || type === "heartbeat") this.#agreed = [];
     if (type === "heartbeat") return this.isSettled;
     if (type !== "heartbeat-response") return false;
@@ -84,8 +86,8 @@ export class GroupHibernation {
 
   /**
    * Whether a follower's agreement is a repetition. A distant follower still answers heartbeats
-   * that left before the leader hibernated. Each such response would wake the leader, which would
-   * send more heartbeats.
+   * that left before the leader hibernated. Unless it is ignored, each such response would wake the
+   * leader, which would send more heartbeats.
    */
   isRepeatedAgreement({ type, term, from }: WireMessage["message"]): boolean {
     if (!this.isHibernating || type !== "heartbeat-response") return false;

@@ -21,6 +21,7 @@ interface Link {
   readonly led: Set<HostedGroup>;
   /** Groups that hibernate here under a leader there. */
   readonly followed: Set<HostedGroup>;
+  /** The ticks at which the peer's last link heartbeat and its last response arrived. */
   heartbeatTick: number;
   responseTick: number;
   /**

@@ -15,16 +15,18 @@ const CATCH_UP_TICKS_MAX = 2;
 
 /**
  * The one timer of a host. After a pause of the process (stopped, swapped out, a long garbage
- * collection) it skips a tick. With that tick the election timeout would expire before the process
- * has read its sockets, and the replicas would campaign against leaders that are alive. The event
- * loop reads the sockets before the next tick. Created by `RaftHost`.
+ * collection) it skips a tick. Otherwise the election timeout could expire before the process has
+ * read its sockets, and the replicas would campaign against leaders that are alive. The event loop
+ * reads the sockets before the next tick. Created by `RaftHost`.
  */
 export class TickSource {
   readonly #options: TickSourceOptions;
   #timer: Timer | undefined;
   #lastMs = 0;
+  /** Elapsed time for which no tick was delivered yet. */
   #owedMs = 0;
   #stallCount = 0;
+  /** The previous tick was skipped because of a pause. */
   #isAfterStall = false;
 
   constructor(options: TickSourceOptions) {
@@ -60,7 +62,7 @@ export class TickSource {
       this.#stallCount++;
       this.#owedMs = 0;
       logger.warn({ elapsedMs: Math.round(elapsedMs) }, "the event loop stood still");
-      // A host that is slow all the time has read its sockets since the previous tick.
+      // Never skips two ticks in a row: a host that is always slow would otherwise never tick.
       this.#isAfterStall = !this.#isAfterStall;
       if (!this.#isAfterStall) onTick();
       return;

@@ -117,8 +117,8 @@ export class MemberSteps {
     if (transferee === NO_REPLICA || this.#group.isAbsent(transferee)) {
       node.transferLeadership(to);
     } else if (view.progressOf(transferee).match === view.lastIndex) {
-      // A replica ignores "timeout-now" until it has applied its promotion. The core sends it only
-      // once, and would refuse proposals for a whole election timeout.
+      // Repeats "timeout-now", which a replica ignores until it has applied its promotion. The core
+      // sends it only once, and would otherwise refuse proposals for a whole election timeout.
       this.#group.deliver({ type: "timeout-now", from: node.id, to: transferee, term });
     }
   }
