@@ -32,7 +32,7 @@ export interface HealthRules {
 const MINUTE_MS = 60_000;
 /** A follower that is behind for less than this is healthy: that happens after each election. */
 const BEHIND_AFTER_MS = 2_000;
-/** For this long after one of its replicas has failed a broker gets none for balance. */
+/** Balancing moves no replica to a broker for this long after one of its replicas has failed. */
 const SUSPECT_MS = 60 * MINUTE_MS;
 const NOT_AUTOMATIC = "repair.after.ms is -1; `strata cluster repairs --now` replaces it";
 const BRAKED =

@@ -57,8 +57,9 @@ export class RepairTerm {
   /** Since when each group has been changing or in need of a change. */
   #sinceMs: ReadonlyMap<GroupNumber, number> = new Map();
   /**
-   * The metadata for which the last plan found nothing to do. Rounds skip planning while the
-   * metadata is the same and the cluster is calm: every broker answers, and none reports trouble.
+   * The metadata for which the last plan found nothing to do. Rounds plan only every `IDLE_PLAN_MS`
+   * while the metadata is the same and the cluster is calm: every broker answers, and none reports
+   * trouble.
    */
   #idleImage: MetadataImage | undefined;
   #plannedImage: MetadataImage | undefined;
