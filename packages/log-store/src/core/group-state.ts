@@ -98,7 +98,8 @@ export class GroupState implements Evictable {
     if (change.hardState !== undefined) {
       const { term, vote, commit } = change.hardState;
       assert(term >= this.hardState.term, () => `term ${term} after ${this.hardState.term}`);
-      // A commit index beyond the log would look like a lost entry after a restart.
+      // Clamped: a commit index beyond the log would otherwise look like a lost entry after a
+      // restart.
       const clamped = { term, vote, commit: Math.min(commit, this.shape.lastIndex) };
       this.hardState = clamped;
       sink.addHardState(this.group, clamped);

@@ -11,15 +11,16 @@ export interface Evictable {
 /** With fewer chunks a sweep is not worth its cost. */
 const SWEPT_CHUNKS_MIN = 1024;
 
+/** The frames of one flush, queued for eviction. */
 interface Chunk {
   readonly owner: Evictable;
   readonly throughIndex: number;
 }
 
 /**
- * Accounts for the memory of all tail caches. Frames that are not yet in a segment are pinned: they
- * count against the budget and cannot be evicted. Other frames are evicted, oldest first, once the
- * budget is exceeded.
+ * Accounts for the memory of all tail caches, which hold the newest frames of each log. Frames that
+ * are not yet in a segment are pinned: they count against the budget and cannot be evicted. Other
+ * frames are evicted, oldest first, once the budget is exceeded.
  *
  * Invariant: 0 ≤ pinned; used ≤ limit after `trim`, unless pinned alone exceeds it: then
  * `isOverloaded`.
@@ -78,8 +79,8 @@ export class TailBudget {
 
   /**
    * Removes chunks whose frames are no longer in memory, because their log was dropped or
-   * truncated. `trim` does not reach them while the budget is not exceeded, and they would keep
-   * every dropped log in memory.
+   * truncated. `trim` does not reach them while the budget is not exceeded, so they would otherwise
+   * keep every dropped log in memory.
    */
   #sweep(): void {
     this.#chunks = this.#chunks

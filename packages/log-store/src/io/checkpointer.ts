@@ -7,7 +7,7 @@ import type { WalWriter } from "./wal-writer.ts";
 /**
  * Maximum number of groups that are synced concurrently. It starts at one, so that a commit waits
  * for at most one such sync. It rises when the WAL grows faster than checkpoints free it, because
- * writers would have to stop in the end.
+ * writers would otherwise have to stop in the end.
  */
 const CONCURRENCY_MAX = 4;
 

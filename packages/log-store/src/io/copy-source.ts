@@ -8,7 +8,7 @@ import type { SegmentContext } from "./segment-context.ts";
 import { SegmentScanner } from "./segment-scan.ts";
 import type { SegmentSet } from "./segment-set.ts";
 
-/** Extents of one offer. */
+/** Most extents (byte ranges of segments) that one call of `offer` lists. */
 const EXTENTS_MAX = 128;
 const SEARCH_BLOCK_BYTES = 16 * 1024;
 

@@ -85,6 +85,7 @@ export class DirectWriter {
     await this.#syncing;
   }
 
+  /** Starts a sync in the background. With `records` the place is also recorded after the sync. */
   async #beginSync({ records }: { readonly records: boolean }): Promise<void> {
     await this.settled();
     await this.#options.giveWay();

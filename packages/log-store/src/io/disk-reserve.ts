@@ -2,9 +2,9 @@ import type { Logger, Timer, Timers } from "@stratalog/base";
 import type { FileSystem } from "../ports/file-system.ts";
 
 /**
- * Interval between checks when little is written. It is shorter than the interval at which the
- * broker checks its ballast file (deleted to free space on a full disk), so that producers are
- * refused before they use the space that the ballast frees.
+ * Interval between checks when little is written. On a full disk the broker deletes a ballast file
+ * to free space. This check runs more often than the ballast's, so that producers are refused
+ * before they can use that space.
  */
 const CHECK_INTERVAL_MS = 250;
 /**

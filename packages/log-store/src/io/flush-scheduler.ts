@@ -19,9 +19,9 @@ const CHECKS_PER_FLUSH = 8;
 const GOLDEN_RATIO = 0.618_033_988_75;
 
 /**
- * A commit that arrives while a segment is synced waits for that sync, mostly for the call and
- * hardly for the bytes. So segments are synced one by one and rarely, but still before the
- * checkpoint, which would otherwise sync half a minute of records at once.
+ * A commit that arrives while a segment is synced waits for that sync, whose duration hardly
+ * depends on its bytes. So segments are synced one by one and rarely. They are still synced before
+ * the checkpoint, which would otherwise sync half a minute of records at once.
  */
 const SYNC_PAUSE_MS = 100;
 const SYNC_BYTES_MIN = 1024 * 1024;
@@ -42,11 +42,13 @@ export class FlushScheduler {
   readonly #onFatal: (error: unknown) => void;
   /** Groups with changes that are not yet in segments, and the latest time of their flush. */
   readonly #dirty = new Map<GroupEntry, number>();
+  /** Groups to flush as soon as their changes are durable in the WAL. */
   readonly #urgent = new Set<GroupEntry>();
   readonly #running = new Set<GroupEntry>();
   readonly #syncSemaphore = new Semaphore(1);
   #lastSyncMs = 0;
   #timer: Timer | undefined;
+  /** At the last change, unflushed frames took more than half of the memory budget. */
   #wasTight = false;
   #isStopped = false;
   /** Whether the last segment write failed because the disk was full. */
@@ -109,8 +111,8 @@ export class FlushScheduler {
       this.#running.delete(entry);
     }
     const { oldestPendingBatch, pendingBytes } = entry.state;
-    // A checkpoint may have written what this flush could not. Only another flush can find that
-    // there is space again, and no write would start one while records are refused.
+    // After a full disk the group stays dirty, even if a checkpoint has written its frames since.
+    // Only another flush clears `isDiskFull`, and no write starts one while records are refused.
     if (outcome === "taken" && (oldestPendingBatch === undefined || entry.isDropped)) {
       this.#dirty.delete(entry);
     } else {

@@ -57,6 +57,7 @@ export class GroupWriter {
    */
   #dirtyFrom: number | undefined;
   #dirtyAfter: number | undefined;
+  /** State that only checkpoints store, such as the log start, changed since the last one. */
   #hasNewFacts = false;
   #unsyncedBytes = 0;
   /** A flush failed on a full disk: the segments may hold frames above `#flushedShape`. */
@@ -123,8 +124,8 @@ export class GroupWriter {
       await this.#cutting(net.truncate, () => this.#segments.take(net));
     } catch (error) {
       if (!isDiskFull(error)) throw error;
-      // Other frames may replace the partly written ones before the next flush. The net change of
-      // that flush would not show it, because changes that undo each other leave no trace.
+      // The next flush must first cut the partly written frames. Its net change may not do so: if
+      // they are truncated meanwhile, their append and their truncation cancel out.
       this.#hasLeftovers = true;
       this.#state.giveBack(changes);
       return "full";

@@ -7,13 +7,14 @@ interface Entry {
   isDirty: boolean;
   /** The sync in progress. Bytes that it covers are no longer dirty, but not durable yet. */
   syncing: Promise<void> | undefined;
+  /** `forget` took it out of the cache; its last user closes it. */
   isForgotten: boolean;
 }
 
 /**
  * Open files. At most `limit` of them are unused, and the least recently used is closed first. A
- * dirty file is synced before it is closed, because the kernel could not report a later write
- * error. Created by `createStoreParts`.
+ * dirty file is synced before it is closed, because the kernel could otherwise not report a later
+ * write error. Created by `createStoreParts`.
  */
 export class HandleCache {
   readonly #fileSystem: FileSystem;

@@ -94,7 +94,8 @@ export class LogCopies {
 
   /**
    * Rejects with STORAGE_FULL unless the disk has room for this copy and those that began earlier.
-   * Later copies are not counted: two copies that do not fit together would both be refused.
+   * Later copies are not counted: two copies that do not fit together would otherwise both be
+   * refused.
    */
   async #checkRoom(descriptor: GroupDescriptor): Promise<void> {
     const { fileSystem, directory, diskReserveBytes } = this.#parts.store.settings;
