@@ -19,7 +19,7 @@ import { FakeCluster } from "./testing/fake-cluster.ts";
 /** A partition of batches of 10 bytes, one record each, that answers when the test lets it. */
 class HeldPartition {
   readonly appends: Deferred<ProduceResult>[] = [];
-  readonly reads: { offset: number; answer: () => void }[] = [];
+  readonly reads: { offset: number; answer: () => void; error: () => void }[] = [];
   readonly listeners = new Set<() => void>();
   mode: "now" | "later" = "now";
   end = 0;
@@ -59,8 +59,9 @@ class HeldPartition {
       leaderEpoch: 1,
     };
     if (this.mode === "now") return result;
-    return new Promise((resolve) => {
-      this.reads.push({ offset, answer: () => resolve(result) });
+    return new Promise((resolve, reject) => {
+      const error = (): void => reject(new CodedError("OFFSET_OUT_OF_RANGE", "removed"));
+      this.reads.push({ offset, answer: () => resolve(result), error });
     });
   }
 }
@@ -112,23 +113,26 @@ describe("ConsumeSession", () => {
     expect(offsets(1)).toEqual([1, 2]);
   });
 
-  it("drops the answer to a read from before a seek", async () => {
-    const partition = new HeldPartition();
-    partition.mode = "later";
-    partition.end = 5;
-    const { session, time, messages } = consume([partition]);
-    session.subscribe({ id: 1, topic: "t", partition: 0, offset: 0 });
-    session.grant(1_000);
-    time.advance(0);
-    session.seek(1, 3, 9);
-    partition.reads[0]?.answer();
-    await time.advanceAsync(0);
-    expect(messages).toEqual([]);
-    expect(partition.reads[1]?.offset).toBe(3);
-    partition.reads[1]?.answer();
-    await time.advanceAsync(0);
-    expect(messages.flat()).toMatchObject([{ generation: 9, nextOffset: 5 }]);
-  });
+  it.each(["answer", "error"] as const)(
+    "drops the %s of a read from before a seek",
+    async (end) => {
+      const partition = new HeldPartition();
+      partition.mode = "later";
+      partition.end = 5;
+      const { session, time, messages } = consume([partition]);
+      session.subscribe({ id: 1, topic: "t", partition: 0, offset: 0 });
+      session.grant(1_000);
+      time.advance(0);
+      session.seek(1, 3, 9);
+      partition.reads[0]?.[end]();
+      await time.advanceAsync(0);
+      expect(messages).toEqual([]);
+      expect(partition.reads[1]?.offset).toBe(3);
+      partition.reads[1]?.answer();
+      await time.advanceAsync(0);
+      expect(messages.flat()).toMatchObject([{ generation: 9, nextOffset: 5 }]);
+    },
+  );
 
   it("reads nothing without credit or room, but still reports errors", () => {
     const partition = new HeldPartition();

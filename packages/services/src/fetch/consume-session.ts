@@ -274,10 +274,11 @@ export class ConsumeSession {
       this.#readCount++;
       answer.then(
         (result) => this.#endRead(subscription, () => this.#take(subscription, generation, result)),
-        (error: unknown) => this.#endRead(subscription, () => this.#fail(subscription, error)),
+        (error: unknown) =>
+          this.#endRead(subscription, () => this.#fail(subscription, generation, error)),
       );
     } catch (error) {
-      this.#fail(subscription, error);
+      this.#fail(subscription, generation, error);
     }
   }
 
@@ -321,8 +322,9 @@ export class ConsumeSession {
     });
   }
 
-  #fail(subscription: PartitionSubscription, error: unknown): void {
-    if (!this.#isLive(subscription)) return;
+  #fail(subscription: PartitionSubscription, generation: number, error: unknown): void {
+    // After a seek the error is about an offset that the client has left.
+    if (!this.#isLive(subscription) || subscription.generation !== generation) return;
     this.#remove(subscription.id);
     this.#pushError(subscription, error);
   }
