@@ -138,3 +138,12 @@ test.each([
   // Frames without records have the same offset.
   index.add({ index: 6, baseOffset: 3, position: 101, maxTimestampBefore: -1 });
 });
+
+test("a read ends at a row, unless that would halve it", () => {
+  const index = new SparseIndex(1, 0);
+  for (const [at, position] of [100, 400, 700, 5_000].entries()) {
+    index.addFrame({ index: at + 1, baseOffset: at }, position, -1);
+  }
+  const sizes = [200, 500, 600, 2_000].map((maxBytes) => index.wholeFrameBytes(100, maxBytes));
+  expect(sizes).toEqual([200, 300, 600, 2_000]);
+});

@@ -89,6 +89,16 @@ export class SparseIndex {
     return this.#floor((at) => (this.#maxTimestamp[at] as number) < timestampMs);
   }
 
+  /**
+   * How many of `maxBytes` to read from a position so that the read ends between two frames. Where
+   * no row is in the second half of that range, all of them.
+   */
+  wholeFrameBytes(position: number, maxBytes: number): number {
+    const row = this.#floor((at) => (this.#position[at] as number) <= position + maxBytes);
+    const bytes = (row?.position ?? 0) - position;
+    return bytes >= maxBytes / 2 ? bytes : maxBytes;
+  }
+
   /** Removes the rows at a byte position and above. */
   truncateSuffix(position: number): void {
     while (this.#count > 0 && (this.#position[this.#count - 1] as number) >= position) {

@@ -342,9 +342,13 @@ export class Segment {
     visit: FrameVisitor,
   ): Promise<void> {
     const position = row?.position ?? SEGMENT_HEADER_BYTES;
+    const { sizeBytes } = this.#facts;
+    // The next read would fetch a frame again that this one cuts in two.
+    const index = position + reading.blockBytes < sizeBytes ? this.#index : undefined;
+    const blockBytes = index?.wholeFrameBytes(position, reading.blockBytes) ?? reading.blockBytes;
     let isFirst = true;
     await this.#scanner.scan(
-      { ...this.#range(position, this.#facts.sizeBytes), ...reading },
+      { ...this.#range(position, sizeBytes), ...reading, blockBytes },
       (frame, at) => {
         if (isFirst && row !== undefined && frame.index !== row.index) {
           throw this.#damaged(`index row ${row.index} points at frame ${frame.index}`);

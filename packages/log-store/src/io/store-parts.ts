@@ -18,7 +18,7 @@ import { type LogStoreOptions, logStoreSettings } from "./store-options.ts";
  */
 const COLD_READS_MAX = 1;
 /** Unused buffers to keep, shared by reads, segments and the WAL. */
-const BUFFERS_KEPT_MAX = 8;
+const BUFFERS_KEPT_MAX = 16;
 /** Sealed segments whose index stays in memory. */
 const LOADED_INDEXES_MAX = 256;
 const IDENTITY_COUNTER_MAX = 1024;

@@ -4,6 +4,7 @@ import type { Principal } from "../access/principal.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
+import { readUpTo } from "./read-up-to.ts";
 
 /** A partition whose topic is named, or known by its id alone. */
 export interface PolledPlace {
@@ -178,7 +179,7 @@ export class PollSession {
   async #read(entry: Entry, roomBytes: number): Promise<Outcome> {
     const { offset, maxBytes, leaderEpoch } = entry.partition;
     try {
-      const read = this.#replicaOf(entry).read({
+      const read = readUpTo(this.#replicaOf(entry), {
         offset,
         maxBytes: Math.min(maxBytes, roomBytes),
         ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
