@@ -67,7 +67,10 @@ async function sourceOf({ seed, steps }: CrashRun, segmentBytes: number): Promis
     const hardState = { term, vote: 1, commit: place.index };
     await fixture.write([{ group, frames: [frame], hardState }]);
   }
+  // The first call may only join a checkpoint that began before the last write.
   await fixture.store.checkpoint();
+  await fixture.store.checkpoint();
+  assert(log.segments().at(-1)?.lastIndex === steps, "the source has frames outside its segments");
   return log;
 }
 
