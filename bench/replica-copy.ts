@@ -15,7 +15,7 @@ import { ProcessCluster } from "../test/integration/process-cluster.ts";
 import { WARM_SECONDS } from "./canonical/latency-load.ts";
 import { openLoopTimes } from "./canonical/open-loop.ts";
 import { CpuMeter } from "./process-cpu.ts";
-import { diskRate, lineRate } from "./replica-copy/bare-rates.ts";
+import { diskRate, fileCopyRate, lineRate } from "./replica-copy/bare-rates.ts";
 import { machine } from "./report/machine.ts";
 import { Latencies, median, whole } from "./storage/figures.ts";
 
@@ -32,7 +32,7 @@ const FILL_VALUE_BYTES = 16 * 1024;
 const FILLERS = 16;
 const POLL_MS = 250;
 const MOVE_MS_MAX = 30 * 60_000;
-/** After a cancelled move, while its files are removed. */
+/** Does not count after a command: in a short round the start of a move would outweigh its copy. */
 const CALM_SECONDS = 2;
 const BARS = { rateShare: 0.7, p99Factor: 1.5, memoryFactor: 1.2 };
 
@@ -88,7 +88,7 @@ async function fill(client: Stratalog): Promise<void> {
   await Promise.all(Array.from({ length: FILLERS }, send));
 }
 
-/** Fills the partition, and moves it from broker 1 to broker 2 while nobody produces. */
+/** Fills the partition, and moves it from broker 1 to broker 2 without producers. */
 async function measureAlone(cluster: ProcessCluster, client: Stratalog): Promise<void> {
   const ends = [cluster.broker(1), cluster.broker(2)];
   const line = await lineRate(Math.min(sizeBytes, 4096 * MIB));
@@ -115,6 +115,8 @@ async function measureAlone(cluster: ProcessCluster, client: Stratalog): Promise
   note(`${seconds.toFixed(1)} s until settled, ${brokersSeconds.toFixed(1)} s of processor time`);
   const readBytes = await kernelFigure(cluster.broker(1), "io", "read_bytes");
   note(`the source read ${whole(readBytes / MIB)} MiB from the disk, the rest from the page cache`);
+  const bare = await fileCopyRate(cluster.broker(1).plan.directory, cluster.directory);
+  note(`${whole((rate / bare) * 100)} % of a bare copy of the same files, ${rateText(bare)}`);
   for (const [end, name] of ["source", "target"].entries()) {
     const peaks = [0, 1, 2, 3].map((quarter) => {
       const samples = memory.filter((_, at) => Math.floor((4 * at) / memory.length) === quarter);
@@ -154,6 +156,7 @@ async function measureBesideProducers(cluster: ProcessCluster, client: Stratalog
     const withoutMs = await p99Of(alone);
     await client.admin().movePartition({ ...COPIED, brokers: [3] });
     copiedBytes -= await receivedBytes(cluster.broker(3));
+    await produce(CALM_SECONDS);
     pairs.push({ withMs: await p99Of(beside), withoutMs });
     copiedBytes += await receivedBytes(cluster.broker(3));
     const wasMoving = await client.admin().cancelMove(COPIED);
@@ -172,7 +175,9 @@ async function measureBesideProducers(cluster: ProcessCluster, client: Stratalog
   );
   note(`with/without by round: ${shown.join(", ")} ms`);
   note(`all rounds: p99 ${both(0.99)}; p50 ${both(0.5)}`);
-  note(`copy ${rateText(copiedBytes / rounds / seconds)} beside ${whole(perSecond)} records/s`);
+  note(
+    `copy ${rateText(copiedBytes / rounds / (CALM_SECONDS + seconds))} beside ${whole(perSecond)} records/s`,
+  );
 }
 
 async function main(): Promise<void> {

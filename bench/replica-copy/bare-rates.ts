@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { open, rm } from "node:fs/promises";
+import { open, readdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
@@ -46,6 +46,38 @@ export async function diskRate(directory: string, sizeBytes: number): Promise<nu
     await file.close();
     await rm(path);
   }
+}
+
+/** Bytes per second at which a bare loop copies the segments below `from`, durably. */
+export async function fileCopyRate(from: string, directory: string): Promise<number> {
+  const names = (await readdir(from, { recursive: true })).filter((name) => name.endsWith(".seg"));
+  const path = join(directory, "file-copy-rate");
+  const target = await open(path, "wx");
+  const blocks = [Buffer.alloc(4 * BLOCK_BYTES), Buffer.alloc(4 * BLOCK_BYTES)] as const;
+  let writing: Promise<unknown> = Promise.resolve();
+  let syncing = Promise.resolve();
+  let count = 0;
+  const startMs = performance.now();
+  for (const name of names) {
+    await using source = await open(join(from, name));
+    for (;;) {
+      const { buffer, bytesRead } = await source.read(blocks[count % 2 === 0 ? 0 : 1]);
+      if (bytesRead === 0) break;
+      await writing;
+      writing = target.write(buffer, 0, bytesRead);
+      if ((4 * ++count) % SYNC_BLOCKS > 0) continue;
+      await syncing;
+      syncing = target.datasync();
+    }
+  }
+  await Promise.all([writing, syncing]);
+  await target.datasync();
+  const rate = ((await target.stat()).size / (performance.now() - startMs)) * 1_000;
+  await target.truncate(0);
+  await target.sync();
+  await target.close();
+  await rm(path);
+  return rate;
 }
 
 /** Bytes per second of one TCP connection on loopback, between two threads. */
