@@ -38,7 +38,7 @@ const KNOWN_MS = 60 * 60 * 1000;
  * 4. When the broker refuses the numbers although none is missing, or a batch that may be stored is
  *    given up, the lane requests a new identity and starts at 0.
  *
- * What is known of a batch depends only on the broker's answers to this batch:
+ * What is known of a batch follows from the broker's answers:
  *
  * | the batch            | may be stored                          | its numbers                  |
  * | -------------------- | -------------------------------------- | ---------------------------- |
@@ -168,6 +168,13 @@ export class ProduceLane {
   /** Removes a stored batch. */
   onStored(batch: ProduceBatch): void {
     this.#knownUntilMs = batch.sentMs + KNOWN_MS;
+    // A new leader may answer while earlier batches are in flight to the old one. More batches
+    // would make the broker forget those, so none is sent until they have an outcome.
+    const overtakenCount = this.#options.isIdempotent ? this.#batches.indexOf(batch) : 0;
+    for (let at = 0; at < overtakenCount; at++) {
+      const earlier = this.#batches[at];
+      if (earlier?.phase === "sent") earlier.mayBeStored = true;
+    }
     this.#leave(batch);
     this.#remove(batch);
     // All numbers up to this batch are in use, which closes a gap before it. A batch before the

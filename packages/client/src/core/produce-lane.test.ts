@@ -1,0 +1,36 @@
+import { present } from "@stratalog/base";
+import { expect, test } from "vitest";
+import type { ProduceBatch } from "./produce-batch.ts";
+import { ProduceLane } from "./produce-lane.ts";
+
+function batchAt(sequence: number): ProduceBatch {
+  return {
+    bytes: new Uint8Array(0),
+    recordCount: 1,
+    bufferedBytes: 0,
+    createdMs: 0,
+    expectedOffset: undefined,
+    waiters: [],
+    waiterIndexes: [],
+    settledListeners: [],
+    sequence,
+    phase: "ready",
+    mayBeStored: false,
+    attempts: 0,
+    sentMs: 0,
+    lastError: undefined,
+  };
+}
+
+test("a batch without an answer stays among the five that its broker remembers", () => {
+  const lane = new ProduceLane({ isIdempotent: true, maxInFlight: 5 });
+  lane.setIdentity({ producerId: 1, producerEpoch: 0 });
+  for (let count = 0; count < 7; count++) lane.add(batchAt(lane.takeSequence(1)));
+  const send = (): ProduceBatch => present(lane.nextToSend(0), "batch");
+  lane.onStored(send());
+  const atOldLeader = send();
+  for (const atNewLeader of [send(), send(), send(), send()]) lane.onStored(atNewLeader);
+  expect(lane.nextToSend(0)).toBeUndefined();
+  lane.onStored(atOldLeader);
+  expect(send().sequence).toBe(6);
+});
