@@ -1,7 +1,7 @@
 /**
- * Moves a replica between whole brokers in simulated time, with each fault at each step: `npm run
- * lab -- move-matrix [--seeds N] [--from S] [--step NAME] [--fault TEXT]`. The faults are power
- * cuts, cut links, pauses, lost disks and second commands. Exit code 1 when a record is lost,
+ * Moves a replica between whole brokers in simulated time, with each fault at each step:
+ * `npm run lab -- move-matrix [--seeds N] [--from S] [--step NAME] [--fault TEXT]`. The faults are
+ * power cuts, cut links, pauses, lost disks and second commands. Exit code 1 when a record is lost,
  * doubled or out of order, the cluster does not become whole, or something is left over.
  */
 import { toolOptions } from "../../scripts/tool-options.ts";

@@ -88,7 +88,8 @@ function programOf(script: string, words: readonly string[]): string | undefined
   const name = words[words.indexOf("--") + 1] ?? "";
   if (!words.includes("--") || name.startsWith("-") || name === "NAME") return undefined;
   if (script === "lab") return `lab/${name}/main.ts`;
-  return script === "bench" ? `bench/${name}.ts` : undefined;
+  if (script !== "bench") return undefined;
+  return missing(`bench/${name}.ts`) === undefined ? `bench/${name}.ts` : `bench/${name}/main.ts`;
 }
 
 /** As an option of util.parseArgs, or as text. */
