@@ -33,7 +33,7 @@ const NAME_LENGTH_MAX = 128;
 /** A domain name or an IP address, without characters that would break a log line. */
 const HOST = /^[^\s\p{C}]{1,253}$/u;
 const REASON_LENGTH_MAX = 500;
-/** More controller voters than any cluster needs. */
+/** Limit of `registeredStarts`, which has one item per controller voter. */
 const STARTS_MAX = 9;
 
 /** One block of the handshake. */

@@ -10,7 +10,7 @@ import type { Membership, MemberStep, WantedMembers } from "../ports/membership.
 
 /** What a leader knows of one member. */
 export interface MemberProgress {
-  /** Highest index that is durable there. */
+  /** Highest index that is durable on that member. */
   readonly match: number;
   /** The member runs, can be reached and has answered lately. */
   readonly isLive: boolean;
@@ -24,8 +24,8 @@ export interface LeaderView {
   readonly isApplying: boolean;
   /**
    * Whether a further entry was proposed and committed after the last change of the voters took
-   * effect. A replica stores that entry with a commit index that covers the change. So a majority
-   * of the voters knows after any crash that the former voters are not needed.
+   * effect. A replica stores that entry with a commit index that covers the change. So even after a
+   * crash, a majority of the new voters knows that the change is committed.
    */
   readonly areVotersConfirmed: boolean;
   readonly lastIndex: number;

@@ -39,7 +39,7 @@ export type Allocate = (sizeBytes: number) => Uint8Array;
  * Created by `IncomingConnection`.
  */
 export class MessageAssembler {
-  /** Most bytes that are allocated for a message on the strength of its length field alone. */
+  /** Limit of a message's first allocation, when its size is only the sender's claim. */
   claimBytesMax = CLAIM_BYTES_MAX;
   readonly #bytesMax: number;
   readonly #sink: MessageSink;
@@ -47,7 +47,7 @@ export class MessageAssembler {
   /** Allocated with the first read: a connection has none before its handshake. */
   #scratch: Uint8Array | undefined;
   #scratchFilled = 0;
-  /** The current message from its length on, when it is too large for the scratch buffer. */
+  /** The current message, header included, when it is too large for the scratch buffer. */
   #message: Uint8Array | undefined;
   #messageFilled = 0;
   #messageBytes = 0;
@@ -82,7 +82,7 @@ export class MessageAssembler {
     this.#messageFilled += count;
     if (this.#messageFilled < this.#message.length) return;
     if (this.#messageFilled < this.#messageBytes) {
-      this.#message = this.#grown(this.#message, this.#messageFilled * 2);
+      this.#message = this.#copied(this.#message, this.#messageFilled * 2);
       return;
     }
     const message = this.#message;
@@ -110,7 +110,7 @@ export class MessageAssembler {
     const scratch = this.#scratch;
     assert(scratch !== undefined, "bytes were read into no target");
     const end = this.#scratchFilled + count;
-    // The calls below may throw.
+    // Reset first, because a bad length or the sink may throw below.
     this.#scratchFilled = 0;
     let position = 0;
     while (end - position >= LENGTH_BYTES) {
@@ -120,19 +120,19 @@ export class MessageAssembler {
         const begun = scratch.subarray(position, end);
         this.#messageBytes = total;
         this.#messageFilled = begun.length;
-        this.#message = this.#grown(begun, this.claimBytesMax);
+        this.#message = this.#copied(begun, this.claimBytesMax);
         position = end;
         break;
       }
-      this.#emit(this.#grown(scratch.subarray(position, position + total), total, total));
+      this.#emit(this.#copied(scratch.subarray(position, position + total), total, total));
       position += total;
     }
     scratch.copyWithin(0, position, end);
     this.#scratchFilled = end - position;
   }
 
-  /** Memory for the current message, with the bytes received so far. */
-  #grown(begun: Uint8Array, wantedBytes: number, totalBytes = this.#messageBytes): Uint8Array {
+  /** Copies `begun` into new memory of `wantedBytes`, or of the message's size if that is less. */
+  #copied(begun: Uint8Array, wantedBytes: number, totalBytes = this.#messageBytes): Uint8Array {
     const memory = this.#allocate(Math.min(totalBytes, wantedBytes));
     memory.set(begun);
     return memory;
@@ -167,7 +167,7 @@ export class MessageBatch {
   #chunks: Uint8Array[] = [];
   /** Headers and small parts, one after the other. */
   #slab = new Uint8Array(0);
-  /** The bytes from here to `#runEnd` are not in `#chunks` yet. */
+  /** The run, from here to `#runEnd`, is the part of the slab that is not in `#chunks` yet. */
   #runStart = 0;
   #runEnd = 0;
   #sizeBytes = 0;

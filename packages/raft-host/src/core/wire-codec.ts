@@ -29,7 +29,7 @@ import { NO_FRAMES, type SnapshotPart, type WireMessage } from "./wire-message.t
 const VERSION = 1;
 const GROUP_MAX = 0xffff_ffff;
 const EPOCH_MAX = 0xffff_ffff;
-/** A frame has four bytes for its term. The core could never exceed a larger one. */
+/** A frame has four bytes for its term. A larger term could not be stored. */
 const TERM_MAX = 0xffff_ffff;
 
 // The positions in this list are on the wire: append only.
@@ -96,6 +96,7 @@ export function decodeWireMessages(
   return messages;
 }
 
+/** A decoded message without its frames, which follow after all rows. */
 interface Row {
   readonly group: GroupNumber;
   readonly message: WireMessage["message"];
@@ -179,8 +180,8 @@ function writeSnapshotPart(writer: ByteWriter, part: SnapshotPart): void {
   writer.block(part.bytes);
 }
 
-// From here on objects are written out field by field, without a spread: V8 builds objects with a
-// spread in its runtime, and a broker reads thousands of rows a second.
+// Frequent messages are written out field by field, without a spread: a spread takes a slow path in
+// V8, and a broker reads thousands of rows a second.
 
 function readRow(reader: ByteReader, ends: WireEnds): Row {
   const first = reader.uint8();

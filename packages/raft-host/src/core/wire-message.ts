@@ -45,7 +45,7 @@ interface HeartbeatOf<Type extends "link-heartbeat" | "link-heartbeat-response">
   readonly from: number;
   readonly to: number;
   readonly term: number;
-  /** The sender's side of the hibernating (idle) groups is awake or gone: wake the other side. */
+  /** Asks the receiver to wake the hibernating (idle) groups that it shares with the sender. */
   readonly isReset: boolean;
 }
 

@@ -28,7 +28,7 @@ export class Applier {
     this.#options = options;
   }
 
-  /** Returns why this replica must stop when its listener cannot read an entry. */
+  /** Applies the entries. If the listener cannot read one, returns why this replica must stop. */
   apply(message: StorageApplyMessage): GroupFailure | undefined {
     try {
       this.#apply(message);
@@ -43,12 +43,13 @@ export class Applier {
   #apply({ entries }: StorageApplyMessage): void {
     const { listener, storage, delivery, members } = this.#options;
     let frames: Frame[] = [];
-    const tell = (): void => {
+    const deliverFrames = (): void => {
       const committed = frames;
       frames = [];
       if (committed.length > 0) listener.onCommitted(committed);
     };
     for (const entry of entries) {
+      // The listener already has the entries up to `delivery.index`.
       if (entry.index > delivery.index) {
         const frame = storage.frameOf(entry);
         delivery.take(frame);
@@ -59,10 +60,10 @@ export class Applier {
       // After a restart, a snapshot or a log copy, the membership may be newer than the entry.
       if (entry.index <= members.current.index) continue;
       // A new member may need a snapshot at once: the listener must have all frames up to here.
-      tell();
+      deliverFrames();
       this.#options.onMembership(membershipAfter(entry));
     }
-    tell();
+    deliverFrames();
   }
 }
 

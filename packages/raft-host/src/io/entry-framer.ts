@@ -29,6 +29,7 @@ export class DivergenceError extends Error {
 export class EntryFramer {
   readonly #codec: FrameCodec;
   readonly #view: LogView;
+  /** The frames made here, for entries that came without one. */
   readonly #ownFrames = new WeakMap<Entry, Frame>();
 
   constructor(codec: FrameCodec, view: LogView) {
@@ -65,9 +66,8 @@ export class EntryFramer {
   }
 
   /**
-   * The frames of entries to send. Undefined when one of them was replaced before it was written:
-   * the leader lost its term in the turn in which it won it, and no replica waits for these
-   * entries.
+   * The frames of entries to send. Undefined when one of them was replaced before it was written.
+   * That happens when a leader is deposed right after its election, so no replica needs them.
    */
   framesOf(entries: readonly Entry[]): readonly Frame[] | undefined {
     const frames: Frame[] = [];
@@ -105,7 +105,10 @@ export class EntryFramer {
     return frame;
   }
 
-  /** Offset at which `first` must begin; undefined when the frame before it is not in memory. */
+  /**
+   * Offset at which `first` must begin. If the frame before it is not in memory, the offset in its
+   * own frame is trusted. Undefined if it has no frame either.
+   */
   #offsetAt(first: Entry): number | undefined {
     if (first.index === this.#view.lastIndex + 1) return this.#view.nextOffset;
     const before = this.#stored(first.index - 1);
@@ -127,6 +130,7 @@ function check(frame: Frame, entry: Entry, nextOffset: number | undefined): void
   if (nextOffset !== undefined && baseOffset !== nextOffset) {
     throw new DivergenceError(`frame ${index} begins at offset ${baseOffset}, not ${nextOffset}`);
   }
+  // `span` is the number of offsets that a frame takes. Data frames take some, all others none.
   if ((kind === "data") !== span > 0) {
     throw new DivergenceError(`frame ${index} of kind ${kind} takes ${span} offsets`);
   }

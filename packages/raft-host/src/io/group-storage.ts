@@ -10,7 +10,7 @@ import type { LogAdapter } from "./log-adapter.ts";
 /** One group's storage write in one turn of the event loop, and what depends on it. */
 export interface GroupWork {
   readonly write: GroupWrite | undefined;
-  /** Messages to step or send once everything that the group has written so far is durable. */
+  /** Messages to deliver once everything that the group has written so far is durable. */
   readonly responses: readonly Message[];
   /** Entries at this index and above are replaced. */
   readonly truncatedFrom: number | undefined;
@@ -71,7 +71,7 @@ export class GroupStorage {
     if (append === undefined) return NO_WORK;
     const { hardState, snapshot, responses } = append;
     const { frames, truncateFrom } = this.#framer.append(append);
-    if (frames.length === 0 && snapshot === undefined && !this.#changesVote(hardState)) {
+    if (frames.length === 0 && snapshot === undefined && !this.#changesTermOrVote(hardState)) {
       // The commit index is only a hint: it goes with the next write instead of costing a sync.
       if (hardState !== undefined) this.#unstoredCommit = hardState;
       return { write: undefined, responses, truncatedFrom: undefined };
@@ -86,6 +86,7 @@ export class GroupStorage {
       reset: snapshot === undefined ? undefined : resetTo(snapshot),
       membership: snapshot === undefined ? undefined : changedMembership(snapshot),
     };
+    // A snapshot replaces the whole log, whose indexes begin at 1.
     const goneFrom = snapshot === undefined ? truncateFrom : 1;
     if (goneFrom !== undefined) {
       this.#writes.truncate(goneFrom);
@@ -114,7 +115,7 @@ export class GroupStorage {
     return this.#writes.complete();
   }
 
-  #changesVote(hardState: StoredHardState | undefined): boolean {
+  #changesTermOrVote(hardState: StoredHardState | undefined): boolean {
     const { term, vote } = this.#options.view.hardState;
     return hardState !== undefined && (hardState.term !== term || hardState.vote !== vote);
   }
@@ -141,6 +142,7 @@ function resetTo({ index, term, data }: Snapshot): GroupWrite["reset"] & object 
  */
 export class PendingWrites {
   #durableIndex: number;
+  /** For each write in flight, oldest first: the last index that it makes durable. */
   readonly #lastIndexes: number[] = [];
 
   constructor(durableIndex: number) {

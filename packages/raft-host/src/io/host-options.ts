@@ -76,8 +76,8 @@ export interface RaftHostOptions {
    */
   readonly takesRecords?: (group: GroupNumber) => boolean;
   /**
-   * Called when a replica stopped for good, because going on would be wrong. The log has the reason
-   * too.
+   * Called when a replica stopped for good, because going on would be wrong. The reason is also
+   * logged.
    */
   readonly onGroupFailed?: (group: GroupNumber, failure: GroupFailure) => void;
 }
@@ -96,7 +96,9 @@ export interface HostStats {
   readonly electedCount: number;
   /** Idle groups without ticks and heartbeats of their own. */
   readonly hibernatingCount: number;
+  /** Turns of the event loop in which the host worked on its groups. */
   readonly drainCount: number;
+  /** Times that a tick came far too late, because the process was blocked or paused. */
   readonly stallCount: number;
   readonly uncommittedBytes: number;
   /** Messages for groups that this host does not have, or for an earlier replica epoch. */
@@ -105,12 +107,13 @@ export interface HostStats {
 
 /** What a group needs from its host. */
 export interface GroupHost {
-  /** The group has work: drain it at the end of this turn. */
+  /** The group has work, which the host does at the end of this turn of the event loop. */
   markDirty(group: HostedGroup): void;
   send(to: number, message: WireMessage): void;
   sendSnapshot(group: GroupNumber, message: SnapshotMessage): void;
   /** Whether a recent snapshot of the group was too large to send: another one would be too. */
   wasTooLarge(group: GroupNumber): boolean;
+  /** Reads from disk the range of the log that the group's Raft core wants. */
   fetch(group: HostedGroup, want: Want): void;
   onRole(from: RoleName, to: RoleName): void;
   /** This replica refused a candidate, whose log is shorter or whose term is old. */

@@ -37,11 +37,11 @@ import { createSnapshot } from "./snapshot-source.ts";
 import type { Turn } from "./turns.ts";
 
 /**
- * One Raft group on a host. The host drives it in two steps per turn. `collect` takes the core's
- * pending work and turns it into a storage write. `finish` runs after the writes of all groups were
- * handed to the storage: it informs the listener and sends the messages.
+ * One Raft group on a host, around its core (`node`, the algorithm without I/O). In a turn of the
+ * event loop, `collect` first makes a storage write of the core's pending work. Once the storage
+ * has the writes of all groups, `finish` informs the listener and sends the messages.
  *
- * Invariants: delivered ≤ commit; only a held leadership assigns offsets. Created by `RaftHost`.
+ * Invariant: the listener gets committed entries only. Created by `RaftHost`.
  */
 export class HostedGroup implements RaftGroup {
   readonly group: GroupNumber;
@@ -273,7 +273,7 @@ export class HostedGroup implements RaftGroup {
 
   /**
    * Takes a message of another replica. When the two logs contradict each other, this replica stops
-   * and the other groups continue: an older copy of a data directory causes that, without a bug.
+   * and the other groups continue. The cause need not be a bug: a restored backup does that too.
    */
   receive(message: Message): void {
     try {
@@ -298,7 +298,7 @@ export class HostedGroup implements RaftGroup {
     if (this.#failure !== undefined) return;
     const isCurrent = ({ index, term }: Frame): boolean => this.view.term(index) === term;
     const current = frames === "compacted" ? [] : frames.filter(isCurrent);
-    // A truncation during the read leaves a valid prefix, or nothing.
+    // If the log was truncated during the read, all frames are dropped and the core asks again.
     if (current.length > 0 && current.length === frames.length) this.#adapter.keep(reader, current);
     this.node.entriesAvailable(reader);
     this.#options.host.markDirty(this);
@@ -334,7 +334,7 @@ export class HostedGroup implements RaftGroup {
     if (followsVoter && !members.isVoter(node.leader)) host.onLeaderDemoted(this);
   }
 
-  /** Hands a snapshot to the listener; false while the listener stores it. */
+  /** Hands a snapshot to the listener. Returns false if the listener is still storing it. */
   #install(snapshot: Snapshot): boolean {
     const { index, term } = snapshot;
     const { bytes, nextOffset, membership } = snapshotData(snapshot.data);

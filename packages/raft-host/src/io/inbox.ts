@@ -19,14 +19,16 @@ export interface InboxOptions {
   readonly hibernation: Hibernation;
   readonly elections: Elections;
   readonly markDirty: (group: HostedGroup) => void;
+  /** Whether this host may store the group's records now. */
   readonly takesRecords: (group: GroupNumber) => boolean;
   /** Called with a message for a replica that does not run here. */
   readonly onStray: (message: WireMessage) => void;
 }
 
 /**
- * Takes the messages of other hosts and hands each to its replica, or to the hibernation of its
- * link. Created by `RaftHost`.
+ * Hands each message of another host to its replica here. Link heartbeats go to `Hibernation`: one
+ * of them replaces the heartbeats of all idle (hibernating) groups that two hosts share. Created by
+ * `RaftHost`.
  */
 export class Inbox {
   readonly #options: InboxOptions;
@@ -65,6 +67,7 @@ export class Inbox {
   #deliver(hosted: HostedGroup, from: BrokerId, { group, message, hibernates }: WireMessage): void {
     if (message.type === "link-heartbeat" || message.type === "link-heartbeat-response") return;
     if (message.type === "stopped") {
+      // The sending replica has stopped for good. Only its first notice has an effect.
       if (!hosted.stoppedPeers.add(message.from, this.#nowMs())) return;
       hosted.node.reportUnreachable(message.from);
       this.#options.elections.handleStopped(hosted, message.from);
@@ -82,15 +85,14 @@ export class Inbox {
         message.type === "append" &&
         !this.#options.takesRecords(group) &&
         message.entries.some((entry) => frameIn(entry)?.kind === "data");
-      // The leader sends the entries again with its next heartbeat. The append still proves that it
-      // is alive.
+      // The leader repeats a refused append after its next heartbeat.
       if (!isRefused) hosted.receive(message);
       if (hosted.hasFailed) return;
       this.#options.elections.handleMessage(from, message, hosted);
     }
     this.#options.markDirty(hosted);
     if (hibernates !== true) return;
-    // The leader asks in a heartbeat; the follower agrees in its response.
+    // The leader asks to hibernate in a heartbeat; the follower agrees in its response.
     if (message.type === "heartbeat") hosted.hibernation.handleRequest();
     else this.#options.hibernation.agree(hosted, message.from);
   }

@@ -58,6 +58,7 @@ export class Leadership {
   propose({ kind, payload, span }: Proposal): ProposalResult {
     if (!this.isHeld) return { ok: false, reason: "not-leader" };
     const { codec, budget, node, group } = this.#options;
+    // `span` is the number of offsets that the entry takes: some for data, none for a command.
     assert((kind === "data") === span > 0, () => `${kind} of span ${span}`);
     const [term, index, baseOffset] = [this.#term, node.lastIndex + 1, this.#nextOffset];
     const frame = codec.create({ kind, term, index, baseOffset, span, payload });
@@ -83,6 +84,7 @@ export class Leadership {
  */
 export class ProposalBudget {
   readonly #bytesMax: number;
+  /** Per group, the bytes that are open: proposed and not yet applied. */
   readonly #openBytes = new Map<GroupNumber, number>();
   #totalBytes = 0;
 

@@ -55,6 +55,7 @@ export class LogAdapter implements LogStorage {
     return this.#view.term(index);
   }
 
+  /** Entries [from, to). "pending" when they are not in memory and must be fetched first. */
   entries(from: number, to: number, maxBytes: number): readonly Entry[] | "compacted" | "pending" {
     const frames = this.#view.frames(from, to, maxBytes);
     if (frames === "compacted") return frames;
@@ -88,6 +89,7 @@ export class LogAdapter implements LogStorage {
   }
 }
 
+/** The frames [from, to) of a run, within `maxBytes`. The first frame may exceed that size. */
 function cut(
   run: readonly Frame[],
   from: number,
@@ -112,6 +114,7 @@ function cut(
 export interface LogFetch {
   readonly group: GroupNumber;
   readonly view: LogView;
+  /** The range to read, and its reader (`want.for`). */
   readonly want: Want;
   readonly onFrames: (frames: readonly Frame[] | "compacted") => void;
   readonly onError: (error: unknown) => void;

@@ -21,12 +21,13 @@ export interface OutboxOptions {
   readonly onUndelivered: (to: BrokerId, message: WireMessage) => void;
 }
 
+/** Estimated size of an encoded message, without its frames or snapshot bytes. */
 const ROW_BYTES = 24;
 
 /**
- * Collects the messages of all groups in one turn. Sends them as one batch per peer and lane, or a
- * few when they are large. It is empty between turns: messages that the link refuses go to
- * `onUndelivered`. Created by `RaftHost`.
+ * Collects the messages of all groups in one turn of the event loop. Sends them as one batch per
+ * peer and lane, or a few when they are large. It is empty between turns: messages that the link
+ * refuses go to `onUndelivered`. Created by `RaftHost`.
  */
 export class Outbox {
   readonly #options: OutboxOptions;

@@ -42,9 +42,13 @@ interface Pending {
   readonly end: () => void;
 }
 
-/** Larger bodies take the bulk lane, so that they do not delay votes and heartbeats. */
+/**
+ * A lane is one of the connections to a peer. Bodies above this size take the bulk lane, so that
+ * they do not delay the votes and heartbeats on the control lane.
+ */
 const CONTROL_BYTES_MAX = 16 * 1024;
 const PENDING_COUNT_MAX = 10_000;
+/** Calls of one peer that this broker serves at a time. */
 const SERVED_COUNT_MAX = 1000;
 
 /**
@@ -56,6 +60,7 @@ export class PeerCalls {
   readonly #options: PeerCallsOptions;
   readonly #handlers = new Map<string, CallHandler>();
   readonly #answerLanes = new Map<string, Lane>();
+  /** This broker's unanswered calls, by correlation: the number that the response repeats. */
   readonly #pending = new Map<number, Pending>();
   readonly #servedCounts = new Map<BrokerId, number>();
   #nextCorrelation: number;
@@ -197,9 +202,10 @@ export class PeerCalls {
 
   #respond(to: BrokerId, response: CallResponse, chosenLane?: Lane): void {
     const parts = encodeResponse(response);
+    // The parts are the header and the body.
     const lane = chosenLane ?? (parts[1] === undefined ? "control" : laneFor(parts[1]));
-    // A response that the link refuses now becomes the caller's timeout. A response that it can
-    // never send becomes an error.
+    // If the link is full or down, the response is lost and the caller times out. If the response
+    // is too large for the link, the caller gets that error instead.
     const result = this.#send(to, lane, PEER_MESSAGE.response, parts);
     if (!CodedError.is(result) || "error" in response.outcome) return;
     this.#respond(to, { correlation: response.correlation, outcome: { error: result } });

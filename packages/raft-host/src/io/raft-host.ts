@@ -36,10 +36,10 @@ const COMMIT_WRITE_TICKS = 20;
 const TOO_LARGE_PAUSE_MS = 60_000;
 
 /**
- * Runs many Raft groups on one event loop. Inputs mark groups as dirty. At the end of the turn the
- * host drains all dirty groups together: one storage write for all groups, then one batch per peer
- * and lane for all groups. Work that needs durable state runs when that write completes; nothing
- * else waits for the disk. Created by `Peers` (broker).
+ * Runs many Raft groups on one event loop. A message, tick or proposal marks its group as dirty. At
+ * the end of the loop's turn, all dirty groups share one storage write, and one batch of messages
+ * per lane (one of the connections to a peer). Only work that needs durable state waits for the
+ * disk. Idle groups hibernate: they get no ticks. Created by `Peers` (broker).
  */
 export class RaftHost {
   readonly #options: RaftHostOptions;
@@ -136,8 +136,8 @@ export class RaftHost {
   }
 
   /**
-   * Stops all groups. Resolves when all writes have completed, or when the storage gave up the
-   * rest. Does not hand over leaderships: the caller does that first.
+   * Stops all groups. Resolves when every write is durable or, as on a full disk, abandoned by the
+   * storage. Does not hand over leaderships: the caller does that first.
    */
   async stop(): Promise<void> {
     this.#state = "stopped";
@@ -200,7 +200,7 @@ export class RaftHost {
   }
 
   /**
-   * Registers a replica that must never run on this broker. Replicas that write to it get a
+   * Registers a replica that must never run on this broker. Replicas that send it a message get a
    * `stopped` notice.
    */
   refuseGroup(group: GroupNumber, self: ReplicaId): void {
@@ -238,7 +238,7 @@ export class RaftHost {
   }
 
   onPeerUp(peer: BrokerId): void {
-    // The next heartbeat probes the followers there.
+    // Nothing is sent now: each leader's next heartbeat finds its follower on that peer.
     this.#hibernation.handlePeerUp(peer);
     this.#elections.handlePeerUp(peer);
   }
@@ -318,7 +318,7 @@ export class RaftHost {
     if (isCommitTick) this.#turns.writeStates(commits);
   }
 
-  /** False for this broker: a second member here can only be a replaced replica, which is dead. */
+  /** False for this broker itself: a message to it is for a replica that was replaced here. */
   #reaches(broker: BrokerId): boolean {
     return broker !== this.#options.brokerId && this.#options.peers.isUp(broker);
   }

@@ -20,9 +20,9 @@ interface Transfer {
 }
 
 /**
- * Sends snapshots in parts on the bulk lane, as far as the lane's budget allows, and continues when
- * the lane has drained. Each group and follower has at most one transfer: the core sends no second
- * snapshot before the first has an outcome. Created by `RaftHost`.
+ * Sends snapshots in parts on the bulk lane, the connection to a peer for large messages. A
+ * transfer pauses while the lane is full. Each group and follower has at most one transfer: the
+ * core sends no second snapshot before the first has an outcome. Created by `RaftHost`.
  */
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
@@ -69,6 +69,7 @@ export class SnapshotSender {
       result = this.#sendPart(transfer, bytes.subarray(transfer.position, end));
       if (result === "sent") transfer.position = end;
     } while (result === "sent" && transfer.position < bytes.length);
+    // After "full" the transfer stays, and `resume` continues it.
     if (result === "down") this.#finish(transfer, "failed");
     else if (result === "sent") this.#finish(transfer, "delivered");
   }

@@ -5,14 +5,15 @@ import type { HostedGroup } from "./hosted-group.ts";
 import type { Outbox } from "./outbox.ts";
 import { WriteBatches } from "./write-batches.ts";
 
-/** One group's work of a turn, between its `collect` and its `finish`. */
+/** What a `HostedGroup` took from its Raft core in `collect`, and keeps until its `finish`. */
 export interface Turn {
   readonly messages: readonly Message[];
+  /** Ranges of the log that the core needs read from disk. */
   readonly wants: readonly Want[];
   readonly append: StorageAppendMessage | undefined;
   /**
-   * The core's state when it made this turn's messages. The core may move on while a snapshot is
-   * being stored.
+   * The core's state when it made `messages`. The core may move on while a snapshot is being
+   * stored.
    */
   readonly state: {
     readonly term: number;
@@ -20,6 +21,7 @@ export interface Turn {
     readonly leader: number;
     readonly commitIndex: number;
   };
+  /** Set when the write replaces the log's entries from this index on. */
   truncatedFrom: number | undefined;
 }
 
@@ -34,16 +36,18 @@ export interface TurnsOptions {
 }
 
 /**
- * Rounds within one turn. Applying and messages to oneself cause more work at once; what remains
- * after these rounds waits for the next turn.
+ * A pass can make groups dirty again, for example by a replica's message to itself. This limit
+ * keeps such work from blocking the event loop.
  */
 const PASS_COUNT_MAX = 4;
 
 /**
- * Runs the turns of a host. Any input only marks its group as dirty. At the end of the event loop's
- * turn all dirty groups are drained together: one storage write for all groups, then one batch per
- * peer and lane for all groups. Work that needs durable state waits for the completion of that
- * write. Created by `RaftHost`.
+ * Batches the work of a host's Raft groups per turn (one iteration of the event loop).
+ *
+ * A group that has work is dirty. At the end of the turn, one drain works off the dirty groups in a
+ * few passes. Each pass makes one storage write for all its groups. A group's `responses` are
+ * messages that promise stored state, such as a vote: they are held back until the group's writes
+ * are durable. Created by `RaftHost`.
  */
 export class Turns {
   readonly #options: TurnsOptions;
@@ -57,12 +61,12 @@ export class Turns {
     this.#batches = new WriteBatches(options.storage, () => this.schedule());
   }
 
-  /** Turns with any work. */
+  /** Number of drains so far. */
   get count(): number {
     return this.#count;
   }
 
-  /** The group has work: it is drained when this turn ends. */
+  /** Marks a group as dirty. */
   add(group: HostedGroup): void {
     this.#dirty.add(group);
     this.schedule();
@@ -90,7 +94,10 @@ export class Turns {
     this.#dirty.clear();
   }
 
-  /** Before a stop: resolves when no write is in flight, or when the storage gave up the rest. */
+  /**
+   * Called before the host stops. Resolves when every write is durable or abandoned. Only a storage
+   * with a `settle` method abandons writes, for example those that wait for disk space.
+   */
   async settle(): Promise<void> {
     const { storage } = this.#options;
     if (storage.settle === undefined) {
@@ -107,14 +114,16 @@ export class Turns {
   }
 
   /**
-   * The end of a turn: does the collected work of all groups together. Work that this causes is
-   * done in the same turn, up to PASS_COUNT_MAX rounds.
+   * Releases the responses whose writes became durable, runs the passes, and sends the messages.
+   * Groups that are still dirty after the last pass wait for the next turn.
    */
   #drain(): void {
     this.#count++;
     for (const { group, responses, isWrite } of this.#batches.takeDurable()) {
       // The group was removed meanwhile.
       if (!this.#options.isHere(group)) continue;
+      // `isWrite` is false for responses that had no write of their own and waited for earlier
+      // ones.
       if (isWrite) group.completeWrite();
       this.#respond(group, responses);
     }
@@ -124,6 +133,7 @@ export class Turns {
     if (this.#dirty.size > 0 || this.#batches.hasDurable) this.schedule();
   }
 
+  /** Hands the writes of all dirty groups to the storage, then lets each group apply and send. */
   #pass(): void {
     const groups = this.#dirty;
     this.#dirty = new Set();
@@ -131,6 +141,8 @@ export class Turns {
     for (const group of groups) {
       const work = group.collect();
       if (work === undefined) continue;
+      // Responses wait for their own write. Without one, they wait for the group's earlier writes.
+      // If none is in flight either, they are released at the end of this pass.
       if (work.write !== undefined) this.#batches.add(group, work.write, work.responses);
       else if (work.responses.length === 0) continue;
       else if (group.pendingWriteCount > 0) this.#batches.follow(group, work.responses);

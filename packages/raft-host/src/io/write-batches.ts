@@ -3,7 +3,7 @@ import type { Message } from "raft-ts";
 import type { GroupWrite, GroupLogStorage } from "../ports/log-storage.ts";
 import type { HostedGroup } from "./hosted-group.ts";
 
-/** Messages of one group that may leave now, because its write is durable. */
+/** Messages of one group that are held back until a batch is durable. */
 export interface DurableWork {
   readonly group: HostedGroup;
   readonly responses: readonly Message[];
@@ -12,16 +12,18 @@ export interface DurableWork {
 }
 
 /**
- * The storage writes of a host. The writes of all groups in one turn are one batch. Several batches
- * may be in flight; they complete in order. Completions collect until the host takes them at the
- * end of its turn. Created by `Turns`.
+ * Joins the writes of a host's Raft groups into batches, and holds each group's responses back
+ * until its batch is durable. Several batches may be in flight; they complete in order. Created by
+ * `Turns`.
  */
 export class WriteBatches {
   readonly #storage: GroupLogStorage;
   readonly #onDurable: () => void;
+  /** The next batch: its writes, and in `#works` the responses that wait for them. */
   #writes: GroupWrite[] = [];
   #works: DurableWork[] = [];
-  readonly #underWay: DurableWork[][] = [];
+  readonly #inFlight: DurableWork[][] = [];
+  /** The work of completed batches, until `takeDurable`. */
   #durable: DurableWork[] = [];
   #waiters: { readonly isDone: () => boolean; readonly resolve: () => void }[] = [];
 
@@ -38,8 +40,9 @@ export class WriteBatches {
 
   /** Delays messages until the group's writes in flight are durable. */
   follow(group: HostedGroup, responses: readonly Message[]): void {
-    // The last batch may hold no write of this group. It never completes before the one that does.
-    const last = this.#underWay[this.#underWay.length - 1] ?? this.#durable;
+    // Batches complete in order, so waiting for the last one covers every write of this group. With
+    // no batch in flight, the messages may leave at once.
+    const last = this.#inFlight[this.#inFlight.length - 1] ?? this.#durable;
     last.push({ group, responses, isWrite: false });
     if (last === this.#durable) this.#onDurable();
   }
@@ -50,9 +53,9 @@ export class WriteBatches {
     const [writes, works] = [this.#writes, this.#works];
     this.#writes = [];
     this.#works = [];
-    this.#underWay.push(works);
+    this.#inFlight.push(works);
     this.#storage.write(writes, () => {
-      const first = this.#underWay.shift();
+      const first = this.#inFlight.shift();
       assert(first === works, "storage completed writes out of order");
       this.#durable.push(...works);
       this.#onDurable();
@@ -60,32 +63,32 @@ export class WriteBatches {
     });
   }
 
-  /** Whether completions are waiting. */
+  /** Whether `takeDurable` has anything to return. */
   get hasDurable(): boolean {
     return this.#durable.length > 0;
   }
 
-  /** The completions since the last call. */
+  /** The work whose batches became durable since the last call. */
   takeDurable(): readonly DurableWork[] {
     const durable = this.#durable;
     this.#durable = [];
     return durable;
   }
 
-  /** The storage gave up the writes in flight. */
+  /** Stops waiting for the batches in flight, after a stopping storage has abandoned them. */
   giveUp(): void {
-    this.#underWay.length = 0;
+    this.#inFlight.length = 0;
     this.#wake();
   }
 
   /** Resolves when no write is in flight. */
   whenIdle(): Promise<void> {
-    return this.#when(() => this.#underWay.length === 0);
+    return this.#when(() => this.#inFlight.length === 0);
   }
 
   /** Resolves when no write of the group is in flight. */
   whenDone(group: HostedGroup): Promise<void> {
-    return this.#when(() => !this.#underWay.some((works) => works.some((w) => w.group === group)));
+    return this.#when(() => !this.#inFlight.some((works) => works.some((w) => w.group === group)));
   }
 
   #when(isDone: () => boolean): Promise<void> {

@@ -57,7 +57,7 @@ function isPeerMessageKind(kind: number): kind is PeerMessageKind {
 
 /**
  * A connection that was accepted. After its handshake, which has a deadline, it receives one lane
- * of a peer's messages. Created by `TcpPeerLink`.
+ * (class of traffic) of a peer: control, bulk or copy. Created by `TcpPeerLink`.
  */
 export class IncomingConnection {
   readonly #options: IncomingOptions;
@@ -65,6 +65,7 @@ export class IncomingConnection {
   readonly #handshakeTimer: Timer;
   readonly #assembler: MessageAssembler;
   #sender: { readonly hello: PeerHello; readonly lane: Lane } | undefined;
+  /** Received bytes of a handshake that is not complete yet. */
   #greeting = NO_BYTES;
   readonly #handshakeMemory = new Uint8Array(HANDSHAKE_BYTES_MAX);
   #isClosed = false;
@@ -96,6 +97,7 @@ export class IncomingConnection {
     });
   }
 
+  /** Whether the handshake is still incomplete. */
   get isGreeting(): boolean {
     return this.#sender === undefined;
   }
@@ -155,6 +157,7 @@ export class IncomingConnection {
       return;
     }
     this.#sender = { hello: handshake.hello, lane: handshake.lane };
+    // Messages of the copy lane are large: each may take a whole pooled block at once.
     if (handshake.lane === "copy") this.#assembler.claimBytesMax = BLOCK_BYTES;
     this.#greeting = NO_BYTES;
     this.#handshakeTimer.cancel();

@@ -43,14 +43,16 @@ type LaneState = "greeting" | "open" | "closed";
 
 const NO_BYTES = new Uint8Array(0);
 /**
- * Weight of a ping that waits behind other bytes on a slow line. With the full weight a large
- * snapshot would never get through. The control lane detects a dead peer in time.
+ * A ping that is queued behind other bytes counts as this fraction of an unanswered ping. Counted
+ * in full, pings would close a slow connection in the middle of a large snapshot. On the control
+ * lane they always count in full, so a dead peer is still detected in time.
  */
 const QUEUED_PING = 0.1;
 
 /**
- * One connection that this broker dialled, for the messages of one lane. Messages of one turn leave
- * in one vectored write. The other end sends only its handshake and answers to pings.
+ * One connection that this broker dialled, for the messages of one lane (class of traffic: control,
+ * bulk or copy). Messages of one turn leave in one vectored write. The other end sends only its
+ * handshake and answers to pings.
  *
  * Invariant: bytes not yet taken by the kernel ≤ the lane's budget plus one message.
  *
@@ -69,6 +71,7 @@ export class OutgoingLane {
   #greeting = NO_BYTES;
   #bytesInFlight = 0;
   #isFlushScheduled = false;
+  /** `send` returned "full": `onDrained` is due once half of the budget is free. */
   #isBlocked = false;
   #unansweredPings = 0;
 
@@ -99,8 +102,7 @@ export class OutgoingLane {
       const limit = this.#options.limits.messageBytesMax;
       throw new CodedError("MESSAGE_TOO_LARGE", `peer message over ${limit} bytes`);
     }
-    // Independent of the message's size: a large message that needed an empty lane would never
-    // leave on a busy one.
+    // The new message's size is left out, or a large message would never fit into a busy lane.
     if (this.#bytesInFlight + this.#batch.sizeBytes >= this.#budgetBytes) {
       this.#isBlocked = true;
       return "full";
@@ -113,8 +115,8 @@ export class OutgoingLane {
   /** Sends a ping, or closes the connection when too many were not answered. */
   ping(): void {
     if (this.#state !== "open") return;
-    // Counted in pings and not in time: a process that was itself paused reads its sockets between
-    // two pings.
+    // Silence is counted in pings, not in time, so a pause of this process is not blamed on the
+    // peer.
     if (this.#unansweredPings >= this.#options.limits.silentPingCount) {
       this.close("silent");
       return;
@@ -196,8 +198,8 @@ export class OutgoingLane {
     if (decoding.kind === "incomplete") return "incomplete handshake";
     const { handshake } = decoding;
     if (handshake.type === "refusal") {
-      // The refused side checks the refusing one too: a broker with another cluster's directory
-      // needs to report it.
+      // This side's own objection comes first: a broker that was started with another cluster's
+      // directory must find that out, even when the peer refuses it.
       const { hello, reason } = handshake;
       return (hello && this.#options.events.checkWelcome(hello)) ?? reason;
     }

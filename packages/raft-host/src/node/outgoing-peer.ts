@@ -39,13 +39,14 @@ export interface OutgoingPeerOptions {
 }
 
 /**
- * The connections that this broker dials to one peer. Each broker dials for its own messages.
- * So each finds out by its own dial whether the peer's host refuses, which proves that the process
- * is dead.
+ * The connections that this broker dials to one peer, one per lane (class of traffic). A broker
+ * sends only on connections that it dialled. So every broker sees for itself when a dial is
+ * refused, which proves that the peer's process is dead.
  *
- * The peer is up while the control and the bulk lane are open to the same incarnation. When one
- * closes, all are closed. The copy lane, which carries segments to new replicas, is dialled for its
- * first message. Its closing leaves the peer up. Created by `TcpPeerLink`.
+ * The peer is up while the control and the bulk lane are open to the same incarnation (run of the
+ * peer's process). When one closes, all are closed. The copy lane, which carries segments to new
+ * replicas, is dialled for its first message. Its closing leaves the peer up. Created by
+ * `TcpPeerLink`.
  */
 export class OutgoingPeer {
   readonly address: PeerAddress;
@@ -54,9 +55,11 @@ export class OutgoingPeer {
   readonly #hellos = new Map<Lane, PeerHello>();
   #state: "connecting" | "up" | "waiting" | "stopped" = "waiting";
   #copyLane: OutgoingLane | undefined;
+  /** Pings since the copy lane's last message. An idle copy lane is closed. */
   #copyIdlePings = 0;
   #redialTimer: Timer | undefined;
   #redialMs = 0;
+  /** Why the first lane closed since the last dial. */
   #attemptReason: PeerDownReason | undefined;
   #problem: string | undefined;
   /** The last report: up, or why the peer is down. */

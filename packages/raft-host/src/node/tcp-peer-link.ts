@@ -19,11 +19,11 @@ import { RareWarnings } from "./rare-warnings.ts";
 import { DEFAULT_TCP_LIMITS, type TcpLimits, type TcpPeerLinkOptions } from "./tcp-options.ts";
 
 /**
- * Peer messages over framed TCP. Each broker dials every peer with one connection per lane and
- * sends on those; it only reads the connections that it accepted. A connected broker that is not in
- * `setPeers` is dialled at the address in its hello. No input on a connection can throw out of this
- * class: foreign or malformed bytes close the connection that they came on. Created by
- * `nodeEnvironment` (broker).
+ * Peer messages over framed TCP. Each broker dials every peer with one connection per lane (class
+ * of traffic) and sends on those; it only reads the connections that it accepted. A connected
+ * broker that is not in `setPeers` is "unlisted", and is dialled at the address in its hello. No
+ * input on a connection can throw out of this class: foreign or malformed bytes close the
+ * connection that they came on. Created by `nodeEnvironment` (broker).
  */
 export class TcpPeerLink implements PeerLink {
   readonly copyMemory = new BlockPool();
@@ -197,9 +197,9 @@ export class TcpPeerLink implements PeerLink {
   }
 
   /**
-   * Whether another process runs with the same broker id. Two brokers with copies of one data
-   * directory would disconnect each other without end. A restarted broker has closed its earlier
-   * connections, and one whose machine died is given up after a few pings.
+   * Returns a refusal if another process is connected under the same broker id. Two brokers with
+   * copies of one data directory would otherwise disconnect each other without end. A restart is
+   * not refused for long: the old process's connections are closed, or time out after a few pings.
    */
   #checkDuplicate({ brokerId: id, incarnation }: PeerHello): string | undefined {
     const peer = this.#outgoing.get(id);
@@ -227,6 +227,7 @@ export class TcpPeerLink implements PeerLink {
     this.#incoming.add(new IncomingConnection({ ...shared, copyMemory: this.copyMemory }));
   }
 
+  /** Accepted connections whose handshake is incomplete. */
   #greetingCount(): number {
     let count = 0;
     for (const connection of this.#incoming) if (connection.isGreeting) count++;
@@ -262,8 +263,8 @@ export class TcpPeerLink implements PeerLink {
   /** Accepts a broker that is not in `setPeers`; returns why not when it is refused. */
   #maybeAdmit(hello: PeerHello): string | undefined {
     if (this.#addresses.has(hello.brokerId)) return undefined;
-    // The earlier broker with this id cannot be reached. It may be dead, with a connection that
-    // stays half open here for hours.
+    // An unreachable broker must not keep its id from a successor. It may be dead, with a
+    // connection that stays half open here for hours.
     if (!this.isUp(hello.brokerId)) this.#unlisted.forget(hello.brokerId);
     const refusal = this.#unlisted.admit(hello);
     if (refusal === undefined) this.#dialPeers();

@@ -43,7 +43,7 @@ export interface GroupWrite {
  * `write` makes its changes visible to the groups' `LogView`s before it returns, and calls
  * `onDurable` once all of them are synced. Calls complete in the order in which they were made. A
  * write never fails: a storage that cannot sync ends the process, because a failed sync may have
- * lost data. A write without its `onDurable` call therefore never counted.
+ * lost data. Nothing may rely on a write before its `onDurable` call.
  */
 export interface GroupLogStorage {
   write(writes: readonly GroupWrite[], onDurable: () => void): void;

@@ -1,8 +1,9 @@
 import type { BrokerId, FeatureLevels } from "@stratalog/base";
 
 /**
- * control: small and urgent messages (votes, heartbeats, acknowledgements, calls); bulk: appends
- * and snapshots; copy: segments for a new replica. No lane waits for another.
+ * A lane is one of the connections to a peer. control: small and urgent messages (votes,
+ * heartbeats, acknowledgements, calls); bulk: appends and snapshots; copy: segments for a new
+ * replica. No lane waits for another.
  *
  * The copy lane is connected only while it is used, and may lose messages although the peer stays
  * up. Brokers below feature level 2 do not know it.
@@ -49,8 +50,7 @@ export interface PeerHello {
   /** A UUID drawn at each start of the process. */
   readonly incarnation: string;
   /**
-   * Where other brokers can dial it. A broker that does not have it in its `setPeers` answers at
-   * this address. Without an address such a broker cannot answer.
+   * Where the sender listens. A receiver whose `setPeers` lacks the sender needs this to answer.
    */
   readonly address?: PeerAddress | undefined;
   /** The feature levels that its build supports; absent: {@link FIRST_FEATURE_LEVELS}. */

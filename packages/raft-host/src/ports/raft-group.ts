@@ -86,7 +86,7 @@ export interface AddGroupOptions {
   readonly campaignAtOnce?: boolean;
   /**
    * Whether followers learn a new commit index at once. Otherwise they learn it with the next
-   * entries or heartbeat, which halves the messages of a small append. Of use for groups whose
+   * entries or heartbeat, which halves the messages of a small append. False suits groups whose
    * followers serve no reads. Default true.
    */
   readonly announceCommits?: boolean;

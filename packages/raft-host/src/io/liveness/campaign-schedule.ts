@@ -18,7 +18,8 @@ interface Planned {
   attemptCount: number;
 }
 
-const RESOLUTION_MS = 10;
+/** Delay of the due campaigns that exceed CAMPAIGN_COUNT_MAX. */
+const OVERFLOW_DELAY_MS = 10;
 /** Campaigns per timer call: thousands at once would delay each other. */
 const CAMPAIGN_COUNT_MAX = 64;
 /**
@@ -57,7 +58,7 @@ export class CampaignSchedule {
     this.#wakeAt(plan.dueMs);
   }
 
-  /** Delays a planned campaign by at least `delayMs`, since another replica campaigns. */
+  /** Keeps a planned campaign from starting within `delayMs`, since another replica campaigns. */
   postpone(group: GroupNumber, delayMs: number): void {
     const plan = this.#planned.get(group);
     if (plan === undefined) return;
@@ -106,7 +107,7 @@ export class CampaignSchedule {
     for (const [group, plan] of this.#planned) {
       if (plan.dueMs > nowMs) continue;
       if (count === CAMPAIGN_COUNT_MAX) {
-        plan.dueMs = nowMs + RESOLUTION_MS;
+        plan.dueMs = nowMs + OVERFLOW_DELAY_MS;
         continue;
       }
       count++;

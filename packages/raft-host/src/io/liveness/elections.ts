@@ -20,6 +20,7 @@ export interface ElectionsOptions {
   readonly markDirty: (group: HostedGroup) => void;
 }
 
+/** A pre-vote request that arrived while this replica still believed its leader alive. */
 interface EarlyRequest {
   readonly message: RaftWireMessage;
   readonly receivedMs: number;
@@ -30,8 +31,8 @@ interface EarlyRequest {
  * extra delay of each further voter. All groups of one dead leader campaign together, so that their
  * votes share a sync.
  */
-const EVIDENCE_JITTER_MS = 10;
-const EVIDENCE_RANK_MS = 150;
+const FAILOVER_JITTER_MS = 10;
+const FAILOVER_RANK_MS = 150;
 /** Jitter of a replica that campaigns because it refused a candidate with a shorter log. */
 const REFUSED_JITTER_MS = 5;
 /**
@@ -40,8 +41,8 @@ const REFUSED_JITTER_MS = 5;
  */
 const ASKED_MS = 600;
 /**
- * A candidate may use the time of this many attempts to win. Then it campaigns again, in a new
- * term.
+ * During this many attempts of the schedule, a candidate is left to wait for its votes. Later
+ * attempts restart its campaign.
  */
 const PATIENT_ATTEMPTS = 3;
 /**
@@ -50,9 +51,8 @@ const PATIENT_ATTEMPTS = 3;
  */
 const LATE_MESSAGES_MS = 1_000;
 /**
- * Another follower may learn of a leader's death first, and its vote request is refused here in
- * favour of that leader. The request is reconsidered when the death becomes known here within this
- * time.
+ * Another follower may learn of the leader's death first, and ask for a vote too early. Its request
+ * is reconsidered if this host learns of the death within this time.
  */
 const EARLY_REQUEST_MS = 500;
 /** A preferred replica waits for its connections after a start. */
@@ -62,7 +62,8 @@ const PREFERRED_SPREAD_MS = 200;
 /**
  * Starts elections that need not wait for the election timeout: in new groups, by preferred
  * replicas after a start, and in groups whose leader's process is dead. All begin with a pre-vote,
- * so a wrong guess deposes no leader. Created by `RaftHost`.
+ * so a wrong guess deposes no leader. `node.leader` is 0 while a replica knows no leader. Created
+ * by `RaftHost`.
  */
 export class Elections {
   /** Campaigns of replicas here, and campaigns that one of them won. */
@@ -104,14 +105,14 @@ export class Elections {
   /** The process of `peer` is dead: the groups that it led need a new leader. */
   handleDead(peer: BrokerId, groups: Iterable<HostedGroup>): void {
     this.#lateMessagesUntilMs.set(peer, this.#options.clock.monotonicMs() + LATE_MESSAGES_MS);
-    const jitterMs = this.#options.random.below(EVIDENCE_JITTER_MS);
+    const jitterMs = this.#options.random.below(FAILOVER_JITTER_MS);
     for (const hosted of groups) {
       const { leader } = hosted.node;
       if (leader === 0 || replicaIdentity(leader).brokerId !== peer || hosted.hasFailed) continue;
       hosted.node.forgetLeader();
       this.#options.markDirty(hosted);
       const rank = this.#rankWithout(hosted, (id) => replicaIdentity(id).brokerId === peer);
-      this.#schedule.plan(hosted.group, rank * EVIDENCE_RANK_MS + jitterMs);
+      this.#schedule.plan(hosted.group, rank * FAILOVER_RANK_MS + jitterMs);
       this.#answerEarly(hosted);
     }
   }
@@ -121,15 +122,15 @@ export class Elections {
     if (hosted.node.leader !== replica) return;
     hosted.node.forgetLeader();
     const rank = this.#rankWithout(hosted, (id) => id === replica);
-    const jitterMs = this.#options.random.below(EVIDENCE_JITTER_MS);
-    this.#schedule.plan(hosted.group, rank * EVIDENCE_RANK_MS + jitterMs);
+    const jitterMs = this.#options.random.below(FAILOVER_JITTER_MS);
+    this.#schedule.plan(hosted.group, rank * FAILOVER_RANK_MS + jitterMs);
     this.#answerEarly(hosted);
   }
 
   /**
-   * Called after the core took a message of `from`. A message that a dead process had sent may name
-   * that process as leader: it is forgotten again, or the group would wait for an election timeout.
-   * A vote request delays this replica's own campaign.
+   * Called after the core took a message of `from`. A late message of a dead leader makes the core
+   * follow that leader again. This undoes it, or the group would wait for an election timeout. A
+   * vote request delays this replica's own campaign.
    */
   handleMessage(from: BrokerId, message: RaftWireMessage, { node, group }: HostedGroup): void {
     if (message.type === "pre-vote-request" || message.type === "vote-request") {

@@ -22,7 +22,7 @@ export interface GroupHibernationOptions {
  */
 export class GroupHibernation {
   readonly #options: GroupHibernationOptions;
-  /** The group has no ticks and no heartbeats of its own: link heartbeats replace them. */
+  /** The group has no ticks and no heartbeats of its own: one heartbeat per host replaces them. */
   isHibernating = false;
   /** Leader: the followers that agreed since the group was last active. */
   #agreed: number[] = [];
@@ -33,7 +33,7 @@ export class GroupHibernation {
     this.#options = options;
   }
 
-  /** No work is pending here, nor, on a leader, at the followers that can be reached. */
+  /** Whether this replica has no pending work. A leader also checks its reachable followers. */
   get isSettled(): boolean {
     const { node, storage, isAbsent, isChanging } = this.#options;
     return storage.isIdle && !node.hasReady() && node.isSettled(isAbsent) && !isChanging();
@@ -53,7 +53,10 @@ export class GroupHibernation {
     this.#isAsked = true;
   }
 
-  /** Whether an outgoing message asks to hibernate, or agrees to. */
+  /**
+   * Called for each outgoing message. Returns whether to flag it: a flagged heartbeat asks to
+   * hibernate, and a flagged response agrees.
+   */
   hibernatesWith({ type, to }: RaftWireMessage): boolean {
     // Each heartbeat starts a new agreement. Otherwise the leader could hibernate while a
     // follower's response is still in flight. That response would wake it again, in an endless

@@ -17,9 +17,9 @@ export interface HibernationOptions {
 
 /** The hibernating groups on the link to one broker. */
 interface Link {
-  /** Groups led here with a hibernating follower there. */
+  /** Groups that this host leads, with a follower on that broker. */
   readonly led: Set<HostedGroup>;
-  /** Groups that hibernate here under a leader there. */
+  /** Groups in which this host follows a leader on that broker. */
   readonly followed: Set<HostedGroup>;
   /** The ticks at which the peer's last link heartbeat and its last response arrived. */
   heartbeatTick: number;
@@ -32,8 +32,9 @@ interface Link {
 }
 
 /**
- * Idle groups hibernate: they have no ticks and no heartbeats of their own. One heartbeat per link
- * replaces the heartbeats of all groups that hibernate on it, and one response replaces theirs. A
+ * Idle groups hibernate: they have no ticks and no heartbeats of their own. Instead, all
+ * hibernating groups on a link (the connection to one other broker) share one link heartbeat and
+ * one response. Either may carry a reset, which makes the receiver wake its side of those groups. A
  * group wakes up with any message for it, any call that changes it and any trouble on its link.
  *
  * Only liveness depends on this. A follower that wakes up while its leader hibernates asks for
@@ -75,7 +76,7 @@ export class Hibernation {
    * followers that hibernate under it.
    */
   drop(group: HostedGroup): void {
-    // A follower hibernates once it has agreed, so also under a leader that is still awake.
+    // Even an awake leader may have hibernating followers: each hibernates as soon as it agrees.
     const followers = group.node.role === "leader" ? group.members.others : [];
     for (const [broker, link] of this.#links) {
       if (!followers.some((id) => replicaIdentity(id).brokerId === broker)) continue;
@@ -124,7 +125,7 @@ export class Hibernation {
     if (type === "link-heartbeat") {
       link.heartbeatTick = this.#tickCount;
       if (isReset) this.#wakeAll(link.followed);
-      // A restarted host has no hibernating groups, and its peer must learn that.
+      // If no follower hibernates here, as after a restart, the response carries a reset.
       this.#send(from, "link-heartbeat-response", link.followed.size === 0);
     } else {
       link.responseTick = this.#tickCount;
@@ -137,10 +138,7 @@ export class Hibernation {
     if (type === "link-heartbeat" && isReset) this.#link(to).isReset = true;
   }
 
-  /**
-   * Wakes the groups that hibernate without their replica on `peer`, to bring that replica up to
-   * date.
-   */
+  /** Wakes the groups that began to hibernate while `peer` was down, so its replicas catch up. */
   handlePeerUp(peer: BrokerId): void {
     const waiting = new Set<HostedGroup>();
     for (const [broker, { led }] of this.#links) {
@@ -168,7 +166,7 @@ export class Hibernation {
     if (this.#tickCount % heartbeatTicks === 0) this.#hibernateAlone();
     for (const [broker, link] of this.#links) {
       if (this.#tickCount - link.responseTick > silenceTicks) this.#wakeAll(link.led);
-      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeLate(link.followed);
+      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeSilent(link.followed);
       if (this.#tickCount % heartbeatTicks !== 0) continue;
       if (link.led.size === 0 && !link.isReset) continue;
       const { isReset } = link;
@@ -198,7 +196,7 @@ export class Hibernation {
   /**
    * Wakes the followers of a silent host. The silence so far counts towards their election timeout.
    */
-  #wakeLate(groups: ReadonlySet<HostedGroup>): void {
+  #wakeSilent(groups: ReadonlySet<HostedGroup>): void {
     for (const group of groups) {
       this.wake(group);
       for (let i = 0; i < this.#options.silenceTicks; i++) group.node.tick();

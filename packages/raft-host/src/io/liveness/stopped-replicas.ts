@@ -2,12 +2,13 @@ import type { GroupNumber } from "@stratalog/base";
 import { NO_FRAMES, type WireMessage } from "../../core/wire-message.ts";
 
 /**
- * Replicas of this host that stopped for good. Their groups' other replicas get a notice: all of
- * them when it happens, and later each one that writes to a stopped replica. So a group does not
+ * Replicas of this host that stopped for good. When one stops, the other replicas of its group get
+ * a `stopped` notice. Later messages to it are answered with the same notice. So a group does not
  * wait for a stopped leader, and can hibernate without a stopped follower. Created by `RaftHost`.
  */
 export class StoppedReplicas {
   readonly #send: (to: number, message: WireMessage) => void;
+  /** The number of the stopped replica, by group. */
   readonly #stopped = new Map<GroupNumber, number>();
   /** Messages for replicas that do not run here. */
   strayCount = 0;
@@ -19,7 +20,7 @@ export class StoppedReplicas {
   /** Registers a stopped replica and notifies `others`. */
   add(group: GroupNumber, self: number, others: readonly number[]): void {
     this.#stopped.set(group, self);
-    for (const other of others) this.#tell(group, self, other);
+    for (const other of others) this.#notify(group, self, other);
   }
 
   /** The group runs here again, or left this host. */
@@ -28,19 +29,19 @@ export class StoppedReplicas {
   }
 
   /**
-   * Answers a message for a replica that does not run here. `hosted` is this host's replica of the
-   * group. A lower replica number belongs to a replica that it replaced, so the sender gets a
-   * `stopped` notice. A higher number gets no answer, because that replica may still be opened
-   * here.
+   * Handles a message for a replica that does not run here. `hosted` is the number of this host's
+   * current replica of the group, if any. Numbers grow with each replacement. So a message to a
+   * lower number gets a `stopped` notice. A message to a higher number gets no answer, because that
+   * replica may still be opened here.
    */
   answer({ group, message }: WireMessage, hosted: number | undefined): void {
     this.strayCount++;
     const hasStopped = message.to <= (this.#stopped.get(group) ?? 0) || message.to < (hosted ?? 0);
     if (message.type === "stopped" || !hasStopped) return;
-    this.#tell(group, message.to, message.from);
+    this.#notify(group, message.to, message.from);
   }
 
-  #tell(group: GroupNumber, from: number, to: number): void {
+  #notify(group: GroupNumber, from: number, to: number): void {
     this.#send(to, { group, message: { type: "stopped", from, to, term: 0 }, frames: NO_FRAMES });
   }
 }
@@ -59,9 +60,9 @@ export class StoppedPeers {
   /** Registers a stopped replica; false when it was known. */
   add(replica: number, nowMs: number): boolean {
     this.#untilMs ??= new Map();
-    const isNews = !this.#untilMs.has(replica);
-    if (isNews) this.#untilMs.set(replica, nowMs + LATE_MESSAGES_MS);
-    return isNews;
+    const isNew = !this.#untilMs.has(replica);
+    if (isNew) this.#untilMs.set(replica, nowMs + LATE_MESSAGES_MS);
+    return isNew;
   }
 
   has(replica: number): boolean {

@@ -34,6 +34,7 @@ export class MemberSteps {
   readonly #clock: Clock;
   readonly #electionMs: number;
   #commits: { readonly atMs: number; readonly index: number }[] = [];
+  /** Index of the last configuration entry that was proposed here. */
   #proposedIndex = 0;
   #underWayUntilMs = 0;
 
