@@ -5,12 +5,13 @@ import { type ParkedAnswer, ParkedAnswers } from "../core/parked-answers.ts";
 import { DEFAULT_LIMITS, type StateMachineLimits, type StateMachineOptions } from "./options.ts";
 import { type Submission, SubmissionQueue } from "./submission-queue.ts";
 
-/** Interval at which a leader is checked while its first entry is not applied. */
+/** A new leader takes commands only once its first entry is applied. It polls at this interval. */
 const READY_RETRY_MS = 5;
 
 /**
- * The leader's side of a state machine: turns commands into entries, and parks the answers until
- * their entry is applied. Created by `ReplicatedStateMachine`.
+ * The leader's side of a state machine: a command's handler decides on records (changes of the
+ * state), and the records of several commands form one Raft entry. The answers are parked (held
+ * back) until that entry is applied. Created by `ReplicatedStateMachine`.
  */
 export class Proposer<State, Command, Record, Response> {
   readonly #options: StateMachineOptions<State, Command, Record, Response>;
@@ -117,6 +118,7 @@ export class Proposer<State, Command, Record, Response> {
       this.#answerWithoutRecords(answers);
       return;
     }
+    // `span` is the number of partition offsets that an entry takes: none for commands.
     const outcome = group.propose({ kind: "command", payload: encodeEntry(records), span: 0 });
     if (outcome.ok) {
       this.#parked.park({ index: outcome.index, term: outcome.term, answers });
@@ -128,6 +130,7 @@ export class Proposer<State, Command, Record, Response> {
     for (const answer of answers) answer.reject(reason);
   }
 
+  /** Runs a command's handler. If that throws, rejects the command and returns undefined. */
   #handle(
     submission: Submission<Command, Response>,
   ):
@@ -164,8 +167,8 @@ export class Proposer<State, Command, Record, Response> {
   }
 
   /**
-   * Commands without records may have seen the entries in flight, so they wait for those. With no
-   * entry in flight, they saw the applied state.
+   * An answer without records may rest on the speculative state, so it waits for the last entry in
+   * flight. With no entry in flight, it is released at once.
    */
   #answerWithoutRecords(answers: readonly ParkedAnswer[]): void {
     for (const answer of answers) {
@@ -181,6 +184,7 @@ export class Proposer<State, Command, Record, Response> {
         else answer.reject(refusalError(decision));
       },
       reject: (reason) => {
+        // The next leader may still commit proposed records. Any other command had no effect.
         const isInFlight = reason === "lost-leadership" && decision.ok && !addsNothing;
         if (reason === "overloaded") answer.reject(this.#overloaded());
         else answer.reject(isInFlight ? this.#outcomeUnknown() : this.#notLeader());

@@ -158,7 +158,7 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
     for (const frame of frames) {
       if (!this.#apply(frame, applied)) return;
     }
-    if (applied.length > 0) this.#tell(applied, afterIndex);
+    if (applied.length > 0) this.#notify(applied, afterIndex);
     for (const frame of frames) this.#proposer.onApplied(frame.index, frame.term);
     this.#wakeWaiters();
     this.#maybeSave();
@@ -175,9 +175,8 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
   }
 
   /**
-   * A snapshot from the leader replaces the state. The log may be reset once this resolves; it must
-   * not be when this rejects, with STORAGE_DAMAGED or UNSUPPORTED_VERSION for a snapshot that
-   * cannot be read.
+   * Replaces the state by the leader's snapshot. The caller may reset the log only after this has
+   * resolved. Rejects with STORAGE_DAMAGED or UNSUPPORTED_VERSION if the snapshot cannot be read.
    */
   async onSnapshot(snapshot: StateSnapshot): Promise<void> {
     const { definition } = this.#options;
@@ -189,9 +188,9 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
     this.#appliedIndex = snapshot.index;
     this.#appliedTerm = snapshot.term;
     this.#proposer.onLeadershipLost();
-    this.#tell(undefined, afterIndex);
+    this.#notify(undefined, afterIndex);
     this.#wakeWaiters();
-    // The log no longer has the entries below it: the group replaces the log by the snapshot.
+    // The group drops its log next, so the snapshot must be durable first.
     await this.#save(snapshot);
   }
 
@@ -213,10 +212,12 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
     try {
       await this.#save({ index, term: this.#appliedTerm, data });
     } catch (error) {
-      // The broker stops, and its full disk has no space: the log still has all entries.
+      // CLOSED: the broker stopped while the save waited for disk space. The log still has all
+      // entries.
       if (CodedError.is(error) && error.code === "CLOSED") return;
       throw error;
     }
+    // A margin of entries stays, so that a follower that lags a little needs no snapshot.
     const dropIndex = index - this.#limits.logMarginEntries;
     if (dropIndex > 0) this.#options.dropLogPrefix(dropIndex);
   }
@@ -254,13 +255,14 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
     return true;
   }
 
-  #tell(records: readonly Record[] | undefined, afterIndex: number): void {
+  #notify(records: readonly Record[] | undefined, afterIndex: number): void {
     const change = { state: this.#state, index: this.#appliedIndex, afterIndex, records };
     for (const listener of this.#changeListeners) listener(change);
   }
 
   #maybeSave(): void {
     const { snapshotEntries, snapshotBytes } = this.#limits;
+    // The threshold grows with the state, so that a large state is not saved for little log.
     const bytesDue = Math.max(snapshotBytes, 2 * this.#snapshotSizeBytes);
     const isDue =
       this.#entriesSinceSnapshot >= snapshotEntries || this.#bytesSinceSnapshot >= bytesDue;
