@@ -18,7 +18,10 @@ export class BrokerRun {
   readonly #sockets: Closable[] = [];
   #isOver = false;
 
-  /** `time` is what the broker's state goes by. */
+  /**
+   * `time` may be virtual: it drives timestamps, retention and sessions. Elections and sockets use
+   * `steadyTime`, which is always the machine's.
+   */
   constructor(real: Environment, disk: TestDisk, time: Time) {
     this.#disk = disk;
     const timers = new StoppableTimers(time.timers);

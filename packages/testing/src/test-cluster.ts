@@ -11,7 +11,7 @@ import { VirtualTime } from "./virtual-time.ts";
 
 /** Options of a test cluster. */
 export interface TestClusterOptions {
-  /** Number of brokers. Default 1, the quickest; 3 for what fail-over does to your code. */
+  /** Number of brokers. Default 1, the quickest; 3 to test your code under fail-over. */
   readonly brokers?: 1 | 3;
   /** "memory" (default), or "directory": a temporary one that is removed with the cluster. */
   readonly storage?: "memory" | "directory";
@@ -101,8 +101,8 @@ export class TestCluster implements AsyncDisposable {
 
   /**
    * Advances a virtual clock by up to a century. Resolves a few tenths of a second later, when the
-   * timers that fell due have run. Every client was silent during that time: the coordinator
-   * removes members of groups whose session timeout is shorter, and running ones join again by
+   * timers that fell due have run. To the brokers, every client was silent for `durationMs`. So
+   * group members with a shorter session timeout are removed; those still running join again by
    * themselves. RangeError when the clock is the machine's.
    */
   async advance(durationMs: number): Promise<void> {
@@ -137,7 +137,7 @@ export class TestCluster implements AsyncDisposable {
    */
   async killBroker(id: number): Promise<void> {
     const { run, broker } = this.#take(id);
-    // A pending start must not end the test's process.
+    // If the broker is still starting, `ready` may reject. Unhandled, that would end the process.
     broker.ready.catch(() => {});
     const killed = run.kill().then((disk) => void this.#disks.set(id, disk));
     this.#stopping.set(id, killed);

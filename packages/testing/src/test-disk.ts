@@ -29,7 +29,7 @@ export class MemoryDisk implements TestDisk {
 
   openKeyValueStore(directory: string): Promise<KeyValueStore> {
     const known = this.#stores.get(directory);
-    // A closed store cannot be opened again, so the next run gets a copy of its content.
+    // A closed store cannot be opened again, so the next run gets a copy, unsynced writes included.
     const store = known?.image(known.unsyncedCount) ?? new MemoryKeyValueStore();
     this.#stores.set(directory, store);
     return Promise.resolve(store);
@@ -88,7 +88,7 @@ export class DirectoryDisk implements TestDisk {
     });
   }
 
-  /** Wraps an open file, and keeps it to close it. */
+  /** If a call's result is an open file, wraps it too and keeps it for `cutOff` to close. */
   #wrapFile(value: unknown): unknown {
     if (this.#isCutOff) return new Promise(() => {});
     if (typeof value !== "object" || value === null || !("dataSync" in value)) return value;

@@ -9,26 +9,28 @@ import {
 
 /** Longest time for one `advance`: a century. */
 const ADVANCE_MS_MAX = 100 * 366 * 86_400_000;
-/** Each step is this share of the remaining time, so that the last ones are small. */
+/** `advance` moves in steps. Each covers this share of the time left, but at least STEP_MS_MIN. */
 const STEP_SHARE = 1 / 8;
 const STEP_MS_MIN = 250;
-/** Real time in which the tasks of a step run. */
-const SETTLE_MS = 2;
+/** Real time to wait after each step, so that the timers that fell due can fire. */
+const STEP_PAUSE_MS = 2;
 
-interface Pending {
+interface PendingTimer {
+  /** On the virtual monotonic clock. */
   readonly dueMs: number;
   readonly task: () => void;
+  /** The machine's timer that runs `task`. Each step replaces it. */
   real: Timer;
 }
 
 /**
- * Time that runs with the machine's and can be advanced. Both clocks advance together, as in real
- * time: brokers distrust a wall clock that jumps alone.
+ * The machine's time plus an offset that `advance` increases. The wall clock and the monotonic
+ * clock share the offset, because brokers distrust a wall clock that jumps alone.
  */
 export class VirtualTime implements Time {
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly #pending = new Set<Pending>();
+  readonly #pending = new Set<PendingTimer>();
   #aheadMs = 0;
 
   constructor() {
@@ -44,12 +46,12 @@ export class VirtualTime implements Time {
   }
 
   /**
-   * Advances time and runs the timers that fall due. RangeError unless `durationMs` is 0 to a
-   * century.
+   * Advances time and runs the timers that fall due. Throws RangeError if `durationMs` is negative
+   * or more than a century.
    *
-   * A periodic task of one second has 700,000 turns in eight days, so time does not advance timer
-   * by timer. It advances in steps that shrink to 250 ms. A periodic task has therefore run less
-   * than one step before the end, and a task that measures its own delay finds no stall at the end.
+   * Stopping at every timer would be too slow for days of periodic tasks. One jump would look like
+   * a stalled process to the brokers. So time moves in shrinking steps, and a periodic task runs
+   * about once per step. The last steps are short enough to look like normal operation.
    */
   async advance(durationMs: number): Promise<void> {
     if (!(durationMs >= 0 && durationMs <= ADVANCE_MS_MAX)) {
@@ -60,7 +62,7 @@ export class VirtualTime implements Time {
       const stepMs = Math.min(leftMs, Math.max(STEP_MS_MIN, Math.ceil(leftMs * STEP_SHARE)));
       leftMs -= stepMs;
       this.#step(stepMs);
-      await sleep(machineTime.timers, SETTLE_MS);
+      await sleep(machineTime.timers, STEP_PAUSE_MS);
     }
   }
 
@@ -71,7 +73,7 @@ export class VirtualTime implements Time {
       task();
     };
     const real = machineTime.timers.after(delayMs, fire);
-    const pending: Pending = { dueMs, task: fire, real };
+    const pending: PendingTimer = { dueMs, task: fire, real };
     this.#pending.add(pending);
     return {
       cancel: () => {
@@ -81,7 +83,7 @@ export class VirtualTime implements Time {
     };
   }
 
-  /** Sets every timer again with its remaining time, the earliest first. */
+  /** Moves the clocks forward, and restarts each timer with its remaining time, earliest first. */
   #step(stepMs: number): void {
     this.#aheadMs += stepMs;
     const nowMs = this.clock.monotonicMs();
