@@ -19,30 +19,31 @@ export class FrameStream {
   /** Memory of copied frames that were released. */
   readonly #free: ArrayBufferLike[] = [];
   /**
-   * The incomplete frame at the end of the previous piece; header-sized until its size is known.
+   * Collects a frame that crosses the end of a piece. It first has room for the header alone, which
+   * gives the frame's size.
    */
-  #begun: Uint8Array | undefined;
-  #begunBytes = 0;
+  #partial: Uint8Array | undefined;
+  #filledBytes = 0;
 
   constructor(group: number) {
     this.#group = group;
   }
 
-  /** Takes the next piece. Results after an error mean nothing. */
+  /** Takes the next piece. The stream must not be used after it has returned an error. */
   push(piece: Uint8Array): StreamedFrames {
     const frames: Frame[] = [];
     const used: ArrayBufferLike[] = [];
     const release = (): void => void this.#free.push(...used.splice(0));
     let position = 0;
     while (position < piece.length) {
-      const begun = this.#begun;
+      const begun = this.#partial;
       if (begun !== undefined) {
-        const part = piece.subarray(position, position + begun.length - this.#begunBytes);
-        begun.set(part, this.#begunBytes);
-        this.#begunBytes += part.length;
+        const part = piece.subarray(position, position + begun.length - this.#filledBytes);
+        begun.set(part, this.#filledBytes);
+        this.#filledBytes += part.length;
         position += part.length;
-        if (this.#begunBytes < begun.length) break;
-        this.#begun = undefined;
+        if (this.#filledBytes < begun.length) break;
+        this.#partial = undefined;
       }
       const decoded = decodeFrame(this.#group, begun ?? piece, begun === undefined ? position : 0);
       if (decoded.ok) {
@@ -50,7 +51,8 @@ export class FrameStream {
         if (begun === undefined) position = decoded.endPosition;
         else used.push(begun.buffer);
       } else if (decoded.reason === "truncated") {
-        this.#begin(begun);
+        // Either the piece ends inside a frame, or `begun` is a header that lacks its payload.
+        this.#startPartial(begun);
       } else {
         return { frames, release, error: this.#refusal(decoded) };
       }
@@ -59,13 +61,13 @@ export class FrameStream {
   }
 
   /** Makes room for a header, or for the whole frame of a header that is complete. */
-  #begin(header: Uint8Array = new Uint8Array(0)): void {
+  #startPartial(header: Uint8Array = new Uint8Array(0)): void {
     const decoded = decodeFrameHeader(this.#group, header, 0);
-    this.#begun = decoded.ok
+    this.#partial = decoded.ok
       ? this.#nextMemory(FRAME_HEADER_BYTES + decoded.header.payloadBytes)
       : new Uint8Array(FRAME_HEADER_BYTES);
-    this.#begun.set(header);
-    this.#begunBytes = header.length;
+    this.#partial.set(header);
+    this.#filledBytes = header.length;
   }
 
   #nextMemory(sizeBytes: number): Uint8Array {

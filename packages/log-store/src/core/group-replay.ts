@@ -4,8 +4,9 @@ import type { StoredMembership } from "./membership.ts";
 import type { LogReset, WalRecord } from "./wal-records.ts";
 
 /**
- * Consecutive entries of one group in one WAL batch that recovery keeps: the group's entries among
- * the batch's records [firstRecord, lastRecord].
+ * Consecutive entries of one group that recovery keeps, all from one WAL batch. `firstRecord` and
+ * `lastRecord` are positions in the batch; `fromIndex` and `toIndex` are log indexes. Both ranges
+ * are inclusive.
  */
 export interface ReplayRun {
   readonly batch: number;
@@ -54,8 +55,8 @@ export interface GroupPlan {
 
 /**
  * Replays the WAL records of one group over its checkpoint, without payloads. The result is a cut
- * of the segments and a list of entries to append. Damaged entries are judged at the end: an entry
- * that a later record truncated may be damaged. Created by `Recovery`.
+ * of the segments and a list of entries to append. An entry with a wrong checksum counts as damage
+ * only in `finish`, because a later record may still truncate it. Created by `Recovery`.
  */
 export class GroupReplay {
   readonly #checkpoint: GroupCheckpoint;
@@ -89,7 +90,7 @@ export class GroupReplay {
     this.#damage = checkpoint.damage ?? walDamage;
   }
 
-  /** Applies the next record of the group. */
+  /** Applies the next record of the group, unless the checkpoint already covers it. */
   apply(record: WalRecord, at: RecordPlace): void {
     if (at.batch <= this.#checkpoint.batch || this.#isDropped) return;
     switch (record.type) {
@@ -115,6 +116,7 @@ export class GroupReplay {
         this.#cutOffset = record.reset.nextOffset;
         break;
       case "drop":
+        // The record may be about an earlier replica of the same group.
         this.#isDropped = record.replicaEpoch === this.#checkpoint.descriptor.replicaEpoch;
         break;
     }
@@ -131,8 +133,8 @@ export class GroupReplay {
     this.#lastIndex = index;
     this.#nextOffset += span;
     const last = this.#runs.at(-1);
-    const goesOn = last?.batch === at.batch && last.isBroken === at.isBroken;
-    if (goesOn && !this.#mustBeginRun) {
+    const continuesRun = last?.batch === at.batch && last.isBroken === at.isBroken;
+    if (continuesRun && !this.#mustBeginRun) {
       last.lastRecord = at.ordinal;
       last.toIndex = index;
     } else {

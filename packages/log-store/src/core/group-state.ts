@@ -19,7 +19,7 @@ export interface RecordSink {
   addMembership(group: number, membership: StoredMembership): void;
 }
 
-/** All that one group stores in one turn, without the group's number. */
+/** The changes of one group in one write, applied in the order of these fields. */
 export interface GroupChange {
   readonly reset?: LogReset | undefined;
   readonly truncateFrom?: number | undefined;
@@ -29,8 +29,9 @@ export interface GroupChange {
 }
 
 /**
- * One group's log in memory: bounds, terms, newest frames, and the changes that are not yet in its
- * segments. Does no I/O.
+ * One group's log in memory: its bounds and terms (`shape`), its newest frames (`tail`), and the
+ * pending changes, which are not yet in its segments. A `batch` is the number of the write-ahead
+ * log (WAL) batch that holds a change. Does no I/O.
  *
  * Invariants: commit ≤ lastIndex. Frames above `flushedIndex` are in the tail. A frame at or below
  * it is in a segment with the same content.
@@ -121,8 +122,8 @@ export class GroupState implements Evictable {
 
   /**
    * Offset at which the frame `index` begins. Uncommitted frames are usually in memory. After a
-   * restart they may not be: then the frame that replaces the first removed one has the offset, and
-   * the cut of the segment verifies it later.
+   * restart they may not be: then the offset comes from the table of terms, or from `replacement`,
+   * the new frame at that index. The offset is verified later, when the segment is cut.
    */
   #offsetAt(index: number, replacement: Frame | undefined): number {
     const held = this.tail.at(index);
@@ -181,7 +182,7 @@ export class GroupState implements Evictable {
     this.#budget.removed(this.tail.truncatePrefix(first));
   }
 
-  /** Returns the changes whose WAL batches are durable, to be written to segments. */
+  /** Removes and returns the pending changes up to a WAL batch, to be written to segments. */
   takePending(throughBatch: number): readonly PendingChange[] {
     const end = this.#pending.findIndex((change) => change.batch > throughBatch);
     return this.#pending.splice(0, end === -1 ? this.#pending.length : end);
@@ -189,6 +190,7 @@ export class GroupState implements Evictable {
 
   /** Changes were written to segments, whose highest index is now `lastIndex`. */
   flushed(lastIndex: number, frameBytes: number): void {
+    // A truncation or reset that is still pending makes frames in the segments obsolete.
     let held = lastIndex;
     for (const change of this.#pending) {
       if (change.type === "truncate") held = Math.min(held, change.from - 1);

@@ -19,8 +19,8 @@ export type LogBounds = Pick<
 >;
 
 /**
- * Bounds, terms and membership changes of a log, without its frames. A group has two: one for the
- * log in memory and one for the frames in its segments.
+ * Bounds, terms and membership changes of a log, without its frames. A group has two instances: one
+ * for the log in memory and one for the frames in its segments.
  *
  * Invariants: firstIndex ≤ lastIndex + 1; firstOffset ≤ nextOffset.
  *
@@ -71,7 +71,7 @@ export class LogShape {
     return this.#configIndexes;
   }
 
-  /** Index of the first configuration frame that `membership` lacks; infinite for none. */
+  /** Index of the first configuration frame that is newer than `membership`; Infinity for none. */
   get unappliedConfigIndex(): number {
     const appliedIndex = this.membership?.index ?? 0;
     return this.#configIndexes.find((index) => index > appliedIndex) ?? Number.POSITIVE_INFINITY;

@@ -22,8 +22,8 @@ interface Chunk {
  * are not yet in a segment are pinned: they count against the budget and cannot be evicted. Other
  * frames are evicted, oldest first, once the budget is exceeded.
  *
- * Invariant: 0 ≤ pinned; used ≤ limit after `trim`, unless pinned alone exceeds it: then
- * `isOverloaded`.
+ * After `trim` the used bytes are within the limit, unless the pinned bytes alone exceed it
+ * (`isOverloaded`).
  *
  * Created by `createStoreParts`.
  */
@@ -32,6 +32,7 @@ export class TailBudget {
   #usedBytes = 0;
   #pinnedBytes = 0;
   #chunks: Chunk[] = [];
+  /** Chunks before this position are already evicted. */
   #head = 0;
   #sweepAt = SWEPT_CHUNKS_MIN;
 

@@ -45,7 +45,7 @@ export class WalBatch implements RecordSink {
     return this.#payloadBytes;
   }
 
-  /** Size in a file, without head records. */
+  /** Size in a file, without the hard states that the first batch of a file repeats. */
   get sizeBytes(): number {
     return WAL_BATCH_HEADER_BYTES + this.#table.sizeBytes + this.#payloadBytes;
   }
@@ -83,13 +83,14 @@ export class WalBatch implements RecordSink {
   }
 }
 
-/** The position-dependent fields of a batch. */
+/** The fields of a batch that are known only when it is written. */
 export interface WalBatchPlace {
   readonly fileNumber: number;
   readonly syncedThrough: number;
   readonly replayFrom: number;
   /** Hard states of all groups before this batch, when it is the first of its file. */
   readonly head: ReadonlyMap<number, StoredHardState> | undefined;
+  /** The batch is the last one of a clean stop. */
   readonly isSeal: boolean;
 }
 

@@ -163,6 +163,7 @@ type DecodedRecord = { readonly record: WalRecord; readonly end: number } | "lat
 
 function decodeRecord(table: Uint8Array, at: number, payloadPosition: number): DecodedRecord {
   const room = table.length - at;
+  // DROP is the smallest record.
   if (room < DROP_BYTES) return undefined;
   const group = readUint32(table, at + 4);
   switch (readUint32(table, at)) {

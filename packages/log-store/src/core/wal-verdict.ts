@@ -34,9 +34,9 @@ export interface WalMarks {
 /**
  * Distinguishes a torn tail from corruption. A batch is written only after the one before it was
  * synced. So the header of a later batch, a seal (the batch that a clean stop writes), a mark or a
- * checkpoint proves that earlier batches were durable. The disk lost whatever is damaged or missing
- * at or below that point. Above it nothing was acknowledged, and recovery cuts it. Called by
- * `inspectLogs` and `Recovery`.
+ * checkpoint proves that earlier batches were durable. A bad or missing batch with such a proof is
+ * damage. One without a proof is taken for an interrupted write, and the replay ends before it.
+ * Called by `inspectLogs` and `Recovery`.
  */
 export function judgeWal(found: readonly FoundBatch[], marks: WalMarks): WalVerdict {
   const byNumber = new Map<number, FoundBatch>();
@@ -64,6 +64,8 @@ export function judgeWal(found: readonly FoundBatch[], marks: WalMarks): WalVerd
   for (let number = replayFrom; ; number++) {
     const batch = byNumber.get(number);
     const mustHold = number <= durableThrough;
+    // A synced batch with bad payloads is still replayed if its record table is intact. The damage
+    // then affects only the groups that own those payloads.
     if (batch !== undefined && (isWhole(batch) || (mustHold && batch.isTableIntact))) {
       replay.push(batch);
       continue;

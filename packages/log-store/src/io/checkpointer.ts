@@ -5,16 +5,17 @@ import type { GroupEntry } from "./group-entry.ts";
 import type { WalWriter } from "./wal-writer.ts";
 
 /**
- * Maximum number of groups that are synced concurrently. It starts at one, so that a commit waits
- * for at most one such sync. It rises when the WAL grows faster than checkpoints free it, because
+ * A checkpoint syncs one group at a time, so that a commit waits for at most one such sync. The
+ * concurrency rises up to this limit when the WAL grows faster than checkpoints free it, because
  * writers would otherwise have to stop in the end.
  */
 const CONCURRENCY_MAX = 4;
 
 /**
- * Frees WAL files. First segments and their directories are synced, then the checkpoints, and then
- * WAL files are recycled and segment files removed. Every group with a change in the WAL takes
- * part, so no idle group can pin the WAL. Created by `LogStore`.
+ * Makes checkpoints, which free files of the write-ahead log (WAL). It syncs the segments, then
+ * stores each group's state in the key-value store, then gives up the obsolete segment and WAL
+ * files. Every group with a change in the WAL takes part, so no idle group can pin the WAL. Created
+ * by `LogStore`.
  */
 export class Checkpointer {
   readonly #keyValue: KeyValueStore;
@@ -56,6 +57,7 @@ export class Checkpointer {
     const prepare = async (entry: GroupEntry): Promise<void> => {
       if (entry.isDropped) return;
       const outcome = await entry.writer.prepareCheckpoint();
+      // The disk is full: the group keeps its old checkpoint, and the WAL files that it needs.
       if (outcome === "full") return;
       prepared.push(entry);
       changes.push(...outcome);

@@ -20,9 +20,8 @@ interface CopySourceParts {
 }
 
 /**
- * Reads the committed bytes of a log's segments for a copy on another broker. It keeps no segment
- * from being deleted, so a slow copy never keeps retention from freeing the disk. Created by
- * `GroupLog`.
+ * Reads the committed bytes of a log's segments for a copy on another broker. Segments are not
+ * pinned, so retention can free the disk during a slow copy. Created by `GroupLog`.
  */
 export class CopySource {
   readonly #parts: CopySourceParts;
@@ -69,8 +68,8 @@ export class CopySource {
     const { firstIndex, firstOffset, termBefore } = state.shape.bounds();
     const origin = { firstIndex, firstOffset, termBefore };
     const first = Math.max(fromIndex, firstIndex);
-    // The applied index alone proves nothing: a leader's snapshot raises it before it replaces a
-    // log whose end was never committed.
+    // `commit` is needed beside `appliedIndex`. A leader's snapshot raises `appliedIndex` while the
+    // old log, whose end may be uncommitted, is still in place.
     const last = Math.min(state.flushedIndex, state.hardState.commit, state.appliedIndex);
     if (first > last) return { origin, extents: [], leftBytes: 0 };
     const list = segments.list.filter(({ facts }) => facts.lastIndex >= first);
@@ -83,6 +82,7 @@ export class CopySource {
       const endPosition = lastIndex > last ? await positionOf(segment, last + 1) : sizeBytes;
       const closedMs = list[at + 1]?.facts.createdMs ?? context.clock.wallMs();
       leftBytes += endPosition - position;
+      // `leftBytes` also counts the segments that do not fit into this offer.
       if (extents.length === EXTENTS_MAX) continue;
       const range = { baseIndex, position, endPosition };
       extents.push({ ...range, createdMs: baseIndex >= first ? createdMs : closedMs });

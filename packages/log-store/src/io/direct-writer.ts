@@ -3,7 +3,7 @@ import type { Frame } from "../core/frame.ts";
 import type { LogBounds, LogShape } from "../core/log-shape.ts";
 import type { SegmentSet } from "./segment-set.ts";
 
-/** A place is a checkpoint of the writer: the log's synced bounds and the changed segments. */
+/** The progress of a copy, or "place": the log's synced bounds and the changed segments. */
 export interface SyncedPlace {
   readonly bounds: LogBounds;
   readonly segments: readonly SegmentFacts[];
@@ -61,7 +61,7 @@ export class DirectWriter {
       // `roll` seals the segment, which writes its index file. A running sync writes that file too.
       await this.settled();
       await segments.roll(first, options.newSegment.createdMs);
-      // Otherwise memory would grow with the log, which has no reader yet.
+      // The copy has no reader yet, and loaded indexes would make memory grow with its size.
       sealed?.unloadIndex();
     }
     await segments.append(frames);

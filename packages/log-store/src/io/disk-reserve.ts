@@ -7,17 +7,11 @@ import type { FileSystem } from "../ports/file-system.ts";
  * before they can use that space.
  */
 const CHECK_INTERVAL_MS = 250;
-/**
- * Producers are accepted again when free space exceeds the reserve by the reserve divided by this.
- * The distance avoids switching back and forth.
- */
+/** Producers are accepted again only with an extra 1/8 of the reserve free, to avoid flapping. */
 const RESUME_DIVISOR = 8;
-/**
- * Followers refuse records too when free space is below the reserve divided by this, because votes
- * and commands have priority.
- */
+/** Below 1/2 of the reserve followers refuse records too: votes and commands have priority. */
 const FOLLOWER_DIVISOR = 2;
-/** A byte in the WAL may be in a new file, and is soon written to a segment as well. */
+/** A written byte can take disk space twice: in the write-ahead log (WAL) and in a segment. */
 const COPIES_PER_BYTE = 2;
 
 /**
@@ -87,9 +81,9 @@ export class DiskReserve {
   wrote(totalBytes: number): void {
     this.#writtenBytes = totalBytes;
     if (this.#reserveBytes === 0 || this.#isStopped || this.isHalfUsed) return;
-    const nextBytes = this.#isReached ? this.#reserveBytes / FOLLOWER_DIVISOR : this.#reserveBytes;
+    const limitBytes = this.#isReached ? this.#reserveBytes / FOLLOWER_DIVISOR : this.#reserveBytes;
     const grownBytes = COPIES_PER_BYTE * (totalBytes - this.#writtenAtCheck);
-    if (this.#freeBytes - grownBytes < nextBytes) void this.#check();
+    if (this.#freeBytes - grownBytes < limitBytes) void this.#check();
   }
 
   #setTimer(): void {

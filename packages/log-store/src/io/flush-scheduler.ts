@@ -15,13 +15,14 @@ const CONCURRENCY = 2;
  * `flushMs` and all of it. A timer checks for due groups this many times per `flushMs`.
  */
 const CHECKS_PER_FLUSH = 8;
-/** The fractional parts of its multiples spread consecutive group numbers evenly. */
+/** `(group * GOLDEN_RATIO) % 1` spreads consecutive group numbers evenly over [0, 1). */
 const GOLDEN_RATIO = 0.618_033_988_75;
 
 /**
- * A commit that arrives while a segment is synced waits for that sync, whose duration hardly
- * depends on its bytes. So segments are synced one by one and rarely. They are still synced before
- * the checkpoint, which would otherwise sync half a minute of records at once.
+ * Pause between two syncs of segments. A commit that arrives while a segment is synced waits for
+ * that sync, whose duration hardly depends on its bytes. So segments are synced one by one and
+ * rarely. They are still synced before the checkpoint, which would otherwise sync all records of
+ * its interval at once.
  */
 const SYNC_PAUSE_MS = 100;
 const SYNC_BYTES_MIN = 1024 * 1024;
@@ -29,8 +30,9 @@ const SYNC_BYTES_MIN = 1024 * 1024;
 const SYNC_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
- * Decides when frames are written from memory to segments: a group with enough bytes at once, every
- * group after a while, and all of them when memory runs short. Created by `LogStore`.
+ * Decides when frames are written from memory to segments: a group is flushed when it has
+ * `flushBytes` pending, within `flushMs` of a change, or when memory runs short. Created by
+ * `LogStore`.
  */
 export class FlushScheduler {
   readonly #clock: Clock;
@@ -137,7 +139,10 @@ export class FlushScheduler {
     this.#lastSyncMs = this.#clock.monotonicMs();
   }
 
-  /** Together with the check interval, the flush comes between half of `flushMs` and all of it. */
+  /**
+   * When a group's flush is due: after at least half of `flushMs`, and early enough for the timer
+   * to notice it within `flushMs`.
+   */
   #dueMs({ state: { group } }: GroupEntry): number {
     const share = 0.5 + ((group * GOLDEN_RATIO) % 1) * (0.5 - 1 / CHECKS_PER_FLUSH);
     return this.#clock.monotonicMs() + this.#flushMs * share;

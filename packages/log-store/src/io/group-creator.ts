@@ -73,8 +73,8 @@ export class GroupCreator {
 }
 
 /**
- * Creates a group's directory; the caller syncs the parent. The file in it is only information for
- * operators. The checkpoint counts, so the file is not synced.
+ * Creates a group's directory; the caller syncs the parent. `group.json` only informs operators, so
+ * it is not synced.
  */
 export async function makeGroupDirectory(
   settings: LogStoreSettings,

@@ -113,8 +113,8 @@ export class GroupLog {
 
   /**
    * The first record whose timestamp is at or after `timestampMs` and whose offset is below
-   * `endOffset`. A search for a past time skips a batch dated after `nowMs` when the next batch
-   * that is not future-dated is older than `timestampMs`.
+   * `endOffset`. A producer with a wrong clock may date a batch after `nowMs`. A search for a past
+   * time skips such a batch if the next normally dated batch is still older than `timestampMs`.
    */
   findByTimestamp(
     timestampMs: number,
@@ -151,9 +151,8 @@ export class GroupLog {
   }
 
   /**
-   * The last applied index. Frames above it are kept whatever the log start is: after a restart the
-   * log start may be ahead of the applied index, and frames without records have no offset below
-   * it.
+   * The last applied index. Frames above it are never removed, even below the log start. The log
+   * start alone would not protect them: after a restart it may be ahead of the applied frames.
    */
   get appliedIndex(): number {
     return this.#state.appliedIndex;

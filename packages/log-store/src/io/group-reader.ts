@@ -41,11 +41,14 @@ export type BatchRead =
   | { readonly kind: "below-log-start" };
 
 const BELOW_LOG_START: BatchRead = { kind: "below-log-start" };
-/** Extra bytes to read, for the frames between the index row and the first frame that is needed. */
+/**
+ * A segment's index is sparse, so a scan starts somewhat before the first requested frame. It reads
+ * this much extra for the frames that it skips.
+ */
 const READ_MARGIN_BYTES = 8 * 1024;
 /**
- * One block is one answer to a reader. Its checksums block the event loop, and thereby commits, for
- * about a quarter of a millisecond.
+ * Segments are read in blocks of up to this size. Verifying a block occupies the event loop, so
+ * larger blocks would delay commits.
  */
 const READ_BLOCK_BYTES_MAX = 512 * 1024;
 
@@ -65,7 +68,7 @@ class BatchCollector {
     return this.#batches.length === 0;
   }
 
-  /** Adds the next frame; false when the read is complete. */
+  /** Collects the frame's batch if the request covers it. False when the read is complete. */
   take(frame: Frame): boolean {
     const endOffset = frame.baseOffset + frame.span;
     if (frame.span === 0 || endOffset <= this.#request.fromOffset) return true;
@@ -89,19 +92,20 @@ class BatchCollector {
   }
 }
 
-/** Pooled blocks that contain the batches of one answer, until it is released. */
-class AnswerBlocks implements KeptBlocks {
+/** The pooled buffers of one read. Its batches are views of them, valid until `release`. */
+class PooledBlocks implements KeptBlocks {
   readonly #buffers: BufferPool;
-  readonly #gatherer: BatchCollector;
+  readonly #collector: BatchCollector;
   #taken: Uint8Array[] = [];
 
-  constructor(buffers: BufferPool, gatherer: BatchCollector) {
+  constructor(buffers: BufferPool, collector: BatchCollector) {
     this.#buffers = buffers;
-    this.#gatherer = gatherer;
+    this.#collector = collector;
   }
 
+  /** True ends the scan after the current block: one batch is enough to answer the read. */
   get isAnswer(): boolean {
-    return !this.#gatherer.isEmpty;
+    return !this.#collector.isEmpty;
   }
 
   allocate(sizeBytes: number): Uint8Array {
@@ -117,7 +121,13 @@ class AnswerBlocks implements KeptBlocks {
   }
 }
 
-/** Reads one group's log: from memory if possible, else from segments. Created by `GroupLog`. */
+/**
+ * Reads one Raft group's log by index, offset or timestamp. The log consists of frames (Raft
+ * entries). A frame holds one batch of `span` records, or no batch when `span` is 0.
+ *
+ * The newest frames are read from memory (`tail`). Older ones are read from the segment files,
+ * which are valid up to `flushedIndex`. Created by `GroupLog`.
+ */
 export class GroupReader {
   readonly #state: GroupState;
   readonly #segments: SegmentSet;
@@ -141,6 +151,10 @@ export class GroupReader {
     this.#onDamage = parts.onDamage;
   }
 
+  /**
+   * Frames [from, to) from memory. "compacted": frame `from` was deleted. "pending": it is only on
+   * disk, so the caller needs `fetchFrames`.
+   */
   frames(from: number, to: number, maxBytes: number): readonly Frame[] | "compacted" | "pending" {
     const { shape, tail } = this.#state;
     if (from < shape.firstIndex) return "compacted";
@@ -149,6 +163,7 @@ export class GroupReader {
     return tail.slice(from, to, maxBytes);
   }
 
+  /** Like `frames`, but reads from disk when necessary. The result may end before `to`. */
   async fetchFrames(
     from: number,
     to: number,
@@ -170,6 +185,7 @@ export class GroupReader {
     const kept: KeptBlocks = {
       // Not from the pool: these frames stay in memory for as long as a follower needs them.
       allocate: (sizeBytes) => Buffer.allocUnsafeSlow(sizeBytes),
+      // Ends the scan after the first block that yields a frame.
       get isAnswer() {
         return frames.length > 0;
       },
@@ -185,49 +201,49 @@ export class GroupReader {
     return frames;
   }
 
+  /** Batches from the one that contains `fromOffset`. Synchronous when they are in memory. */
   readBatches(request: BatchRange): BatchRead | Promise<BatchRead> {
     const held = this.#batchesInMemory(request);
     if (held !== undefined) return held;
     return this.untilSteady(() => this.#batchesInMemory(request) ?? this.#scanBatches(request));
   }
 
-  /** The answer, when it needs no segment. */
+  /** Undefined when the first batch has to be read from disk. */
   #batchesInMemory(request: BatchRange): BatchRead | undefined {
     const { shape, tail, logStartOffset } = this.#state;
     if (request.fromOffset < Math.max(logStartOffset, shape.firstOffset)) return BELOW_LOG_START;
-    const gatherer = new BatchCollector(request);
+    const collector = new BatchCollector(request);
     if (request.fromOffset >= Math.min(shape.nextOffset, request.endOffset)) {
-      return gatherer.result();
+      return collector.result();
     }
     const first = tail.indexOfOffset(request.fromOffset);
     if (first === undefined) return undefined;
     for (let index = first; index <= shape.lastIndex; index++) {
       const frame = tail.at(index);
-      if (frame === undefined || !gatherer.take(frame)) break;
+      if (frame === undefined || !collector.take(frame)) break;
     }
-    return gatherer.result();
+    return collector.result();
   }
 
   async #scanBatches(request: BatchRange): Promise<BatchRead> {
-    const gatherer = new BatchCollector(request);
+    const collector = new BatchCollector(request);
     const blockBytes = Math.min(READ_BLOCK_BYTES_MAX, request.maxBytes + READ_MARGIN_BYTES);
     const { flushedIndex } = this.#state;
-    const kept = new AnswerBlocks(this.#buffers, gatherer);
-    let goesOn = true;
+    const kept = new PooledBlocks(this.#buffers, collector);
+    let wantsMore = true;
     const first = this.#segments.segmentOfOffset(request.fromOffset);
     const start = first === undefined ? -1 : this.#segments.list.indexOf(first);
     const segments = start === -1 ? [] : this.#segments.list.slice(start);
     for (const segment of segments) {
       const key = { by: "offset", offset: request.fromOffset } as const;
       await segment.scanFrom(key, { blockBytes, kept }, (frame) => {
-        goesOn = frame.index <= flushedIndex && gatherer.take(frame);
-        return goesOn;
+        wantsMore = frame.index <= flushedIndex && collector.take(frame);
+        return wantsMore;
       });
-      // The answer ends with the first segment that had batches; a segment with only zero-span
-      // frames is skipped.
-      if (!goesOn || !gatherer.isEmpty) break;
+      // The next segment is tried only when this one had no batch to return.
+      if (!wantsMore || !collector.isEmpty) break;
     }
-    return gatherer.result(() => kept.release());
+    return collector.result(() => kept.release());
   }
 
   /**
@@ -260,6 +276,7 @@ export class GroupReader {
     return this.findByTimestamp({ timestampMs, nowMs: Number.POSITIVE_INFINITY }, endOffset);
   }
 
+  /** The first record of a batch that is in the offset range and at or after the timestamp. */
   async #recordOfTime(
     batch: Uint8Array,
     { timestampMs }: TimeQuery,
@@ -283,6 +300,7 @@ export class GroupReader {
     return undefined;
   }
 
+  /** Finds the batch in which to look for the timestamp: first in the segments, then in memory. */
   async #batchOfTime(
     query: TimeQuery,
     { fromOffset, endOffset: end }: Pick<BatchRange, "fromOffset" | "endOffset">,
@@ -303,6 +321,7 @@ export class GroupReader {
       if (segment.isEmpty) continue;
       const { baseOffset, nextOffset, maxTimestampMs } = segment.facts;
       if (maxTimestampMs < timestampMs) {
+        // The segment is too old to scan, but the search must know that it passed older records.
         if (nextOffset > baseOffset) search.passOlder();
         continue;
       }
@@ -336,8 +355,9 @@ export class GroupReader {
   }
 
   /**
-   * Repeats a read when frames were removed meanwhile: it may have seen old and new bytes mixed, or
-   * a missing file.
+   * Repeats `read` until it runs without a concurrent removal of frames, which `generation` counts.
+   * During a removal a read may see a missing file, or old and new bytes mixed. So only an error of
+   * an undisturbed read is passed on.
    */
   async untilSteady<T>(read: () => T | Promise<T>): Promise<T> {
     for (;;) {
@@ -346,7 +366,7 @@ export class GroupReader {
         const result = await read();
         if (generation === this.#state.generation) return result;
       } catch (error) {
-        // A flush that cuts files changes the generation when it ends.
+        // A running flush may have caused the error. It raises `generation` only when it ends.
         await this.#flushed();
         if (generation !== this.#state.generation) continue;
         if (CodedError.is(error) && error.code === "STORAGE_DAMAGED") this.#onDamage(error.message);

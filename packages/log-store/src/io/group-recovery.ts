@@ -35,6 +35,7 @@ export async function cutGroup(
   const { fileSystem } = context;
   await fileSystem.makeDirectory(context.directory);
   const segments = new SegmentSet(context, facts);
+  // After a reset (a snapshot replaced the log) no segment is kept.
   const cutFrom = plan.reset === undefined ? plan.cutIndex + 1 : 0;
   const kept = segments.list.filter((segment) => segment.facts.baseIndex < cutFrom);
   const fileBytes = await verifyKept(plan, kept).catch((error: unknown) => {
@@ -70,8 +71,8 @@ export async function finishDrop(
 ): Promise<readonly KeyValueChange[]> {
   const path = groupDirectory(settings, descriptor);
   await setAsideIfMarked(settings, path);
-  // The directory may be missing although the sync of its removal failed. The next sync would not
-  // write that removal. So the directory is created and removed again.
+  // An earlier attempt may have removed the directory and then failed to sync the removal. A second
+  // sync alone would write nothing, so the directory is created and removed again.
   await settings.fileSystem.makeDirectory(path);
   await settings.fileSystem.removeDirectory(path);
   // Without this sync the directory could reappear after a power cut. The next start would refuse
@@ -101,12 +102,12 @@ async function verifyKept(
     if (baseIndex !== nextIndex) {
       throw damagedGroup(plan, `no segment holds index ${nextIndex}`);
     }
-    const real = await segment.verify();
+    const onDisk = await segment.verify();
     const isCut = segmentLast > lastIndex;
-    if (real < sizeBytes && !isCut) {
-      throw damagedGroup(plan, `${segment.path} ends at byte ${real}, ${sizeBytes} were synced`);
+    if (onDisk < sizeBytes && !isCut) {
+      throw damagedGroup(plan, `${segment.path} ends at byte ${onDisk}, ${sizeBytes} were synced`);
     }
-    sizes.set(segment, real);
+    sizes.set(segment, onDisk);
     nextIndex = segmentLast + 1;
   }
   if (nextIndex <= lastIndex) throw damagedGroup(plan, `no segment holds index ${nextIndex}`);
@@ -123,13 +124,13 @@ async function cutKept(work: {
   const { plan, segments, kept, fileBytes } = work;
   if (plan.reset !== undefined) return;
   for (const segment of kept) {
-    const real = fileBytes.get(segment) ?? 0;
+    const onDisk = fileBytes.get(segment) ?? 0;
     if (segment.facts.lastIndex > plan.cutIndex) {
-      const cutOffset = await segments.cut(segment, plan.cutIndex + 1, real);
+      const cutOffset = await segments.cut(segment, plan.cutIndex + 1, onDisk);
       if (cutOffset !== plan.cutOffset) {
         throw damagedGroup(plan, `cut at offset ${cutOffset}, the WAL has ${plan.cutOffset}`);
       }
-    } else if (real > segment.facts.sizeBytes) {
+    } else if (onDisk > segment.facts.sizeBytes) {
       await segments.cutToCheckpoint(segment);
     }
   }

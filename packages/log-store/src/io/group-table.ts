@@ -103,6 +103,7 @@ export class GroupTable {
     this.#wal.addGroup(group, checkpoint.hardState);
   }
 
+  /** Creates a group's log durably, or returns the existing log of the same replica. */
   create(descriptor: GroupDescriptor): Promise<GroupLog> {
     const { group } = descriptor;
     const running = this.#creating.get(group) ?? Promise.resolve();
@@ -119,7 +120,7 @@ export class GroupTable {
   async #createNext(descriptor: GroupDescriptor): Promise<GroupLog> {
     const { group } = descriptor;
     await this.#dropping.get(group);
-    // The removal failed on a full disk. The new log must not see its remains.
+    // Finishes an earlier removal that failed on a full disk, so that the new log starts empty.
     if (this.#groups.get(group)?.isDropped === true) await this.drop(group);
     const existing = this.#existing(descriptor);
     if (existing !== undefined) return existing;
@@ -155,6 +156,10 @@ export class GroupTable {
     return dropping;
   }
 
+  /**
+   * First makes a DROP record durable in the WAL, so that recovery can finish the removal after a
+   * crash. Then renames the directory, deletes the group's keys, and deletes the files.
+   */
   async #remove(group: GroupNumber, options: DropOptions): Promise<void> {
     const entry = this.#groups.get(group);
     const descriptor = entry?.descriptor ?? this.#damaged.get(group)?.checkpoint.descriptor;
@@ -183,7 +188,8 @@ export class GroupTable {
       await settings.keyValue.write(changes, { sync: true });
     });
     await this.#orFail(removing);
-    // Not earlier: a waiting reader would open the files again and keep their space in use.
+    // Files are closed only after the rename. Before it, a waiting reader could reopen them and
+    // keep their space in use.
     for (const segment of entry?.segments.list ?? []) segment.close();
     entry?.state.release();
     this.#groups.delete(group);

@@ -31,9 +31,9 @@ export type FlushOutcome = "taken" | "full";
  * Writes the durable changes of one group to segments and prepares its checkpoints, one operation
  * at a time.
  *
- * Invariant: `#flushedShape` describes exactly the frames in the segments: the log up to the WAL
- * batch of the last flush. After a flush that failed on a full disk the segments may hold more,
- * until the next flush.
+ * Invariant: `#flushedShape` (bounds and terms) describes exactly the frames in the segments: the
+ * log up to the WAL batch of the last flush. After a flush that failed on a full disk the segments
+ * may hold more, until the next flush.
  *
  * Created by `openGroupEntry`.
  */
@@ -50,12 +50,11 @@ export class GroupWriter {
    * durable.
    */
   #detached: Segment[] = [];
+  /** The detached segments that the checkpoint in progress leaves out. */
   #awaitingRemoval: Segment[] = [];
-  /**
-   * Oldest WAL batch with a change that no durable checkpoint covers, now and after the checkpoint
-   * in progress.
-   */
+  /** Oldest WAL batch with a change that no durable checkpoint covers. */
   #dirtyFrom: number | undefined;
+  /** Replaces `#dirtyFrom` once the checkpoint in progress is durable. */
   #dirtyAfter: number | undefined;
   /** State that only checkpoints store, such as the log start, changed since the last one. */
   #hasNewFacts = false;
@@ -133,14 +132,14 @@ export class GroupWriter {
       if (cutsFiles) this.#state.filesWereCut();
     }
     this.#unsyncedBytes += net.frameBytes;
-    this.#reshape(net);
+    this.#updateFlushedShape(net);
     this.#state.flushed(this.#flushedShape.lastIndex, net.frameBytes);
     return "taken";
   }
 
   /**
-   * Cuts a segment. When damage prevents the cut, the group is marked as damaged and later frames
-   * go to a new segment.
+   * Runs `work`, which truncates the segments at `cut`, if any. When damage prevents that, the
+   * group is marked as damaged, the segment is declared to end at `cut`, and `work` runs again.
    */
   async #cutting(cut: NetChange["truncate"], work: () => Promise<unknown>): Promise<void> {
     try {
@@ -154,7 +153,7 @@ export class GroupWriter {
     }
   }
 
-  #reshape(net: NetChange): void {
+  #updateFlushedShape(net: NetChange): void {
     const shape = this.#flushedShape;
     if (net.reset !== undefined) shape.reset(net.reset);
     if (net.truncate !== undefined && net.truncate.from <= shape.lastIndex) {
@@ -164,7 +163,7 @@ export class GroupWriter {
     if (net.membership !== undefined) shape.membership = net.membership;
   }
 
-  /** The first configuration frame in the segments whose membership a checkpoint would lack. */
+  /** Index of the first flushed configuration frame that is newer than the flushed membership. */
   get unappliedConfigIndex(): number {
     return this.#flushedShape.unappliedConfigIndex;
   }

@@ -12,9 +12,9 @@ interface Entry {
 }
 
 /**
- * Open files. At most `limit` of them are unused, and the least recently used is closed first. A
- * dirty file is synced before it is closed, because the kernel could otherwise not report a later
- * write error. Created by `createStoreParts`.
+ * A cache of open files. Above `limit` files, the least recently used idle one is closed. A dirty
+ * file is synced before it is closed, because the kernel could otherwise not report a later write
+ * error. Created by `createStoreParts`.
  */
 export class HandleCache {
   readonly #fileSystem: FileSystem;
@@ -38,7 +38,7 @@ export class HandleCache {
     await this.#use(this.#enter(path, "exclusive"), () => Promise.resolve());
   }
 
-  /** Runs work that only reads the file. */
+  /** Runs work that only reads the file. The handle is writable, because `write` shares it. */
   read<T>(path: string, work: (handle: FileHandle) => Promise<T>): Promise<T> {
     return this.#use(this.#entries.get(path) ?? this.#enter(path, "write"), work);
   }
@@ -57,7 +57,7 @@ export class HandleCache {
     });
   }
 
-  /** Makes everything written through this cache durable. */
+  /** Makes everything durable that was written to this file through the cache. */
   async sync(path: string): Promise<void> {
     const entry = this.#entries.get(path);
     if (entry === undefined) return;
@@ -72,7 +72,7 @@ export class HandleCache {
     if (entry.syncing === syncing) entry.syncing = undefined;
   }
 
-  /** Closes a file that will be removed as soon as it is unused, without a sync. */
+  /** For a file that will be removed: closes it without a sync, once its last user is done. */
   forget(path: string): void {
     const entry = this.#entries.get(path);
     if (entry === undefined) return;

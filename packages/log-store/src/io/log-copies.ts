@@ -8,8 +8,8 @@ import type { WalWriter } from "./wal-writer.ts";
 /** Room for indexes, and for the records that come during a copy. */
 const ROOM_FACTOR = 1.1;
 /**
- * Free space that a copy must leave, as a multiple of `diskReserveBytes`. Producers are refused at
- * one reserve, and a copy must not cause that.
+ * Free space that a copy must leave, as a multiple of `diskReserveBytes`. Producers are refused
+ * below `diskReserveBytes`, and a copy must not cause that.
  */
 const RESERVES_LEFT = 2;
 /** Longest wait for a sync of the WAL, which on a full disk does not end. */

@@ -107,19 +107,19 @@ export class LogCopy {
   async resume(): Promise<void> {
     const { group, replicaEpoch } = this.#descriptor;
     if (this.#parts.partial.get(group)?.replicaEpoch === replicaEpoch) {
-      await this.#changing(() => this.#open().catch(ignoreDamage));
+      await this.#changeDisk(() => this.#open().catch(ignoreDamage));
     }
     // The directory of an empty copy may not be durable.
     if (this.#sizeBytes === 0) await this.discard();
   }
 
-  /** Discards what was copied, and begins an empty log at a source's origin. */
+  /** Discards what was copied, and begins an empty log where the source's log begins. */
   async begin(origin: LogOrigin): Promise<void> {
     await this.discard();
     const { settings } = this.#parts.store;
     const end = { lastIndex: origin.firstIndex - 1, nextOffset: origin.firstOffset };
     const checkpoint = { ...firstCheckpoint(this.#descriptor, 0), ...origin, ...end };
-    await this.#changing(async () => {
+    await this.#changeDisk(async () => {
       // The key comes first: a start refuses segments that no key accounts for.
       await settings.keyValue.write([putCopy(checkpoint)], { sync: true });
       this.#parts.partial.set(this.#descriptor.group, this.#descriptor);
@@ -150,8 +150,9 @@ export class LogCopy {
         const frameBytes = checkSequence(shape, frames);
         beginsSegment ||= segments.list.at(-1)?.facts.isSealed ?? true;
         const newSegment = beginsSegment ? extent : undefined;
-        await this.#changing(() => writer.append(frames, { syncBytes, newSegment }));
+        await this.#changeDisk(() => writer.append(frames, { syncBytes, newSegment }));
         release();
+        // A piece without a complete frame has not created the segment yet.
         beginsSegment &&= frames.length === 0;
         this.#sizeBytes += frameBytes;
         if (error !== undefined) throw error;
@@ -173,9 +174,9 @@ export class LogCopy {
       // No vote was ever given under this replica's identity.
       hardState: { term: shape.runs.lastTerm, vote: 0, commit: shape.lastIndex },
     };
-    await this.#changing(async () => {
+    await this.#changeDisk(async () => {
       await writer.commit();
-      await this.#release();
+      await this.#closeFiles();
       const facts = segments.list.map((segment) => segment.facts);
       const noCopy = { type: "delete", key: copyKey(shape.group) } as const;
       await this.#parts.table.adopt(checkpoint, facts, [...alongWith, noCopy]);
@@ -186,8 +187,8 @@ export class LogCopy {
   /** Removes the group's partial copy, of whichever replica epoch. */
   discard(): Promise<void> {
     const { store, partial } = this.#parts;
-    return this.#changing(async () => {
-      await this.#release();
+    return this.#changeDisk(async () => {
+      await this.#closeFiles();
       this.#sizeBytes = 0;
       const descriptor = partial.get(this.#descriptor.group);
       if (descriptor === undefined) return;
@@ -202,11 +203,11 @@ export class LogCopy {
   async close(): Promise<void> {
     const writer = this.#files?.writer;
     if (writer === undefined) return;
-    await this.#changing(async () => {
+    await this.#changeDisk(async () => {
       try {
         if (!this.#hasFailed) await writer.commit();
       } finally {
-        await this.#release();
+        await this.#closeFiles();
       }
     });
   }
@@ -216,6 +217,7 @@ export class LogCopy {
     const { keyValue } = store.settings;
     const { group } = this.#descriptor;
     const { checkpoint, facts } = await readCopy(keyValue, group);
+    // Recovery with no WAL records to replay: cuts off what was written after the checkpoint.
     const { entry } = await cutGroup(store, new GroupReplay(checkpoint).finish(), facts);
     const { segments, log } = entry;
     // The source decides where segments end.
@@ -237,7 +239,7 @@ export class LogCopy {
     this.#sizeBytes = log.sizeBytes - facts.length * SEGMENT_HEADER_BYTES;
   }
 
-  async #release(): Promise<void> {
+  async #closeFiles(): Promise<void> {
     const files = this.#files;
     this.#files = undefined;
     try {
@@ -248,7 +250,7 @@ export class LogCopy {
   }
 
   /** Runs a change of the disk. Any error but a full disk is fatal for the whole store. */
-  async #changing(work: () => Promise<void>): Promise<void> {
+  async #changeDisk(work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {

@@ -130,8 +130,9 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
 }
 
 /**
- * Reports a missing folder, and a folder with segments when no checkpoint contains any. A single
- * segment without a checkpoint is normal: the WAL still has its frames.
+ * Reports a folder that is missing although the checkpoint lists segments, or that has segments
+ * although the checkpoint lists none. Unlisted segments beside listed ones are normal: the WAL
+ * still has their frames.
  */
 async function checkFolder(work: {
   readonly fileSystem: FileSystem;

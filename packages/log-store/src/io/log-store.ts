@@ -21,11 +21,13 @@ import { isDiskFull } from "../ports/file-system.ts";
 import { WalFiles } from "./wal-files.ts";
 import { WalWriter } from "./wal-writer.ts";
 
-/** Producers are slowed down when the number of WAL files exceeds `walFilesMax` this many times. */
+/**
+ * Producers are slowed down when the number of WAL files exceeds this multiple of `walFilesMax`.
+ */
 const OVERLOAD_FILES_FACTOR = 4;
 
 /**
- * All that one group stores in one turn. Applied in the order reset, truncateFrom, frames,
+ * The changes of one group in one `write`. Applied in the order reset, truncateFrom, frames,
  * hardState, membership.
  */
 export interface GroupWrite extends GroupChange {
@@ -103,6 +105,7 @@ export class LogStore {
       onDurable: (batch) => parts.onDurable(batch),
       onFatal: parts.fail,
     });
+    // The old WAL files may go only once the new WAL's first batch and its checkpoint are durable.
     await wal.writeNow("head");
     const { durableBatch } = wal;
     const checkpoint = putWal({ replayFrom: durableBatch, syncedThrough: durableBatch });
@@ -166,9 +169,8 @@ export class LogStore {
   }
 
   /**
-   * Whether producers should be slowed down: unflushed frames exceed the tail cache's budget, the
-   * WAL's queue is as long as that, checkpoints lag behind, or the disk is full. Replication and
-   * votes continue.
+   * Whether producers should be slowed down: the unflushed frames or the WAL's queue exceed
+   * `tailCacheBytes`, checkpoints lag behind, or the disk is full. Replication and votes continue.
    */
   get isOverloaded(): boolean {
     const { budget, settings } = this.#parts;
@@ -251,8 +253,8 @@ export class LogStore {
   }
 
   /**
-   * Call this before a stop. Resolves once every write is durable, or is given up because the disk
-   * is full; then its callback is never called. From now on no write waits for disk space.
+   * Call this before a stop: from now on no write waits for disk space. Resolves once every write
+   * is durable or has failed on a full disk. The `onDurable` of a failed write is never called.
    */
   async settle(): Promise<void> {
     if (!this.#parts.hasFailed) await this.#wal.settle();
@@ -286,6 +288,10 @@ export class LogStore {
     }
   }
 
+  /**
+   * Ends the WAL with a seal, the batch that marks a clean stop. The checkpointer runs twice,
+   * because the first call may only join a checkpoint that began before the last writes.
+   */
   async #seal(): Promise<void> {
     await this.#table.dropped();
     this.#scheduler.stop();

@@ -204,7 +204,7 @@ class NodeFileHandle implements FileHandle {
     }
   }
 
-  /** Written bytes may be lost, and no later sync would report it. */
+  /** Rejects all further I/O: written bytes may be lost, and no later sync would report it. */
   protected poison(): void {
     this.#isPoisoned = true;
   }

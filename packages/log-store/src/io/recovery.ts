@@ -41,7 +41,7 @@ export interface Recovered {
   readonly nextBatch: number;
   readonly nextFileNumber: number;
   readonly mark: WalMark;
-  /** Numbers of the old WAL files, which are retired once the new WAL has a head. */
+  /** Numbers of the old WAL files, which are retired once the new WAL has its first batch. */
   readonly oldFileNumbers: readonly number[];
   /** The old files contain data that a damaged group lacks, so they are kept under another name. */
   readonly mustKeepOldFiles: boolean;
@@ -95,7 +95,7 @@ export class Recovery {
     const outcome = await this.#execute(
       stored,
       plans,
-      this.#replayOf(verdict, found),
+      this.#toReplay(verdict, found),
       verdict.nextBatch,
     );
     // The caller renames or removes these files.
@@ -112,15 +112,15 @@ export class Recovery {
   }
 
   /**
-   * Makes batches durable that were read but may not be synced; returns the numbers of the files
-   * created for it.
+   * The last batches may be readable without being synced. Copies them to a new, synced WAL file,
+   * and returns its number, if one was needed.
    */
   async #copyTail(
     verdict: WalVerdict,
     found: readonly StoredBatch[],
     fileNumber: number,
   ): Promise<readonly number[]> {
-    const replay = this.#replayOf(verdict, found);
+    const replay = this.#toReplay(verdict, found);
     const tail = replay.filter(({ header }) => header.batch > verdict.durableThrough);
     if (tail.length === 0) return [];
     const { fileSystem, handles } = this.#parts.resources;
@@ -130,6 +130,7 @@ export class Recovery {
     return [fileNumber];
   }
 
+  /** Decides which WAL batches to replay. A new directory gets its first checkpoint here. */
   async #judge(
     stored: StoredCheckpoints,
     found: readonly StoredBatch[],
@@ -190,9 +191,10 @@ export class Recovery {
     for (const [group, checkpoint] of stored.groups) {
       replays.set(group, new GroupReplay(checkpoint, verdict.damage));
     }
+    // Groups with records but no checkpoint. That is valid only if a DROP record follows.
     const unknown = new Set<number>();
     const { handles } = this.#parts.resources;
-    for (const batch of this.#replayOf(verdict, found)) {
+    for (const batch of this.#toReplay(verdict, found)) {
       const content = await BatchContent.read(handles, batch, "records");
       const broken = new Set(batch.brokenEntries);
       const where = `${batch.path} at byte ${batch.position}`;
@@ -213,12 +215,13 @@ export class Recovery {
     return [...replays.values()].map((replay) => replay.finish());
   }
 
-  #replayOf(verdict: WalVerdict, found: readonly StoredBatch[]): readonly StoredBatch[] {
+  #toReplay(verdict: WalVerdict, found: readonly StoredBatch[]): readonly StoredBatch[] {
     const wanted = new Set<unknown>(verdict.replay);
     const byBatch = found.filter((batch) => wanted.has(batch));
     return byBatch.toSorted((a, b) => a.header.batch - b.header.batch);
   }
 
+  /** Carries out the plans: cuts the segments, appends the WAL's entries, stores checkpoints. */
   async #execute(
     stored: StoredCheckpoints,
     plans: readonly GroupPlan[],
@@ -246,8 +249,8 @@ export class Recovery {
         { group, reason: outcome },
         "damaged replica: it no longer votes, leads or acknowledges",
       );
-      // Applies to known damage too: the WAL may have the only copy of entries that are not in a
-      // segment.
+      // The old WAL is kept when the damage is new, or when it has entries of this group: they may
+      // exist nowhere else.
       mustKeepOldFiles ||= checkpoint.damage === undefined || plan.runs.length > 0;
       damaged.push({ checkpoint, reason: outcome });
       changes.push(putGroup({ ...checkpoint, damage: outcome }));
@@ -263,8 +266,8 @@ export class Recovery {
   }
 
   /**
-   * Verifies and cuts the files of all groups, several at a time. The result is undefined for
-   * dropped groups.
+   * Verifies and cuts the files of all groups, several at a time. The result for each plan is the
+   * group, a string with the reason of its damage, or undefined if it was dropped.
    */
   async #cutAll(
     stored: StoredCheckpoints,
@@ -304,6 +307,7 @@ export class Recovery {
       const runs = runsByBatch.get(batch.header.batch);
       if (runs === undefined) continue;
       const content = await BatchContent.read(resources.handles, batch, "records-and-payloads");
+      // Batch number 0 marks the frames as durable in the WAL, so any flush may write them.
       for (const [group, frames] of survivingFrames(content, runs)) {
         recovering.get(group)?.entry.state.append(frames, 0);
       }
@@ -364,6 +368,7 @@ function indexRuns(
   return byBatch;
 }
 
+/** The frames of a batch that no later truncation or reset removed, by group. */
 function survivingFrames(
   content: BatchContent,
   runs: RunsByGroup,

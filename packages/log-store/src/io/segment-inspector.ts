@@ -96,6 +96,8 @@ export class SegmentInspector {
           at = decoded.endPosition;
           decoded = decodeFrame(group, bytes, at);
         }
+        // Decoding normally stops with "truncated" at the end of a window. Only the last window
+        // must end exactly with a frame.
         const isEnd = position + window.length >= facts.sizeBytes;
         const isWhole = at === bytes.length && bytes.length === window.length;
         if (decoded.reason !== "truncated" || (isEnd && !isWhole)) {
@@ -103,7 +105,7 @@ export class SegmentInspector {
           this.#problem(path, position + at, `${decoded.reason}; ${lost} frames cannot be read`);
           return positions;
         }
-        // The frame is larger than the window, so a larger window is used.
+        // When not even one frame fitted, the same position is read again with a larger window.
         windowBytes = at === 0 ? windowBytes * 4 : WINDOW_BYTES;
         position += at;
       }

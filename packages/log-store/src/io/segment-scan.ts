@@ -19,8 +19,8 @@ export interface ScanRange {
   /** Bytes to read at once. */
   readonly blockBytes: number;
   /**
-   * Memory for frames that are used after their visit. The scan then ends with the first block that
-   * contains an answer. Without it the scan reuses its memory.
+   * Memory for frames that are used after their visit. When absent, the scan reuses its memory, so
+   * a frame is valid only during its visit.
    */
   readonly kept?: KeptBlocks | undefined;
 }
@@ -31,7 +31,7 @@ type ScannedFile = Pick<ScanRange, "path">;
 export interface KeptBlocks {
   /** The memory need not be zeroed. */
   allocate(sizeBytes: number): Uint8Array;
-  /** Whether the visited frames are already an answer. */
+  /** Whether the caller has frames to return. If so, the scan ends after the current block. */
   readonly isAnswer: boolean;
 }
 
@@ -87,8 +87,8 @@ export class SegmentScanner {
   }
 
   /**
-   * Reads bytes as they are. Allocates memory only when the read may start, so that waiting reads
-   * use none.
+   * Reads bytes without verifying them. Allocates memory only when the read may start, so that
+   * waiting reads use none.
    */
   async read(
     range: ScannedFile,

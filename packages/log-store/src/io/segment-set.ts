@@ -18,11 +18,9 @@ const WRITE_BYTES_MAX = 4 * 1024 * 1024;
 export class SegmentSet {
   readonly #context: SegmentContext;
   #segments: Segment[];
-  /**
-   * Segments whose facts are not in the key-value store yet, and base indexes whose facts must be
-   * deleted there.
-   */
+  /** Segments whose facts (bounds and size) changed since the last `takeChanges`. */
   readonly #changed = new Set<Segment>();
+  /** Base indexes of the segments that were removed since the last `takeChanges`. */
   readonly #removed = new Set<number>();
   readonly #unsynced = new Set<Segment>();
   #isDirectoryDirty = false;
@@ -109,6 +107,7 @@ export class SegmentSet {
     return created;
   }
 
+  /** Why a frame needs a new segment, with `queuedBytes` ahead of it; undefined when it fits. */
   #rollReason(segment: Segment, frame: Frame, queuedBytes: number) {
     const { baseIndex, baseOffset, createdMs, sizeBytes } = segment.facts;
     const open = {
@@ -126,7 +125,7 @@ export class SegmentSet {
     return rollReason(open, next, { segmentBytes, segmentMs, indexRowsMax, nowMs });
   }
 
-  /** Index after the last frame that fits into the segment in one write, beginning at `start`. */
+  /** The `end` for which `frames[start, end)` fit into the segment in one write; at least one. */
   #fittingEnd(segment: Segment, frames: readonly Frame[], start: number): number {
     const fittingAll = this.#endWhenAllFit(segment, frames, start);
     if (fittingAll !== undefined) return fittingAll;
@@ -179,7 +178,7 @@ export class SegmentSet {
     this.#unsynced.add(ended);
   }
 
-  /** Cuts the newest segment, whose file has `fileBytes` bytes. */
+  /** Removes the frames from index `from` on, in a file of `fileBytes`. Returns the next offset. */
   async cut(segment: Segment, from: number, fileBytes: number): Promise<number> {
     const nextOffset = await segment.cut(from, fileBytes);
     this.#changed.add(segment);

@@ -21,6 +21,7 @@ const COLD_READS_MAX = 1;
 const BUFFERS_KEPT_MAX = 16;
 /** Sealed segments whose index stays in memory. */
 const LOADED_INDEXES_MAX = 256;
+/** A segment's identity is its creation time plus a counter that wraps at this value. */
 const IDENTITY_COUNTER_MAX = 1024;
 
 /** Reports how far the log is durable after recovery. */
@@ -71,7 +72,8 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
   const fail = (error: unknown): void => {
     if (parts.hasFailed) return;
     parts.hasFailed = true;
-    // No checkpoint may follow a refused one, but nothing is lost: the WAL has everything.
+    // A stop interrupted a checkpoint that waited for disk space. That is not fatal: the WAL still
+    // has every change.
     if (isRefusedAtStop(error)) return;
     logger.error({ error }, "storage failed; the process must end");
     settings.onFatal(error instanceof Error ? error : new Error(String(error)));

@@ -5,7 +5,7 @@ import { removeIfThere } from "./remove-if-there.ts";
 
 const ZERO_BLOCK_BYTES = 1024 * 1024;
 const FULL_DISK_RETRY_MS = 1000;
-/** Size of the first file after a start, which limits the time that a start waits for zeros. */
+/** Size of the first file after a start, which limits the time spent filling it with zeros. */
 const FIRST_FILE_BYTES_MAX = 4 * 1024 * 1024;
 /** On a nearly full disk a file is smaller, but has at least this size. */
 const SMALLEST_FILE_BYTES = 256 * 1024;
@@ -46,12 +46,9 @@ export class WalFiles {
   #nextFileNumber: number;
   #next: Promise<WalFile> | undefined;
   readonly #spares: string[] = [];
-  /**
-   * Fraction of the next file that may be filled by now, from 0 to 1, and the callback that
-   * continues the filling.
-   */
+  /** Filling the next file with zeros pauses at this fraction of its size. */
   #filledShareMax = 1;
-  #resumeWaiting = (): void => {};
+  #resumeFilling = (): void => {};
   #isClosed = false;
   /**
    * Callbacks of writes that wait for disk space: the next file, and a batch larger than its file.
@@ -63,8 +60,8 @@ export class WalFiles {
     readonly directory: string;
     readonly fileBytes: number;
     /**
-     * Number of old files to keep for reuse. With as many as one checkpoint frees, no file is
-     * filled with zeros after the first round; that would be a third of all written bytes.
+     * Number of old files to keep for reuse. A reused file need not be filled with zeros, so this
+     * should be as many as one checkpoint frees.
      */
     readonly sparesMax: number;
     readonly timers: Timers;
@@ -126,12 +123,13 @@ export class WalFiles {
 
   #mayFill(share: number): void {
     this.#filledShareMax = share;
-    this.#resumeWaiting();
+    this.#resumeFilling();
   }
 
   /**
-   * Keeps a file whose batches are all checkpointed for reuse, or removes it. A file that grew for
-   * a large batch is removed, because many of them would make the WAL exceed its configured size.
+   * Takes a file that recovery no longer needs, and keeps it as a spare or removes it. A file that
+   * grew for a large batch is removed, because many of them would make the WAL exceed its
+   * configured size.
    */
   async retire(path: string, sizeBytes: number): Promise<void> {
     const isReusable =
@@ -158,7 +156,7 @@ export class WalFiles {
   /** From now on no write waits for disk space: it fails at once on a full disk. */
   stopWaiting(): void {
     this.#isClosed = true;
-    this.#resumeWaiting();
+    this.#resumeFilling();
     for (const wake of this.#waiting) wake();
   }
 
@@ -235,7 +233,7 @@ export class WalFiles {
     const zeros = new Uint8Array(Math.min(ZERO_BLOCK_BYTES, sizeBytes));
     for (let position = 0; position < sizeBytes; position += zeros.length) {
       while (position > this.#filledShareMax * sizeBytes && !this.#isClosed) {
-        await new Promise<void>((resolve) => (this.#resumeWaiting = resolve));
+        await new Promise<void>((resolve) => (this.#resumeFilling = resolve));
       }
       if (this.#isClosed && position > 0) return;
       const part = zeros.subarray(0, Math.min(zeros.length, sizeBytes - position));

@@ -14,8 +14,9 @@ const SLOT_DISTANCE = 512;
 export const MARK_FILE = "durable.mark";
 
 /**
- * Each batch header confirms the sync of the batch before it, so a mark is needed only when no
- * batch follows. A mark per batch would be half of all disk calls.
+ * A mark is written after this long without a new batch. Each batch header confirms the sync of the
+ * batch before it, so a mark is needed only when no batch follows. A mark per batch would be half
+ * of all disk calls.
  */
 const PAUSE_MS = 10;
 
@@ -25,9 +26,10 @@ export interface WalMarkOptions {
 }
 
 /**
- * Records the last synced batch when no later batch does. The mark survives a killed process. So
- * damage to the last batch, synced at least two pauses earlier, is not mistaken for a torn tail.
- * After a power cut the mark may be too old, but never too new. Created by `Recovery`.
+ * Stores the number of the last synced batch of the write-ahead log (WAL): the mark. Without it,
+ * recovery would mistake damage to that batch for an interrupted write. The mark is written within
+ * twice `PAUSE_MS` of the last sync, and survives a killed process. After a power cut the mark may
+ * be too old, but never too new. Created by `Recovery`.
  */
 export class WalMark {
   /** The newest valid mark when the file was opened; 0 for none. */
@@ -72,7 +74,9 @@ export class WalMark {
     }
   }
 
-  /** Records that a batch is synced. It is written once no other batch follows for a while. */
+  /**
+   * Records that a batch is synced. The mark is written once no other batch follows for a while.
+   */
   write(batch: number): void {
     this.#wanted = Math.max(this.#wanted, batch);
     this.#pause ??= this.#timers.after(PAUSE_MS, () => {

@@ -69,6 +69,7 @@ export class WalWriter {
   #hasFailed = false;
   /** A stop is in progress: writes do not wait for disk space. */
   #isSettling = false;
+  /** A write met a full disk during a stop: the unwritten records are abandoned. */
   #hasGivenUp = false;
   /** Rejects the pending calls of `synced`. */
   readonly #waiting = new Set<(error: CodedError) => void>();
@@ -134,7 +135,7 @@ export class WalWriter {
     return this.#hardStates.get(group) ?? INITIAL_HARD_STATE;
   }
 
-  /** Registers a group that was created or recovered, for the heads of later files. */
+  /** Registers a group that was created or recovered, so that later files repeat its hard state. */
   addGroup(group: number, hardState: StoredHardState): void {
     this.#hardStates.set(group, hardState);
   }
@@ -153,7 +154,8 @@ export class WalWriter {
   }
 
   /**
-   * Resolves when all records so far are synced. Rejects with CLOSED when `settle` gave them up.
+   * Resolves when all records so far are synced. Rejects with CLOSED when a stop abandons them on a
+   * full disk.
    */
   synced(): Promise<void> {
     if (this.#hasGivenUp) return Promise.reject(givenUp());
@@ -167,9 +169,9 @@ export class WalWriter {
   }
 
   /**
-   * Call this before a stop. Resolves once all records so far are synced, or are given up because
-   * the disk is full. Records that were given up are never reported as durable, and nothing is
-   * written after them. True when all were synced.
+   * Call this before a stop: writes no longer wait for disk space. Resolves with true once all
+   * records so far are synced, or with false when the disk is full. After false, the remaining
+   * records are never written or reported as durable.
    */
   async settle(): Promise<boolean> {
     this.#isSettling = true;
@@ -207,7 +209,7 @@ export class WalWriter {
         this.#writing = undefined;
         for (const complete of batch.completions) complete();
       }
-      // No batch follows that would confirm this one, so the mark does.
+      // No later batch proves that the last one was synced, so the mark file records it.
       this.#mark.write(this.#durableBatch);
     } catch (error) {
       this.#hasFailed = true;
