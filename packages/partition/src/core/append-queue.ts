@@ -10,7 +10,7 @@ export interface AppendWaiter {
   onLost(append: PendingAppend): void;
 }
 
-/** A batch that this leader has proposed and that is not yet committed. */
+/** A batch that this leader has proposed and not yet applied. */
 export interface PendingAppend {
   readonly index: number;
   readonly term: number;
@@ -24,13 +24,13 @@ export interface PendingAppend {
 /**
  * The leader's proposals in index order. The Raft host bounds their total size.
  *
- * Invariants: indexes and base offsets increase; `bytes` is the sum of the members' sizes.
+ * Invariants: indexes and base offsets increase; `bytes` is the sum of the queued appends' sizes.
  *
  * Created by `Appender`.
  */
 export class AppendQueue {
   #appends: PendingAppend[] = [];
-  /** Appends before this position are committed. */
+  /** Appends before this position have left the queue through `commit`. */
   #head = 0;
   #bytes = 0;
   /** Appends before these positions were already handled by `acknowledge` and `durable`. */
@@ -80,8 +80,8 @@ export class AppendQueue {
   }
 
   /**
-   * The entry at `index` is committed, with `term`. A proposal of another term at that index was
-   * replaced by a later leader's entry and is lost.
+   * The entry at `index` is committed and applied, with `term`: removes the appends up to it. A
+   * proposal of another term at that index was replaced by a later leader's entry and is lost.
    */
   commit(index: number, term: number): void {
     for (let at = this.#head; at < this.#appends.length; at++) {

@@ -45,6 +45,7 @@ export class ProducerTable {
     return this.#committed.size;
   }
 
+  /** Whether a batch is its producer's next one, a duplicate, or to be refused. Changes nothing. */
   check(identity: BatchIdentity): SequenceVerdict {
     const known = this.#known(identity.producerId);
     const missing = known === undefined ? this.#refusedBefore(identity) : undefined;
@@ -65,11 +66,13 @@ export class ProducerTable {
     if (this.#refused.size > this.#producersMax) forgetOldest(this.#refused);
   }
 
+  /** The refused batch that has to be stored before this one, if any. */
   #refusedBefore({ producerId, epoch, firstSequence }: BatchIdentity): BatchIdentity | undefined {
     const refused = this.#refused.get(producerId);
     return refused?.epoch === epoch && refused.firstSequence < firstSequence ? refused : undefined;
   }
 
+  /** A producer's batches in both layers. A newly proposed epoch hides the committed batches. */
   #known(producerId: number): KnownBatches | undefined {
     const history = this.#committed.get(producerId)?.history;
     const proposed = this.#proposed.get(producerId);
@@ -92,8 +95,8 @@ export class ProducerTable {
       proposed = new ProposedBatches(epoch);
       this.#proposed.set(producerId, proposed);
     }
-    // Not limited to the last five: a retry of any batch in flight must be recognised as a
-    // duplicate.
+    // Unlike the committed history, this list has no limit: a retry of any batch in flight must be
+    // recognised as a duplicate.
     proposed.push(toBatch(identity, baseOffset));
   }
 

@@ -86,7 +86,7 @@ export class Appender {
   produce(request: ProduceRequest): Promise<ProduceResult> {
     return new Promise((resolve, reject) => {
       const reply = { resolve, reject };
-      // An exception always comes before the proposal.
+      // `#produce` throws only before it has proposed, so a refused batch is never stored.
       const refuse = (error: unknown): void => {
         this.#noteRefused(request.batch);
         reject(error);
@@ -113,7 +113,7 @@ export class Appender {
 
   /**
    * A majority has everything that this leader of `term` proposed up to `index`: its produce calls
-   * are answered. It is applied here later, because that needs this broker's own disk.
+   * are answered. The batches are applied later, once they are also on this broker's own disk.
    */
   onCommitIndex(index: number, term: number): void {
     if (this.#queue.count > 0) this.#queue.acknowledge(index, term);
@@ -154,6 +154,7 @@ export class Appender {
     this.#propose({ request, header, identity, reply });
   }
 
+  /** Keeps a new producer's later batches from overtaking the retry of this refused one. */
   #noteRefused(batch: Uint8Array): void {
     const validation = validateBatch(batch, { maxBytes: batch.length });
     const identity = validation.ok ? identityOf(validation.header) : undefined;
@@ -229,8 +230,8 @@ export class Appender {
   }
 
   /**
-   * Too many bytes are in flight, because producers are fast, or because this broker's disk or a
-   * majority of the replicas does not respond.
+   * The error for too many bytes in flight. It names the cause: a stalled local disk, a stalled
+   * majority, or just fast producers.
    */
   #overloaded(): CodedError {
     const { bytes, oldestProposedAtMs, isOldestDurable } = this.#queue;

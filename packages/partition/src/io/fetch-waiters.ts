@@ -10,8 +10,8 @@ interface Waiter {
 }
 
 /**
- * Fetches that wait for records. They count committed bytes and share the deadlines' timer. Created
- * by `Reader`.
+ * Fetches that wait for records. Each waits until the partition's running total of committed bytes
+ * reaches its target, or until its deadline. Created by `Reader`.
  */
 export class FetchWaiters {
   readonly #deadlines: Deadlines;

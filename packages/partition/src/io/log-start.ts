@@ -42,7 +42,7 @@ export class LogStart {
 
   /**
    * Deletes the records below an offset. Resolves with the log start once a majority has stored the
-   * command and this replica has applied it. Deleting again what is gone changes nothing.
+   * command and this replica has applied it. An offset at or below the log start changes nothing.
    */
   async delete({ before, timeoutMs }: RecordDeletion): Promise<number> {
     const state = this.#state;
@@ -55,8 +55,8 @@ export class LogStart {
     const offset = before === "end" ? highWatermark : before;
     if (offset < 0 || offset > highWatermark) throw offsetOutOfRange(state, offset);
     if (offset > log.logStartOffset) {
-      this.#demand(offset);
-      await this.#moved(offset, timeoutMs);
+      this.#proposeOrThrow(offset);
+      await this.#waitUntilMoved(offset, timeoutMs);
     }
     return log.logStartOffset;
   }
@@ -99,13 +99,13 @@ export class LogStart {
     for (const waiter of this.#waiters) waiter.onLost();
   }
 
-  #demand(offset: number): void {
+  #proposeOrThrow(offset: number): void {
     if (this.propose(offset)) return;
     const { name } = this.#state;
     throw new CodedError("THROTTLED", `${name} takes no command at the moment; retry soon`);
   }
 
-  #moved(offset: number, timeoutMs: number): Promise<void> {
+  #waitUntilMoved(offset: number, timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const settle = (answer: () => void): void => {
         this.#waiters.delete(waiter);

@@ -76,7 +76,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
     this.#producers = new ProducerTable(this.#limits.producersMax);
     this.#steadyStartMs = clock.wallMs() - clock.monotonicMs();
     if (snapshot !== undefined) {
-      // The clock may have jumped while the process was down.
+      // Producers count as just seen: the clock may have jumped while the process was down.
       this.#producers.restore(snapshot.producers, this.#steadyWallMs());
     }
     this.#state = new ReplicaProgress({
@@ -103,8 +103,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
   static async open(options: PartitionReplicaOptions): Promise<PartitionReplica> {
     const { log } = options;
     const snapshot = await SnapshotKeeper.load(options.snapshots);
-    // The log was replaced after the snapshot was written, so the snapshot describes deleted
-    // records.
+    // A snapshot is useless if the log was replaced after it was written.
     const isUsable = snapshot !== undefined && reachesLog(snapshot, log);
     if (isUsable) log.setLogStart(Math.min(snapshot.logStartOffset, log.nextOffset));
     return new PartitionReplica(options, isUsable ? snapshot : undefined);
@@ -227,8 +226,8 @@ export class PartitionReplica implements PartitionService, GroupListener {
   onCommitted(frames: readonly Frame[]): void {
     let isMoreVisible = false;
     for (const frame of frames) {
-      // A leader's snapshot covers the producers of an old log but not its log start, so commands
-      // are applied again.
+      // Frames that a snapshot covers are skipped, except commands: they move the log start, which
+      // a leader's snapshot does not restore.
       if (frame.index > this.#state.appliedIndex || frame.kind === "command") this.#apply(frame);
       const isVisible = this.#state.advance(frame.index, frame.baseOffset + frame.span);
       isMoreVisible ||= isVisible;
@@ -257,6 +256,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
     if (this.#appender.pendingCount > 0) this.#appender.onDurable(lastIndex);
   }
 
+  /** The snapshot for a follower that is so far behind that it must restart at `nextOffset`. */
   describeLogStart(nextOffset: number): Uint8Array {
     return this.#encodeSnapshotAt({ index: this.#state.appliedIndex, nextOffset });
   }
@@ -306,7 +306,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
     else await this.#saveSnapshot();
   }
 
-  /** Applies a frame, replayed or new, once. */
+  /** Updates the producers or the log start from a committed frame. */
   #apply(frame: Frame): void {
     this.#snapshots.count(frame);
     switch (frame.kind) {
@@ -343,10 +343,10 @@ export class PartitionReplica implements PartitionService, GroupListener {
   }
 
   /**
-   * Deletes the records below an offset. The log then lacks the sequences of their producers. A
-   * retry may still arrive after a restart, so a snapshot with the sequences is saved. The
-   * checkpoint that allows the removal of the files is written after the snapshot, and synced. On a
-   * full disk the snapshot is written first.
+   * Deletes the records below an offset. A snapshot preserves their producers' sequences, so that a
+   * retry is recognised even after a restart. The snapshot is durable before the files go: their
+   * removal waits for a synced checkpoint, which is written after the snapshot, also on a full
+   * disk.
    */
   #moveLogStart(offset: number): void {
     const { log } = this.#state;

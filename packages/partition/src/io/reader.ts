@@ -53,6 +53,7 @@ export class Reader {
       const committedBytes = this.#state.committedBytes;
       const result = await this.read(request);
       const waitMs = deadlineMs - this.#clock.monotonicMs();
+      // A read that ended below the high watermark hit a size limit, so waiting would not help.
       const hasMore = result.nextOffset < result.highWatermark;
       if (result.bytes >= request.minBytes || hasMore || waitMs <= 0) return result;
       const missingBytes = Math.max(1, request.minBytes - result.bytes);
@@ -67,7 +68,10 @@ export class Reader {
     }
   }
 
-  /** Returns at once what can be read, also nothing. Used by `fetch` and by consume streams. */
+  /**
+   * Returns the available batches, if any, without waiting for more. Used by `fetch` and by consume
+   * streams.
+   */
   read(request: PartitionReadRequest): FetchResult | Promise<FetchResult> {
     checkLeader(this.#state, request.leaderEpoch);
     const { log, highWatermark } = this.#state;
@@ -147,12 +151,12 @@ export class Reader {
    */
   async #confirmedEnd(): Promise<number> {
     const { replication } = this.#state;
-    await this.#within(replication.confirmLeadership());
+    await this.#withConfirmTimeout(replication.confirmLeadership());
     checkLeader(this.#state, undefined);
     return this.#state.highWatermark;
   }
 
-  #within<T>(work: Promise<T>): Promise<T> {
+  #withConfirmTimeout<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const deadline = this.#deadlines.add(this.#limits.confirmTimeoutMs, () => {
         const message = `no majority of ${this.#state.name} confirmed its end in time; retry`;

@@ -39,7 +39,7 @@ export class ReplicaProgress {
     this.#appliedEndOffset = options.appliedEndOffset;
     const { hardState, lastIndex, firstIndex, logStartOffset, nextOffset } = options.log;
     // A leader's snapshot is stored before the log is replaced. A crash in between leaves the old
-    // log, whose end may never have been committed, so it is delivered from its start.
+    // log, whose end may never have been committed, so none of its frames counts as applied.
     const isOldLog = lastIndex < options.appliedIndex;
     const knownIndex = isOldLog ? 0 : Math.min(hardState.commit, options.appliedIndex);
     options.log.appliedIndex = Math.max(knownIndex, firstIndex - 1);
@@ -71,7 +71,10 @@ export class ReplicaProgress {
     return this.#highWatermark;
   }
 
-  /** Index of the last entry that the producer table and the offsets here reflect. */
+  /**
+   * Index of the last entry that the producer table and the offsets here reflect. After a restart
+   * it may be ahead of `log.appliedIndex`, the last entry that Raft has delivered.
+   */
   get appliedIndex(): number {
     return this.#appliedIndex;
   }

@@ -74,8 +74,9 @@ export class SnapshotKeeper {
   }
 
   /**
-   * Writes a snapshot. A failure is logged, and a later snapshot is tried. During a write only the
-   * newest snapshot waits, because a full disk may delay writes for long.
+   * Writes a snapshot. A failure is logged, and a later snapshot is tried. At most one snapshot
+   * waits behind a running write, and a newer one replaces it. So snapshots do not pile up on a
+   * full disk.
    */
   save(snapshot: PartitionSnapshot, { isSynced = false } = {}): Promise<void> {
     const place = this.#place;
@@ -84,6 +85,7 @@ export class SnapshotKeeper {
     this.#frames = 0;
     const waiting = this.#waiting;
     this.#waiting = { snapshot, isSynced: isSynced || waiting?.isSynced === true };
+    // A write is already queued, and will take the new snapshot.
     if (waiting !== undefined && this.#writing !== undefined) return this.#writing;
     const before = this.#writing ?? Promise.resolve();
     const writing = before
@@ -113,7 +115,8 @@ export class SnapshotKeeper {
 
   /**
    * Removes the snapshot of a deleted replica. Does not wait for a write in progress, which may
-   * wait for the disk space that the replica's log still uses. `#write` then removes its snapshot.
+   * wait for the disk space that the replica's log still uses. Such a write deletes the key again
+   * when it ends.
    */
   async remove(): Promise<void> {
     this.#isRemoved = true;
