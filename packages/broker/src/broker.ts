@@ -98,7 +98,9 @@ class RunningBroker implements Broker {
   #clientPorts: ClientPorts | undefined;
   #controller: ControllerGroup | undefined;
   #replicas: ReplicaRegistry | undefined;
+  /** Resolves when `#enterCluster` has ended, also by a failure. */
   #entered: Promise<unknown> = Promise.resolve();
+  /** Resolves when `#register` has ended too, or either of them has failed. */
   #joined: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
@@ -207,8 +209,9 @@ class RunningBroker implements Broker {
   /** Registers with the controller, and waits as long as there is none. */
   async #register(parts: BrokerParts, node: ControllerNode, clusterId: ClusterId): Promise<void> {
     this.#status.enter("registering");
-    // A start is counted only once a peer admits this broker, or it is the controller. Peers refuse
-    // an outdated copy of a data directory by its low count, which refused starts must not raise.
+    // Peers recognise an outdated copy of a data directory by its low count of starts. A refused
+    // start must not raise the count, so wait until a peer admits this broker or it is the
+    // controller itself.
     while (!node.isController && parts.peers.hub.peersUp().size === 0) {
       this.#refuseAfterStop();
       await sleep(this.#environment.steadyTime.timers, ADMISSION_POLL_MS);
@@ -268,6 +271,7 @@ class RunningBroker implements Broker {
       const refusal = refusalOf(image);
       if (refusal === undefined) return;
       const end = (): void => this.#environment.onFatal(refusal.message, refusal);
+      // A decommissioned broker stops gracefully. Any other refusal is stored and then fatal.
       if (wasRegistered && brokerStateOf(image, this.brokerId).status === "removed") this.#leave();
       else stored.flush().then(end, end);
     });

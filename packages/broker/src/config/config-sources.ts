@@ -100,7 +100,7 @@ export function valuesOfFile(file: ConfigFile): GivenValue[] {
     document = parse(file.text.replaceAll(/\r\n?/g, "\n"), { maxAliasCount: 0 });
   } catch (error) {
     const reason = error instanceof Error ? (error.message.split("\n")[0] ?? "") : String(error);
-    // Text copied from a web page may have them, and editors do not show them.
+    // Text copied from a web page may have no-break spaces, which editors do not show.
     const hint = file.text.includes("\u00A0") ? " (the file has no-break spaces)" : "";
     throw new CodedError("INVALID_CONFIG", `${file.path} is not valid YAML: ${reason}${hint}`, {
       cause: error,

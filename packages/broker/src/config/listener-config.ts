@@ -67,11 +67,11 @@ export function listenerProblems(values: SettingValues): string[] {
   const problems = TLS_LISTENERS.flatMap((listener) => tlsProblems(values, listener));
   for (const listener of OPTIONAL_LISTENERS) {
     if (values[`listeners.${listener}.port`] !== undefined) continue;
-    const asked = (["advertised.host", "advertised.port", "tls.cert.file"] as const).filter(
+    const given = (["advertised.host", "advertised.port", "tls.cert.file"] as const).filter(
       (name) => values[`listeners.${listener}.${name}`] !== undefined,
     );
-    if (asked.length > 0) {
-      problems.push(`listeners.${listener}.${asked.join(", ")} needs listeners.${listener}.port`);
+    if (given.length > 0) {
+      problems.push(`listeners.${listener}.${given.join(", ")} needs listeners.${listener}.port`);
     }
   }
   problems.push(...addressProblems(values));
@@ -112,7 +112,7 @@ function addressProblems(values: SettingValues): string[] {
     const name = `listeners.${listener}.advertised.host` as const;
     const advertised = values[name];
     const host = values[`listeners.${listener}.host`];
-    if (!isOpen || !isEverywhere(advertised ?? host)) return [];
+    if (!isOpen || !isWildcard(advertised ?? host)) return [];
     return [
       `${advertised === undefined ? `listeners.${listener}.host ${host}` : `${name} ${advertised}`} ` +
         `stands for every address of this machine, and ${others} would be told to connect to it; ` +
@@ -132,7 +132,7 @@ export function advertised(
   };
 }
 
-function isEverywhere(host: string): boolean {
+function isWildcard(host: string): boolean {
   return /^(?:\[?[0:.]+\]?|\*)$/.test(host);
 }
 
@@ -158,6 +158,7 @@ function tlsProblems(values: SettingValues, listener: TlsListener): string[] {
   return [];
 }
 
+/** Everything of a listener but its port, whose default differs between listeners. */
 function placeOf(
   values: SettingValues,
   listener: AdvertisedListener,

@@ -36,7 +36,7 @@ export interface BrokerRegistrationOptions {
 const REGISTER_TIMEOUT_MS = 5_000;
 const RETRY_MS = 250;
 const STOP_TIMEOUT_MS = 1_000;
-/** Errors that a later attempt cannot pass. */
+/** Errors that a retry cannot fix. */
 const FINAL: ReadonlySet<ErrorCode> = new Set([
   "INVALID_CONFIG",
   "CLUSTER_ID_MISMATCH",
@@ -52,9 +52,10 @@ export class BrokerRegistrar {
   readonly #options: BrokerRegistrationOptions;
   #fields: RegistrationFields | undefined;
   #brokerEpoch = 0;
+  /** Best guess at the current controller; the next heartbeat goes to it. */
   #controller: BrokerId;
   #isRunning = false;
-  /** Ends the wait for this broker's own view. */
+  /** Rejects a pending `#waitForView`. */
   #cancelWait: (() => void) | undefined;
 
   constructor(options: BrokerRegistrationOptions) {
@@ -154,6 +155,7 @@ export class BrokerRegistrar {
     }
   }
 
+  /** Sends one heartbeat. "stale": the controller no longer has this registration. */
   async #heartbeat(options: {
     readonly isStopping: boolean;
     readonly timeoutMs: number;

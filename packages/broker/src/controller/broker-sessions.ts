@@ -39,7 +39,7 @@ const STALL_MS = 2_000;
 
 export interface BrokerSessionsOptions {
   readonly replica: ControllerReplica;
-  /** What the first controller writes. */
+  /** The command that forms the cluster, submitted while the metadata has no cluster id. */
   readonly formation: Omit<Extract<ControllerCommand, { readonly type: "form-cluster" }>, "type">;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -62,9 +62,10 @@ export function serveHeartbeats(calls: Calls, current: () => BrokerSessions | un
 }
 
 /**
- * Fences brokers whose heartbeats stop. Only the leader knows the time of the last heartbeat; after
- * a failover every broker gets a full session. Fencing adds a metadata record; it moves no
- * leadership, which Raft does. Created by `ControllerNode`.
+ * Fences brokers whose heartbeats stop: marks them in the metadata, so that clients are not sent to
+ * them. Fencing moves no leadership; Raft elections do that. Heartbeat times are only in the memory
+ * of the controller's leader, so after a failover every broker gets a full session. Created by
+ * `ControllerNode`.
  */
 export class BrokerSessions {
   readonly #options: BrokerSessionsOptions;
@@ -129,6 +130,7 @@ export class BrokerSessions {
     const registration = replica.state.brokers.get(id);
     if (registration?.brokerEpoch !== brokerEpoch) return "stale";
     this.#lastHeartbeatMs.set(id, clock.monotonicMs());
+    // Fences a stopping broker, and unfences a running one, unless that is done already.
     if (registration.isFenced !== isStopping) {
       const type = isStopping ? "fence-broker" : "unfence-broker";
       try {

@@ -69,8 +69,9 @@ export interface ControllerClientOptions {
  */
 export class RetryingControllerClient implements ControllerClient {
   readonly #options: ControllerClientOptions;
+  /** The broker that gets the next attempt. */
   #target: BrokerId;
-  /** The broker that did not answer last. */
+  /** The most recent target that failed to answer. */
   #silent: BrokerId | undefined;
   /** The controller does not answer this broker, so the target relays commands to it. */
   #isRelayed = false;
@@ -146,7 +147,7 @@ export class RetryingControllerClient implements ControllerClient {
     const voters = this.#options.voters();
     const hint = failure.code === "NOT_CONTROLLER" ? failure.details["leaderId"] : undefined;
     const hinted = typeof hint === "number" ? brokerId(hint) : undefined;
-    // The target names a controller that does not answer this broker: it can relay the command.
+    // The target reaches a controller that this broker cannot reach, so the target must relay.
     this.#isRelayed = hinted !== undefined && hinted === this.#silent && this.#target !== self;
     if (this.#isRelayed) return;
     if (hinted !== undefined && hinted !== this.#target && hinted !== this.#silent) {

@@ -99,8 +99,8 @@ export class ControllerNode {
   }
 
   /**
-   * Opens this broker's replica from its snapshot. Its Raft group must be added and attached in the
-   * same turn. Rejects with STORAGE_DAMAGED.
+   * Opens this broker's replica from its snapshot. The caller must then add the Raft group and call
+   * `attach` without an `await` between them. Rejects with STORAGE_DAMAGED.
    */
   async openReplica(log: StateLog): Promise<HostedController> {
     const { store, clock, timers, random, logger, formation, liveness } = this.#options;
@@ -146,8 +146,9 @@ export class ControllerNode {
   }
 
   /**
-   * Whether Raft brings this broker the metadata, so that it need not be fetched. During a change
-   * of the voters a replica may be no member yet, or no member any more.
+   * Whether Raft brings this broker the metadata, so that it need not be fetched. A follower cannot
+   * rely on Raft while the voters change (`controller.wanted` is set): its replica may not have
+   * been added to the group yet, or may have been removed already.
    */
   get #isFedByRaft(): boolean {
     const machine = this.#machine;

@@ -54,6 +54,7 @@ export function decodeMetadataDelta(bytes: Uint8Array): MetadataDelta {
 /** Changes kept for followers. A follower that is further behind gets the whole image. */
 const CHANGES_MAX = 1_000;
 
+/** The records of the log entries after `afterIndex`, up to and including `index`. */
 interface Change {
   readonly index: number;
   readonly afterIndex: number;
@@ -92,8 +93,8 @@ export class MetadataFeed {
   }
 
   /**
-   * Takes a change unless it is known. Each source must add all of its changes, in order. A
-   * returned promise resolves once the view has the change.
+   * Adds a change; one that is not newer than `newest` is ignored. Each source must add all of its
+   * changes, in order. Returns a promise if the view cannot show the change at once.
    */
   add(change: MetadataChange): Promise<void> | undefined {
     const { state: image, index } = change;
@@ -141,8 +142,9 @@ export class MetadataFeed {
   #delta(fromIndex: number): MetadataDelta {
     const { image, index: appliedIndex } = this.#newest;
     const newer = this.#changes.filter(({ index }) => index > fromIndex);
-    // A follower at index 0 has nothing. One below the kept changes would miss records. One in the
-    // middle of a change, where another voter stopped, would get some records twice.
+    // A follower gets the whole image if it has nothing, if it is behind the kept changes, or if
+    // its index lies inside a change. The last happens because brokers batch entries differently,
+    // and a delta would then repeat records.
     const isWithin = newer[0] !== undefined && newer[0].afterIndex < fromIndex;
     if (fromIndex === 0 || fromIndex < this.#fromIndex || isWithin) {
       return { index: appliedIndex, isWhole: true, records: recordsOf(image) };

@@ -9,11 +9,12 @@ import {
 } from "./metadata-feed.ts";
 import type { Calls } from "./peer-calls.ts";
 
+/** How long a voter holds a fetch while it has no change (a long poll). */
 const WAIT_MS = 5_000;
 const CALL_TIMEOUT_MS = 10_000;
 /**
- * The first call is answered immediately. Its answer is lost while the voter still connects to this
- * broker's earlier address, so its timeout is short.
+ * The fetch from index 0 is answered immediately, but the voter may send the answer to this
+ * broker's previous address. A short timeout repeats the fetch sooner.
  */
 const FIRST_CALL_TIMEOUT_MS = 2_000;
 const RETRY_MS = 200;
@@ -66,9 +67,9 @@ export class MetadataFollower {
   }
 
   /**
-   * Fetches from each voter until it has no more changes, then turns to the next: a voter that is
-   * cut off from the others just looks quiet. Resolves with whether a voter held a call until its
-   * time was over.
+   * Fetches from each voter until it has no more changes. One voter is not enough: if it is cut off
+   * from the others, it reports no changes either. Resolves with whether a long poll ended without
+   * a change, in which case the next round needs no pause.
    */
   async #round(): Promise<boolean> {
     const { self, peers } = this.#options;

@@ -13,8 +13,9 @@ import type { ClusterView } from "./metadata-view.ts";
 /** Keys of the metadata that every broker stores. */
 export const STORED_METADATA_PREFIX = "metadata";
 
-/** Changes of topics are written after this time, or later where the image is large. */
+/** Shortest delay before a change is written, unless it concerns brokers or the controller. */
 const DELAY_MS = 1_000;
+/** Limit of the average rate of delayed writes: a large image gets a longer delay. */
 const WRITTEN_BYTES_PER_MS = 50;
 
 /** The metadata as of one index of the controller's log. */
@@ -32,10 +33,10 @@ export interface StoredMetadataOptions {
 }
 
 /**
- * The newest metadata that a data directory has seen, also in earlier runs. From the first moment
- * of a start it tells where the other brokers are, which directories are refused, and whether this
- * broker votes. Clients are never answered from it. Nothing is stored below the feature level at
- * which those facts can change. Created by `startBroker`.
+ * The newest metadata that this broker has seen, kept across restarts. A starting broker needs it
+ * before it reaches the controller: for the addresses of other brokers, the data directories to
+ * refuse, and whether it votes. Clients are never answered from it. Nothing is stored below
+ * `LEVEL.replicaChanges`, where those facts cannot change. Created by `startBroker`.
  */
 export class StoredMetadata {
   readonly #options: StoredMetadataOptions;
@@ -106,7 +107,8 @@ export class StoredMetadata {
   }
 
   #take({ image, appliedIndex: index }: ClusterView): void {
-    // A cluster that was restored from copies continues at a lower index.
+    // An image with this start's registration is newer even if its index is lower, as it is in a
+    // cluster that was restored from backups.
     if (index <= this.#newest.index && !this.#hasThisStart(image)) return;
     const previous = this.image;
     this.#newest = { image, index };

@@ -33,6 +33,7 @@ type Answer = JoinAnswer | SyncAnswer;
 /** A group with classic members, or with clients that are about to join. */
 interface LiveGroup {
   readonly core: ClassicGroup;
+  /** JoinGroup and SyncGroup requests that wait for an answer, by the number that `core` knows. */
   readonly tickets: Map<Ticket, Deferred<Answer>>;
   /** Resolves when all records so far are committed; undefined when they are. */
   stored: Promise<void> | undefined;
@@ -54,11 +55,13 @@ export class ClassicGroups {
   readonly #initialDelayMs: number;
   readonly #groups = new Map<GroupId, LiveGroup>();
   readonly #sessions: DeadlineHeap<MemberKey>;
+  /** When each group stops waiting for its members to join or sync. */
   readonly #waits: DeadlineHeap<GroupId>;
+  /** Resolves when this leader has loaded its groups; undefined while the replica does not lead. */
   #ready: Deferred<void> | undefined;
   #isReady = false;
   #readyTimer: Timer | undefined;
-  #ticket = 0;
+  #lastTicket = 0;
 
   constructor(options: {
     readonly replica: GroupsReplica;
@@ -101,12 +104,12 @@ export class ClassicGroups {
     this.#waits.clear();
   }
 
-  /** A group with members here, also those that are not stored yet. */
+  /** A group that is in memory. It includes members that are not stored yet. */
   find(groupId: GroupId): ClassicGroup | undefined {
     return this.#groups.get(groupId)?.core;
   }
 
-  /** Names of all such groups. */
+  /** Names of the groups that are in memory. */
   names(): readonly GroupId[] {
     return [...this.#groups.keys()];
   }
@@ -123,6 +126,7 @@ export class ClassicGroups {
   async join(groupId: GroupId, request: JoinClassic, signal: AbortSignal): Promise<JoinAnswer> {
     await this.#whenReady(groupId);
     const group = this.#replica.state.groups.get(groupId);
+    // `members` are those of the other protocol, in which the coordinator assigns the partitions.
     if ((group?.members.size ?? 0) > 0) return refuseClassic("INCONSISTENT_GROUP_PROTOCOL");
     const answer = await this.#park(groupId, signal, (core, ticket) => core.join(request, ticket));
     // The answer's type follows from the request's.
@@ -137,7 +141,9 @@ export class ClassicGroups {
     return answer as SyncAnswer;
   }
 
-  /** Handles a request that is answered at once, but not before what it depends on is stored. */
+  /**
+   * Runs `event` on a group, and resolves with its result once the group's records are committed.
+   */
   async act<T>(groupId: GroupId, event: (core: ClassicGroup) => T): Promise<T> {
     await this.#whenReady(groupId);
     const answer = this.#onEvent(groupId, event);
@@ -170,16 +176,17 @@ export class ClassicGroups {
     );
   }
 
+  /** Passes a request to the group under a new ticket, and waits for the answer to that ticket. */
   async #park(
     groupId: GroupId,
     signal: AbortSignal,
     event: (core: ClassicGroup, ticket: Ticket) => void,
   ): Promise<Answer> {
     signal.throwIfAborted();
-    this.#ticket += 1;
-    const ticket = this.#ticket;
+    this.#lastTicket += 1;
+    const ticket = this.#lastTicket;
     const answer = deferred<Answer>();
-    this.#live(groupId).tickets.set(ticket, answer);
+    this.#getOrLoad(groupId).tickets.set(ticket, answer);
     this.#onEvent(groupId, (core) => event(core, ticket));
     const onAbort = (): void => {
       this.#groups.get(groupId)?.tickets.delete(ticket);
@@ -200,7 +207,7 @@ export class ClassicGroups {
     this.#onEvent(groupId, (core) => core.expire(memberId));
   }
 
-  #live(groupId: GroupId): LiveGroup {
+  #getOrLoad(groupId: GroupId): LiveGroup {
     const known = this.#groups.get(groupId);
     if (known !== undefined) return known;
     const stored = this.#replica.state.groups.get(groupId)?.classic;
@@ -211,7 +218,7 @@ export class ClassicGroups {
   }
 
   #onEvent<T>(groupId: GroupId, event: (core: ClassicGroup) => T): T {
-    const live = this.#live(groupId);
+    const live = this.#getOrLoad(groupId);
     const answer = event(live.core);
     for (const effect of live.core.takeEffects()) this.#carryOut(groupId, live, effect);
     this.#forgetIdle(groupId, live);
@@ -261,6 +268,7 @@ export class ClassicGroups {
   #onStoreFailed(groupId: GroupId, error: CodedError): void {
     this.#logger.debug({ groupId, error }, "a classic group could not be stored");
     if (error.code === "GROUP_NOT_EMPTY" || error.code === "THROTTLED") {
+      // The record was refused for certain, so only this group is reloaded (by the empty event).
       this.#drop(groupId, error);
       this.#onEvent(groupId, () => {});
       return;

@@ -5,7 +5,7 @@ import { partitionsOfAssignment, topicsOfSubscription } from "./consumer-protoco
 /** Protocol type of groups whose members read topics. */
 export const CONSUMERS = "consumer";
 
-/** A group as it is stored, and as its members know it now if they are classic. */
+/** A group's committed state and, for a classic group, the leader's state in memory (`live`). */
 export interface SeenGroup {
   readonly groupId: string;
   readonly stored: Group | undefined;
@@ -20,12 +20,13 @@ export interface SeenGroup {
 export function classicDetails({ groupId, stored, live }: SeenGroup): ClassicDetails | undefined {
   const classic = stored?.classic;
   if ((live?.memberCount ?? 0) === 0 && classic === undefined) {
-    const isUsedByOthers = stored === undefined || stored.groupEpoch > 0;
-    if (isUsedByOthers) return undefined;
+    // The group epoch rises only in groups whose partitions the coordinator assigns.
+    const isNotClassic = stored === undefined || stored.groupEpoch > 0;
+    if (isNotClassic) return undefined;
   }
   const phase = live?.phase ?? "empty";
   const isStable = phase === "stable";
-  // Until they join again, members have what the last generation gave them.
+  // Members keep their last assignments until all have joined again, which starts "completing".
   const assignments = phase === "completing" ? undefined : classic?.assignments;
   const protocol = isStable ? (classic?.protocol ?? "") : "";
   return {

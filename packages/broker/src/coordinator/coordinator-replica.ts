@@ -30,7 +30,7 @@ const TOPICS_BATCH_MS = 200;
 const EXPIRY_MS_MAX = 600_000;
 /** Pause before the next search when one did not find all unused groups. */
 const EXPIRY_PAUSE_MS = 1_000;
-/** Tolerated difference: the wall clock is adjusted a little all the time. */
+/** Drift of the wall clock between two searches above which it counts as having jumped. */
 const CLOCK_MOVED_MS_MAX = 1_000;
 
 /** Parts that all coordinator replicas of a broker share. */
@@ -160,7 +160,7 @@ export class CoordinatorReplica {
     this.machine.attach(group);
   }
 
-  /** stop: saves a snapshot. deleted: the files are deleted, so nothing is saved. */
+  /** Closes the replica. It saves a snapshot unless its files are about to be deleted. */
   async close(reason: "stop" | "deleted"): Promise<void> {
     this.#stopWatchingTopics();
     this.#onRole(false, undefined);
@@ -286,6 +286,7 @@ export class CoordinatorReplica {
     });
   }
 
+  /** Updates all groups to the current topics. Each command handles one page of groups. */
   async #followTopics(deleted: readonly TopicId[]): Promise<void> {
     for (let from: GroupId | undefined; ; ) {
       const rest = from === undefined ? {} : { from };
@@ -303,9 +304,8 @@ export class CoordinatorReplica {
   }
 
   /**
-   * Removes unused groups from time to time. A wall clock that jumps forward would make every group
-   * look unused for a long time. Its time therefore counts only if it advanced like the monotonic
-   * clock since the previous search.
+   * Schedules the next search for unused groups. The search is skipped if the wall clock has jumped
+   * since `wallAheadMs` was read: a jump forward would make every group look long unused.
    */
   #scheduleExpiry(
     delayMs = Math.min(EXPIRY_MS_MAX, this.#context.offsetsRetentionMs),

@@ -17,11 +17,12 @@ const STALL_MS = 1_000;
 const STALL_GRACE_MS = 5_000;
 
 /**
- * Many deadlines behind one timer. Extending a deadline, which every heartbeat does, changes a
- * number and not the heap: the entry comes up at its old time and is put back.
- * A blocked process (stopped, swapped out, a busy event loop) receives no heartbeats. DeadlineHeap
- * that seem due after that are extended a little, so that heartbeats that wait to be read still
- * count. Created by `MemberWatch`.
+ * Many deadlines behind one timer. Every heartbeat extends a deadline, so extending only changes
+ * `dueMs`: the heap entry comes up at its old time and is pushed again with the new one.
+ *
+ * A blocked process (stopped, swapped out, a busy event loop) reads no heartbeats. Deadlines that
+ * passed meanwhile are extended by `STALL_GRACE_MS`, so that the unread heartbeats still count.
+ * Created by `MemberWatch` and `ClassicGroups`.
  */
 export class DeadlineHeap<K> {
   readonly #clock: Clock;

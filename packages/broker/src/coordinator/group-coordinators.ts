@@ -63,10 +63,12 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const LEADER_POLL_MS = 25;
 
 /**
- * The consumer groups that this broker coordinates. For other groups it finds the coordinator.
- * Created by `hostReplicas`.
+ * The consumer groups that this broker coordinates. Each group belongs to one partition of an
+ * internal topic (the groups' topic), whose leader is the group's coordinator. Created by
+ * `hostReplicas`.
  */
 export class GroupCoordinators implements GroupCoordinator {
+  /** Serves the group requests of Kafka's clients. */
   readonly polled: RequestedGroups;
   readonly #options: GroupCoordinatorsOptions;
   readonly #topic: GroupsTopic;
@@ -294,9 +296,9 @@ function allOffsets(
 }
 
 /**
- * Finds topic ids by name. A new coordinator that is cut off from the controller may not know a
- * topic yet; the id then comes from the group's offsets, without which its members would start
- * over.
+ * Finds topic ids by name. A coordinator that is cut off from the controller may not know a topic
+ * yet. It then takes the id from the group's committed offsets; otherwise the members would get no
+ * offset and start over.
  */
 function topicFinder(
   group: Group | undefined,
@@ -324,6 +326,7 @@ function offsetOf(
   if (topicId === undefined || group === undefined) return nothing;
   const committed = group.offsets.get(toPartitionKey(topicId, partition));
   if (committed === undefined) {
+    // A partition that was created after the group subscribed is read from its first record.
     return { ...nothing, fromFirst: isLaterPartition(group, topicId, partition) };
   }
   const { offset, leaderEpoch, metadata } = committed;

@@ -111,7 +111,7 @@ export class MemberPolls {
       this.#remember(poll, known.member.revision, true);
       return farewell(memberId, PAUSED_EPOCH);
     }
-    const refusal = step === "join" ? this.#refuseName(poll, groupId) : undefined;
+    const refusal = step === "join" ? this.#refuseTakenName(poll, groupId) : undefined;
     if (refusal !== undefined) return refusal;
     if (step !== "join" && known === undefined) return unknownMember(groupId, memberId);
     this.#replica.touch(groupId, memberId);
@@ -119,16 +119,20 @@ export class MemberPolls {
     const next = this.#find(groupId, memberId);
     if (next === undefined) return unknownMember(groupId, memberId);
     const { memberEpoch, revision, assigned } = next.member;
+    // The assignment is sent when it has changed, and when the member sends its full state, as it
+    // does after a lost answer.
     const isFull = step === "join" || (poll.topics !== undefined && poll.owned !== undefined);
-    const isNews = this.#members.get(memberKey(groupId, memberId))?.sentRevision !== revision;
+    const isUnsent = this.#members.get(memberKey(groupId, memberId))?.sentRevision !== revision;
     this.#remember(poll, revision, false);
-    const partitions = isFull || isNews ? partitionsByTopic(assigned.keys()) : undefined;
+    const partitions = isFull || isUnsent ? partitionsByTopic(assigned.keys()) : undefined;
     const heartbeatIntervalMs = this.#heartbeatIntervalMs;
     return { ok: true, memberId, memberEpoch, heartbeatIntervalMs, assigned: partitions };
   }
 
-  /** Refuses a static name whose holder is here and has not released it. */
-  #refuseName({ instanceId, memberId }: MemberPoll, groupId: GroupId): Refused | undefined {
+  /**
+   * Refuses a join under a static name (`instanceId`) that another member holds without a pause.
+   */
+  #refuseTakenName({ instanceId, memberId }: MemberPoll, groupId: GroupId): Refused | undefined {
     if (instanceId === undefined) return undefined;
     const group = this.#replica.machine.state.groups.get(groupId);
     for (const member of group?.members.values() ?? []) {
@@ -141,6 +145,7 @@ export class MemberPolls {
     return undefined;
   }
 
+  /** Submits what a heartbeat changes: "join" for a subscription, "report" for owned partitions. */
   async #submit(poll: MemberPoll, known: Known | undefined): Promise<void> {
     const { machine } = this.#replica;
     const { topics, topicPattern, step } = poll;
@@ -148,20 +153,22 @@ export class MemberPolls {
     const memberId = poll.memberId as MemberId;
     const owned = keysOf(poll.owned ?? []);
     const revision = poll.owned === undefined ? 0 : this.#doneRevision(groupId, known, owned);
+    // In an ordinary heartbeat `step` is the member's epoch.
     const memberEpoch = step === "join" ? 0 : Number(step);
     if (step === "join" || topics !== undefined || topicPattern !== undefined) {
       const place = { groupId, memberId, memberEpoch, revision, owned };
       await machine.submit({ type: "join", ...place, ...subscriptionOf(poll, known?.member) });
       return;
     }
-    const isOver = memberEpoch > (known?.member.memberEpoch ?? 0);
-    if (poll.owned === undefined && !isOver) return;
+    // An epoch that is ahead of the stored one is reported too, so that the command refuses it.
+    const isAhead = memberEpoch > (known?.member.memberEpoch ?? 0);
+    if (poll.owned === undefined && !isAhead) return;
     await machine.submit({ type: "report", groupId, memberId, memberEpoch, revision, owned });
   }
 
   /**
-   * Revision of the assignment that a member with these partitions has completed. A new leader does
-   * not know what the member was sent, but sees whether it has all that it should.
+   * Revision of the assignment that the member has acted on: the last one sent to it. A new leader
+   * has sent none. It takes the current revision if the member owns exactly its assignment, else 0.
    */
   #doneRevision(
     groupId: GroupId,

@@ -144,11 +144,11 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
       return;
     }
     const membership = { replica, groupId, memberId };
-    // The member is back, even if storing that takes long.
+    // Extends a returning member's session now, since committing the join may take long.
     replica.touch(groupId, memberId);
     replica.machine.submit(joinCommand(membership, join)).then(
       () => this.#becomeIn(membership, join),
-      (error: unknown) => this.#endBy(membership, error),
+      (error: unknown) => this.#fail(membership, error),
     );
   }
 
@@ -183,7 +183,7 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     const expiry = { type: "expire-member", reason: "poll-timeout", revision: 0 } as const;
     replica.machine
       .submit({ ...expiry, groupId, memberId })
-      .catch((error: unknown) => this.#endBy(membership, error));
+      .catch((error: unknown) => this.#fail(membership, error));
   }
 
   #handleState(membership: Membership, message: MessageOf<"state">): void {
@@ -192,7 +192,7 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     const group = replica.machine.state.groups.get(groupId);
     const owned = keysByName(message.owned, group, replica.topics);
     const command = { type: "report", groupId, memberId, memberEpoch, revision, owned } as const;
-    replica.machine.submit(command).catch((error: unknown) => this.#endBy(membership, error));
+    replica.machine.submit(command).catch((error: unknown) => this.#fail(membership, error));
   }
 
   #handleCommit(membership: Membership, message: MessageOf<"commit">): void {
@@ -223,15 +223,16 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
   #handleLeave(membership: Membership, message: MessageOf<"leave">): void {
     const { replica, groupId, memberId } = membership;
     const isStatic = currentMember(membership)?.instanceId !== undefined;
+    // A member with a static name may stay in the group, to keep its partitions over a restart.
     if (message.keepStatic && isStatic) {
       this.#end({ type: "left" });
       return;
     }
-    // The member does not need an event for its own departure.
+    // Disconnects first: otherwise the member's own leave would fence it through `onRemoved`.
     this.#disconnect();
     replica.machine.submit({ type: "leave", groupId, memberId }).then(
       () => this.#end({ type: "left" }),
-      (error: unknown) => this.#endBy(membership, error),
+      (error: unknown) => this.#fail(membership, error),
     );
   }
 
@@ -251,7 +252,7 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
    * Ends the session after a failed command: a final refusal fences the member; otherwise it
    * searches for its coordinator again, which may still be this broker.
    */
-  #endBy(membership: Membership, error: unknown): void {
+  #fail(membership: Membership, error: unknown): void {
     const { replica, groupId } = membership;
     const coded = asCoordinatorError(error, groupId, replica.leader);
     if (coded.retriable) this.#end({ type: "moved", error: coded });

@@ -8,13 +8,10 @@ import { type MemberKey, memberKey, parseMemberKey } from "./member-key.ts";
 const RETRY_MS = 1_000;
 
 /**
- * The leader's deadlines of members. A member is removed by an ordinary command when it sends
- * nothing for its session timeout, or does not give up revoked partitions within its rebalance
- * timeout. Only the leader knows the last contact; a new leader gives every member a full session.
- * A program that ends without a leave, as by Ctrl-C, closes its connection, and its member then has
- * less time to return. Exceptions are members with a static name, which keep their partitions
- * through a restart, and, for one session timeout, members from before a change of leader, which
- * may still be searching for it. Created by `CoordinatorReplica`.
+ * The deadlines of members, kept only in the leader's memory. A member is removed when it sends
+ * nothing for its session timeout, keeps revoked partitions beyond its rebalance timeout, or does
+ * not return within `reconnectMs` after its connection closed (as by Ctrl-C). A new leader gives
+ * every member a full session. Created by `CoordinatorReplica`.
  */
 export class MemberWatch {
   readonly #replica: GroupsReplica;
@@ -23,7 +20,7 @@ export class MemberWatch {
   readonly #reconnectMs: number;
   readonly #sessions: DeadlineHeap<MemberKey>;
   readonly #rebalances: DeadlineHeap<MemberKey>;
-  /** DeadlineHeap of members whose connection was closed. */
+  /** Deadlines of members whose connection was closed. */
   readonly #returns: DeadlineHeap<MemberKey>;
   /** Members that joined before this broker became the leader. */
   readonly #inherited = new Set<MemberKey>();
@@ -82,9 +79,11 @@ export class MemberWatch {
   /** Handles a member's closed connection. */
   awaitReturn(groupId: GroupId, memberId: MemberId): void {
     const member = this.#replica.state.groups.get(groupId)?.members.get(memberId);
+    // A member with a static name gets its full session, to keep its partitions over a restart.
     if (member === undefined || member.instanceId !== undefined) return;
     const key = memberKey(groupId, memberId);
     const isNewLeader = this.#clock.monotonicMs() - this.#startMs < member.sessionTimeoutMs;
+    // So does a member of the previous leader, which may still be searching for this one.
     if (isNewLeader && this.#inherited.has(key)) return;
     this.#returns.set(key, this.#reconnectMs);
   }

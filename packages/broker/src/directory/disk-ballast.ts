@@ -6,9 +6,9 @@ export const BALLAST_FILE = "ballast";
 
 const MIB = 1024 * 1024;
 const BALLAST_BYTES_MAX = 32 * MIB;
-/** Size of the ballast as a fraction of the reserve. */
+/** The ballast is the reserve divided by this. */
 const RESERVE_PART = 8;
-/** Free space to keep beyond the announced bytes, as a fraction of the ballast. */
+/** The margin, which must stay free after every write, is the ballast divided by this. */
 const MARGIN_PART = 8;
 const CHECK_INTERVAL_MS = 1000;
 /** Brokers that stop within seconds are mostly tests, which need no ballast. */
@@ -49,8 +49,10 @@ export class DiskBallast {
   #timer: Timer | undefined;
   #checking: Promise<void> = Promise.resolve();
   /** Serializes the checks for room. */
-  #turn: Promise<unknown> = Promise.resolve();
+  #roomQueue: Promise<unknown> = Promise.resolve();
+  /** Bytes that `room` has granted and that are not written yet. */
   #promisedBytes = 0;
+  /** One function per waiting call of `room`, which ends its wait early. */
   readonly #wakes = new Set<() => void>();
 
   constructor(options: DiskBallastOptions) {
@@ -92,9 +94,9 @@ export class DiskBallast {
   async room(bytes: number): Promise<() => void> {
     if (this.#sizeBytes === 0) return () => {};
     for (let isFirst = true; ; isFirst = false) {
-      const checking = this.#turn.then(() => this.#makeRoom(bytes));
+      const checking = this.#roomQueue.then(() => this.#makeRoom(bytes));
       // The next caller waits for this check to end, not for its result.
-      this.#turn = checking.catch(() => {});
+      this.#roomQueue = checking.catch(() => {});
       const { isEnough, freeBytes } = await checking;
       if (isEnough) {
         return () => {
@@ -173,6 +175,7 @@ export class DiskBallast {
     this.#logger.warn({ bytes: this.#sizeBytes }, "the disk is full: the ballast file was deleted");
   }
 
+  /** Whether a complete ballast file exists. Deletes an incomplete one. */
   async #isWhole(): Promise<boolean> {
     if (!(await this.#fileSystem.exists(this.#path))) return false;
     const file = await this.#fileSystem.open(this.#path, "read");

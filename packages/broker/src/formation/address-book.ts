@@ -3,7 +3,7 @@ import { brokerStateOf, type MetadataImage } from "@stratalog/metadata";
 import type { PeerAddress, PeerHello } from "@stratalog/raft-host";
 import type { Seed } from "../config/broker-config.ts";
 
-/** Interval of `AddressBook.turn`. */
+/** Length of a turn, the unit of time in this file: the interval between calls of `turn`. */
 export const TURN_MS = 1_000;
 /** Turns for which one address is tried; longer than a handshake may take by default. */
 const TURNS_PER_ADDRESS = 3;
@@ -11,6 +11,7 @@ const TURNS_PER_ADDRESS = 3;
 const REMOVED_TURNS = 10;
 
 interface Entry {
+  /** The address in use now. */
   dialled: PeerAddress;
   /** The address at which the broker was last connected. */
   proven?: PeerAddress;
@@ -18,16 +19,18 @@ interface Entry {
   registered?: PeerAddress;
   /** From the last hello that was accepted. */
   announced?: PeerAddress;
+  /** Identifies the start of the broker that sent that hello. */
   incarnation?: string;
   downTurnCount: number;
   isRemoved: boolean;
 }
 
 /**
- * Where to dial each broker. Its address in `seeds`, its registered one and the one in its hello
- * may differ, and each may be the only right one: a broker may advertise an address that others
- * cannot reach, and one that has moved can register its new address only after others have dialled
- * it there. An address is kept while it works; otherwise all are tried in turn. Created by `Peers`.
+ * Where to dial each broker. A broker has up to three addresses: configured in `seeds`, registered
+ * in the metadata, and announced in its hello (the handshake). Any of them may be the only one that
+ * works: the registered one may be unreachable from here, and a broker that has moved cannot
+ * register until others dial its announced one. An address is kept while it works; otherwise they
+ * are tried one after another. Created by `Peers`.
  */
 export class AddressBook {
   readonly #self: BrokerId;
@@ -74,6 +77,7 @@ export class AddressBook {
     const before = entry.announced ?? entry.registered ?? address;
     entry.announced = address;
     entry.incarnation = incarnation;
+    // A broker that has moved is dialled at its new address, any other where it was last reached.
     return dial(entry, isSame(before, address) ? (entry.proven ?? entry.dialled) : address);
   }
 

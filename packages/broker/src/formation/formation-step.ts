@@ -19,11 +19,12 @@ export type FormationStep =
   | { readonly type: "refuse"; readonly why: string };
 
 /**
- * Decides the next step of formation, which can never create two clusters. The seed with the lowest
- * number forms the cluster, once all seeds answer, all have the same list, and none belongs to a
- * cluster. The others adopt the record that it has stored. A seed whose directory was wiped cannot
- * form a new cluster, because not every seed is without one. It joins like any other broker once
- * the others admit it, and not as one of the first voters. `callers` are brokers of an existing
+ * Decides the next step of a broker without a cluster, so that two clusters never form. The seed
+ * with the lowest id forms the cluster once all seeds answer, all have the same list, and none
+ * belongs to a cluster. The others adopt its record. A seed whose directory was wiped finds that
+ * record at the other seeds, and joins as an ordinary broker.
+ *
+ * `others` has the status of each broker that answered. `callers` are brokers of an existing
  * cluster that dial this one. Called by `Formation`.
  */
 export function nextFormationStep(
@@ -89,8 +90,8 @@ function stepIntoCluster(
     return { type: "refuse", why };
   }
   const voter = record.voters.find(({ brokerId }) => brokerId === self.brokerId);
-  // The first release would let a wiped directory vote again, so one may join only an upgraded
-  // cluster.
+  // A first voter that returns with another directory may join only an upgraded cluster: the first
+  // release would let it vote again with an empty log.
   const isUpgraded = statuses.some(({ clusterLevel = 0 }) => clusterLevel >= LEVEL.replicaChanges);
   if (voter === undefined || voter.directoryId === self.directoryId || isUpgraded) {
     return { type: "adopt", record };

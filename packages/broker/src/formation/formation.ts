@@ -31,7 +31,7 @@ import { nextFormationStep } from "./formation-step.ts";
 
 const POLL_MS = 200;
 const STATUS_TIMEOUT_MS = 1_000;
-/** A broker that is refused dials again every second; after this many steps it counts as gone. */
+/** Calls of `#step` after which a silent caller is forgotten. A live one dials every second. */
 const CALLER_STEPS = 15;
 /** Interval at which the same reason for waiting is logged. */
 const WAITING_LOG_MS = 10_000;
@@ -74,6 +74,7 @@ export class Formation {
   readonly #options: FormationOptions;
   readonly #seedIds: readonly BrokerId[];
   readonly #seedTexts: readonly string[];
+  /** Seeds whose last hello (handshake) named another cluster. */
   readonly #foreignSeeds = new Set<BrokerId>();
   /**
    * Brokers of a cluster that dial this one and are no seeds, each with the number of `#step` calls
@@ -103,7 +104,7 @@ export class Formation {
     const stored = await loadFormationRecord(store);
     const { clusterId } = identity.identity;
     if (stored !== undefined) {
-      // After a crash between the two writes the identity lacks the id. It refuses a different id.
+      // Completes an `#adopt` that crashed between its writes. Rejects if the ids differ.
       await identity.adoptCluster(stored.clusterId);
       return this.#formed(stored);
     }
@@ -149,8 +150,8 @@ export class Formation {
   }
 
   /**
-   * Whether most brokers that this one knows are seeds of another cluster. A broker that has found
-   * its own cluster stays in it, whatever runs at the addresses of its seeds by now.
+   * Whether most brokers that this one knows are seeds of another cluster. Always false once this
+   * broker has registered with its own cluster (`isCurrent`).
    */
   #isOutnumbered(): boolean {
     const { image, isCurrent } = this.#options.metadata;
@@ -159,8 +160,9 @@ export class Formation {
   }
 
   /**
-   * Whether this broker is alone in its cluster while a cluster with other voters looks for
-   * it. That is a broker without seeds which has lost its directory after others had joined it.
+   * Whether this broker has formed a second cluster by mistake: it is alone, and the hello comes
+   * from a cluster with other voters. This happens when a broker without seeds loses its directory
+   * after others have joined it.
    */
   #isSecondCluster({ registeredStarts = [] }: PeerHello): boolean {
     const { image, isCurrent } = this.#options.metadata;
@@ -213,7 +215,7 @@ export class Formation {
       case "refuse":
         throw new CodedError("DIRECTORY_UNUSABLE", step.why);
       case "wait":
-        // The peer link logs why a handshake fails; such a seed does answer.
+        // "Does not answer" would mislead when a handshake fails, and the peer link logs that.
         if (!this.#seedIds.some(this.#options.isRejected)) this.#logWaiting(step.why);
         return undefined;
     }

@@ -12,14 +12,16 @@ interface LastHello {
 }
 
 /**
- * Refuses brokers whose data directory is an older copy of itself: they would vote again without
- * the records that they have acknowledged since. The metadata has the latest registered start of
- * each broker, which an older copy has not counted.
- * Copies of a whole cluster are taken one after the other, so the first ones are older than the
- * later ones say. When all controller voters are present, and those that are not reported as older
- * copies are no majority, no newer data exists. The current voters then accept the others, which
- * refuse each other until they are registered again. So no majority forms without a current voter,
- * and records that only it has are kept. Created by `Peers`.
+ * Refuses a broker that runs on an older copy of its data directory, such as a backup: it would
+ * vote without records that it has acknowledged. Each start of a broker has an id (incarnation)
+ * that includes a count of starts. An older copy shows by a count that is behind the one registered
+ * in the metadata. Any other broker is called current.
+ *
+ * The exception is a whole cluster that was restored from backups. Those are taken one after the
+ * other, so the earlier ones look like older copies. If all voters of the controller are present
+ * and the current ones are no majority, the current ones accept the rest. Older copies still refuse
+ * each other until they have registered again, so every majority includes a current voter and keeps
+ * its records. Created by `Peers`.
  */
 export class OlderCopies {
   readonly #self: BrokerId;
@@ -30,7 +32,7 @@ export class OlderCopies {
   readonly #lastHellos = new Map<BrokerId, LastHello>();
   /** The hub checks a connected broker again with the same hello, which must not count as new. */
   readonly #seen = new WeakSet<PeerHello>();
-  /** Starts that were registered before the whole cluster was restored. */
+  /** Starts from before the whole cluster was restored. They no longer cause a refusal. */
   #voidStarts: ReadonlySet<string> = new Set();
   #brokers = emptyImage().brokers;
 

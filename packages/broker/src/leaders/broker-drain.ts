@@ -55,6 +55,7 @@ export class BrokerDrain implements Drains {
     return Math.max(this.#leftMs(broker), this.#others.maintenanceLeftMs(broker));
   }
 
+  /** Wall-clock time at which a broker's drain ends; undefined when it is not drained. */
   untilMs(broker: BrokerId): number | undefined {
     const leftMs = this.#leftMs(broker);
     return leftMs === 0 ? undefined : Math.round(this.#options.wallClock.wallMs() + leftMs);
@@ -64,6 +65,7 @@ export class BrokerDrain implements Drains {
     return { untilMs: this.untilMs(this.#options.broker), ...this.#options.leaderships() };
   }
 
+  /** Drains this broker for `durationMs` from now; 0 ends the drain. */
   change(durationMs: number): DrainView {
     const { clock, logger, broker } = this.#options;
     const wasDrained = this.isDrained(broker);

@@ -9,16 +9,18 @@ export interface AwayGroup {
   readonly preferred: BrokerId;
   /** The other brokers with a replica. */
   readonly followers: readonly BrokerId[];
-  /** Those among them whose replica could lead after a moment. */
+  /** The followers whose log is recent enough for them to take over. */
   readonly caughtUp: ReadonlySet<BrokerId>;
   /** Whether the leader coordinates consumer groups. */
   readonly isCoordinator: boolean;
 }
 
-/** Since when a broker is ready to lead; undefined while it has not been so for long enough. */
+/**
+ * When a broker became ready to lead; undefined until it has stayed ready long enough (settled).
+ */
 export type SettledSince = (broker: BrokerId) => number | undefined;
 
-/** How long a group stays where it is when its preferred leader did not take or keep it. */
+/** Pause before the preferred leader is asked again to take the same group. */
 const REST_MS = 5 * 60_000;
 
 /**
@@ -42,7 +44,7 @@ export class LeaderReturns {
     this.#settleMs = settleMs;
   }
 
-  /** The group to transfer now; undefined when there is none. Counts as asked from then on. */
+  /** The group to transfer now, if any. Records that its preferred leader was asked. */
   next(
     away: readonly AwayGroup[],
     settledSince: SettledSince,

@@ -42,8 +42,8 @@ export interface ClientPortParts {
 }
 
 /**
- * The listeners for clients, in order of start. Clients get the brokers' addresses on the listener
- * that they came through, which has this name on every broker.
+ * The listeners for clients, in order of start. A client that connects to one of them gets the
+ * addresses of the same listener on the other brokers.
  */
 const CLIENT_LISTENERS = ["client", "external", "kafka", "kafka.external"] as const;
 

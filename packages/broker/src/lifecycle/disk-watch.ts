@@ -9,14 +9,12 @@ const PAUSE_CHECKS = 8;
 const PAUSE_CHECKS_MAX = 256;
 
 /**
- * Transfers leaderships away while the disk does not answer, or while it is full and other brokers
- * have room. The followers can continue on their own disks; a leader that cannot store proposals
- * only holds them up.
- * A target may be too far behind to take over, and a leader accepts no proposals during a transfer.
- * After a failed attempt the leader therefore continues as it can, and tries again after a growing
- * pause.
- * It counts checks and not milliseconds: a blocked event loop runs a single check when it resumes,
- * and the answer of the disk is handled right after it. Created by `moveLeaderships`.
+ * Hands leaderships over while the disk is stuck or full, so that the followers can continue on
+ * their own disks. A hand-over may fail, and the leader accepts no proposals during it, so attempts
+ * are separated by a growing pause.
+ *
+ * A stuck write is measured in checks, not milliseconds. A blocked event loop then does not look
+ * like a stuck disk: it runs only one check when it resumes. Created by `moveLeaderships`.
  */
 export class DiskWatch {
   readonly #timers: Timers;
@@ -29,7 +27,7 @@ export class DiskWatch {
   /** The batch that was being written at the last check. */
   #batch: number | undefined;
   /** Successive checks that found the same batch. */
-  #checks = 0;
+  #sameBatchChecks = 0;
   #isHandingOver = false;
   /** Checks that the next pause skips, and those left of the current one. */
   #nextPause = PAUSE_CHECKS;
@@ -73,16 +71,16 @@ export class DiskWatch {
     const batch = this.#currentBatch();
     const isSame = batch !== undefined && batch === this.#batch;
     this.#batch = batch;
-    this.#checks = isSame ? this.#checks + 1 : 0;
-    const isStuck = this.#checks >= CHECKS;
+    this.#sameBatchChecks = isSame ? this.#sameBatchChecks + 1 : 0;
+    const isStuck = this.#sameBatchChecks >= CHECKS;
     if (!isStuck && !this.#isFull()) {
       this.#nextPause = PAUSE_CHECKS;
       this.#pauseLeft = 0;
       return;
     }
     if (this.#isHandingOver) return;
-    if (this.#checks === CHECKS) {
-      const forMs = this.#checks * this.#checkIntervalMs;
+    if (this.#sameBatchChecks === CHECKS) {
+      const forMs = this.#sameBatchChecks * this.#checkIntervalMs;
       this.#logger.error({ forMs }, "the disk does not answer: handing leaderships over");
     }
     if (this.#pauseLeft > 0) {
@@ -91,15 +89,15 @@ export class DiskWatch {
     }
     this.#isHandingOver = true;
     this.#handOver().then(
-      ({ notTaken }) => this.#end(notTaken),
+      ({ notTaken }) => this.#endHandOver(notTaken),
       (error: unknown) => {
-        this.#end(1);
+        this.#endHandOver(1);
         this.#logger.warn({ error }, "leaderships could not be handed over");
       },
     );
   }
 
-  #end(notTaken: number): void {
+  #endHandOver(notTaken: number): void {
     this.#isHandingOver = false;
     if (notTaken === 0) return;
     this.#pauseLeft = this.#nextPause;

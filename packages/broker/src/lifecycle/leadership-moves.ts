@@ -20,7 +20,7 @@ export interface LeadershipParts {
 
 /** A group that this broker leads. */
 interface LedGroup {
-  /** For people. */
+  /** Name that operators see. */
   readonly name: string;
   /** Its voters. */
   readonly replicas: readonly ReplicaIdentity[];
@@ -37,7 +37,7 @@ export class LeadershipMoves {
     this.#leaderships = leaderships;
   }
 
-  /** Whether another broker is connected and takes part. A fenced one is stopping or dead. */
+  /** Whether another broker is connected and not fenced (marked as stopping or dead). */
   isIn(broker: BrokerId): boolean {
     const { peers, controller } = this.#parts;
     const registration = controller.node.view.image.brokers.get(broker);
@@ -50,6 +50,10 @@ export class LeadershipMoves {
     return this.isIn(broker) && !fullDisks.isFull(broker) && !this.#leaderships.isDrained(broker);
   }
 
+  /**
+   * The state of each other broker: "ready" if it may lead, "lost" if it is disconnected but not
+   * fenced, else "resting" (fenced, drained or full).
+   */
   otherBrokers(): readonly BrokerSight[] {
     const { brokerId: self, controller } = this.#parts;
     const others = [...controller.node.view.image.brokers.values()].filter(
@@ -66,7 +70,7 @@ export class LeadershipMoves {
   awayGroups(): readonly AwayGroup[] {
     const self = this.#parts.brokerId;
     return Array.from(this.#leaderships.replicas.running()).flatMap(({ wanted, group }) => {
-      // A change of replicas moves the leadership itself where it has to.
+      // `partition.wanted` is set during a change of replicas, which moves the leadership itself.
       if (wanted.partition.wanted !== undefined) return [];
       const brokers = wanted.partition.replicas.map(({ brokerId }) => brokerId);
       const [preferred] = brokers;
@@ -146,7 +150,7 @@ export class LeadershipMoves {
       }));
   }
 
-  /** Replicas of a group that could lead it after a moment, on brokers that may. */
+  /** Replicas that are ready to lead: caught up, and on a broker for which `mayLead` holds. */
   #readyReplicas({ replicas, group }: LedGroup): readonly ReplicaIdentity[] {
     const caughtUp = caughtUpFollowers(group, (broker) => this.mayLead(broker));
     return replicas.filter(({ brokerId }) => caughtUp.has(brokerId));
