@@ -29,7 +29,8 @@ export class DevCluster {
   readonly #options: DevClusterOptions;
   readonly #processes = new Map<number, BrokerProcess>();
   /** Brokers that are being stopped or killed. */
-  readonly #leaving = new Set<number>();
+  readonly #stopping = new Set<number>();
+  /** The brokers' ids and ports, as stored in the directory. */
   #plan: ClusterPlan;
   /** Ends of processes are handled one at a time, because each may write the plan. */
   #ends = Promise.resolve();
@@ -78,7 +79,7 @@ export class DevCluster {
 
   /** `kill -9` of one broker. */
   async kill(id: number): Promise<void> {
-    this.#leaving.add(id);
+    this.#stopping.add(id);
     await this.#process(id).kill();
   }
 
@@ -98,7 +99,7 @@ export class DevCluster {
 
   /** Stops every broker gracefully, all at the same time. */
   async stop(): Promise<void> {
-    for (const id of this.#processes.keys()) this.#leaving.add(id);
+    for (const id of this.#processes.keys()) this.#stopping.add(id);
     await Promise.all([...this.#processes.values()].map((process) => process.stop()));
     await this.#ends;
     await this.directory.removeRun();
@@ -119,7 +120,7 @@ export class DevCluster {
       );
       await this.#ends;
     } catch (error) {
-      for (const id of this.#processes.keys()) this.#leaving.add(id);
+      for (const id of this.#processes.keys()) this.#stopping.add(id);
       await Promise.all([...this.#processes.values()].map((process) => process.stop()));
       throw error;
     }
@@ -128,10 +129,10 @@ export class DevCluster {
   async #spawn(id: number): Promise<void> {
     const plan = this.#planOf(id);
     const process = await BrokerProcess.spawn(this.directory, plan, this.#options.program);
-    this.#leaving.delete(id);
+    this.#stopping.delete(id);
     this.#processes.set(id, process);
     void process.ended.then((end) => {
-      if (!this.#leaving.has(id)) this.#ends = this.#ends.then(() => this.#onEnd(process, end));
+      if (!this.#stopping.has(id)) this.#ends = this.#ends.then(() => this.#onEnd(process, end));
     });
   }
 
@@ -166,6 +167,7 @@ export class DevCluster {
     return present(this.#processes.get(id), `process of broker ${id}`);
   }
 
+  /** Records the process ids of this supervisor and its brokers in the directory. */
   #writeRun(): Promise<void> {
     const brokers = [...this.#processes].map(([id, { pid }]) => ({ id, pid }));
     return this.directory.writeRun({ version: 1, supervisorPid: process.pid, brokers });

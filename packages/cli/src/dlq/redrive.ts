@@ -79,6 +79,7 @@ class Redrive implements RedriveResult {
   doneCount = 0;
   readonly #client: Stratalog;
   readonly #options: RedriveOptions;
+  /** Number of records that were not yet sent back when the redrive began. */
   readonly #waiting: bigint;
   #seenCount = 0;
 
@@ -96,8 +97,8 @@ class Redrive implements RedriveResult {
     const from = { offsets: Object.fromEntries(starts) };
     const to = { offsets: Object.fromEntries(ends) };
     for await (const record of this.#client.replay({ topic, from, to, signal })) {
-      this.#note(record);
-      if (this.#isFull) break;
+      this.#tally(record);
+      if (this.#isAtMax) break;
     }
   }
 
@@ -118,14 +119,14 @@ class Redrive implements RedriveResult {
         const { partition } = batch;
         const end = ends.get(partition) ?? 0n;
         for (const chunk of chunksOf(batch, end)) {
-          if (this.#isFull || signal.aborted) break;
+          if (this.#isAtMax || signal.aborted) break;
           const done = await this.#sendBack(producer, chunk);
           await consumer.commit([{ topic, partition, offset: done }]);
           this.doneCount = this.#seenCount;
         }
         // Later records, perhaps letters that failed again, are left to the next redrive.
         if (batch.endOffset >= end) consumer.pause([{ topic, partition }]);
-        if (this.#isFull || signal.aborted || (await this.#isThrough(ends))) break;
+        if (this.#isAtMax || signal.aborted || (await this.#isComplete(ends))) break;
       }
     } finally {
       endWatch();
@@ -137,27 +138,27 @@ class Redrive implements RedriveResult {
    * Calls back once every partition has been sent back up to its end: another redrive of the topic
    * may do the last ones. Gives a function that ends the watch.
    */
-  #watch(ends: ReadonlyMap<number, bigint>, onThrough: () => void): () => void {
+  #watch(ends: ReadonlyMap<number, bigint>, onComplete: () => void): () => void {
     let timer: Timer;
     let isOver = false;
-    const look = async (): Promise<void> => {
-      // Without an answer the next look follows all the same.
-      const isThrough = await this.#isThrough(ends).catch(() => false);
+    const poll = async (): Promise<void> => {
+      // A failed check is repeated by the next poll.
+      const isComplete = await this.#isComplete(ends).catch(() => false);
       if (isOver) return;
-      if (isThrough) onThrough();
-      else plan();
+      if (isComplete) onComplete();
+      else schedulePoll();
     };
-    const plan = (): void => {
-      timer = machineTimers.after(POLL_MS, () => void look());
+    const schedulePoll = (): void => {
+      timer = machineTimers.after(POLL_MS, () => void poll());
     };
-    plan();
+    schedulePoll();
     return () => {
       isOver = true;
       timer.cancel();
     };
   }
 
-  get #isFull(): boolean {
+  get #isAtMax(): boolean {
     return this.#seenCount >= this.#options.max;
   }
 
@@ -168,7 +169,7 @@ class Redrive implements RedriveResult {
     const sends: Promise<unknown>[] = [];
     for (const record of chunk.slice(0, max - this.#seenCount)) {
       done = record.offset + 1n;
-      const letter = this.#note(record);
+      const letter = this.#tally(record);
       if (letter === undefined) continue;
       const { keyBytes: key, valueBytes: value, timestamp } = record;
       const headers = originalHeaders(record.headers);
@@ -180,7 +181,7 @@ class Redrive implements RedriveResult {
     return done;
   }
 
-  #note(record: ConsumedRecord): ReturnType<typeof readDeadLetter> {
+  #tally(record: ConsumedRecord): ReturnType<typeof readDeadLetter> {
     const letter = readDeadLetter(record.headers);
     this.#seenCount++;
     if (letter === undefined) this.skippedCount++;
@@ -188,7 +189,8 @@ class Redrive implements RedriveResult {
     return letter;
   }
 
-  async #isThrough(ends: ReadonlyMap<number, bigint>): Promise<boolean> {
+  /** Whether the group's committed offsets have reached `ends` in every partition. */
+  async #isComplete(ends: ReadonlyMap<number, bigint>): Promise<boolean> {
     const { topic, signal } = this.#options;
     const redriven = await redrivenOffsets(this.#client, topic, signal);
     return [...ends].every(([partition, end]) => (redriven.get(partition) ?? 0n) >= end);

@@ -98,7 +98,7 @@ class ProduceRun {
     return this.#sent.describe(this.#wanted, this.#next);
   }
 
-  /** The progress while lines are in flight whose outcome the command will not wait for. */
+  /** The progress for a forced exit, which does not wait for the lines in flight. */
   describeUnsettled(): string {
     const stored = formatCounted(this.storedCount, "record");
     return `${stored} stored for certain, of the first ${formatCounted(this.#next, "line")}`;
@@ -150,8 +150,8 @@ class ProduceRun {
   }
 
   /**
-   * Adds the fields that all records share. Fields are copied one by one: spreading an object costs
-   * more than a send.
+   * Returns a function that adds the fields that all records share. It copies fields one by one,
+   * because spreading an object costs more than a send.
    */
   #addSharedFields(): (record: JsonRecord | LineRecord) => ProducerRecord {
     const { topic, options } = this.#request;
