@@ -72,6 +72,7 @@ export class MetadataCache {
       this.clusterId = response.clusterId;
     }
     this.controllerId = response.controllerId;
+    // An answer from a broker with older metadata may add brokers and topics, but replaces none.
     const isStale = response.version < this.#version;
     if (!isStale) {
       this.#version = response.version;
@@ -169,20 +170,21 @@ export class MetadataCache {
     }
     this.#errors.delete(topic.name);
     const before = this.#topics.get(topic.name);
-    const isSame = before !== undefined && before.topicId === topic.topicId;
+    const isSameId = before !== undefined && before.topicId === topic.topicId;
     if (isStale && before !== undefined) return;
     const leaders: (KnownLeader | undefined)[] = topic.partitions.map((partition) => {
-      const known = isSame ? before.leaders[partition.partition] : undefined;
+      const known = isSameId ? before.leaders[partition.partition] : undefined;
       if (partition.leaderId === undefined) return undefined;
       const reported = { brokerId: partition.leaderId, leaderEpoch: partition.leaderEpoch };
       return known !== undefined && known.leaderEpoch > reported.leaderEpoch ? known : reported;
     });
     if (this.#topics.size >= TOPICS_MAX && before === undefined) this.#topics.clear();
     const changed: number[] = [];
+    // A failed leader is remembered until a newer one is reported, which counts as a change.
     const lost = leaders.map((leader, partition) => {
-      const old = isSame ? (before.leaders[partition] ?? before.lost[partition]) : undefined;
+      const old = isSameId ? (before.leaders[partition] ?? before.lost[partition]) : undefined;
       if (leader === undefined || !isNewer(leader, old)) {
-        return isSame ? before.lost[partition] : undefined;
+        return isSameId ? before.lost[partition] : undefined;
       }
       changed.push(partition);
       return undefined;

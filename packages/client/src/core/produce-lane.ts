@@ -3,8 +3,8 @@ import { assert, type CodedError, type ErrorCode } from "@stratalog/base";
 import type { ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
 
 /**
- * What happens to a batch that its broker refused. "follow": only a batch before it was wrong, so
- * it is sent again after that one. "split": the batch is too large; the caller calls `replace`.
+ * What happens to a batch that its broker refused. "follow": it was refused only because an earlier
+ * batch failed, and is sent again in order. "split": it is too large; the caller calls `replace`.
  */
 export type RefusalVerdict = "retry" | "follow" | "give-up" | "split";
 
@@ -60,7 +60,7 @@ export class ProduceLane {
   #batches: ProduceBatch[] = [];
   #identity: ProducerIdentity | undefined;
   #nextSequence = 0;
-  #sentCount = 0;
+  #inFlight = 0;
   /**
    * Until this time the broker remembers the next sequence number, because it has stored a batch
    * with this identity.
@@ -82,14 +82,14 @@ export class ProduceLane {
   }
 
   get inFlightCount(): number {
-    return this.#sentCount;
+    return this.#inFlight;
   }
 
   /** Whether the lane needs `setIdentity` before it can send. */
   get needsIdentity(): boolean {
     if (!this.#options.isIdempotent) return false;
     if (this.#identity === undefined) return true;
-    return this.#reset === "new-identity" && this.#sentCount === 0 && !this.#hasDoubtful();
+    return this.#reset === "new-identity" && this.#inFlight === 0 && !this.#anyMayBeStored();
   }
 
   /** Batches in order, oldest first. */
@@ -121,7 +121,7 @@ export class ProduceLane {
     this.#knownUntilMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** The current identity. */
+  /** The producer id and epoch under which the batches are numbered. */
   get identity(): ProducerIdentity | undefined {
     return this.#identity;
   }
@@ -135,9 +135,9 @@ export class ProduceLane {
    * changed numbers into the bytes.
    */
   settle(): void {
-    if (this.#sentCount > 0) return;
+    if (this.#inFlight > 0) return;
     for (const batch of this.#batches) if (batch.phase === "failed") batch.phase = "ready";
-    if (this.#reset !== "rewind" || this.#hasDoubtful()) return;
+    if (this.#reset !== "rewind" || this.#anyMayBeStored()) return;
     this.#reset = "none";
     this.#renumber(this.#rewindSequence);
   }
@@ -146,20 +146,20 @@ export class ProduceLane {
   nextToSend(nowMs: number): ProduceBatch | undefined {
     if (nowMs < this.retryAtMs || this.needsIdentity) return undefined;
     const { isIdempotent, maxInFlight } = this.#options;
-    const isNew = isIdempotent && nowMs > this.#knownUntilMs;
-    if (this.#sentCount >= (isNew ? 1 : maxInFlight)) return undefined;
-    const isForDoubtful = this.#reset !== "none" || (isIdempotent && this.#hasDoubtful());
+    const mayBeUnknownToBroker = isIdempotent && nowMs > this.#knownUntilMs;
+    if (this.#inFlight >= (mayBeUnknownToBroker ? 1 : maxInFlight)) return undefined;
+    const isResendOnly = this.#reset !== "none" || (isIdempotent && this.#anyMayBeStored());
     for (const batch of this.#batches) {
       if (batch.phase === "sent") continue;
       // Batches that may be stored are sent first, alone, with their old numbers. The broker
       // remembers only the last few batches, so it would not recognise them after others.
-      if (isForDoubtful && !batch.mayBeStored) continue;
+      if (isResendOnly && !batch.mayBeStored) continue;
       // A failed batch waits until no batch is in flight; the batches after it wait for it.
       if (batch.phase !== "ready") return undefined;
       batch.phase = "sent";
       batch.sentMs = nowMs;
       batch.attempts++;
-      this.#sentCount++;
+      this.#inFlight++;
       return batch;
     }
     return undefined;
@@ -175,12 +175,11 @@ export class ProduceLane {
       const earlier = this.#batches[at];
       if (earlier?.phase === "sent") earlier.mayBeStored = true;
     }
-    this.#leave(batch);
+    this.#endFlight(batch);
     this.#remove(batch);
-    // All numbers up to this batch are in use, which closes a gap before it. A batch before the
-    // gap, whose first answer was lost, changes nothing: the numbers between it and the gap are in
-    // use too.
-    const after = this.#afterOf(batch);
+    // A pending renumbering (rule 3) must start after this batch, whose numbers are now used. The
+    // start never moves back: the numbers before it are used too.
+    const after = this.#sequenceAfter(batch);
     if (this.#reset === "rewind" && isLater(after, this.#rewindSequence)) {
       this.#rewindSequence = after;
     }
@@ -189,7 +188,7 @@ export class ProduceLane {
   /** Handles an error that the broker returned for this batch. */
   onRefused(batch: ProduceBatch, error: CodedError): RefusalVerdict {
     const isFirst = this.#batches[0] === batch;
-    this.#leave(batch);
+    this.#endFlight(batch);
     batch.lastError = error;
     if (this.#options.isIdempotent && BROKEN_ORDER.includes(error.code)) {
       return this.#onBrokenOrder(batch, { isFirst, error });
@@ -207,7 +206,7 @@ export class ProduceLane {
    * tells whether anything can have reached the broker.
    */
   onUnanswered(batch: ProduceBatch, error: CodedError): void {
-    this.#leave(batch);
+    this.#endFlight(batch);
     batch.lastError = error;
     if (error.outcomeUnknown) batch.mayBeStored = true;
   }
@@ -230,7 +229,7 @@ export class ProduceLane {
       part.attempts = batch.attempts;
       part.lastError = batch.lastError;
       part.phase = "failed";
-      if (sequence >= 0) sequence = this.#afterOf(part);
+      if (sequence >= 0) sequence = this.#sequenceAfter(part);
     }
     this.#batches.splice(index, 1, ...parts);
   }
@@ -246,6 +245,10 @@ export class ProduceLane {
     this.#rewindSequence = batch.sequence;
   }
 
+  /**
+   * Handles refused sequence numbers. An earlier batch or a pending renumbering may explain the
+   * refusal; otherwise rule 4 applies.
+   */
   #onBrokenOrder(
     batch: ProduceBatch,
     { isFirst, error }: { readonly isFirst: boolean; readonly error: CodedError },
@@ -263,8 +266,8 @@ export class ProduceLane {
   }
 
   /** Ends a batch's flight. It counts as failed unless the caller removes it. */
-  #leave(batch: ProduceBatch): void {
-    if (batch.phase === "sent") this.#sentCount--;
+  #endFlight(batch: ProduceBatch): void {
+    if (batch.phase === "sent") this.#inFlight--;
     batch.phase = "failed";
   }
 
@@ -274,7 +277,7 @@ export class ProduceLane {
   }
 
   /** Whether a batch may be in the log already, because one of its sends had no known outcome. */
-  #hasDoubtful(): boolean {
+  #anyMayBeStored(): boolean {
     for (const { mayBeStored, attempts } of this.#batches) {
       if (mayBeStored) return true;
       // Batches are sent in order, so none after this one was ever sent.
@@ -283,7 +286,7 @@ export class ProduceLane {
     return false;
   }
 
-  #afterOf(batch: ProduceBatch): number {
+  #sequenceAfter(batch: ProduceBatch): number {
     return sequenceAfter(batch.sequence, batch.recordCount);
   }
 
@@ -291,13 +294,13 @@ export class ProduceLane {
     let sequence = firstSequence;
     for (const batch of this.#batches) {
       batch.sequence = sequence;
-      sequence = this.#afterOf(batch);
+      sequence = this.#sequenceAfter(batch);
     }
     this.#nextSequence = sequence;
   }
 }
 
-/** Numbers wrap after 2^31 - 1; those of one lane lie far closer together than half of that. */
+/** Compares sequence numbers, which wrap at 2^31. Those of one lane are less than 2^30 apart. */
 function isLater(sequence: number, than: number): boolean {
   const distance = sequence - than;
   return distance > 0 ? distance < 2 ** 30 : distance < -(2 ** 30);

@@ -3,7 +3,7 @@ import { assert } from "@stratalog/base";
 /** Which earlier records of its partition a record waits for: all, those with its key, or none. */
 export type WorkOrder = "partition" | "key" | "none";
 
-/** One record in a window, until it is done. */
+/** A "work": the handling of one record, from when it enters the window until it is done. */
 export interface Work<Item> {
   readonly window: WorkWindow<Item>;
   readonly offset: number;
@@ -17,17 +17,19 @@ export interface Work<Item> {
   follower: Work<Item> | undefined;
   /** Where to continue when this work and all before it are done. */
   nextOffset: number;
+  /** "waiting": for an earlier work of its lane. "suspended": until a retry. */
   state: "waiting" | "ready" | "running" | "suspended" | "done" | "dropped";
 }
 
 const WHOLE_PARTITION = "";
 
 /**
- * The records of one partition that are in work. Decides which may start, and tracks up to which
- * offset all are done.
+ * A sliding window over the records of one partition that are being handled. Decides which may
+ * start, and tracks up to which offset all are done.
  *
- * Invariants: `doneTo` never passes a record that is not done; at most one work of a lane is ready,
- * running or suspended; from the oldest that is not done on, at most `limit` works are kept.
+ * Invariants: `doneTo` never passes a record that is not done. At most one work of a lane is ready,
+ * running or suspended. The window begins at the oldest work that is not done and holds at most
+ * `limit` works.
  *
  * Created by `RunLane`.
  */
@@ -35,8 +37,10 @@ export class WorkWindow<Item> {
   readonly #order: WorkOrder;
   readonly #limit: number;
   readonly #onDropped: ((item: Item) => void) | undefined;
+  /** The last work of each lane. */
   readonly #lanes = new Map<string, Work<Item>>();
   #works: Work<Item>[] = [];
+  /** Index in `#works` of the oldest work that is not done. */
   #head = 0;
   /** Every record below is done. */
   #doneTo: number;

@@ -170,15 +170,15 @@ class GrpcConnection implements Connection {
     this.#isClosed = true;
     for (const cancel of this.#cancels) cancel();
     const clients = [...this.#clients.values()];
-    // Watches of their channels end when these are closed, and look here.
+    // Cleared first: closing a client wakes its watch in `#limitDial`, which must find it gone.
     this.#clients.clear();
     for (const client of clients) client.close();
     this.#produce.close();
   }
 
   /**
-   * Converts an error of the library itself, which has a cause: the connection broke, and the call
-   * may have taken effect.
+   * Turns a broken connection into REQUEST_TIMED_OUT, because the call may have taken effect. Only
+   * errors of grpc-js itself have a `cause`; a broker's errors pass unchanged.
    */
   #transportError(error: CodedError): CodedError {
     const isBroken = error.code === "ABORTED" || error.code === "INTERNAL";
@@ -202,10 +202,9 @@ class GrpcConnection implements Connection {
   }
 
   /**
-   * Closes a client that cannot connect in time, so that the next call resolves the host name again
-   * and dials. The library has no such limit, and the operating system keeps dialling for minutes a
-   * host that drops packets. This only watches the channel: the library's `waitForReady` dials by
-   * itself, even on a closed channel, which then dials for good.
+   * Closes a client that cannot connect in time, so that the next call resolves the host name
+   * again. grpc-js has no such limit, and the operating system tries for minutes when a host drops
+   * packets. `waitForReady` is avoided, because it makes even a closed channel dial forever.
    */
   #limitDial(service: ServiceName, client: Client): void {
     const channel = client.getChannel();

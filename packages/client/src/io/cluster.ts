@@ -46,9 +46,9 @@ export interface AnyCall<S extends ServiceName, M extends UnaryName<S>> {
 
 /** A read that gets no answer within this time goes to another broker. */
 const READ_TIMEOUT_MS = 2_000;
-/** Upper limit of that time, enough for a large answer over a slow line. */
+/** The read timeout doubles up to this limit, enough for a large answer over a slow line. */
 const READ_TIMEOUT_MS_MAX = 8_000;
-/** `READ_TIMEOUT_MS` for metadata: brokers answer from memory, and the client recovers by it. */
+/** The read timeout for metadata. Short: brokers answer from memory, and failover waits for it. */
 const METADATA_TIMEOUT_MS = 300;
 /** A client that never reached a broker gives up after this time, or after its request timeout. */
 const FIRST_CONTACT_MS = 5_000;
@@ -60,13 +60,13 @@ const UNKNOWN_TOPIC_MS = 5_000;
 /** How often the client refreshes a topic before it reports an unknown partition. */
 const PARTITION_REFRESHES_MAX = 3;
 
-/** A broker that did not answer is asked last for this time. */
+/** How long a broker that did not answer stays at the end of the list of brokers to try. */
 const SUSPECT_MS = 5_000;
 /** Greatest age of a topic's metadata. */
 const METADATA_AGE_MS = 60_000;
 
 const UNREACHABLE: readonly ErrorCode[] = ["BROKER_NOT_AVAILABLE", "REQUEST_TIMED_OUT"];
-/** Retriable in general, but here it is the answer to the call. */
+/** Codes that are marked retriable, but that `callAny` passes to its caller without a retry. */
 const FINAL: readonly ErrorCode[] = ["UNKNOWN_TOPIC_OR_PARTITION"];
 
 /** Finds a broker that answers. */
@@ -95,6 +95,7 @@ export class Cluster {
   #lastGood: string | undefined;
   /** Number of calls with the order "rotate"; decides which broker comes first. */
   #rotation = 0;
+  /** When each address last failed to answer. */
   readonly #failedMs = new Map<string, number>();
   #wasReached = false;
 
@@ -107,7 +108,7 @@ export class Cluster {
     this.#refresher = new MetadataRefresher({
       scope,
       clock: environment.clock,
-      fetch: (topics) => this.#askLeaders(topics),
+      fetch: (topics) => this.#fetchMetadata(topics),
     });
   }
 
@@ -126,8 +127,8 @@ export class Cluster {
   }
 
   /**
-   * Asks a broker last for a while, because it did not answer or its connection broke. With a
-   * reason, something waits for this broker, until `trust`, and the client logs that.
+   * Moves a broker that did not answer to the end of the list of brokers to try. Pass `reason` when
+   * work is blocked on this broker: the client then logs the wait, until `trust` is called.
    */
   suspect(brokerId: number, reason?: string): void {
     const address = this.cache.address(brokerId);
@@ -140,7 +141,7 @@ export class Cluster {
     if (this.#lastGood === address) this.#lastGood = undefined;
   }
 
-  /** Notes that a suspected broker has answered. */
+  /** Stops logging the wait for a suspected broker, because it has answered. */
   trust(brokerId: number): void {
     this.waits.end(`broker ${brokerId}`);
   }
@@ -161,7 +162,7 @@ export class Cluster {
     return this.scope.race(this.#refresher.refresh(topics), signal);
   }
 
-  /** Asks once for the list of brokers, without retries or warnings; never the first contact. */
+  /** Refreshes the list of brokers, without retries or warnings. Skipped before first contact. */
   async refreshBrokers(): Promise<void> {
     if (!this.#wasReached) return;
     const { clock } = this.environment;
@@ -302,7 +303,7 @@ export class Cluster {
    * Rejects with CLUSTER_ID_MISMATCH only when every broker belongs to another cluster: a single
    * one may have got the old address of a broker of this cluster.
    */
-  async #askLeaders(topics: readonly string[]): Promise<void> {
+  async #fetchMetadata(topics: readonly string[]): Promise<void> {
     for (let others = this.cache.addresses().length - 1; ; others--) {
       const response = await this.callAny({
         service: "MetadataService",
@@ -323,6 +324,9 @@ export class Cluster {
     }
   }
 
+  /**
+   * One round: asks each broker until one succeeds. Returns errors worth a retry, throws others.
+   */
   async #askRound<S extends ServiceName, M extends UnaryName<S>>(
     call: AnyCall<S, M>,
     { attempt, deadlineMs }: { readonly attempt: number; readonly deadlineMs: number },
@@ -380,8 +384,8 @@ export class Cluster {
     const { brokerId, order } = call;
     const first = brokerId === undefined ? undefined : this.cache.address(brokerId);
     const known = this.cache.addresses();
-    const turn = order === "rotate" && known.length > 0 ? this.#rotation++ % known.length : 0;
-    const rotated = [...known.slice(turn), ...known.slice(0, turn)];
+    const shift = order === "rotate" && known.length > 0 ? this.#rotation++ % known.length : 0;
+    const rotated = [...known.slice(shift), ...known.slice(0, shift)];
     const favourite = order === "rotate" ? undefined : this.#lastGood;
     const named = [first, favourite, ...rotated, ...this.options.brokers];
     const addresses = [...new Set(named.filter((address) => address !== undefined))];

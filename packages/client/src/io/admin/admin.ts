@@ -203,8 +203,8 @@ export class Admin extends RepairAdmin {
   }
 
   /**
-   * Raises the feature level or holds it. Older releases do not start any more after "finish",
-   * which rejects with UNSUPPORTED_VERSION while a broker runs one.
+   * Raises the feature level or holds it. After "finish", brokers of older releases no longer
+   * start. "finish" rejects with UNSUPPORTED_VERSION while a broker runs an older release.
    */
   async changeUpgrade(
     action: UpgradeAction,
@@ -368,7 +368,7 @@ export class Admin extends RepairAdmin {
   }
 }
 
-/** JavaScript programs may pass numbers and booleans. */
+/** Settings as text for the wire. JavaScript programs may also pass numbers and booleans. */
 function entries(
   config: Readonly<Record<string, string>> | undefined,
 ): readonly { readonly name: string; readonly value: string }[] {

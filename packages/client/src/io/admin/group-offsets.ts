@@ -52,7 +52,8 @@ export async function groupLag(
 }
 
 /**
- * Plans a reset. Rejects with GROUP_NOT_EMPTY, and with INVALID_REQUEST without an offset to shift.
+ * Computes the offsets that a reset would set. Rejects with GROUP_NOT_EMPTY while the group has
+ * members, and with INVALID_REQUEST when a shift finds no committed offset to start from.
  */
 export async function planReset(
   cluster: Cluster,

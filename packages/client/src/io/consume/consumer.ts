@@ -35,7 +35,7 @@ const CLOSE_TIMEOUT_MS = 5_000;
 /** Share of the close timeout for handlers; the last commit and the leave get the rest. */
 const DRAIN_SHARE = 0.6;
 /** Time in which a group revokes a deleted topic and assigns the recreated one. */
-const TAKEN_BACK_MS = 2_000;
+const REASSIGNMENT_MS = 2_000;
 
 /**
  * Reads topics as a member of a group, or fixed partitions: by
@@ -100,7 +100,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
       signal: this.#signal,
       isClosing: () => owner.isClosing,
       commitsAhead,
-      check: () => this.#checkFree(),
+      check: () => this.#checkNoRun(),
     });
     scope.onClose(() => {
       table.abortAll(scope.closedError());
@@ -163,7 +163,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   run(options: RunOptions<Key, Value>): Promise<void> {
     const taken = takeOptions(RUN_OPTIONS, options, this.#cluster.environment.logger);
     const settings = runSettings(taken, this.#settings.commit);
-    this.#checkFree();
+    this.#checkNoRun();
     const { group } = this.#settings;
     const { deadLetter } = settings;
     const sink =
@@ -183,7 +183,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     this.#loop.release();
     this.#redeliver();
     this.#owner.reader = reader;
-    const over = this.#runTo(reader, sink);
+    const over = this.#runToEnd(reader, sink);
     this.#run = { reader, over };
     return over;
   }
@@ -226,21 +226,21 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
       this.#delivery.completeRead();
       const positions = this.#table
         .uncommitted()
-        .filter((each) => !this.#isStoredAhead({ ...each, offset: each.passed }));
+        .filter((each) => !this.#isCommittedAhead({ ...each, offset: each.passed }));
       await this.#scope.race(committer.commitPassed(positions, signal), options.signal);
       return;
     }
     const offsets = what instanceof ConsumedRecord ? [offsetAfter(what)] : what.map(innerOffset);
     if (what instanceof ConsumedRecord) {
       this.#checkOwned(what);
-      if (offsets.some((each) => this.#isStoredAhead(each))) return;
+      if (offsets.some((each) => this.#isCommittedAhead(each))) return;
     }
     this.#run?.reader.check(offsets);
     for (const each of offsets) {
       const position = this.#table.get(each);
       if (position === undefined || each.offset > position.delivered) continue;
-      // Set before the commit: a periodic commit may already wait behind this one, and would undo
-      // it.
+      // A periodic commit may be queued behind this one. It commits `passed`, the offset before
+      // which all records are done, so an old value would undo this commit.
       position.passed = Math.max(position.passed, each.offset);
     }
     await this.#scope.race(committer.commit(offsets, signal), options.signal);
@@ -303,7 +303,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     return this.close();
   }
 
-  async #runTo(reader: HandlerRun<Key, Value>, sink: DeadLetterSink | undefined): Promise<void> {
+  async #runToEnd(reader: HandlerRun<Key, Value>, sink: DeadLetterSink | undefined): Promise<void> {
     try {
       await reader.run();
     } finally {
@@ -326,15 +326,16 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     this.#table.seek(partition, offset);
   }
 
+  /** Moves a partition whose offset is out of range to where the `reset` setting says. */
   async #reset(feed: Feed, error: CodedError): Promise<void> {
     const { topic, partition, position: gone } = feed;
     const reset = resetAfter(error, gone, this.#settings.reset);
-    const isNew = isOfNewTopic(error);
+    const isRecreated = isOfNewTopic(error);
     const isWanted = (): boolean =>
       this.#table.positionOf(feed) !== undefined && feed.state === "stopped";
     try {
       const isMember = this.#settings.assign === undefined;
-      if (isMember && isNew) await this.#scope.sleep(TAKEN_BACK_MS);
+      if (isMember && isRecreated) await this.#scope.sleep(REASSIGNMENT_MS);
       if (!isWanted()) return;
       const place = reset === "earliest" ? "its first record" : "its end";
       const message = `${error.message}${reset === "none" ? "" : `; reading goes on at ${place}`}`;
@@ -342,9 +343,9 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
       const rules = { reset, signal: this.#scope.signal, isWanted };
       const offset = await resetOffset(this.#cluster, feed, rules);
       if (offset === undefined) return;
-      // Fetched records that are not done may no longer exist on the broker, so they are kept.
+      // `skip` keeps fetched records that are not done yet: the broker may have deleted them.
       const isBehind = (this.#table.positionOf(feed)?.passed ?? gone) < gone;
-      if (isBehind && offset >= gone && !isNew) this.#queue.fetcher.skip(feed, offset);
+      if (isBehind && offset >= gone && !isRecreated) this.#queue.fetcher.skip(feed, offset);
       else this.#moveTo(feed, offset);
     } catch (failure) {
       if (this.#scope.isClosed) return;
@@ -352,16 +353,13 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     }
   }
 
-  #checkFree(): void {
+  #checkNoRun(): void {
     if (this.#run === undefined) return;
     throw new TypeError("a run reads this consumer: wait for its end, or make two consumers");
   }
 
-  /**
-   * Whether a higher offset is committed already. With "before", whole batches are committed ahead;
-   * a lower offset must not replace that.
-   */
-  #isStoredAhead(next: CommitOffset): boolean {
+  /** Whether `next` would undo a commit of the mode "before", which commits whole batches ahead. */
+  #isCommittedAhead(next: CommitOffset): boolean {
     const committed = this.#table.get(next)?.committed ?? -1;
     return this.#settings.commit === "before" && next.offset < committed;
   }

@@ -60,7 +60,9 @@ export class GroupSession {
   readonly #listener: GroupSessionListener;
   readonly #busyMs: () => number;
   readonly memberId: string;
+  /** The member epoch that the coordinator gave; 0 while the member is not in the group. */
   #epoch = 0;
+  /** The revision of the last assignment that the member applied. */
   #revision = 0;
   #owned: readonly TopicPartition[] = [];
   #stream: OutgoingStream<Input<GroupSessionRequest>> | undefined;
@@ -102,7 +104,7 @@ export class GroupSession {
     this.#busyMs = options.busyMs;
     this.#scope = new Scope("group session", cluster.environment.timers, options.scope);
     this.memberId = randomUuid(cluster.environment.random);
-    this.#scope.onClose(() => this.#cut());
+    this.#scope.onClose(() => this.#cancelPingAndStream());
     this.#running = this.#run();
   }
 
@@ -174,6 +176,7 @@ export class GroupSession {
     this.#stream?.end();
   }
 
+  /** Opens one stream after another, with a backoff between them, until the session is over. */
   async #run(): Promise<void> {
     const { random } = this.#cluster.environment;
     for (let attempt = 1; !this.#isOver(); attempt++) {
@@ -185,14 +188,14 @@ export class GroupSession {
         const error = CodedError.from(thrown);
         this.#noteLeft(error);
         if (this.#isOver()) return;
-        // Cancelling the stream here ends it with CLOSED.
+        // CLOSED is not fatal: this class cancels its own stream in order to reconnect.
         if (!error.retriable && error.code !== "CLOSED") {
           if (!this.#isLeaving) this.#listener.onFatal(error);
           return;
         }
         this.#cluster.environment.logger.debug({ error: error.message }, "group session");
       }
-      this.#checkSession();
+      this.#checkSessionTimeout();
       const skip = this.#isLeaving ? undefined : this.#skipWait.signal;
       await this.#scope
         .sleep(backoffMs(RETRY_BACKOFF, Math.max(attempt, 1), random), skip)
@@ -289,6 +292,7 @@ export class GroupSession {
     this.#listener.onAssign({ revision: assign.revision, partitions });
   }
 
+  /** Handles the coordinator's refusal of the member: joins again if possible, else ends. */
   #onFenced(error: CodedError): void {
     const canRejoin = error.code === "FENCED_MEMBER_EPOCH" || error.code === "UNKNOWN_MEMBER";
     if (canRejoin || error.retriable) {
@@ -307,16 +311,13 @@ export class GroupSession {
     this.#revision = 0;
     this.#owned = [];
     this.#mayBeMember = false;
-    // While leaving, the consumer may already have partitions through its next member.
+    // A leaving member reports no loss: its consumer may already own partitions as a new member.
     if (!this.#isLeaving) this.#listener.onLost(error);
     this.#wakeAnswerWaiters();
   }
 
-  /**
-   * Ends the session after its timeout. Without an answer for the session timeout, the group has
-   * removed this member.
-   */
-  #checkSession(): void {
+  /** Treats the member as removed when no coordinator has answered for the session timeout. */
+  #checkSessionTimeout(): void {
     if (this.#epoch === 0 || this.#nowMs() - this.#lastAnswerMs < this.#settings.sessionTimeoutMs) {
       return;
     }
@@ -333,6 +334,7 @@ export class GroupSession {
     const dueMs = this.#nowMs() + intervalMs;
     this.#pingTimer = this.#cluster.environment.timers.after(intervalMs, () => {
       const nowMs = this.#nowMs();
+      // The coordinator is silent, and a blocked event loop does not explain it: reconnect.
       if (nowMs - dueMs < BLOCKED_MS && nowMs - this.#lastAnswerMs > SILENT_MS) {
         this.#stream?.cancel();
         return;
@@ -352,7 +354,7 @@ export class GroupSession {
     this.#commits.clear();
   }
 
-  #cut(): void {
+  #cancelPingAndStream(): void {
     this.#pingTimer?.cancel();
     this.#stream?.cancel();
   }

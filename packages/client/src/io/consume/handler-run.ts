@@ -29,12 +29,14 @@ export interface HandlerRunOptions<Key, Value> {
 
 type RecordWork<Key, Value> = Work<HandledRecord<Key, Value>>;
 
-/** A partition with a full window that makes no progress for this time returns its batches. */
+/** A partition is stuck when its window is full and has not advanced for this time. */
 const STUCK_MS = 1_000;
 
 /**
  * Calls a handler for every record of a consumer's partitions, several at a time, in the configured
- * order. Invariant: every record before a partition's passed offset is done. Created by `Consumer`.
+ * order. Each partition has a lane, which holds its fetched batches and a window of the records
+ * being handled; a "work" is one such record. Invariant: every record before a partition's `passed`
+ * offset is done, so that offset may be committed. Created by `Consumer`.
  */
 export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #cluster: Cluster;
@@ -104,8 +106,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       this.#scheduler.unpause(lane.window);
       lane.updatePassed();
     }
-    // Retries that are pending run now, as the last attempt here.
-    for (const work of this.#backoffs.keys()) if (work.item.lane.isLeaving) this.#resume(work);
+    // Pending retries run at once, as this consumer's last attempt.
+    for (const work of this.#backoffs.keys()) if (work.item.lane.isLeaving) this.#retryNow(work);
     this.#startReady();
     const idle = Promise.all(lanes.map((lane) => lane.idle()));
     await this.#options.scope.waitFor(idle, this.#options.settings.drainTimeoutMs);
@@ -150,6 +152,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#startReady();
   }
 
+  /** How long the oldest running handler has run; 0 without one. */
   busyMs(): number {
     const nowMs = this.#nowMs();
     let oldestMs = nowMs;
@@ -210,6 +213,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       return;
     }
     lane.updatePassed();
+    // A partition that `#watchStuck` paused is fetched again once its window has room.
     if (!lane.isStuck || lane.hasWaiting || !lane.window.hasRoom || lane.isGone) return;
     lane.isStuck = false;
     this.#options.table.resume(lane.position, "run");
@@ -314,14 +318,14 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   #retryAfter(work: RecordWork<Key, Value>, delayMs: number): void {
     this.#scheduler.suspend(work);
     const again = (): void => {
-      this.#resume(work);
+      this.#retryNow(work);
       this.#startReady();
     };
     this.#backoffs.set(work, this.#cluster.environment.timers.after(delayMs, again));
     this.#startReady();
   }
 
-  #resume(work: RecordWork<Key, Value>): void {
+  #retryNow(work: RecordWork<Key, Value>): void {
     this.#backoffs.get(work)?.cancel();
     this.#backoffs.delete(work);
     this.#scheduler.resume(work);
@@ -346,7 +350,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     for (const lane of this.#lanes.values()) lane.window.abandon();
   }
 
-  /** Uses the capacity that an ended work leaves. */
+  /** Refills the lane and starts further handlers after one has ended. */
   #afterWork(lane: RunLane<Key, Value>): void {
     if (!lane.isGone) {
       lane.updatePassed();
@@ -368,7 +372,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     end();
   }
 
-  /** Returns the batches of stuck partitions, because they hold the stream's credit of the others. */
+  /** Pauses stuck partitions and drops their waiting batches, to free fetch buffer for others. */
   #watchStuck(): void {
     this.#stuckTimer = this.#cluster.environment.timers.after(STUCK_MS, () => this.#watchStuck());
     const { table } = this.#options;

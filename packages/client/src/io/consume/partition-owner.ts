@@ -30,8 +30,9 @@ export interface PartitionOwnerOptions {
 const LEAVE_TIMEOUT_MS = 5_000;
 
 /**
- * Manages a consumer's partitions: applies the group's assignments, commits the reader's progress,
- * and leaves the group when the reader is stuck. Created by `Consumer`.
+ * Manages a consumer's partitions: applies the group's assignments and commits the progress of the
+ * reader, which is a `for await` loop or `Consumer.run`. Leaves the group when the reader is stuck,
+ * that is, has spent `maxPollIntervalMs` on one record. Created by `Consumer`.
  */
 export class PartitionOwner {
   readonly #cluster: Cluster;
@@ -128,10 +129,11 @@ export class PartitionOwner {
     if (this.isClosing) return;
     this.#tick();
     if (assign === undefined && group !== undefined) this.#join(group);
-    else await this.#assign(assign ?? []);
+    else await this.#addFixed(assign ?? []);
   }
 
-  async #assign(wanted: readonly AssignedPartition[]): Promise<void> {
+  /** Adds the partitions of the `assign` setting, which no group manages. */
+  async #addFixed(wanted: readonly AssignedPartition[]): Promise<void> {
     const questions = wanted.flatMap(({ topic, partition, offset: at }): OffsetQuestion[] => {
       if (typeof at === "bigint" || typeof at === "number") return [];
       return [{ topic, partition, at: offsetSpecOf(at) }];
@@ -140,8 +142,8 @@ export class PartitionOwner {
     const offsets = new Map(found.map((each) => [partitionName(each), each.offset]));
     for (const { topic, partition, offset: at } of wanted) {
       if (this.#table.get({ topic, partition }) !== undefined) continue;
-      const isPlain = typeof at === "bigint" || typeof at === "number";
-      const offset = isPlain
+      const isNumeric = typeof at === "bigint" || typeof at === "number";
+      const offset = isNumeric
         ? fromPublicOffset(at)
         : (offsets.get(partitionName({ topic, partition })) ?? 0);
       this.#table.add({ topic, partition, offset, committed: -1 });
@@ -247,8 +249,8 @@ export class PartitionOwner {
   }
 
   /**
-   * The last commit before a revocation. With "before" it undoes the commit of records that were
-   * not delivered.
+   * The last commit for partitions that the consumer gives up. The commit mode "before" commits
+   * ahead of delivery, so there this moves the offset back to the first undelivered record.
    */
   async #commitLast(going: readonly PartitionPosition[]): Promise<void> {
     const { commit } = this.#settings;
@@ -259,9 +261,7 @@ export class PartitionOwner {
     await this.#tryCommit(positions);
   }
 
-  /**
-   * Commits the records that are done. Only logs a failure, because the next commit includes them.
-   */
+  /** Commits the records that are done. A failure is only logged: the next commit covers them. */
   async #tryCommit(positions: readonly PartitionPosition[]): Promise<void> {
     if (positions.length === 0) return;
     try {

@@ -27,13 +27,14 @@ export interface FetcherOptions {
   readonly listener: FetcherListener;
 }
 
-/**
- * After this time without a push the fetcher refreshes the metadata: the broker may be paused while
- * another one leads.
- */
+/** A broker that pushes nothing for this long may no longer lead: the metadata is refreshed. */
 const SILENT_MS = 2_000;
 
-/** Reads partitions from their leaders into one queue of batches. Created by `BatchQueue`. */
+/**
+ * Reads partitions from their leaders into one queue of batches. A feed is the reading state of one
+ * partition; it is "unrouted" until it is subscribed at the leader. A broker pushes only as many
+ * bytes as its stream has credit for. Created by `BatchQueue`.
+ */
 export class Fetcher {
   readonly #options: FetcherOptions;
   readonly #cluster: Cluster;
@@ -43,7 +44,7 @@ export class Fetcher {
   readonly #streams = new Map<number, FetchStream>();
   #queue: FetchedBatch[] = [];
   #head = 0;
-  #subscription = 0;
+  #lastSubscription = 0;
   #isScheduled = false;
   #watchTimer: Timer | undefined;
 
@@ -56,7 +57,7 @@ export class Fetcher {
         if (feed.state !== "unrouted" || feed.topic !== topic) continue;
         if (feed.partition !== partition) continue;
         feed.wakeAtMs = 0;
-        this.#schedule();
+        this.#scheduleRoute();
       }
     });
     options.scope.onClose(() => {
@@ -86,7 +87,7 @@ export class Fetcher {
       lastPushMs: 0,
     };
     this.#feeds.add(feed);
-    this.#schedule();
+    this.#scheduleRoute();
     this.#watchTimer ??= this.#cluster.environment.timers.after(SILENT_MS, () => this.#watch());
     return feed;
   }
@@ -123,14 +124,14 @@ export class Fetcher {
     feed.attempts = 0;
     feed.wakeAtMs = 0;
     if (isPaused) feed.state = "paused";
-    else this.#schedule();
+    else this.#scheduleRoute();
   }
 
   /** Continues at a later offset; batches that were fetched before stay readable. */
   skip(feed: Feed, offset: number): void {
     feed.position = offset;
     feed.state = "unrouted";
-    this.#schedule();
+    this.#scheduleRoute();
   }
 
   /** Stops fetching until `resume`, which continues at `offset`. */
@@ -143,10 +144,10 @@ export class Fetcher {
   resume(feed: Feed): void {
     if (feed.state !== "paused") return;
     feed.state = "unrouted";
-    this.#schedule();
+    this.#scheduleRoute();
   }
 
-  /** The next current batch; undefined for none. */
+  /** The next batch, if any. Drops outdated ones: those fetched before a seek, pause or removal. */
   take(): FetchedBatch | undefined {
     for (;;) {
       const batch = this.#queue[this.#head];
@@ -166,6 +167,7 @@ export class Fetcher {
     if (batch.creditBytes > 0) batch.stream.release(batch.creditBytes);
   }
 
+  /** Ends a feed's subscription and makes its fetched batches outdated. */
   #detach(feed: Feed): void {
     feed.generation++;
     if (feed.state === "subscribed") {
@@ -177,9 +179,7 @@ export class Fetcher {
     this.#dropOutdated();
   }
 
-  /**
-   * Drops outdated batches at once, so that a paused partition does not hold the credit of others.
-   */
+  /** Frees the credit of outdated batches at once, because the stream's other feeds need it. */
   #dropOutdated(): void {
     const waiting = this.#queue.slice(this.#head);
     this.#head = 0;
@@ -187,7 +187,7 @@ export class Fetcher {
     for (const batch of waiting) if (!isCurrent(batch)) this.release(batch);
   }
 
-  #schedule(): void {
+  #scheduleRoute(): void {
     if (this.#isScheduled || this.#scope.isClosed) return;
     this.#isScheduled = true;
     this.#cluster.environment.timers.endOfTurn(() => this.#route());
@@ -219,7 +219,7 @@ export class Fetcher {
       feed.lastPushMs = nowMs;
       feed.brokerId = leader.brokerId;
       feed.stream = stream;
-      feed.subscription = ++this.#subscription;
+      feed.subscription = ++this.#lastSubscription;
       this.#bySubscription.set(feed.subscription, feed);
       groups.set(stream, [...(groups.get(stream) ?? []), feed]);
     }
@@ -252,7 +252,7 @@ export class Fetcher {
 
   #wakeAfter(delayMs: number): void {
     if (this.#scope.isClosed) return;
-    this.#cluster.environment.timers.after(delayMs, () => this.#schedule());
+    this.#cluster.environment.timers.after(delayMs, () => this.#scheduleRoute());
   }
 
   #stream(brokerId: number): FetchStream | undefined {
@@ -281,7 +281,7 @@ export class Fetcher {
     }
     if (push.error !== null) {
       this.#bySubscription.delete(push.subscription);
-      this.#onFailed(feed, fromWireError(push.error));
+      this.#onPushError(feed, fromWireError(push.error));
       return;
     }
     feed.isConfirmed = true;
@@ -301,7 +301,7 @@ export class Fetcher {
     this.#options.listener.onData();
   }
 
-  #onFailed(feed: Feed, error: CodedError): void {
+  #onPushError(feed: Feed, error: CodedError): void {
     feed.state = "unrouted";
     feed.stream = undefined;
     if (error.code === "OFFSET_OUT_OF_RANGE") {
@@ -361,14 +361,14 @@ export class Fetcher {
     );
     if (silent.length === 0) return;
     this.#cluster.refresh([...new Set(silent.map(({ topic }) => topic))]).then(
-      () => this.#moveFrom(silent),
+      () => this.#rerouteIfLeaderMoved(silent),
       () => {
         // The next check refreshes again.
       },
     );
   }
 
-  #moveFrom(feeds: readonly Feed[]): void {
+  #rerouteIfLeaderMoved(feeds: readonly Feed[]): void {
     for (const feed of feeds) {
       if (feed.state !== "subscribed") continue;
       const leader = this.#cluster.cache.leader(feed.topic, feed.partition);
@@ -380,7 +380,7 @@ export class Fetcher {
       feed.stream?.unsubscribe(feed.subscription);
       feed.state = "unrouted";
       feed.stream = undefined;
-      this.#schedule();
+      this.#scheduleRoute();
     }
   }
 

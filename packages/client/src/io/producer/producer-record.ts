@@ -111,10 +111,7 @@ export function encodeRecord<Key, Value>(
   return { key, value, timestampMs, headers: encodeHeaders(record.headers) };
 }
 
-/**
- * Throws INVALID_REQUEST when `records` is no list, for example because it has another client's
- * name.
- */
+/** Throws INVALID_REQUEST unless `records` is a list; a caller may have named it `messages`. */
 export function checkRecords(records: unknown): void {
   if (Array.isArray(records)) return;
   throw new CodedError("INVALID_REQUEST", "records is missing: give a list of records");
@@ -140,6 +137,7 @@ export function checkFitsOneBatch(records: readonly RecordInput[]): void {
   for (const { key, value, headers } of records) {
     sizeBytes += RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
     for (const header of headers ?? []) {
+      // A UTF-16 code unit takes at most 3 bytes in UTF-8.
       sizeBytes += RECORD_OVERHEAD_BYTES + header.key.length * 3 + (header.value?.length ?? 0);
     }
   }
@@ -156,8 +154,8 @@ function copyBytes(bytes: Uint8Array | null): Uint8Array | null {
 }
 
 /**
- * Refuses undefined fields: they must not become a deletion, or a record without a key and its
- * order.
+ * Refuses an undefined value or key, which is likely a mistake. Taken as null, the value would mean
+ * a deletion, and the key would lose the record its order.
  */
 function checkPresence(record: RecordContent): void {
   if (record.value === undefined) {

@@ -34,7 +34,7 @@ import { Sender } from "./sender.ts";
 import { TextScratch } from "./text-scratch.ts";
 import { TurnClock } from "./turn-clock.ts";
 
-/** The destination of records, and their caller's wait. */
+/** The destination of records, and the `wait` through which their caller can abort. */
 interface Place {
   readonly topic: string;
   readonly partition: number | undefined;
@@ -55,10 +55,13 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   readonly #encoding: RecordEncoding<Key, Value>;
   readonly #scratch = new TextScratch();
   readonly #memory: BufferMemory;
+  /** Holds records, in order, that wait for their topic's metadata or for buffer memory. */
   readonly #admission: AdmissionQueue;
   readonly #sender: Sender;
+  /** Caches the time within a turn of the event loop. */
   readonly #time: TurnClock;
   readonly #topics = new Map<string, ProducerTopic>();
+  /** The queues of `append`, by "topic/partition". */
   readonly #conditional = new Map<string, PartitionQueue>();
   #firstFailure: CodedError | undefined;
   #closing: Promise<void> | undefined;
@@ -108,20 +111,20 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     const result = new Promise<SendResult>((resolve, reject) => {
       const waiter = new SendWaiter(record.topic, resolve, reject);
       // An exception here rejects the promise.
-      const admitted = this.#take(record.topic, record, waiter, wait);
+      const admitted = this.#buffer(record.topic, record, waiter, wait);
       if (admitted !== undefined) admitted.catch(reject);
     });
     return wait === undefined ? result : wait.race(result);
   }
 
   /**
-   * Sends a record without a promise for its result. Returns undefined while there is room, else a
-   * promise that resolves once the record is buffered. `flush` rejects if the record could not be
-   * stored, or not be buffered when that promise was not awaited.
+   * Sends a record without a promise for its result. Returns undefined if the record is buffered at
+   * once, else a promise that resolves when it is. `flush` reports a failure to store the record.
+   * It also reports a failure to buffer the record, unless the caller awaited the promise.
    */
   enqueue(record: ProducerRecord<Key, Value>, options: EnqueueOptions = {}): void | Promise<void> {
     const wait = abortableWait(options.signal);
-    const admitted = this.#take(record.topic, record, options.waiter, wait);
+    const admitted = this.#buffer(record.topic, record, options.waiter, wait);
     if (admitted === undefined) return;
     return new Admission(admitted, (error) => (this.#firstFailure ??= error));
   }
@@ -135,13 +138,12 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     checkRecords(records);
     if (records.length === 0) return [];
     const results = new BatchResults(topic, records.length);
-    // Awaited below, after all records are buffered. If one is refused, this promise is never
-    // awaited.
+    // Prevents an unhandled rejection when the loop below throws before this promise is awaited.
     results.settled.catch(() => {});
     const wait = abortableWait(options.signal);
     for (const [index, record] of records.entries()) {
       try {
-        const admitted = this.#take(topic, record, results.waiterOf(index), wait);
+        const admitted = this.#buffer(topic, record, results.waiterOf(index), wait);
         if (admitted !== undefined) await admitted;
       } catch (error) {
         // The records before it may be stored.
@@ -237,7 +239,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /** Adds a record to its batch. Returns a promise if the record has to wait for that. */
-  #take(
+  #buffer(
     topic: string,
     record: Omit<ProducerRecord<Key, Value>, "topic">,
     waiter: RecordWaiter | undefined,
@@ -246,8 +248,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     this.#checkOpen(wait?.signal);
     const known = this.#cluster.cache.topic(topic);
     const { partition } = record;
-    const isFree = known !== undefined && hasPartition(known, partition ?? 0);
-    if (isFree && this.#memory.hasRoom && !this.#admission.hasWaiting(topic)) {
+    const isKnownPartition = known !== undefined && hasPartition(known, partition ?? 0);
+    if (isKnownPartition && this.#memory.hasRoom && !this.#admission.hasWaiting(topic)) {
       this.#append(known, this.#encode(record), partition, waiter);
       wait?.markTaken();
       return;
@@ -283,11 +285,11 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Calls `take` after the earlier records of the queue, once the topic is known and there is room.
-   * The wait for the topic and the deadline for memory begin now, for each record alone.
+   * Calls `take` once the topic is known, there is room, and the earlier records under `queueName`
+   * are buffered. The timeouts for topic and room start now, not at the front of the queue.
    */
   #admit(
-    line: string,
+    queueName: string,
     { topic, partition, wait }: Place,
     take: (known: KnownTopic) => void,
   ): Promise<void> {
@@ -299,7 +301,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     const isKnown = cached !== undefined && hasPartition(cached, partition ?? 0);
     // Without promises for a known topic: they would cost as much as the encoding.
     const found = isKnown ? cached : this.#findTopic(topic, partition, signal);
-    return this.#admission.admit(line, async () => {
+    return this.#admission.admit(queueName, async () => {
       const known = await found;
       while (!this.#memory.hasRoom) await this.#memory.waitForRoom(signal, dueMs);
       // After close nothing is sent, so the record must be rejected here.
@@ -370,8 +372,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
 
   #onStored(queue: PartitionQueue, batch: ProduceBatch, baseOffset: number): void {
     this.#memory.giveBack(batch.bufferedBytes);
-    // After a single send the answer proves that the bytes were sent; otherwise an earlier send may
-    // still read them.
+    // The buffer of a retried batch is not reused: an earlier send may still be reading it.
     if (batch.attempts === 1) this.#settings.buffers.giveBack(batch.bytes);
     for (const [at, waiter] of batch.waiters.entries()) {
       waiter.onStored(queue.partition, baseOffset + (batch.waiterIndexes[at] ?? 0));

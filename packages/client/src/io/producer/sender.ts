@@ -38,8 +38,9 @@ const STALLED_SWEEP_MS = 100;
 const UNKNOWN_TOPIC_MS = 5_000;
 
 /**
- * Sends the batches of the partition queues to their leaders, and retries failed ones. Created by
- * `Producer`.
+ * Sends the batches of the partition queues to their leaders, and retries failed ones. A queue has
+ * one open batch, which still takes records, and a lane, which orders and numbers the closed
+ * batches. An identity is a producer id with its epoch. Created by `Producer`.
  */
 export class Sender {
   readonly #cluster: Cluster;
@@ -59,7 +60,7 @@ export class Sender {
   /** Target size of messages; lowered when a broker reports a smaller limit. */
   #messageBytes = MESSAGE_BYTES;
   #isScheduled = false;
-  #flushCount = 0;
+  #drainCount = 0;
   #sweepTimer: Timer | undefined;
 
   constructor(
@@ -100,19 +101,19 @@ export class Sender {
   /** Resolves when every current batch is stored or given up. Meanwhile batches do not linger. */
   async drain(): Promise<void> {
     const done = deferred<void>();
-    let restCount = 0;
+    let pendingCount = 0;
     const listener = (): void => {
-      restCount--;
-      if (restCount === 0) done.resolve();
+      pendingCount--;
+      if (pendingCount === 0) done.resolve();
     };
-    for (const queue of this.#busy) restCount += queue.onSettled(listener);
-    if (restCount === 0) return;
-    this.#flushCount++;
+    for (const queue of this.#busy) pendingCount += queue.onSettled(listener);
+    if (pendingCount === 0) return;
+    this.#drainCount++;
     for (const queue of this.#busy) this.markDirty(queue);
     try {
       await done.promise;
     } finally {
-      this.#flushCount--;
+      this.#drainCount--;
     }
   }
 
@@ -198,12 +199,12 @@ export class Sender {
     // The stream's `onDrain` schedules every queue with records.
   }
 
-  /** Closes a batch that is not full when its partition has no other batch and it has lingered. */
+  /** Closes the open batch once the lane is empty and `lingerMs` has passed or `drain` waits. */
   #maybeClose(queue: PartitionQueue, nowMs: number): void {
     const { open, lane } = queue;
     if (open === undefined || lane.batchCount > 0) return;
     const remainingMs = open.createdMs + this.#settings.lingerMs - nowMs;
-    if (remainingMs > 0 && this.#flushCount === 0) {
+    if (remainingMs > 0 && this.#drainCount === 0) {
       this.#alarms.wakeAfter(queue, remainingMs);
       return;
     }
@@ -269,11 +270,12 @@ export class Sender {
     const { queue, batch } = sent;
     switch (queue.lane.onRefused(batch, error)) {
       case "give-up":
-        this.#report(queue, batch, error);
+        this.#reportGivenUp(queue, batch, error);
         break;
       case "split":
         this.#split(queue, batch);
         break;
+      // Refused only because an earlier batch failed: it is sent again after that one.
       case "follow":
         this.markDirty(queue);
         break;
@@ -299,6 +301,7 @@ export class Sender {
     this.#search.handleFailure(sent, error);
   }
 
+  /** A lane starts with a shared identity, and needs a fresh one to restart its numbering. */
   #requestIdentity(queue: PartitionQueue): void {
     if (this.#awaitingIdentity.has(queue)) return;
     this.#awaitingIdentity.add(queue);
@@ -349,8 +352,8 @@ export class Sender {
   }
 
   /**
-   * Finds batches without an answer: a paused or disconnected leader does not answer, and another
-   * one is elected soon. Returns whether any answer is overdue.
+   * Refreshes the leaders of batches whose answer is overdue, and returns whether there are any.
+   * Stops waiting for such an answer when the partition has a new leader or a timeout has passed.
    */
   #checkStalled(nowMs: number): boolean {
     const { cache } = this.#cluster;
@@ -378,11 +381,11 @@ export class Sender {
   #giveUp(queue: PartitionQueue, batch: ProduceBatch, error: CodedError): void {
     assert(batch.phase !== "sent", "a batch on its way is not given up");
     queue.lane.giveUp(batch);
-    this.#report(queue, batch, error);
+    this.#reportGivenUp(queue, batch, error);
   }
 
   /** Reports a batch that its lane has given up. */
-  #report(queue: PartitionQueue, batch: ProduceBatch, reason: CodedError): void {
+  #reportGivenUp(queue: PartitionQueue, batch: ProduceBatch, reason: CodedError): void {
     const error = givenUpError(batch, reason);
     this.#cluster.telemetry.givenUp(queue, batch, error);
     this.#listener.onGivenUp(queue, batch, error);

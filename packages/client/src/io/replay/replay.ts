@@ -14,7 +14,7 @@ import type { ReplayOptions } from "./replay-options.ts";
 import { rangesOf, resolveBounds } from "./replay-ranges.ts";
 
 /** How often a waiting replay checks that its topic still exists. */
-const LOOK_MS = 500;
+const TOPIC_CHECK_MS = 500;
 
 /**
  * Reads the existing records of a topic, then ends. The end of each partition is fixed when the
@@ -27,6 +27,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   readonly #cluster: Cluster;
   readonly #options: ReplayOptions<Key, Value>;
   readonly #scope: Scope;
+  /** The end offset for each feed, which is the fetcher's reading state of one partition. */
   readonly #ends = new Map<Feed, number>();
   readonly #filter: KeyFilter | undefined;
   readonly #meter: ProgressMeter;
@@ -70,7 +71,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
         const { topic, partition, highWatermark } = feed;
         const next = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(reader);
         yield new ConsumedBatch({ topic, partition, from, end, highWatermark, next });
-        this.#pass(batch);
+        this.#finishBatch(batch);
       }
     } finally {
       this.#scope.close();
@@ -87,7 +88,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     };
     const nextBatch = async (): Promise<IteratorResult<ConsumedRecord<Key, Value>>> => {
       for (;;) {
-        if (current !== undefined) this.#pass(current);
+        if (current !== undefined) this.#finishBatch(current);
         current = await this.#next();
         if (current === undefined) return finish();
         const value = this.#nextOf(current.reader);
@@ -123,11 +124,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
       const changed = queue.changed();
       // Must be read before `take`: a batch that arrives during it would count as fetched and be
       // missed.
-      const isAllHere = [...this.#ends].every(([feed, end]) => feed.position >= end);
-      this.#checkIdentity();
+      const isAllFetched = [...this.#ends].every(([feed, end]) => feed.position >= end);
+      this.#checkRecreated();
       const batch = await queue.take();
       if (batch !== undefined) return batch;
-      if (isAllHere) {
+      if (isAllFetched) {
         this.#meter.finish();
         return undefined;
       }
@@ -165,7 +166,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     const { clock } = this.#cluster.environment;
     const endMs = clock.monotonicMs() + forMs;
     for (let remainingMs = forMs; remainingMs > 0; remainingMs = endMs - clock.monotonicMs()) {
-      await this.#scope.sleep(Math.min(LOOK_MS, remainingMs), signal);
+      await this.#scope.sleep(Math.min(TOPIC_CHECK_MS, remainingMs), signal);
       this.#checkDeleted();
     }
     return true;
@@ -203,13 +204,13 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     return undefined;
   }
 
-  #pass(batch: OpenedFeedBatch<Key, Value>): void {
+  #finishBatch(batch: OpenedFeedBatch<Key, Value>): void {
     batch.release();
     this.#meter.pass(batch.feed.partition, batch.end);
   }
 
   /** Throws when the topic was deleted and created again, because the new one has other records. */
-  #checkIdentity(): void {
+  #checkRecreated(): void {
     if (this.#topicId === undefined) return;
     const { topic } = this.#options;
     const known = this.#cluster.cache.topic(topic)?.topicId;
@@ -222,11 +223,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Called only while waiting: the batches that were fetched before the deletion may be all that
-   * the replay needs.
+   * Throws when the topic was deleted. Called only while waiting for data, because the batches that
+   * are already fetched may be enough to finish the replay.
    */
   #checkDeleted(): void {
-    this.#checkIdentity();
+    this.#checkRecreated();
     const { cache } = this.#cluster;
     const { topic } = this.#options;
     // The cache keeps a topic when a broker with older metadata does not know it.
