@@ -194,14 +194,14 @@ export class GrpcListener implements ClientPort {
     this.#sweepTimer?.cancel();
     const closed = acceptor.close();
     this.#options.calls.drain();
-    const timer = this.#options.timers.after(graceMs, () => this.#cut());
+    const timer = this.#options.timers.after(graceMs, () => this.#forceClose());
     await new Promise<void>((resolve) => {
       this.#server.tryShutdown(() => resolve());
     });
-    // On Node 24 grpc-js takes a connection that is closing for a closed one, while its calls still run.
+    // On Node 24 `tryShutdown` calls back while closing connections still have running calls.
     await this.#sessions.closed();
     timer.cancel();
-    this.#cut();
+    this.#forceClose();
     await closed;
   }
 
@@ -243,7 +243,7 @@ export class GrpcListener implements ClientPort {
     );
   }
 
-  #cut(): void {
+  #forceClose(): void {
     this.#server.forceShutdown();
     for (const socket of this.#sockets) socket.destroy();
   }

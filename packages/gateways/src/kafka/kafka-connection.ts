@@ -12,7 +12,7 @@ import type { CallGuard } from "../sockets/call-guard.ts";
 import { FrameSplitter } from "./frame-splitter.ts";
 import type { KafkaCall, KafkaClient, KafkaHandler } from "./handler.ts";
 
-/** Counts requests. The names of the APIs are bounded. */
+/** Counts requests. `api` comes from a fixed set of names, so it is safe as a label. */
 export interface KafkaMetrics {
   kafkaAnswered(api: string, durationMs: number): void;
 }
@@ -35,7 +35,7 @@ export interface KafkaEnvironment {
   refuse(client: KafkaClient, reason: string): void;
 }
 
-/** Requests of one connection that are read and not answered, at which reading pauses. */
+/** Reading pauses when a connection has this many unanswered requests. */
 const REQUESTS_MAX = 128;
 
 interface Request {
@@ -53,21 +53,22 @@ interface Answer {
 }
 
 /**
- * One client's connection. Requests are handled one after the other, except that those of a
- * pipelined API overlap among themselves: a producer's batches are then in flight together and keep
- * their order, because each reaches its partition in the turn in which it is read. Answers leave in
- * the order of the requests. Created by `KafkaPort`.
+ * One client's connection. Requests are handled one at a time, and answers leave in the order of
+ * the requests. Only consecutive requests of a pipelined API (Produce) run concurrently. Their
+ * batches keep their order, because each reaches its partition as soon as its request starts.
+ * Created by `KafkaPort`.
  */
 export class KafkaConnection {
   readonly client: KafkaClient;
   readonly #socket: Socket;
   readonly #principal: Principal;
+  /** Counts this connection's memory against the limits, and closes it when its client stalls. */
   readonly #guard: CallGuard;
   readonly #environment: KafkaEnvironment;
   readonly #splitter: FrameSplitter;
   readonly #closed = new AbortController();
   /** Aborts when the connection closes or drains. */
-  readonly #waiting = new AbortController();
+  readonly #closedOrDraining = new AbortController();
   readonly #requests: Request[] = [];
   readonly #answers: Answer[] = [];
   /** Bytes of the requests that are not answered. */
@@ -130,7 +131,7 @@ export class KafkaConnection {
   /** Answers what was read, ends long polls, and closes the connection. */
   drain(): void {
     this.#isDraining = true;
-    this.#waiting.abort();
+    this.#closedOrDraining.abort();
     this.#endWhenIdle();
   }
 
@@ -164,7 +165,7 @@ export class KafkaConnection {
     }
   }
 
-  /** Starts the requests whose turn has come. */
+  /** Starts queued requests, in order, until one has to wait. */
   #pump(): void {
     for (;;) {
       const next = this.#requests[0];
@@ -208,7 +209,7 @@ export class KafkaConnection {
     return {
       principal: this.#principal,
       timeoutMs,
-      signal: this.#waiting.signal,
+      signal: this.#closedOrDraining.signal,
       version: apiVersion,
       clientId: this.client.clientId,
       client: this.client,
@@ -222,7 +223,7 @@ export class KafkaConnection {
     };
   }
 
-  /** Sends the answers whose predecessors are sent. Those of one turn leave together. */
+  /** Sends the answers that are ready, up to the first that is not. */
   #send(): void {
     for (let first = this.#answers[0]; first?.isReady === true; first = this.#answers[0]) {
       this.#answers.shift();
@@ -235,6 +236,7 @@ export class KafkaConnection {
     }
   }
 
+  /** Corks the socket until the next tick, so that consecutive answers leave in one write. */
   #write(pieces: readonly Uint8Array[], onSent: () => void): void {
     if (!this.#isCorked) {
       this.#isCorked = true;
@@ -271,7 +273,7 @@ export class KafkaConnection {
         this.#pace();
       });
     }
-    this.#account();
+    this.#reportMemory();
     const isFull =
       this.#requests.length + this.#answers.length >= REQUESTS_MAX ||
       (this.#guard.isCrowded && !this.isIdle) ||
@@ -281,20 +283,20 @@ export class KafkaConnection {
     if (isFull) this.#socket.pause();
     else this.#socket.resume();
     this.#guard.setRequestBytes(isFull ? 0 : this.#splitter.heldBytes);
-    this.#account();
+    this.#reportMemory();
   }
 
   /**
    * Reports held memory to the guard. While this side pauses reading, an incomplete request counts
    * as state bytes: as request bytes it would make the guard close the connection as stalled.
    */
-  #account(): void {
+  #reportMemory(): void {
     const pausedBytes = this.#socket.isPaused() ? this.#splitter.heldBytes : 0;
     this.#guard.setStateBytes(this.#heldBytes + pausedBytes);
   }
 
   #fail(error: unknown): void {
-    if (this.#waiting.signal.aborted) {
+    if (this.#closedOrDraining.signal.aborted) {
       // The request only waited, and its client gets no answer from this broker.
       this.#socket.destroy();
     } else if (error instanceof MalformedMessage) {
@@ -314,7 +316,7 @@ export class KafkaConnection {
   #close(): void {
     this.#requests.length = 0;
     this.#closed.abort();
-    this.#waiting.abort();
+    this.#closedOrDraining.abort();
     this.#stopWaitingForRoom?.();
     this.#guard.close();
   }

@@ -70,7 +70,7 @@ export class KafkaPort implements ClientPort {
   readonly #options: KafkaPortOptions;
   readonly #environment: KafkaEnvironment;
   readonly #counter: ConnectionCounter;
-  /** Open connections, each with the time at which it is old. */
+  /** Open connections, each with the time at which it reaches its age limit. */
   readonly #connections = new Map<KafkaConnection, number>();
   readonly #sockets = new Set<Socket>();
   #acceptor: SocketAcceptor | undefined;
@@ -177,7 +177,7 @@ export class KafkaPort implements ClientPort {
     this.#sweepTimer = steadyTime.timers.after(SWEEP_MS, () => {
       callMemory.endStalled();
       const nowMs = steadyTime.clock.monotonicMs();
-      // Such a connection ends between two requests, which its client does not notice.
+      // Unused and old connections are closed only between requests, so that no request fails.
       for (const [connection, oldAtMs] of this.#connections) {
         const isUnused = nowMs - connection.lastRequestMs >= limits.idleMs;
         if (connection.isIdle && (isUnused || nowMs >= oldAtMs)) connection.drain();
@@ -186,7 +186,9 @@ export class KafkaPort implements ClientPort {
     });
   }
 
-  /** Logs at most one disconnected client a second, and how many there were since. */
+  /**
+   * Logs at most one disconnected client a second, with the number left out since the last line.
+   */
   #logRefusal({ address, clientId, software }: KafkaClient, reason: string): void {
     const nowMs = this.#options.steadyTime.clock.monotonicMs();
     this.#counter.countRefused();

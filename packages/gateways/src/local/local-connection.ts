@@ -45,7 +45,8 @@ interface OpenCall {
 }
 
 /**
- * A client's connection to the port. Messages are those of the contract; every failure is a
+ * A client's connection to a broker in the same process. It carries the messages of the gRPC
+ * contract without a socket: `port.carry` stands for one trip over the network. Every failure is a
  * CodedError. Created by `LocalPort`.
  */
 export class LocalConnection {

@@ -31,7 +31,11 @@ const RESPONSES_INFLIGHT_MAX = 2;
 /** Number of unread requests at which `write` returns false. */
 const REQUESTS_QUEUED_MAX = 16;
 
-/** One stream with both sides. Created by `LocalConnection`. */
+/**
+ * A stream between a client and a broker in the same process; this object is both ends. Messages
+ * pass through the codec, so that they arrive as they would over gRPC. Created by
+ * `LocalConnection`.
+ */
 export class LocalStream implements OpenStream<unknown> {
   readonly peer: string;
   readonly principal = ANONYMOUS;
@@ -85,7 +89,7 @@ export class LocalStream implements OpenStream<unknown> {
 
   /** Ends both sides immediately. */
   cancel(): void {
-    this.#over(new CodedError("CLOSED", "the stream was cancelled"));
+    this.#close(new CodedError("CLOSED", "the stream was cancelled"));
   }
 
   // Broker side
@@ -94,6 +98,7 @@ export class LocalStream implements OpenStream<unknown> {
     return this.#state === "open" && this.#responsesInflight < RESPONSES_INFLIGHT_MAX;
   }
 
+  /** Attaches the broker's handler, and delivers the requests that were sent before. */
   serve(serve: Serve<unknown, unknown>, codec: MethodCodec): void {
     if (this.#state === "over") return;
     this.#codec = codec;
@@ -145,7 +150,7 @@ export class LocalStream implements OpenStream<unknown> {
 
   /** Ends the stream after its connection closed. */
   cut(error: CodedError): void {
-    this.#over(error);
+    this.#close(error);
   }
 
   #deliver(): void {
@@ -163,6 +168,7 @@ export class LocalStream implements OpenStream<unknown> {
     onDrain?.();
   }
 
+  /** Runs code of the broker's handler. An exception fails the stream. */
   #guard(task: () => void): void {
     if (this.#state === "over") return;
     try {
@@ -179,10 +185,10 @@ export class LocalStream implements OpenStream<unknown> {
     this.#handler = undefined;
     this.#isReading = false;
     handler?.onClose();
-    this.#port.carry(() => this.#over(error));
+    this.#port.carry(() => this.#close(error));
   }
 
-  #over(error: CodedError): void {
+  #close(error: CodedError): void {
     if (this.#state === "over") return;
     this.#state = "over";
     this.#requests = [];
