@@ -131,6 +131,7 @@ export class RepairService {
     });
   }
 
+  /** Throws unless the caller has this right on the cluster and repairs are available. */
   #admit(right: Right, { principal }: Call): void {
     this.#options.access.demand(principal, right, "cluster", "");
     this.#checkLevel();
@@ -168,7 +169,10 @@ export class RepairService {
     });
   }
 
-  /** A dry run is decided by this broker's copy of the metadata. */
+  /**
+   * Submits a command to the controller and waits until this broker's metadata shows it. A dry run
+   * only checks the command against that metadata.
+   */
   async #submit(
     command: ControllerCommand,
     { isDryRun }: Change,
@@ -185,6 +189,7 @@ export class RepairService {
     await this.#follow(call, isApplied);
   }
 
+  /** Waits until this broker's metadata shows that the partition is on, or moving to, `brokers`. */
   #followTarget(
     { topic, partition }: PartitionName,
     brokers: readonly BrokerId[],

@@ -112,7 +112,7 @@ export class TopicService {
     const { access, metadata, controller, leaders, random, defaults } = this.#options;
     checkFormed(metadata);
     const { name, config } = creation;
-    const answerMs = this.#answerMs(call);
+    const deadlineMs = this.#deadlineMs(call);
     access.demand(call.principal, "manage", "topic", name);
     checkSettingSizes(config);
     refusePlacement(creation.placement);
@@ -126,18 +126,18 @@ export class TopicService {
       ...(replicationFactor === undefined ? {} : { replicationFactor }),
       config,
     } as const;
-    if (creation.isDryRun) return this.#undescribed(this.#check(command), config);
+    if (creation.isDryRun) return this.#basicDetails(this.#dryRun(command), config);
     const created = await controller.submit(command, { timeoutMs: call.timeoutMs });
-    const undescribed = this.#undescribed(created, config);
+    const basics = this.#basicDetails(created, config);
     // Searched by id, because this broker's copy may still have a deleted topic with the same name.
     const shown = (): TopicImage | undefined => metadata.image.topics.get(command.topicId);
     await this.#follow(call, () => shown() !== undefined);
     const topic = shown();
     // This broker is cut off from the controller, so the answer has only what the controller
     // returned.
-    if (topic === undefined) return { ...undescribed, topicId: command.topicId };
-    await this.#waitForLeaders(topic.partitions, answerMs);
-    return { ...undescribed, ...describeTopic(topic, leaders, defaults.config) };
+    if (topic === undefined) return { ...basics, topicId: command.topicId };
+    await this.#waitForLeaders(topic.partitions, deadlineMs);
+    return { ...basics, ...describeTopic(topic, leaders, defaults.config) };
   }
 
   /**
@@ -195,10 +195,10 @@ export class TopicService {
     checkFormed(metadata);
     access.demand(call.principal, "manage", "topic", name);
     refusePlacement(placement);
-    const answerMs = this.#answerMs(call);
+    const deadlineMs = this.#deadlineMs(call);
     const command = { type: "add-partitions", name, partitionCount } as const;
     if (isDryRun) {
-      const { previousPartitionCount } = this.#check(command);
+      const { previousPartitionCount } = this.#dryRun(command);
       return { topic: this.#describe(name), previousPartitionCount };
     }
     const grown = await controller.submit(command, { timeoutMs: call.timeoutMs });
@@ -208,7 +208,7 @@ export class TopicService {
     });
     const { previousPartitionCount } = grown;
     const partitions = topicByName(metadata.image, name)?.partitions ?? [];
-    await this.#waitForLeaders(partitions.slice(previousPartitionCount), answerMs);
+    await this.#waitForLeaders(partitions.slice(previousPartitionCount), deadlineMs);
     return { topic: this.#describe(name), previousPartitionCount };
   }
 
@@ -219,19 +219,19 @@ export class TopicService {
   }
 
   /** What is known of a new topic without this broker's metadata; its partitions are not listed. */
-  #undescribed(
+  #basicDetails(
     created: ControllerResponseOf<{ readonly type: "create-topic" } & ControllerCommand>,
     config: TopicConfigOverrides,
   ): NewTopicDetails {
     const { name, partitionCount, replicationFactor } = created;
     const { defaults } = this.#options;
     const settings = topicSettings({ replicationFactor, config }, defaults.config);
-    const undescribed = { name, isInternal: false, partitions: [], config: [] };
-    return { ...undescribed, partitionCount, replicationFactor, settings };
+    const basics = { name, isInternal: false, partitions: [], config: [] };
+    return { ...basics, partitionCount, replicationFactor, settings };
   }
 
   /** A dry run: computes the controller's response from this broker's copy of the metadata. */
-  #check<C extends ControllerCommand>(command: C): ControllerResponseOf<C> {
+  #dryRun<C extends ControllerCommand>(command: C): ControllerResponseOf<C> {
     const { metadata, random } = this.#options;
     const verdict = handleControllerCommand(metadata.image, command, { random });
     if (!verdict.ok) throw refusalError(verdict);
@@ -244,13 +244,14 @@ export class TopicService {
     return describeTopic(existingTopic(metadata, name), leaders, defaults.config);
   }
 
+  /** Waits until this broker's copy of the metadata shows a change, or the wait times out. */
   #follow({ timeoutMs }: Call, isDone: () => boolean): Promise<void> {
     const { metadata, timers } = this.#options;
     return followChange(metadata, { timers, timeoutMs }, isDone);
   }
 
   /** Latest time to answer a call, on the monotonic clock. */
-  #answerMs({ timeoutMs }: Call): number {
+  #deadlineMs({ timeoutMs }: Call): number {
     return this.#options.clock.monotonicMs() + timeoutMs * ANSWER_SHARE;
   }
 
@@ -279,7 +280,7 @@ function refusePlacement(placement: ReplicaPlacement | undefined): void {
 }
 
 function nameOfTopic(metadata: ClusterMetadata, topicId: string): string {
-  // An id that no topic has is looked up like any other.
+  // The cast is safe: an invalid id is not in the map.
   const topic = metadata.image.topics.get(topicId as TopicId);
   if (topic !== undefined) return topic.name;
   const message = `this broker knows no topic with id ${topicId}`;
