@@ -1,11 +1,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** Tests run from source: the `@stratalog/source` export condition points at `src`, so no build is needed. */
 const conditions = ["@stratalog/source", "node", "import", "module", "default"];
 
-/** Tests that replace functions, timers or modules by `vi`, which other files in the same process could see. */
+/** Tests that replace functions, timers or modules, which other files in the same process could see. */
 const replacing = readdirSync("packages")
   .flatMap((name) =>
     readdirSync(`packages/${name}/src`, { recursive: true, encoding: "utf8" }).map(
@@ -13,15 +14,41 @@ const replacing = readdirSync("packages")
     ),
   )
   .filter((path) => path.endsWith(".test.ts"))
-  .filter((path) => /^import .*\bvi\b.* from "vitest";$/m.test(readFileSync(path, "utf8")));
+  .filter((path) => /\bvi\s*\.(?:spyOn|mock|stub|useFake)/.test(readFileSync(path, "utf8")));
+
+/** Tests that measure the memory of their own process. */
+const measuring = ["test/catalogue/*.test.ts", "test/integration/client-memory.test.ts"];
+
+/** Tests of half a minute and more. */
+const LONG =
+  /\/(?:node-clients|own-project|rolling-upgrade|joining|full-disk|readme|dev)\.test\.ts$/;
+
+/** Starts the long tests first, so that none of them runs alone at the end. */
+class LongFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (LONG.test(moduleId) ? 0 : 1);
+    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+  }
+}
+
+const withProcesses = {
+  sequence: { groupOrder: 1 },
+  // These tests wait for about a third of their time.
+  maxWorkers: Math.ceil(availableParallelism() * 1.5),
+  // Bounds and no claims: real processes on a busy machine take many times as long.
+  testTimeout: 300_000,
+  hookTimeout: 300_000,
+  expect: { poll: { timeout: 60_000 } },
+};
 
 export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions } },
   test: {
     pool: "forks",
-    // Vitest leaves one core free, which on two cores means one file at a time.
-    maxWorkers: availableParallelism(),
+    // Files share a process: loading the modules again for each costs more than most tests.
+    isolate: false,
+    sequence: { sequencer: LongFirst },
     testTimeout: 30_000,
     hookTimeout: 30_000,
     projects: [
@@ -31,21 +58,27 @@ export default defineConfig({
           name: "packages",
           include: ["packages/*/src/**/*.test.ts"],
           exclude: replacing,
-          // Files share a process: loading the modules again for each costs more than the tests.
-          isolate: false,
           sequence: { groupOrder: 0 },
+          // Vitest leaves one core free, which on two cores means one file at a time.
+          maxWorkers: availableParallelism(),
         },
       },
       {
         extends: true,
         test: {
+          ...withProcesses,
           name: "system",
-          include: ["test/**/*.test.ts", "lab/**/*.test.ts", "examples/**/*.test.ts", ...replacing],
-          sequence: { groupOrder: 1 },
-          // Bounds and no claims: real processes on a busy machine take many times as long.
-          testTimeout: 300_000,
-          hookTimeout: 300_000,
-          expect: { poll: { timeout: 60_000 } },
+          include: ["test/**/*.test.ts", "lab/**/*.test.ts", "examples/**/*.test.ts"],
+          exclude: [...measuring, "**/node_modules/**"],
+        },
+      },
+      {
+        extends: true,
+        test: {
+          ...withProcesses,
+          name: "isolated",
+          include: [...replacing, ...measuring],
+          isolate: true,
         },
       },
     ],

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canRun, repositoryRoot } from "../skips.ts";
+import { canRun, isRequired, repositoryRoot } from "../skips.ts";
 import { RunningProgram } from "../tour/strata-process.ts";
 import { blocksOf } from "./told-commands.ts";
 
@@ -124,7 +124,15 @@ import { startTestCluster } from "@stratalog/testing";`;
   });
 });
 
-describe.skipIf(!hasRegistry || !existsSync(join(repositoryRoot, ".git")))("git's address", () => {
+const installsFromGit = canRun({
+  need: "slow",
+  isMet: isRequired("slow"),
+  name: "an installation by the repository's git address",
+  reason: "it builds everything once more; STRATALOG_REQUIRE=slow runs it",
+});
+const isClone = existsSync(join(repositoryRoot, ".git"));
+
+describe.skipIf(!hasRegistry || !isClone || !installsFromGit)("git's address", () => {
   it("gives all three packages", async () => {
     const project = await makeProject("by-git");
     await run("npm", ["install", `git+file://${repositoryRoot}`], { cwd: project });
