@@ -52,7 +52,10 @@ import { textMapShape, topicIdShape } from "./fields.ts";
 import type { MetadataImage } from "./image.ts";
 import type { TopicConfigOverrides } from "./topic-config.ts";
 
-/** All commands of the controller. Also the wire format between brokers. */
+/**
+ * All commands of the controller. A shape is a schema that validates a value and gives it its type.
+ * This one is also the wire format between brokers.
+ */
 export const controllerCommandShape = shape.tagged({
   "form-cluster": formClusterShape,
   "register-broker": registerBrokerShape,

@@ -12,7 +12,8 @@ import {
 import { CHANGE_REASONS } from "./replica-set.ts";
 
 /**
- * Shapes of the fields that records and commands share. Reading a field validates and brands it.
+ * Shapes (validating schemas) of the fields that metadata records and controller commands share.
+ * Reading a field validates it and gives it its branded type, such as `BrokerId`.
  */
 
 const EPOCH_MAX = 0xffff_ffff;
@@ -61,6 +62,7 @@ export const reasonShape = shape.oneOf(CHANGE_REASONS);
 
 const replicasShape = shape.list(replicaShape);
 
+/** The fields of `ReplicaSet`, which documents them. */
 const replicaSetFields = {
   replicas: replicasShape,
   wanted: shape.optional(
@@ -84,7 +86,7 @@ export const partitionImageShape = shape.exact({
   ...replicaSetFields,
 });
 
-/** A plain object of texts by name. Names from the prototype do not interfere. */
+/** Strings by name, as a plain object. A name such as `__proto__` is an ordinary key. */
 export const textMapShape: Shape<Readonly<Record<string, string>>> = shape.converted(
   shape.map(shape.text),
   (map) => Object.fromEntries(map),

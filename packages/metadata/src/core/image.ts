@@ -47,9 +47,12 @@ export interface BrokerRegistration {
 /** What holds for a broker id across its registrations. */
 export interface BrokerState {
   readonly brokerId: BrokerId;
-  /** leaving: its replicas move away. removed: it has no registration, and its id stays taken. */
+  /**
+   * in: a normal member. leaving: its replicas move away. removed: it has no registration, and its
+   * id stays taken.
+   */
   readonly status: "in" | "leaving" | "removed";
-  /** Its replicas of earlier epochs were in a data directory that has been replaced. */
+  /** The lowest valid replica epoch on this broker. Earlier ones were in a replaced directory. */
   readonly firstEpoch: number;
   /** The data directories that have been replaced. They never take part again. */
   readonly retiredDirectories: readonly DirectoryId[];
@@ -75,7 +78,7 @@ export interface TopicImage {
   readonly name: string;
   readonly kind: TopicKind;
   readonly replicationFactor: number;
-  /** The factor is the default of a small cluster, and becomes 3 with the third broker. */
+  /** Set when the factor is 1 only by default. It is raised to 3 when a third broker joins. */
   readonly growsWithCluster?: boolean;
   /** Settings that were set; others have their defaults. See `resolveTopicConfig`. */
   readonly config: TopicConfigOverrides;
@@ -95,7 +98,7 @@ export interface MetadataImage {
   /** The voters of the controller's group. Its first voters (`founders`) formed the cluster. */
   readonly controller: ReplicaSet;
   readonly brokers: ReadonlyMap<BrokerId, BrokerRegistration>;
-  /** See `brokerStateOf`. */
+  /** Only brokers whose state has ever changed. `brokerStateOf` gives the others a default. */
   readonly brokerStates: ReadonlyMap<BrokerId, BrokerState>;
   readonly topics: PersistentMap<TopicId, TopicImage>;
   readonly topicIds: PersistentMap<string, TopicId>;

@@ -10,9 +10,9 @@ const ONE_BUDGET = "Unused: the brokers' repair.bytes.per.second limits all copi
 const SYNCED = "Unused: a record is synced to disk before it is acknowledged.";
 
 /**
- * Settings of Kafka's topics that change nothing here. Kafka's tools set them and read them back, so
- * they are validated as Kafka does, and stored. A value is refused when it would promise something
- * that does not happen.
+ * Kafka's topic settings that are only kept: they have no effect in Stratalog. Kafka's tools set
+ * them and read them back, so they are validated as in Kafka, and stored. A value that promises
+ * missing behaviour, such as `remote.storage.enable=true`, is refused.
  */
 export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
   "compression.gzip.level": number("integer", -1, { min: 1, max: 9, unlimited: -1 }, AS_PRODUCED),
@@ -75,7 +75,7 @@ function number(
   return { kind: "number", type, default: fallback, max, ...range, meaning };
 }
 
-/** `because` says why the setting cannot be true. */
+/** A boolean setting, false by default. With `because`, "true" is refused for that reason. */
 function flag(meaning: string, because?: string): TopicSettingRule {
   const choice = { kind: "choice", type: "boolean", default: "false", meaning } as const;
   if (because === undefined) return { ...choice, choices: ["true", "false"] };

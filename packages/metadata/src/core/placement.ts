@@ -7,14 +7,14 @@ import { brokersOf, targetReplicas } from "./replica-set.ts";
  * Places replicas. For each partition in turn it chooses first the leader, then the followers. Each
  * time the broker with the lowest score wins; scores are compared field by field:
  *
- *   leader    leaders and replicas of this topic, then leaders and replicas of all topics
- *   follower  fenced; replicas of this partition in its rack; replicas of this topic, of all topics
+ *   leader    full disk; leaders, then replicas of this topic; leaders, then replicas of all topics
+ *   follower  full disk; fenced (down or stopping); replicas of this partition in the same rack;
+ *             replicas of this topic; replicas of all topics
  *
  * Rack spread comes before balance. Balance within a topic comes before balance of the cluster,
  * because otherwise a new, empty broker would get every partition of the next topic. Ties are
- * broken randomly, so that the followers of one leader differ. A fenced broker never leads, and it
- * follows only when no other broker is left. A broker with a full disk comes after all others, and
- * a leaving one gets nothing.
+ * broken randomly, so that the followers of one leader differ. A fenced broker never leads. A
+ * broker that is leaving the cluster gets nothing.
  */
 
 interface Candidate {
@@ -89,6 +89,7 @@ function candidateOf(image: MetadataImage, broker: BrokerRegistration): Candidat
   };
 }
 
+/** Adds one partition's replicas to the counters of their brokers. The first replica leads. */
 function count(
   candidates: readonly Candidate[],
   replicas: readonly BrokerId[],

@@ -15,9 +15,11 @@ import {
 } from "./fields.ts";
 
 /**
- * Records of the controller's log. Each one describes a decision completely. The meaning of a type
- * or field never changes: a new meaning gets a new type, and a new type or field needs a feature
- * level. An image changes only by replaying records in order.
+ * Records of the controller's log, as shapes (validating schemas). The metadata changes only by
+ * replaying them in order, so each describes a decision completely.
+ *
+ * The meaning of a type or field never changes: a new meaning gets a new type. A new type or field
+ * needs a new feature level, so that it is not written until every broker can read it.
  */
 export const metadataRecordShape = shape.tagged({
   "cluster-formed": shape.exact({
@@ -55,7 +57,8 @@ export const metadataRecordShape = shape.tagged({
   "topic-deleted": shape.exact({ topicId: topicIdShape }),
   "producer-ids-allocated": shape.exact({ nextProducerId: counterShape }),
   /**
-   * Counters never decrease, even when what they counted was deleted, so a snapshot contains them.
+   * Written in snapshots. Numbers are never reused, and the other records of a snapshot do not show
+   * the numbers that deleted topics and brokers had.
    */
   "counters-raised": shape.exact({
     nextGroup: counterShape,

@@ -21,12 +21,11 @@ import type { ReplicaSet } from "./replica-set.ts";
 type RecordOf<Type> = Extract<MetadataRecord, { readonly type: Type }>;
 
 /**
- * Applies one record to an image. Fails only when the record does not match the image: then the log
- * is damaged and the process stops.
+ * Applies one record to an image (the cluster's metadata) and returns the new image. Throws only
+ * when the record contradicts the image: then the log is damaged and the process stops.
  *
- * Every broker replays the same log, also records of older releases. So a record must always lead
- * to the same image. Used by `MetadataFollower` (broker), `metadataMachine` (broker) and
- * `metadataFormat`.
+ * Brokers of different releases replay the same log, so the effect of a record must never change.
+ * Used by `MetadataFollower` (broker), `metadataMachine` (broker) and `metadataFormat`.
  */
 export function replayMetadata(image: MetadataImage, record: MetadataRecord): MetadataImage {
   switch (record.type) {
@@ -116,6 +115,7 @@ function withReplicaSet(
   address: GroupAddress,
   set: ReplicaSet,
 ): MetadataImage {
+  // Revisions are drawn from the same counter as epochs.
   const nextEpoch = Math.max(image.nextEpoch, (set.revision ?? 0) + 1);
   if (address.type === "controller") return { ...image, nextEpoch, controller: set };
   const topic = topicOf(image.topics, address.topicId);
@@ -156,6 +156,7 @@ function withFencing(image: MetadataImage, brokerId: BrokerId, isFenced: boolean
   return withBroker(image, { ...registration, isFenced });
 }
 
+/** Raises the counters past the group numbers and replica epochs that these partitions use. */
 function withPartitionCounters(
   image: MetadataImage,
   partitions: readonly PartitionImage[],

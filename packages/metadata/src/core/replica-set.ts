@@ -35,15 +35,15 @@ export interface ReplicaSet {
   readonly replicas: readonly ReplicaIdentity[];
   /** Present while a change is under way. */
   readonly wanted?: WantedReplicas;
-  /** Number of the latest wanted set, from the counter of epochs; absent before the first. */
+  /** Identifies the latest change, and grows with each; absent before the first change. */
   readonly revision?: number;
-  /** The voters before the first entry of the log; absent before the first change. */
+  /** The group's initial voters. Absent until the first change, while they equal `replicas`. */
   readonly founders?: readonly ReplicaIdentity[];
   /** An operator chose these replicas, so balancing leaves them where they are. */
   readonly isPinned?: boolean;
 }
 
-/** The voters before the first entry of the log, from which every replica starts. */
+/** The group's initial voters. Every replica applies the log's membership changes to these. */
 export function foundersOf(set: ReplicaSet): readonly ReplicaIdentity[] {
   return set.founders ?? set.replicas;
 }

@@ -136,8 +136,8 @@ export function checkTopicSetting(name: string, value: string): string | undefin
 }
 
 /**
- * Why a topic with this many replicas cannot have these settings, or undefined. A record is
- * acknowledged when a majority of the replicas has it, so a larger minimum would not be kept.
+ * Why `min.insync.replicas` is too high for this replication factor; undefined when it is not. A
+ * record is acknowledged once a majority of the replicas has it, so no more can be guaranteed.
  */
 export function checkReplicaMinimum(
   overrides: TopicConfigOverrides,

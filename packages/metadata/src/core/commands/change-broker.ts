@@ -39,7 +39,7 @@ export const removeBrokerShape = shape.object({ brokerId: brokerIdShape });
 /** Gives up the data directory of a broker, which may then register with an empty one. */
 export const replaceBrokerShape = shape.object({
   brokerId: brokerIdShape,
-  /** Also when a group has no majority without that directory. */
+  /** Replace it even if a Raft group has no majority without the replica in that directory. */
   acceptsLoss: shape.flag,
 });
 
@@ -49,14 +49,17 @@ export const markDiskShape = shape.object({ brokerId: brokerIdShape, isFull: sha
 /** A refusal lists at most this many topics or groups. */
 const NAMES_MAX = 5;
 
-/** Refuses at once when the other brokers are too few, since the change would never end. */
+/**
+ * Sets or clears the "leaving" status. Refuses when the remaining brokers would be too few for a
+ * topic's replication factor, because the replicas could never all move away.
+ */
 export function handleDecommissionBrokers(
   image: MetadataImage,
   { brokerIds, isLeaving }: Shaped<typeof decommissionBrokersShape>,
 ): CommandResult<Done> {
-  const isDone = (id: BrokerId): boolean =>
+  const isAlreadyRemoved = (id: BrokerId): boolean =>
     isLeaving && brokerStateOf(image, id).status === "removed";
-  const ids = brokerIds.filter((id) => !isDone(id));
+  const ids = brokerIds.filter((id) => !isAlreadyRemoved(id));
   for (const id of ids) {
     const broker = changeableBroker(image, id);
     if ("code" in broker) return broker;
@@ -93,6 +96,7 @@ export function handleReplaceBroker(
 ): CommandResult<Done> {
   const broker = changeableBroker(image, brokerId);
   if ("code" in broker) return broker;
+  // A repeated command: the directory is retired already.
   if (awaitsDirectory(image, brokerId)) return accept([], {});
   if (!broker.isFenced) {
     const message = `broker ${brokerId} runs with its data directory; stop it, and wait until it is fenced`;
@@ -145,7 +149,10 @@ function refuseTooFewLeft(image: MetadataImage, leaving: readonly BrokerId[]): R
   );
 }
 
-/** Refuses when a group's present or wanted voters have no majority without this broker. */
+/**
+ * Refuses when a Raft group would have no majority without this broker, either among its present
+ * replicas or among those that it is changing to.
+ */
 function refuseLoss(image: MetadataImage, broker: BrokerId): Refusal | undefined {
   const needsBroker = (voters: readonly ReplicaIdentity[]): boolean => {
     const left = voters.filter(
@@ -155,7 +162,8 @@ function refuseLoss(image: MetadataImage, broker: BrokerId): Refusal | undefined
   };
   const dependent = allGroups(image).filter(({ set }) => {
     if (replicaOn(set, broker) === undefined) return false;
-    // A replica of an abandoned move may have become one of so few voters that none can be spared.
+    // A superseded replica is left over from an abandoned move. It is in neither list, yet may have
+    // become a voter. A group of fewer than three cannot spare any voter.
     const mayVote = brokersOf(set.wanted?.superseded ?? []).includes(broker);
     return [set.replicas, targetReplicas(set)].some(
       (voters) => needsBroker(voters) || (mayVote && voters.length < 3),

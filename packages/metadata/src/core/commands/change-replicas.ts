@@ -18,11 +18,11 @@ import type { CommandResult } from "./command-result.ts";
 /** Begins a change of a group's replicas, or replaces the one that is under way. */
 export const wantReplicasShape = shape.object({
   address: groupAddressShape,
-  /** The revision that the sender saw; 0 before the first change. */
+  /** The revision of the replica set as the sender last saw it; 0 before the first change. */
   revision: counterShape,
   /** The preferred leader first. */
   brokers: shape.list(brokerIdShape),
-  /** Those of `brokers` whose replica cannot run any more and is replaced by an empty one there. */
+  /** Those of `brokers` that get a new, empty replica because theirs cannot run any more. */
   renewed: shape.list(brokerIdShape),
   reason: reasonShape,
 });
@@ -66,6 +66,7 @@ export function handleWantReplicas(
   if (brokers.length === 0 || new Set(brokers).size < brokers.length) {
     return refuse("INVALID_REQUEST", "a group needs replicas, each on a broker of its own");
   }
+  // One number is both the revision of this change and the epoch of the replicas that it creates.
   const revision = image.nextEpoch;
   const replicas = brokers.map((brokerId) => {
     const kept = renewed.includes(brokerId) ? undefined : replicaOn(set, brokerId);
@@ -87,8 +88,8 @@ export function handleWantReplicas(
 }
 
 /**
- * Makes the wanted replicas the present ones, which ends the change. A report of another revision
- * changes nothing.
+ * Makes the wanted replicas the present ones, which ends the change. A command for any revision but
+ * the latest changes nothing.
  */
 export function handleSettleReplicas(
   image: MetadataImage,
@@ -97,6 +98,7 @@ export function handleSettleReplicas(
   const set = replicaSetAt(image, address);
   if (set?.wanted === undefined || set.revision !== revision) return accept([], {});
   const { replicas, reason } = set.wanted;
+  // "moved" means that an operator chose the brokers. Pinning keeps balancing from undoing that.
   const settled = { replicas, revision, founders: foundersOf(set), isPinned: reason === "moved" };
   return accept([{ type: "replicas-changed", address, set: settled }], {});
 }

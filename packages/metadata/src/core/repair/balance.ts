@@ -5,12 +5,16 @@ import type { BrokerLoads, Tally } from "./broker-loads.ts";
 import { bestTarget, lowestBy, rackMates } from "./remedy.ts";
 import type { ReplicaChange } from "./replica-change.ts";
 
-/** Counts that differ by at most this share, or by one, are even. */
+/** Two brokers are even when their counts differ by at most 1, or by this share of the larger. */
 const MARGIN = 0.05;
 
-/** topic: a change must even out the group's topic as well as the cluster. */
+/**
+ * Which counts must be uneven to justify a change. cluster: the counts over all topics. topic: both
+ * those and the counts of the group's own topic.
+ */
 type Scope = "topic" | "cluster";
 
+/** Proposes a change for one Raft group. `balance` tries each pass on every movable group. */
 type Pass = (loads: BrokerLoads, placed: PlacedGroup) => ReplicaChange | undefined;
 
 /** Topics are evened out first, so that a new broker gets a share of each topic. */
@@ -33,6 +37,7 @@ export function balance(
   loads: BrokerLoads,
   groups: readonly PlacedGroup[],
 ): readonly ReplicaChange[] {
+  // Movable: no change is under way, no operator has pinned the replicas, and all are healthy.
   const movable = new Set(
     groups.filter(
       ({ group, set }) =>
@@ -46,6 +51,7 @@ export function balance(
       const change = pass(loads, placed);
       if (change === undefined) return [];
       loads.apply(change);
+      // A plan has at most one change for each group.
       movable.delete(placed);
       return change;
     });
@@ -57,9 +63,11 @@ export function balance(
     ...(sharesRacks ? run(spreadRacks) : []),
     ...evenOut(total.replicas, REPLICA_PASSES),
   ];
+  // Moving a replica can change a preferred leader, so leaders wait until no replica has to move.
   return moves.length > 0 ? moves : evenOut(total.leaders, LEADER_PASSES);
 }
 
+/** Moves a replica out of the rack that has most of the group's replicas, to a rack with fewer. */
 function spreadRacks(loads: BrokerLoads, placed: PlacedGroup): ReplicaChange | undefined {
   const brokers = brokersOf(placed.set.replicas);
   const crowded = brokers.filter((id) => rackMates(loads, id, brokers) > 0);
@@ -74,11 +82,13 @@ function spreadRacks(loads: BrokerLoads, placed: PlacedGroup): ReplicaChange | u
   return { placed, reason: "rack", brokers: after, renewed: [] };
 }
 
+/** Moves a replica to a broker that has fewer, unless that worsens the spread over racks. */
 function moveReplica(
   loads: BrokerLoads,
   placed: PlacedGroup,
   scope: Scope,
 ): ReplicaChange | undefined {
+  // The group without a topic is the controller's, which is never moved to even out counts.
   if (placed.topic === undefined) return undefined;
   const brokers = brokersOf(placed.set.replicas);
   const [total, topic] = [loads.total.replicas, loads.ofTopic(placed).replicas];
@@ -101,6 +111,7 @@ function moveReplica(
   return undefined;
 }
 
+/** Makes a follower the preferred leader by putting it first in the list. Nothing is copied. */
 function moveLeader(
   loads: BrokerLoads,
   placed: PlacedGroup,
@@ -122,6 +133,7 @@ function isUneven(counts: Tally, more: BrokerId, fewer: BrokerId): boolean {
   return counts.of(more) - counts.of(fewer) > Math.max(1, MARGIN * counts.of(more));
 }
 
+/** Whether a replica has failed on this broker lately. Balancing moves no replica to it. */
 function isSuspect({ health }: BrokerLoads, broker: BrokerId): boolean {
   return health.brokerOf(broker).isSuspect === true;
 }

@@ -6,7 +6,7 @@ import { brokersOf, joiningReplicas, targetReplicas } from "../replica-set.ts";
 import type { ClusterHealth } from "./cluster-health.ts";
 import { receiversOf, type ReplicaChange } from "./replica-change.ts";
 
-/** A replica grows while it is copied. */
+/** A replica grows while it is copied, so a copy needs this multiple of its present size. */
 const GROWTH_FACTOR = 1.1;
 
 /** A number for each broker, 0 at first. */
@@ -29,16 +29,18 @@ interface Counts {
 }
 
 /**
- * What each broker will hold once the changes under way and those of one plan are complete. The
- * controller's group is not counted: it is never moved to even out the counts.
+ * What each broker will hold once all replica changes are complete: those under way, and those
+ * planned through `apply`. The controller's group (the one without a topic) is left out of the
+ * counts, because it is never moved to even them out.
  */
 export class BrokerLoads {
   readonly image: MetadataImage;
   readonly health: ClusterHealth;
-  /** Brokers that stay in the cluster and are not lost. */
+  /** Brokers that are neither being decommissioned nor lost (away for too long to wait for). */
   readonly brokers: readonly BrokerId[];
   readonly total: Counts = { replicas: new Tally(), leaders: new Tally() };
   readonly #topics = new Map<TopicImage | undefined, Counts>();
+  /** Disk space that running and planned copies have yet to fill. */
   readonly #reservedBytes = new Tally();
 
   constructor(image: MetadataImage, health: ClusterHealth, groups: readonly PlacedGroup[]) {
@@ -50,6 +52,7 @@ export class BrokerLoads {
     for (const placed of groups) {
       this.#count(placed, brokersOf(targetReplicas(placed.set)), 1);
       if (placed.set.wanted === undefined) continue;
+      // A change is under way: reserve room for what its new replicas have not copied yet.
       const leftBytes = this.neededBytes(placed) - health.copiedBytesOf(placed.group);
       this.#reservedBytes.add(brokersOf(joiningReplicas(placed.set)), Math.max(0, leftBytes));
     }
@@ -84,7 +87,7 @@ export class BrokerLoads {
     return this.roomBytes(broker) > this.neededBytes(placed);
   }
 
-  /** Counts a change as done; at most one for each group. */
+  /** Counts a planned change as done. Call it at most once for each group. */
   apply(change: ReplicaChange): void {
     const { placed, brokers } = change;
     this.#count(placed, brokersOf(targetReplicas(placed.set)), -1);

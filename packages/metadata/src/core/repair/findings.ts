@@ -11,7 +11,7 @@ import { type ClusterHealth, isDue, type ReplicaTrouble } from "./cluster-health
 export interface Finding {
   readonly placed: PlacedGroup;
   readonly reason: ChangeReason;
-  /** How many replicas it should have. */
+  /** How many replicas the group should have. */
   readonly factor: number;
   /** Replicas that should go, those in trouble first. */
   readonly unwanted: readonly ReplicaIdentity[];
@@ -20,8 +20,9 @@ export interface Finding {
 }
 
 /**
- * The groups that need other replicas: the controller first, then those with the fewest healthy
- * replicas. Findings with a `delay` come last. Called by `planRepairs`.
+ * The Raft groups that need other replicas, most urgent first: the controller's group, then groups
+ * with a lost or damaged replica, then the rest. Within each class, fewer healthy replicas come
+ * first. Findings with a `delay` come last of all. Called by `planRepairs`.
  */
 export function findFaults(
   image: MetadataImage,
@@ -43,7 +44,7 @@ export function findFaults(
     .map(({ finding }) => finding);
 }
 
-/** Whether a change restores a copy that is gone. */
+/** Whether a change replaces a lost or damaged replica. */
 export function isRepair(reason: ChangeReason): boolean {
   return reason === "lost" || reason === "damaged";
 }
@@ -57,6 +58,7 @@ function examine(
   const replicas = targetReplicas(placed.set);
   const troubleOf = (replica: ReplicaIdentity): ReplicaTrouble | undefined =>
     health.troubleOf(placed.group, replica);
+  // Due: in trouble, and to be replaced without further delay.
   const due = replicas.filter((replica) => isDue(troubleOf(replica)));
   const leaving = replicas.filter(
     (replica) => !due.includes(replica) && brokerStateOf(image, replica.brokerId).status !== "in",
@@ -65,7 +67,8 @@ function examine(
   if (due[0] !== undefined) return { ...finding, reason: reasonOf(troubleOf(due[0])) };
   if (leaving.length > 0) return { ...finding, reason: "decommission" };
   if (replicas.length !== factor) return { ...finding, reason: "factor" };
-  // Followers fall behind and catch up all the time, so operators are not shown those.
+  // Nothing is to change yet. Trouble that is not due is reported with its delay, for operators to
+  // see. Replicas that are only behind are left out: followers lag and catch up all the time.
   const absent = replicas.filter((replica) => (troubleOf(replica)?.kind ?? "behind") !== "behind");
   const trouble = absent[0] && troubleOf(absent[0]);
   return (

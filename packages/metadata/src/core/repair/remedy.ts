@@ -13,20 +13,24 @@ type Obstacle = Pick<DeferredChange, "state" | "detail">;
 const LISTED_MAX = 5;
 
 /**
- * The change that mends a finding, or why there is none. A present replica (`set.replicas`) leaves
- * only when a new one replaces it or the replication factor falls. A repair therefore never leaves
- * the group with fewer good copies than before. Called by `planRepairs`.
+ * The change that mends a finding (a fault in a Raft group's replicas), or why there is none.
+ *
+ * The group's present replicas are `set.replicas`. Its intended replicas are those that it is
+ * changing to, or the present ones when no change is under way. A present replica leaves only when
+ * a new one replaces it or the replication factor falls, so a repair never costs the group a
+ * healthy replica. Called by `planRepairs`.
  */
 export function remedy(loads: BrokerLoads, finding: Finding): ReplicaChange | DeferredChange {
   const { placed, reason, factor, unwanted, delay } = finding;
   const { group, set } = placed;
-  const pending = { placed, reason, from: brokersOf(unwanted), to: [] };
+  const deferred = { placed, reason, from: brokersOf(unwanted), to: [] };
+  // Raft needs a majority to commit a change of members.
   if (!hasMajority(loads.health, group, set.replicas)) {
-    return { ...pending, ...noMajority(loads, placed) };
+    return { ...deferred, ...noMajority(loads, placed) };
   }
-  if (delay !== undefined) return { ...pending, state: "waiting", detail: delay };
+  if (delay !== undefined) return { ...deferred, state: "waiting", detail: delay };
 
-  const current = targetReplicas(set);
+  const intended = targetReplicas(set);
   const kept = brokersOf(keptReplicas(loads, finding));
   const added: BrokerId[] = [];
   while (kept.length + added.length < factor) {
@@ -36,17 +40,18 @@ export function remedy(loads: BrokerLoads, finding: Finding): ReplicaChange | De
   }
   // Where no broker was found for a new replica, present replicas stay to fill up the factor.
   const unreplaced = set.replicas.filter(({ brokerId }) => ![...kept, ...added].includes(brokerId));
-  const left = bestReplicas(loads, placed, unreplaced, factor - kept.length - added.length);
-  let brokers = inPlaceOf(brokersOf(current), [...kept, ...added, ...brokersOf(left)]);
+  const fill = bestReplicas(loads, placed, unreplaced, factor - kept.length - added.length);
+  let brokers = inPlaceOf(brokersOf(intended), [...kept, ...added, ...brokersOf(fill)]);
   // Two voters are less available than one, so a single replica waits until it can grow to three.
   if (set.replicas.length === 1 && brokers.length === 2 && factor > 2) {
     brokers = brokersOf(set.replicas);
   }
+  // Renewed: the broker stays in the group, with an empty replica in place of its unusable one.
   const renewed = added.filter(
     (id) => brokers.includes(id) && isBeyondUse(troubleOn(loads, placed, id)),
   );
-  const isSame = renewed.length === 0 && brokers.join() === brokersOf(current).join();
-  if (isSame) return { ...pending, ...noTarget(loads, placed, [...kept, ...added]) };
+  const isSame = renewed.length === 0 && brokers.join() === brokersOf(intended).join();
+  if (isSame) return { ...deferred, ...noTarget(loads, placed, [...kept, ...added]) };
   return { placed, reason, brokers, renewed };
 }
 
@@ -56,20 +61,21 @@ function keptReplicas(
   { placed, factor, unwanted }: Finding,
 ): readonly ReplicaIdentity[] {
   const { group, set } = placed;
-  const isWell = (replica: ReplicaIdentity): boolean =>
+  const isHealthy = (replica: ReplicaIdentity): boolean =>
     loads.health.troubleOf(group, replica) === undefined;
-  const current = targetReplicas(set);
-  const staying = current.filter((replica) => !unwanted.includes(replica));
-  const copies = set.replicas.filter(isWell);
-  // A replica that a change under way gives up still has the records, and needs no copy.
-  const spare = copies.filter(
-    ({ brokerId }) => !brokersOf(current).includes(brokerId) && loads.brokers.includes(brokerId),
+  const intended = targetReplicas(set);
+  const staying = intended.filter((replica) => !unwanted.includes(replica));
+  const healthy = set.replicas.filter(isHealthy);
+  // A present replica that the change under way would drop still has the records. Keeping it saves
+  // copying them.
+  const spare = healthy.filter(
+    ({ brokerId }) => !brokersOf(intended).includes(brokerId) && loads.brokers.includes(brokerId),
   );
-  // A replica in trouble must not take the place of a good copy when the factor falls.
+  // A replica in trouble must not take the place of a healthy one when the factor falls.
   const absent = staying
-    .filter((replica) => !isWell(replica))
-    .slice(0, Math.max(0, factor - copies.length));
-  return bestReplicas(loads, placed, [...staying.filter(isWell), ...spare, ...absent], factor);
+    .filter((replica) => !isHealthy(replica))
+    .slice(0, Math.max(0, factor - healthy.length));
+  return bestReplicas(loads, placed, [...staying.filter(isHealthy), ...spare, ...absent], factor);
 }
 
 /** The broker that should hold another replica beside `others`; undefined when none can. */
@@ -110,7 +116,7 @@ export function lowestBy<T>(items: readonly T[], scoreOf: (item: T) => number[])
   return best?.item;
 }
 
-/** At most `count` of the replicas: those that have the records, in different racks. */
+/** The best `count` of the replicas, found by dropping the worst one at a time. */
 function bestReplicas(
   loads: BrokerLoads,
   { group, set }: PlacedGroup,
@@ -153,13 +159,14 @@ function candidates(
 ): readonly BrokerId[] {
   return loads.brokers.filter((id) => {
     const trouble = troubleOn(loads, placed, id);
-    // A broker runs one replica of a group, so one that may vote again is not replaced in place.
+    // A broker runs only one replica of a group. Its replica in trouble makes way for a new one
+    // only if it can never run again and is due for replacement.
     const isFree = trouble === undefined || (isBeyondUse(trouble) && isDue(trouble));
     return isFree && !others.includes(id);
   });
 }
 
-/** The trouble of the replica that a broker has of a group. */
+/** What is wrong with the group's replica on this broker; undefined if healthy or absent. */
 function troubleOn(
   { health }: BrokerLoads,
   { group, set }: PlacedGroup,
@@ -180,6 +187,7 @@ function noMajority({ health }: BrokerLoads, { group, set }: PlacedGroup): Obsta
   };
 }
 
+/** Why no broker can take a new replica. "waiting" can end by itself; "blocked" needs action. */
 function noTarget(loads: BrokerLoads, placed: PlacedGroup, others: readonly BrokerId[]): Obstacle {
   const possible = candidates(loads, placed, others);
   if (possible.length === 0) {
