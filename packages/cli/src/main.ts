@@ -16,9 +16,11 @@ export async function main(args: readonly string[]): Promise<number> {
   const interrupt = new AbortController();
   const output = new ProcessOutput(() => interrupt.abort());
   const force = new AbortController();
+  // The first signal asks the command to finish; the second forces it to end.
   const onSignal = (): void => (interrupt.signal.aborted ? force : interrupt).abort();
   for (const signal of SIGNALS) process.on(signal, onSignal);
-  // `nohup` starts a process with SIGHUP ignored; Node resets that.
+  // SIGHUP counts as Ctrl-C until a command calls `outliveTerminal`. `nohup` alone would not
+  // protect a server, because Node restores the default handling of SIGHUP at its start.
   let endsWithTerminal = true;
   const onHangUp = (): void => {
     if (endsWithTerminal) onSignal();

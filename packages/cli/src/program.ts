@@ -71,8 +71,8 @@ function createTree(context: CliContext): Command {
 }
 
 /**
- * The description of an option without its variable, whose name follows the rule above, and without
- * the default of an empty list.
+ * The help text of an option. Leaves out the environment variable, which `AFTER_HELP` explains once
+ * for all options, and a default that is an empty list.
  */
 function plainDescription(option: Option): string {
   const { defaultValue } = option as { readonly defaultValue?: unknown };

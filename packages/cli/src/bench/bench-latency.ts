@@ -8,9 +8,9 @@ import { progressBar } from "../output/figures.ts";
 import { benchValue, withBenchTopic } from "./bench-topic.ts";
 import { LatencyRecorder, latencyCells } from "./latency-figures.ts";
 
-/** Time for acknowledged records to be delivered at the end. */
+/** How long the consumer may take to catch up after the last acknowledgement. */
 const DELIVERY_GRACE_MS = 5_000;
-const MS = 1000;
+const SECOND_MS = 1000;
 
 /** Runs `strata bench latency` and resolves to its exit code. */
 export async function benchLatency(
@@ -26,6 +26,7 @@ export async function benchLatency(
   return isComplete ? EXIT.ok : EXIT.error;
 }
 
+/** Prints the latencies. Resolves to whether every acknowledged record was delivered in time. */
 async function measure(
   client: Stratalog,
   options: BenchLatencyOptions & { readonly topic: string },
@@ -40,7 +41,7 @@ async function measure(
   const receiving = receive(consumer, delivered);
   try {
     const acknowledged = await send(producer, options, context);
-    await drain(delivered, acknowledged.count);
+    await awaitDelivery(delivered, acknowledged.count);
     const missing = acknowledged.count - delivered.count;
     if (missing > 0) context.output.note(`${missing} records were not delivered in time`);
     await report(context, options, { acknowledged, delivered });
@@ -52,7 +53,10 @@ async function measure(
   }
 }
 
-/** Sends each record when it is due, regardless of pending acknowledgements. */
+/**
+ * Sends each record when it is due, without waiting for acknowledgements. Latency counts from the
+ * due time, so a late send hides no stall. The value begins with the due time, for `receive`.
+ */
 async function send(
   producer: Producer,
   options: BenchLatencyOptions & { readonly topic: string },
@@ -65,9 +69,9 @@ async function send(
   const startMs = machineClock.monotonicMs();
   let sent = 0;
   while (sent < total && !context.signal.aborted && failures.length === 0) {
-    const dueCount = Math.min(total, ((machineClock.monotonicMs() - startMs) * rate) / MS);
+    const dueCount = Math.min(total, ((machineClock.monotonicMs() - startMs) * rate) / SECOND_MS);
     for (; sent < dueCount; sent++) {
-      const dueMs = startMs + (sent * MS) / rate;
+      const dueMs = startMs + (sent * SECOND_MS) / rate;
       const value = benchValue(size);
       new DataView(value.buffer).setFloat64(0, dueMs);
       producer.send({ topic, key: `key-${sent}`, value }).then(
@@ -92,7 +96,7 @@ async function receive(consumer: Consumer, delivered: LatencyRecorder): Promise<
   }
 }
 
-async function drain(delivered: LatencyRecorder, wanted: number): Promise<void> {
+async function awaitDelivery(delivered: LatencyRecorder, wanted: number): Promise<void> {
   const limitMs = machineClock.monotonicMs() + DELIVERY_GRACE_MS;
   while (delivered.count < wanted && machineClock.monotonicMs() < limitMs) {
     await sleep(machineTimers, 5);

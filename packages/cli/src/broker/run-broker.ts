@@ -59,8 +59,8 @@ export async function runBroker(
 }
 
 /**
- * Reads the certificates as a start does and prints warnings about them. Errors: INVALID_CONFIG
- * when they are unusable.
+ * Loads the certificates as a starting broker would, and prints their warnings. Errors:
+ * INVALID_CONFIG when they are unusable.
  */
 function checkTls({ listeners }: BrokerConfig): void {
   for (const [name, listener] of Object.entries(listeners)) {
@@ -69,10 +69,12 @@ function checkTls({ listeners }: BrokerConfig): void {
     // A broker uses its peer certificate also as a client of other brokers.
     const isShownToServers = name === "peer" && tls.clientAuth !== "none";
     const purposes = isShownToServers ? BOTH_PURPOSES : (["serverAuth"] as const);
+    // The constructor does the check.
     void new TlsFiles({ config: tls, purposes, ...machineTime, logger: clientWarnings });
   }
 }
 
+/** Stops the broker and resolves to the exit code. Gives up at a timeout or a second Ctrl-C. */
 async function stopWithin(
   broker: Broker,
   config: BrokerConfig,

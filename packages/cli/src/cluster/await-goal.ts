@@ -6,15 +6,18 @@ import { stepOf } from "./repairs-text.ts";
 
 /** The state that a command waits for. */
 export interface Goal {
-  /** The last line when it is reached. */
+  /** The line to print when the goal is reached. */
   readonly text: string;
-  /** Whether one of the controller's replica changes belongs to this goal. */
+  /** Whether a repair belongs to this goal. Any change of replicas counts as a repair. */
   includes(repair: Repair): boolean;
-  /** superseded: the cluster wants something else by now. */
+  /**
+   * Whether the goal is reached, given its repairs that are `left`. "superseded": the change was
+   * cancelled, or replaced by another one.
+   */
   check(left: readonly Repair[]): Promise<"done" | "pending" | "superseded">;
 }
 
-/** How a wait ended, and the changes that were left. */
+/** How a wait ended, and the repairs that were left. */
 export interface WaitEnd {
   readonly state: "done" | "blocked" | "superseded" | "interrupted";
   readonly repairs: readonly Repair[];
@@ -32,9 +35,9 @@ export interface WaitParts {
 const POLL_MS = 500;
 
 /**
- * How long a state must last before it ends the wait, or for "pending" before the lack of progress
- * is explained. A broker's metadata may be behind, and a broker that restarts blocks moves for a
- * moment.
+ * How long a state must last before it ends the wait. The delay is needed because a broker's
+ * metadata may be stale, and a restart blocks repairs for a moment. "pending" never ends the wait:
+ * after this time without progress, the reason is printed.
  */
 const PATIENCE_MS = {
   done: 0,
@@ -44,7 +47,8 @@ const PATIENCE_MS = {
   pending: 10_000,
 } as const;
 
-type Look =
+/** The result of one poll of the controller. */
+type Poll =
   | {
       readonly state: "done" | "superseded" | "blocked" | "pending";
       readonly repairs: readonly Repair[];
@@ -52,8 +56,8 @@ type Look =
   | { readonly state: "unreachable"; readonly error: CodedError };
 
 /**
- * Shows the progress towards a goal until it is reached or out of reach, and says why when nothing
- * advances. Rejects when the controller stays away. Called by `runChange`.
+ * Shows the progress towards a goal until it is reached, blocked or superseded. Rejects when the
+ * controller stays unreachable. Called by `runChange`.
  */
 export async function awaitGoal(goal: Goal, parts: WaitParts): Promise<WaitEnd> {
   const { output, signal, clock, timers } = parts;
@@ -61,18 +65,18 @@ export async function awaitGoal(goal: Goal, parts: WaitParts): Promise<WaitEnd> 
   let repairs: readonly Repair[] = [];
   let last = { key: "", sinceMs: 0, isExplained: false };
   while (!signal.aborted) {
-    const look = await lookAt(goal, parts);
+    const poll = await pollGoal(goal, parts);
     if (signal.aborted) break;
     const nowMs = clock.monotonicMs();
-    const key = keyOf(look);
+    const key = progressKey(poll);
     if (key !== last.key) last = { key, sinceMs: nowMs, isExplained: false };
-    const hasLasted = nowMs - last.sinceMs >= PATIENCE_MS[look.state];
-    if (look.state === "unreachable") {
-      if (hasLasted) throw look.error;
-      output.progress(`waiting: ${look.error.message}`);
+    const hasLasted = nowMs - last.sinceMs >= PATIENCE_MS[poll.state];
+    if (poll.state === "unreachable") {
+      if (hasLasted) throw poll.error;
+      output.progress(`waiting: ${poll.error.message}`);
     } else {
-      repairs = look.repairs;
-      if (hasLasted && look.state !== "pending") return { state: look.state, repairs };
+      repairs = poll.repairs;
+      if (hasLasted && poll.state !== "pending") return { state: poll.state, repairs };
       const [first] = repairs;
       if (hasLasted && !last.isExplained && first !== undefined) {
         output.note(`${first.name}: ${stepOf(first)}`);
@@ -85,7 +89,7 @@ export async function awaitGoal(goal: Goal, parts: WaitParts): Promise<WaitEnd> 
   return { state: "interrupted", repairs };
 }
 
-async function lookAt(goal: Goal, { admin, signal }: WaitParts): Promise<Look> {
+async function pollGoal(goal: Goal, { admin, signal }: WaitParts): Promise<Poll> {
   try {
     const all = await admin.describeRepairs({ signal });
     const repairs = all.repairs.filter((repair) => goal.includes(repair));
@@ -94,14 +98,14 @@ async function lookAt(goal: Goal, { admin, signal }: WaitParts): Promise<Look> {
     return { state: state === "pending" && isBlocked ? "blocked" : state, repairs };
   } catch (thrown) {
     const error = CodedError.from(thrown);
-    const mayPass = error.retriable && error.code !== "UNKNOWN_TOPIC_OR_PARTITION";
-    if (mayPass || signal.aborted) return { state: "unreachable", error };
+    const isTransient = error.retriable && error.code !== "UNKNOWN_TOPIC_OR_PARTITION";
+    if (isTransient || signal.aborted) return { state: "unreachable", error };
     throw error;
   }
 }
 
-/** Equal for two looks between which nothing has advanced. */
-function keyOf(look: Look): string {
-  if (look.state !== "pending") return look.state;
-  return `pending ${look.repairs.map((each) => `${each.name} ${each.state} ${each.copiedBytes}`).join()}`;
+/** A text that stays the same from poll to poll while nothing advances. */
+function progressKey(poll: Poll): string {
+  if (poll.state !== "pending") return poll.state;
+  return `pending ${poll.repairs.map((each) => `${each.name} ${each.state} ${each.copiedBytes}`).join()}`;
 }

@@ -37,6 +37,7 @@ export function newBrokerSettings(
   const listeners = cluster.brokers.flatMap(({ brokerId, isControllerVoter, listeners = [] }) =>
     listeners.map((listener) => ({ ...listener, brokerId, isControllerVoter })),
   );
+  // The new broker finds the cluster through its seeds: the controller voters' peer listeners.
   const seeds = listeners.filter(
     ({ name, isControllerVoter }) => name === "peer" && isControllerVoter,
   );
@@ -60,7 +61,8 @@ export function newBrokerSettings(
     ...(rack !== undefined && { rack }),
   };
   // On a machine that already has a broker, the new one needs other ports.
-  const isShared = isLoopback(host) || listeners.some((listener) => listener.host === host);
+  const sharesHost = isLoopback(host) || listeners.some((listener) => listener.host === host);
+  // The map keeps one existing listener of each name, from whose port the new one is derived.
   for (const { name, port, brokerId } of new Map(
     listeners.map((each) => [each.name, each]),
   ).values()) {
@@ -69,7 +71,7 @@ export function newBrokerSettings(
       settings[`listeners.${name}.host`] = host.includes(":") ? "::" : "0.0.0.0";
       settings[`listeners.${name}.advertised.host`] = host;
     }
-    settings[`listeners.${name}.port`] = isShared ? port + PORT_STEP * (id - brokerId) : port;
+    settings[`listeners.${name}.port`] = sharesHost ? port + PORT_STEP * (id - brokerId) : port;
   }
   return settings;
 }

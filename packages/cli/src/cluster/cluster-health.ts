@@ -33,7 +33,7 @@ export async function checkHealth(
   });
 }
 
-/** Returns a retriable error as a problem until the last look, which rejects. */
+/** Polls the cluster once. A retriable error counts as a problem, but the last poll throws it. */
 async function findProblems(
   admin: Admin,
   { signal, isLast }: { readonly signal: AbortSignal; readonly isLast: boolean },
@@ -44,6 +44,7 @@ async function findProblems(
     if (status.controller === undefined) return problems;
     const { value, error } = await optionalAnswer((call) => admin.describeRepairs(call), signal);
     if (value !== undefined) return [...problems, ...repairProblemsOf(value.repairs)];
+    // A cluster that does not support repairs yet can still be healthy.
     return error?.code === "UNSUPPORTED_VERSION"
       ? problems
       : [...problems, "the controller does not answer"];
@@ -60,7 +61,7 @@ export function problemsOf(
   replication: ReplicationDescription,
 ): readonly string[] {
   const fenced = brokers.filter(({ isFenced }) => isFenced).map(({ brokerId }) => brokerId);
-  const short = replication.partitions
+  const lagging = replication.partitions
     .filter(({ followers }) => followers.some(({ isInSync }) => !isInSync))
     .map(({ topic, partition }) => ({ name: `${topic}/${partition}` }));
   const { leaderlessCount, damagedReplicaCount, silentBrokers } = replication;
@@ -71,14 +72,17 @@ export function problemsOf(
       .filter(({ brokerId }) => !fenced.includes(brokerId))
       .map(({ brokerId, reason }) => `broker ${brokerId} does not answer: ${reason}`),
     ...(leaderlessCount > 0 ? [`${leaderlessCount} partitions have no leader`] : []),
-    ...(short.length > 0
-      ? [`${short.length} partitions are under-replicated: ${namesOf(short)}`]
+    ...(lagging.length > 0
+      ? [`${lagging.length} partitions are under-replicated: ${namesOf(lagging)}`]
       : []),
     ...(damagedReplicaCount > 0 ? [`${damagedReplicaCount} replicas are damaged`] : []),
   ];
 }
 
-/** Repairs that need an operator, a line for each cause, and lost replicas that need only time. */
+/**
+ * A line for each cause that blocks repairs, which needs an operator. One more line names the lost
+ * or damaged replicas that the cluster repairs by itself.
+ */
 export function repairProblemsOf(repairs: readonly Repair[]): readonly string[] {
   const blocked = repairs.filter(({ state }) => state === "blocked");
   const causes = [...new Set(blocked.map(({ detail }) => detail))].slice(0, NAMES_MAX);

@@ -6,7 +6,7 @@ import type { ChangeCall, AcceptedChange } from "./run-change.ts";
 
 /** A move as the command line names it. */
 export interface MoveRequest extends TopicPartition {
-  /** Undefined: `to` has all brokers of the partition. */
+  /** Brokers that lose their replica. When undefined, `to` is the complete new list of brokers. */
   readonly from: readonly number[] | undefined;
   readonly to: readonly number[];
 }
@@ -18,11 +18,11 @@ export async function move(
   call: ChangeCall,
 ): Promise<AcceptedChange> {
   const { topic, partition } = request;
-  const before = settledOf(await describe(admin, request, call));
+  const before = brokersBefore(await describe(admin, request, call));
   const after = brokersAfter(before, request);
   await admin.movePartition({ topic, partition, brokers: after }, call);
   const facts = { topic, partition, before, after };
-  const goal = placement(admin, facts, call);
+  const goal = placementGoal(admin, facts, call);
   if (before.join() === after.join()) return { text: goal.text, facts };
   return {
     text: `${topic}/${partition} moves from ${brokerNames(before)} to ${after.join(", ")}`,
@@ -38,17 +38,20 @@ export async function cancelMove(
   call: ChangeCall,
 ): Promise<AcceptedChange> {
   const wasMoving = await admin.cancelMove(place, call);
-  const facts = { ...place, after: settledOf(await describe(admin, place, call)) };
+  const facts = { ...place, after: brokersBefore(await describe(admin, place, call)) };
   const name = `${place.topic}/${place.partition}`;
   if (!wasMoving) return { text: `${name} is not moving`, facts };
   return {
     text: `${name} returns to ${brokerNames(facts.after)}`,
     facts,
-    goal: placement(admin, facts, call),
+    goal: placementGoal(admin, facts, call),
   };
 }
 
-/** Each new broker takes the place of an old one. A move that was made already changes nothing. */
+/**
+ * The partition's brokers after the move: `to[i]` takes the place of `from[i]`. Repeating a
+ * finished move changes nothing.
+ */
 export function brokersAfter(
   before: readonly number[],
   { topic, partition, from, to }: MoveRequest,
@@ -61,7 +64,8 @@ export function brokersAfter(
   throw new CodedError("INVALID_REQUEST", message);
 }
 
-function placement(
+/** The goal that the partition is on the brokers `after`, with no move under way. */
+function placementGoal(
   admin: Admin,
   wanted: TopicPartition & { readonly after: readonly number[] },
   call: ChangeCall,
@@ -78,8 +82,8 @@ function placement(
   };
 }
 
-/** The brokers of a partition, leaving out a move that is under way. */
-function settledOf(partition: PartitionDescription): readonly number[] {
+/** The brokers of a partition; during a move, those that it had before. */
+function brokersBefore(partition: PartitionDescription): readonly number[] {
   return partition.move?.before ?? partition.replicas;
 }
 

@@ -13,7 +13,10 @@ import type { CliContext } from "../commands/cli-context.ts";
 import type { RecoverOptions } from "../commands/recover-command.ts";
 import { formatTable } from "../output/table.ts";
 
-/** Runs `strata cluster recover`. */
+/**
+ * Runs `strata cluster recover`, which forms a new cluster from the surviving data directories. A
+ * survey describes directories on another machine: `--survey` prints one, `--with` reads it.
+ */
 export async function runRecover(
   paths: readonly string[],
   options: RecoverOptions,
@@ -44,6 +47,7 @@ async function readSurveys(path: string): Promise<ReturnType<typeof decodeSurvey
   return decodeSurveys(bytes, path);
 }
 
+/** What a log may have lost. `left` says how many of its copies survive. */
 function lossOf({ kind, left, endOffset, committedOffset }: RecoveredLog): string {
   if (left === "majority") return "nothing";
   if (kind === "controller") return "the last changes of topics";
@@ -51,6 +55,7 @@ function lossOf({ kind, left, endOffset, committedOffset }: RecoveredLog): strin
     return left === "none" ? "all offsets of its groups" : "the last commits of its groups";
   }
   const offsets = left === "none" ? "all offsets" : `offsets from ${endOffset}`;
+  // `committedOffset` is set only when it lies beyond the surviving records, which proves a loss.
   if (committedOffset === undefined) return offsets;
   return `${offsets}; a group had read up to ${committedOffset - 1}`;
 }

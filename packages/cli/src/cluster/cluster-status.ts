@@ -47,20 +47,20 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
     json: { ...status, replication, repairs, upgrade },
     headings: HEADINGS,
     rows: status.brokers.map((broker) => {
-      const isOwn = (each: { readonly brokerId: number }): boolean =>
+      const isThisBroker = (each: { readonly brokerId: number }): boolean =>
         each.brokerId === broker.brokerId;
-      const health = repairs?.brokers.find(isOwn);
+      const health = repairs?.brokers.find(isThisBroker);
       return [
         broker.brokerId,
         broker.address,
         broker.rack === "" ? "-" : broker.rack,
-        stateOf(broker, health, replication.silentBrokers.some(isOwn)),
-        controllerPart(broker.brokerId === status.controller, broker.isControllerVoter),
+        stateOf(broker, health, replication.silentBrokers.some(isThisBroker)),
+        controllerRole(broker.brokerId === status.controller, broker.isControllerVoter),
         broker.leaderCount,
         broker.replicaCount,
         lagOf(replication, broker.brokerId),
         health?.movingCount ?? "-",
-        upgrade?.brokers.find(isOwn)?.featureLevels?.max ?? "-",
+        upgrade?.brokers.find(isThisBroker)?.featureLevels?.max ?? "-",
       ];
     }),
   });
@@ -69,6 +69,7 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
   }
 }
 
+/** `repairs` and `upgrade` are undefined when the cluster does not answer those calls. */
 async function gather(admin: Admin, signal: AbortSignal) {
   const status = await admin.describeCluster({ signal });
   const [replication, topics, repairs, upgrade] = await Promise.all([
@@ -82,7 +83,7 @@ async function gather(admin: Admin, signal: AbortSignal) {
   return { status, replication, topics, repairs: repairs?.value, upgrade: upgrade.value };
 }
 
-/** Everything that is unusual about a broker, or "in". */
+/** Everything that is unusual about a broker; "in" for one that is in normal service. */
 function stateOf(
   broker: BrokerDescription,
   health: BrokerRepairState | undefined,
@@ -91,13 +92,14 @@ function stateOf(
   const states = [
     ...(broker.isLeaving === true ? ["leaving"] : []),
     ...presenceOf(broker, health),
-    // Without a controller a silent broker is not fenced.
+    // Only the controller fences a silent broker (declares it dead), and there may be none.
     ...(isSilent && !broker.isFenced ? ["no answer"] : []),
     ...(broker.isFull === true ? ["disk full"] : []),
   ];
   return states.join(", ") || "in";
 }
 
+/** Why a broker is out of service, wholly or for maintenance; empty when it is in service. */
 function presenceOf(
   broker: BrokerDescription,
   health: BrokerRepairState | undefined,
@@ -112,7 +114,7 @@ function presenceOf(
   return untilMs === undefined ? [] : [`drained until ${new Date(untilMs).toISOString()}`];
 }
 
-function controllerPart(isController: boolean, isVoter: boolean): string {
+function controllerRole(isController: boolean, isVoter: boolean): string {
   if (isController) return "controller";
   return isVoter ? "voter" : "-";
 }

@@ -31,21 +31,24 @@ function rangeOf(featureLevels: BrokerFeatureLevels["featureLevels"]): string {
   return min === max ? `level ${min}` : `levels ${min} to ${max}`;
 }
 
-/** What the next level waits for, in lines. */
+/**
+ * Lines that name the cluster's feature level, which decides the formats on disk and on the wire,
+ * and say what the next level waits for.
+ */
 export function upgradeText(upgrade: UpgradeDescription, nowMs: number): readonly string[] {
   const { featureLevel, brokers, isHeld, risesAtMs, silentVoters } = upgrade;
   const next = featureLevel + 1;
-  const missing = brokers.filter(({ featureLevels }) => !isReady(upgrade, featureLevels));
+  const unready = brokers.filter(({ featureLevels }) => !isReady(upgrade, featureLevels));
   const finish = "`strata cluster upgrade finish`";
   const level = `feature level ${featureLevel}`;
   const hold = isHeld
     ? [`level ${next} is held: \`strata cluster upgrade resume\` lets it begin by itself again`]
     : [];
-  if (missing.length === brokers.length) {
+  if (unready.length === brokers.length) {
     return [`${level}, the highest that the brokers support`, ...hold];
   }
-  if (missing.length > 0) {
-    const names = missing.map(({ brokerId }) => brokerId).join(", ");
+  if (unready.length > 0) {
+    const names = unready.map(({ brokerId }) => brokerId).join(", ");
     return [`${level}; level ${next} waits for broker ${names} to run the new release`, ...hold];
   }
   if (isHeld)
@@ -65,6 +68,7 @@ export function upgradeText(upgrade: UpgradeDescription, nowMs: number): readonl
   ];
 }
 
+/** Whether a broker is known to support the next level. */
 function isReady(
   { featureLevel }: UpgradeDescription,
   featureLevels: BrokerFeatureLevels["featureLevels"],

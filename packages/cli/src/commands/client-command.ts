@@ -8,7 +8,7 @@ import { CLUSTER_GROUP, readTls, type TlsOptions, withTlsOptions } from "./tls-o
 /** Options of every command that connects to a cluster. */
 export interface ConnectionOptions extends TlsOptions {
   readonly brokers?: string;
-  /** Profile for the options that are not given. */
+  /** Name of the saved profile that supplies the options that are not given. */
   readonly profile?: string;
 }
 

@@ -105,8 +105,8 @@ Examples:
 }
 
 /**
- * Members of one program share a client id, so the name includes a part of the member id. Ids of
- * Kafka's clients begin with the client id.
+ * The client id and the start of the member id, because members of one program share a client id. A
+ * Kafka client's member id begins with its client id, which is not shown twice.
  */
 function memberName({ clientId, memberId }: GroupLag): string {
   if (memberId === undefined) return "-";

@@ -28,8 +28,8 @@ export function duration(maxMs: number): (text: string) => number {
 }
 
 /**
- * The values of a repeatable option, one a line, since its environment variable can be set only
- * once. A comma would not do: lists of brokers contain some.
+ * Splits the text of a repeatable option into its values, one per line. This lets one environment
+ * variable hold several values. Commas cannot separate them, because a value may contain commas.
  */
 export function valuesOf(text: string): readonly string[] {
   return text.replace(/\n$/, "").split("\n");

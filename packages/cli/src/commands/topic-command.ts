@@ -20,7 +20,7 @@ import { formatCounted } from "../output/figures.ts";
 import { addDeleteRecords } from "./delete-records-command.ts";
 import { collect, collectSetting, wholeNumber } from "./option-parsers.ts";
 
-/** The limit of docs/limits.md. */
+/** Partitions per topic, as documented in docs/limits.md. */
 const PARTITIONS_MAX = 2_000;
 const REPLICAS_MAX = 7;
 
@@ -158,7 +158,8 @@ Examples:
       await useClient(options, async (client) => {
         const { signal } = context;
         const described = await client.admin().describeTopic(name, { signal });
-        // An internal partition, or one without a leader, has no offsets but is still shown.
+        // Offsets cannot be looked up in an internal topic or without a leader. Such partitions are
+        // shown without them.
         const led = described.partitions.filter(
           ({ leader }) => leader !== undefined && !described.isInternal,
         );

@@ -26,9 +26,9 @@ export interface BrokerProgram {
 }
 
 /**
- * One broker process. It has a session of its own, so that Ctrl-C in the terminal reaches the
- * supervisor alone. It stops by itself when its IPC channel closes, however the supervisor ended.
- * Created by `DevCluster`.
+ * One broker, as a child process of the supervisor (`strata dev`). The child is detached, so that
+ * Ctrl-C in the terminal reaches only the supervisor. If the supervisor dies, the IPC channel
+ * closes and the broker stops by itself. Created by `DevCluster`.
  */
 export class BrokerProcess {
   readonly plan: BrokerPlan;
@@ -91,8 +91,8 @@ export class BrokerProcess {
   }
 
   /**
-   * Resolves when the broker reports readiness. Errors: DIRECTORY_IN_USE when the broker runs
-   * already, BROKER_NOT_AVAILABLE with the end of its log.
+   * Resolves when the broker reports readiness. Errors: DIRECTORY_IN_USE when another process runs
+   * this broker already; otherwise BROKER_NOT_AVAILABLE, with the last lines of the log.
    */
   async ready(signal: AbortSignal): Promise<void> {
     const deadlineMs = machineClock.monotonicMs() + READY_MS_MAX;
@@ -167,6 +167,7 @@ export function describeEnd(end: ProcessEnd | undefined): string {
 /** The environment without STRATALOG_* settings, which may be meant for another broker. */
 function environmentOfBrokers(): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(([name]) => !name.startsWith("STRATALOG_"));
+  // A broker reads files while it syncs others, for which libuv's four threads are too few.
   return { UV_THREADPOOL_SIZE: "16", ...Object.fromEntries(own) };
 }
 

@@ -2,6 +2,7 @@ import { link, mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { CodedError, decodeJson, type Shape, type Shaped, shape } from "@stratalog/base";
 
+// A shape is a schema: it validates decoded JSON and gives it a type.
 const port = shape.integer(1, 65_535);
 const brokerPlan = shape.object({
   id: shape.integer(1, 65_535),
@@ -28,7 +29,7 @@ const clusterRun = shape.object({
 export type BrokerPlan = Shaped<typeof brokerPlan>;
 /** The brokers of a data directory. Ports change only when another program has taken them. */
 export type ClusterPlan = Shaped<typeof clusterPlan>;
-/** The processes that run over a data directory. */
+/** Process ids of the running cluster: its supervisor (`strata dev`) and its brokers. */
 export type ClusterRun = Shaped<typeof clusterRun>;
 
 /** Address on which the supervisor's brokers listen. */
@@ -45,12 +46,12 @@ export class DevDirectory {
     this.path = resolve(path);
   }
 
-  /** Plan of the cluster. */
+  /** The file with the `ClusterPlan`. */
   get planPath(): string {
     return join(this.path, "cluster.json");
   }
 
-  /** Process ids while it runs; absent otherwise. */
+  /** The file with the `ClusterRun`. It also locks the directory against a second supervisor. */
   get runPath(): string {
     return join(this.path, "run.json");
   }
@@ -97,6 +98,7 @@ export class DevDirectory {
     const draft = `${this.runPath}.${process.pid}`;
     try {
       await writeFile(draft, `${JSON.stringify(run)}\n`);
+      // Unlike `rename`, `link` fails when the target exists.
       await link(draft, this.runPath);
       return true;
     } catch (error) {

@@ -3,8 +3,8 @@ import { CodedError } from "@stratalog/base";
 import { type BrokerPlan, type ClusterPlan, LOOPBACK } from "./dev-directory.ts";
 
 /**
- * Default ports of a broker; Kafka's clients expect the first one on 9092. Called by
- * `clusterAddresses` and `DevCluster`.
+ * Default ports of a broker, 10 apart from the next broker's. Broker 1 gets 9092, where Kafka's
+ * clients expect it. Called by `clusterAddresses` and `DevCluster`.
  */
 export function usualPorts(id: number): Required<BrokerPlan> {
   return {
@@ -32,7 +32,9 @@ function tryPort(port: number): Promise<number | undefined> {
   });
 }
 
+/** The first free port of `wanted`, else any free one. Adds the port to `taken`. */
 async function freePort(wanted: readonly number[], taken: Set<number>): Promise<number> {
+  // With 0 the system chooses. It may choose a port of `taken`, so it gets several tries.
   for (const candidate of [...wanted, 0, 0, 0, 0]) {
     const port = taken.has(candidate) ? undefined : await tryPort(candidate);
     if (port !== undefined && !taken.has(port)) {
@@ -44,8 +46,8 @@ async function freePort(wanted: readonly number[], taken: Set<number>): Promise<
 }
 
 /**
- * The plan with each taken port replaced: by the port of the previous start when that is free, so
- * that clients which know it keep working.
+ * A plan in which every port is free. When a port is in use, the second choice is the port of the
+ * previous start (`before`), which clients may still know.
  */
 export async function withFreePorts(
   brokers: readonly BrokerPlan[],

@@ -16,8 +16,10 @@ function isAlive(pid: number): boolean {
 }
 
 /**
- * The cluster that runs over a directory; undefined when none does. Waits for brokers that start or
- * stop. Called by `clusterAddresses` and `runDev`.
+ * The running cluster of a directory; undefined when there is none. The run file names the
+ * processes: the supervisor (`strata dev`) and its brokers. While broker processes exist but none
+ * answers, they are starting or stopping, and the call waits. Called by `clusterAddresses` and
+ * `runDev`.
  */
 export async function findRunning(
   directory: DevDirectory,
@@ -42,22 +44,22 @@ export async function findRunning(
 }
 
 /**
- * Claims the directory for this process. Waits for the brokers of an earlier supervisor, which stop
- * by themselves. Errors: DIRECTORY_IN_USE while another supervisor, or a broker of an earlier one,
- * runs.
+ * Claims the directory for this process by creating the run file. A dead supervisor's run file is
+ * removed once its brokers have stopped, which they do by themselves. Errors: DIRECTORY_IN_USE
+ * while another supervisor runs, or when such a broker does not stop.
  */
 export async function claimDirectory(directory: DevDirectory): Promise<void> {
   const own: ClusterRun = { version: 1, supervisorPid: process.pid, brokers: [] };
   for (let attempt = 0; attempt < 2; attempt++) {
     if (await directory.createRun(own)) return;
-    const left = await directory.readRun();
-    // Containers have few process ids, so the next supervisor often gets the same one.
-    const isOurs = left?.supervisorPid === process.pid;
-    if (left !== undefined && !isOurs && isAlive(left.supervisorPid)) {
+    const oldRun = await directory.readRun();
+    // In a container, this process often has the same id as the dead supervisor.
+    const hasOurPid = oldRun?.supervisorPid === process.pid;
+    if (oldRun !== undefined && !hasOurPid && isAlive(oldRun.supervisorPid)) {
       const running = await findRunning(directory);
-      if (running !== undefined || left.brokers.length === 0) throw inUse(directory, left);
+      if (running !== undefined || oldRun.brokers.length === 0) throw inUse(directory, oldRun);
     }
-    for (const { id, pid } of left?.brokers ?? []) await waitUntilGone(id, pid);
+    for (const { id, pid } of oldRun?.brokers ?? []) await waitUntilGone(id, pid);
     await directory.removeRun();
   }
   throw new CodedError("DIRECTORY_IN_USE", `${directory.path} was taken by another start just now`);

@@ -16,7 +16,10 @@ import { DEV_DIRECTORY_NAME } from "./dev-directory-name.ts";
 import { describeMovedPorts } from "./port-plan.ts";
 import { findRunning } from "./run-claim.ts";
 
-/** Runs `strata dev` and resolves to its exit code. */
+/**
+ * Runs `strata dev`: starts a local cluster and, with `--tour`, a demonstration that checks its own
+ * results. Resolves to the exit code.
+ */
 export async function runDev(options: DevCommandOptions, context: CliContext): Promise<number> {
   const { output } = context;
   const startMs = machineClock.monotonicMs();
@@ -28,7 +31,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     output.note(`A cluster runs over ${directory.path} (process ${running.run.supervisorPid}).`);
     output.note(planTable(running.plan, (id) => running.run.brokers.find((b) => b.id === id)?.pid));
     printAddresses(output, directory, running.plan);
-    // The tour did not run, so it must not report success.
+    // With `--exit` the exit code is the verdict of the tour, which did not run.
     return options.exit === true ? EXIT.error : EXIT.ok;
   }
   // Validates the input before the cluster starts.
@@ -43,7 +46,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     program: { args: [STRATA, "broker"], settings: options.set },
     signal: context.signal,
     onUnexpectedEnd: (id, end) => {
-      // During the start this failure ends the start as a whole, with its reason.
+      // Until the cluster is up, `DevCluster.start` reports the failure by rejecting.
       if (!isUp) return;
       output.note(
         `broker ${id} stopped by itself${describeEnd(end)}; its log: ${directory.logPath(id)}`,

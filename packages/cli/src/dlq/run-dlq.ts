@@ -39,7 +39,7 @@ export async function runDlqList(
   });
 }
 
-/** Prints dead letters: those that were not redriven, or all. */
+/** Prints the dead letters that were not redriven (sent back) yet, or with `--all` every one. */
 export async function runDlqShow(
   topic: string,
   options: DlqShowOptions,

@@ -12,9 +12,9 @@ const FILE_BYTES_MAX = 1024 * 1024 * 1024;
 const NEWLINE = 0x0a;
 
 /**
- * Reads `NAME.jsonl` or `NAME.jsonl.gz` and every `NAME.tree-at-N.tsv` beside it. Errors:
- * INVALID_REQUEST when the file cannot be read, or a line is no file event or out of sequence.
- * Called by `readBundledHistory` and `loadHistory`.
+ * Reads a repository's file changes from `NAME.jsonl` or `NAME.jsonl.gz`, and the expected trees
+ * beside that file. Errors: INVALID_REQUEST when the file cannot be read, or a line is invalid or
+ * out of sequence. Called by `readBundledHistory` and `loadHistory`.
  */
 export async function readEventFile(path: string): Promise<History> {
   const match = /^(.+)\.jsonl(?:\.gz)?$/.exec(basename(path));
@@ -74,6 +74,7 @@ function parseLine(bytes: Uint8Array, path: string, line: number): FileEvent {
   }
 }
 
+/** Reads every `NAME.tree-at-N.tsv`. Each is a mark: the expected file tree after N events. */
 async function readMarks(folder: string, name: string): Promise<TreeMark[]> {
   const marks: TreeMark[] = [];
   for (const file of await readdir(folder)) {

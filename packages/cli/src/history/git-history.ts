@@ -23,9 +23,9 @@ function git(folder: string, args: readonly string[]): Promise<string | undefine
  * committed. Called by `readOwnHistory`.
  */
 export async function readGitHistory(folder: string): Promise<History | undefined> {
-  const top = await git(folder, ["rev-parse", "--show-prefix"]);
+  const pathInRepo = await git(folder, ["rev-parse", "--show-prefix"]);
   // A folder inside another repository, such as an unpacked archive, has no history of its own.
-  if (top === undefined || top.trim() !== "") return undefined;
+  if (pathInRepo === undefined || pathInRepo.trim() !== "") return undefined;
   const shallow = await git(folder, ["rev-parse", "--is-shallow-repository"]);
   if (shallow?.trim() === "true") return undefined;
   const head = (await git(folder, ["rev-parse", "--verify", "HEAD^{commit}"]))?.trim();
@@ -72,6 +72,7 @@ function parseGitLog(log: string, repo: string): FileEvent[] {
       commit = sha;
       time = Number(seconds) * 1000;
     } else if (text.startsWith(":")) {
+      // The header is ":oldMode newMode oldBlob newBlob status".
       const [, mode = "", , blob = "", status = ""] = text.slice(1).split(" ");
       const path: string = present(tokens.next().value, "path of a change");
       const about = { seq: events.length, repo, commit, time, path };
@@ -85,7 +86,7 @@ function parseGitLog(log: string, repo: string): FileEvent[] {
   return events;
 }
 
-/** Converts `git ls-tree -r -z` to the text form of a tree. git sorts it by bytes already. */
+/** Converts `git ls-tree -r -z` to lines of mode, blob and path. git has sorted them already. */
 function parseLsTree(output: string): string {
   return output
     .split("\0")

@@ -8,7 +8,7 @@ import { recordAsJson } from "../records/record-text.ts";
 
 type Report = Awaited<ReturnType<typeof inspectDataDirectory>>;
 
-/** Prints what a data directory holds. */
+/** Prints the segments of each Raft group in a data directory, then the write-ahead log (WAL). */
 export async function runInspect(
   directory: string,
   options: LogReportOptions,
@@ -99,7 +99,10 @@ export async function runExport(
   return report.problems.length === 0 ? EXIT.ok : EXIT.error;
 }
 
-/** Whether the newest batch of all is the seal of a clean stop; later files may be spare ones. */
+/**
+ * Whether the broker stopped cleanly, which ends the WAL with a seal. The file with the newest
+ * batch decides, because the last files may be unused spares.
+ */
 function wasSealed({ wal }: Report): boolean {
   const used = wal.filter(({ lastBatch }) => lastBatch !== undefined);
   const newest = used.toSorted((a, b) => (b.lastBatch ?? 0) - (a.lastBatch ?? 0))[0];

@@ -13,9 +13,9 @@ interface OpenOrder {
 }
 
 /**
- * An endless stream of order events, determined by the seed. About 2,000 orders are open at any
- * time, and each event advances one of them. The generator updates each order's state itself
- * instead of folding events, so that it can serve as the oracle of a replay. Created by `runTour`.
+ * An endless stream of order events, determined by the seed. Each event places an order or advances
+ * an open one. The generator tracks each order's state without reading its own events, so a replay
+ * of the events can be checked against `orders`. Created by `runTour`.
  */
 export class OrderGenerator {
   readonly #random: Random;

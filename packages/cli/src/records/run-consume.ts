@@ -34,10 +34,10 @@ export async function runConsume(
   let count = 0;
   const wait = { text: () => text, count: () => count };
   await useClient(options, async (client) => {
-    // While the topic is missing, the client warns.
+    // This lookup needs no waiting note: the client itself warns while the topic is missing.
     const wanted =
       options.group === undefined
-        ? await aloneFrom(client, topic, start, context.signal)
+        ? await withoutGroup(client, topic, start, context.signal)
         : inGroup(options.group, topic, start);
     const endWait = noteWait(context.output, wait, machineTimers);
     try {
@@ -49,8 +49,8 @@ export async function runConsume(
         text = `Waiting for more records of ${topic}.`;
       };
       await printRecords(consumer, { ...options, onPrinted }, context);
-      // The loop marks a record as done when it asks for the next one, which never happens after
-      // the last.
+      // A record counts as done only when the next one is requested, so the last printed record
+      // needs this explicit commit.
       if (options.group !== undefined && !context.signal.aborted) await consumer.commit();
     } finally {
       endWait();
@@ -72,7 +72,7 @@ function inGroup(group: string, topic: string, start: TopicPosition): ConsumerOp
 }
 
 /** Options of a consumer without a group that reads every partition from `start`. */
-async function aloneFrom(
+async function withoutGroup(
   client: Stratalog,
   topic: string,
   start: TopicPosition,

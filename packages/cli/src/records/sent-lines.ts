@@ -7,7 +7,7 @@ import type { LineSet } from "./line-set.ts";
 const PENDING_MAX = 50_000;
 /** Half of a producer's buffer: with a full buffer each further line would cost a promise. */
 const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
-/** A message with more ranges is too long to copy. */
+/** Limit on the ranges in a suggested `--lines` option, which must be short enough to copy. */
 const RANGES_MAX = 10;
 
 /**
@@ -18,8 +18,10 @@ export class SentLines {
   readonly #producer: Pick<Producer, "bufferedBytes" | "enqueue">;
   readonly #failedLines: number[] = [];
   #storedCount = 0;
+  /** Failed lines that the broker may have stored nevertheless. */
   #unsureCount = 0;
   #pendingCount = 0;
+  /** Resolves when the next line in flight is stored or fails. */
   #change: Deferred<void> | undefined;
   #failure: CodedError | undefined;
 
@@ -48,7 +50,7 @@ export class SentLines {
     const onFailed = (error: unknown): void => this.#onFailed(line, CodedError.from(error));
     try {
       const waiter = { onStored: this.#onStored, onFailed };
-      // A promise comes only with a record that has to wait before the producer takes it.
+      // `enqueue` returns a promise only when the producer cannot take the record at once.
       this.#producer.enqueue(record, { waiter })?.catch(onFailed);
     } catch (error) {
       onFailed(error);
@@ -69,15 +71,15 @@ export class SentLines {
   }
 
   /**
-   * Describes how many lines are stored, and the option that sends the others: the failed ones and
-   * those of `wanted` from `next` on, which were not sent.
+   * Says how many lines are stored, and suggests a `--lines` option for a second run. The option
+   * covers the failed lines and the unsent ones, which are the lines of `wanted` from `next` on.
    */
   describe(wanted: LineSet, next: number): string {
     const stored = `${formatCounted(this.#storedCount, "record")} stored`;
     const missing = wanted.rest(this.#failedLines, next);
     if (missing.rangeCount === 0 || !this.mayHaveStored) return stored;
     const isExact = missing.rangeCount <= RANGES_MAX;
-    // Otherwise all lines from the first failed one on, of which some are stored.
+    // With too many ranges, the option covers all lines from the first failure on, stored or not.
     const rest = isExact ? missing : wanted.rest([], Math.min(...this.#failedLines));
     const twice = this.#unsureCount + (isExact ? 0 : this.#storedCount);
     return (
@@ -106,13 +108,13 @@ export class SentLines {
   }
 
   get #hasRoom(): boolean {
-    // The first line is sent alone: it resolves the topic, and the others need not wait for that.
+    // The first line goes alone, so that no others pile up while the producer looks up the topic.
     if (this.#storedCount === 0) return this.#pendingCount === 0;
     return this.#pendingCount < PENDING_MAX && this.#producer.bufferedBytes < BUFFERED_BYTES_MAX;
   }
 
-  async #until(isSo: () => boolean): Promise<void> {
-    while (!isSo()) {
+  async #until(condition: () => boolean): Promise<void> {
+    while (!condition()) {
       this.#change ??= deferred();
       await this.#change.promise;
     }

@@ -45,7 +45,10 @@ export function loadHistory(eventsPath: string | undefined): Promise<History> {
   return eventsPath === undefined ? readOwnHistory() : readEventFile(eventsPath);
 }
 
-/** Runs the tour on a running cluster; resolves to 0 only if every comparison held. */
+/**
+ * Runs the tour: a demonstration in which the steps compare their results with the expected ones.
+ * Needs a running cluster. Resolves to exit code 0 only if every comparison held.
+ */
 export async function runTour(input: TourInput): Promise<number> {
   const { cluster, history, context, startMs } = input;
   const report = new TourReport(context.output, STEP_COUNT);

@@ -9,8 +9,8 @@ import { SendWindow } from "./send-window.ts";
 import type { TourContext } from "./tour-context.ts";
 
 /**
- * Step 7: a repository's history as records keyed by path, replayed, folded and compared with git's
- * own tree. Called by `runSteps`.
+ * Step 7: sends a repository's file changes as records keyed by path, rebuilds the file tree from a
+ * replay, and compares it with git's tree. Called by `runSteps`.
  */
 export async function stepHistory(context: TourContext): Promise<void> {
   const { log, plan, report } = context;
@@ -24,6 +24,8 @@ export async function stepHistory(context: TourContext): Promise<void> {
   const rate = formatRate(history.events.length, durationMs);
   report.print(`imported in ${formatDuration(durationMs)} (${rate})`);
 
+  // A mark is git's tree after the first `endSeq` changes; a fold rebuilds a tree from as many
+  // changes. There is one fold for each mark, and one for the whole history.
   const ends = new Set([...history.marks.map(({ endSeq }) => endSeq), history.events.length]);
   const folds = [...ends].map((endSeq) => new FileTreeFold(endSeq));
   let count = 0;

@@ -7,18 +7,20 @@ import type { TourContext } from "./tour-context.ts";
 
 /** The result of replaying the orders. */
 interface OrderReplay {
+  /** The states of the orders, rebuilt from the replayed events. */
   readonly fold: OrderFold;
-  /** Records that are not where they were acknowledged. */
+  /** A message for each record whose partition or offset differs from its acknowledgement. */
   readonly misplaced: readonly string[];
   /** Times of the events by sequence. */
   readonly timesMs: ReadonlyMap<number, number>;
 }
 
+/** The replay from a time starts after this share of the events. */
 const TIME_FRACTION = 0.75;
 
 /**
- * Step 6: everything from offset 0, then from a time, folded and compared with the generator record
- * by record. Called by `runSteps`.
+ * Step 6: replays the orders from offset 0 and compares them with the acknowledgements and the
+ * generator's states. Then checks a replay from a time against the full one. Called by `runSteps`.
  */
 export async function stepReplay(context: TourContext): Promise<void> {
   const { acks, generator, report } = context;

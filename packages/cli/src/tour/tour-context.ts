@@ -26,7 +26,7 @@ export interface TourPlan {
   readonly orderCount: number;
   /** Orders a second while a broker is killed. */
   readonly loadPerSecond: number;
-  /** Where step 7 writes its own trees. */
+  /** Where `stepHistory` writes the file trees that it has rebuilt. */
   readonly treeFolder: string;
   readonly history: History;
 }
@@ -72,7 +72,7 @@ export interface Wait {
   readonly state?: () => string | Promise<string>;
 }
 
-/** Calls `look` until it returns an answer. Errors: REQUEST_TIMED_OUT, which names the condition. */
+/** Polls `look` until it returns a value. Errors: REQUEST_TIMED_OUT, which names the condition. */
 export async function until<T>(
   { signal }: Pick<TourContext, "signal">,
   wait: Wait,
