@@ -18,9 +18,8 @@ export interface RecordOrigin<Key, Value> {
 }
 
 /**
- * A record that was read. Key, value and headers are decoded when they are asked for, so that
- * fields that are not read cost nothing. Bytes are views of the batch: copy them to keep them for
- * long.
+ * A record that was read. Key and value are decoded on each access, so an unread one costs nothing.
+ * Their bytes are views that keep the whole batch in memory: copy them to keep them for long.
  */
 export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
   /** Milliseconds since 1970: the producer's clock, or the broker's when the topic says so. */
@@ -124,7 +123,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
   }
 
   static {
-    // Key, value and headers are decoded on demand, so `console.log` would not see them.
+    // Most fields are getters, which `console.log` would not show.
     showAs(ConsumedRecord, (record) => ({
       topic: record.topic,
       partition: record.partition,

@@ -18,8 +18,8 @@ export interface DeadLetter {
   readonly failedAtMs: number;
 }
 
-/** The first of the headers that a dead letter has after the record's own. */
-const FIRST = "dlq.topic";
+/** Begins the block of `dlq.*` headers, which follows the record's own headers. */
+const TOPIC_HEADER = "dlq.topic";
 const ERROR_LENGTH_MAX = 1_000;
 
 /** The default dead-letter topic of a topic. */
@@ -40,7 +40,7 @@ export function withDeadLetterHeaders(
   letter: DeadLetter,
 ): readonly RecordHeader[] {
   const facts: readonly (readonly [string, string | number])[] = [
-    [FIRST, letter.topic],
+    [TOPIC_HEADER, letter.topic],
     ["dlq.partition", letter.partition],
     ["dlq.offset", letter.offset],
     ["dlq.group", letter.group],
@@ -53,9 +53,9 @@ export function withDeadLetterHeaders(
   return [...own, ...facts.map(([key, value]) => ({ key, value: encodeUtf8(String(value)) }))];
 }
 
-/** Reads the headers of a dead letter; undefined when the record is none. */
+/** Reads the `dlq.*` headers; undefined when they are missing or invalid. */
 export function readDeadLetter(headers: readonly RecordHeader[]): DeadLetter | undefined {
-  const first = firstOf(headers);
+  const first = blockStart(headers);
   if (first < 0) return undefined;
   const texts = new Map(
     headers
@@ -65,7 +65,7 @@ export function readDeadLetter(headers: readonly RecordHeader[]): DeadLetter | u
   const text = (name: string): string => texts.get(name) ?? "";
   const count = (name: string): number => Number(texts.get(name) ?? Number.NaN);
   const letter: DeadLetter = {
-    topic: text(FIRST),
+    topic: text(TOPIC_HEADER),
     partition: count("dlq.partition"),
     offset: count("dlq.offset"),
     group: text("dlq.group"),
@@ -81,11 +81,14 @@ export function readDeadLetter(headers: readonly RecordHeader[]): DeadLetter | u
 
 /** The headers that the record had before it became a dead letter. */
 export function originalHeaders(headers: readonly RecordHeader[]): readonly RecordHeader[] {
-  const first = firstOf(headers);
+  const first = blockStart(headers);
   return first < 0 ? headers : headers.slice(0, first);
 }
 
-/** A record that became a dead letter twice has two blocks of these headers; the last one counts. */
-function firstOf(headers: readonly RecordHeader[]): number {
-  return headers.findLastIndex(({ key }) => key === FIRST);
+/**
+ * Index at which the last block of `dlq.*` headers begins; −1 for none. A record that became a dead
+ * letter twice has two blocks.
+ */
+function blockStart(headers: readonly RecordHeader[]): number {
+  return headers.findLastIndex(({ key }) => key === TOPIC_HEADER);
 }

@@ -6,10 +6,10 @@ import { CodedError } from "@stratalog/base";
  * `json` and `serializePlain`.
  */
 export function jsonForm(value: unknown, bigints: "as text" | "refused"): string {
-  if (isPending(value)) throw noJson("a promise or a stream", "await it");
+  if (isPromiseOrStream(value)) throw noJson("a promise or a stream", "await it");
   const text = stringify(value, bigints);
   if (text === undefined) throw noJson(describe(value));
-  // Every value that JSON loses becomes one of these two, so only then the value is searched.
+  // A lost value appears as `{}` or `null`, so a text without either needs no search.
   if (text.includes("{}") || text.includes("null")) {
     const loss = findLoss(value);
     if (loss !== undefined) throw noJson(loss);
@@ -38,14 +38,14 @@ function bigintAsText(_key: string, value: unknown): unknown {
 }
 
 /** Promises and streams are refused even when they have fields: the fields are not the data. */
-function isPending(value: unknown): boolean {
+function isPromiseOrStream(value: unknown): boolean {
   if (typeof value !== "object" || value === null) return false;
   return ("then" in value && typeof value.then === "function") || Symbol.asyncIterator in value;
 }
 
 /**
- * What JSON loses of a value, and where. JSON.stringify has succeeded on the value, so it has no
- * cycle.
+ * Describes the first part of a value that JSON would lose; undefined for none. The recursion ends,
+ * because JSON.stringify has accepted the value and refuses cycles.
  */
 function findLoss(value: unknown): string | undefined {
   if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);

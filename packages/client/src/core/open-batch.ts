@@ -22,7 +22,9 @@ export class OpenBatch {
   readonly #builder: BatchBuilder;
   readonly #maxBytes: number;
   readonly #waiters: RecordWaiter[] = [];
+  /** For each waiter, the index of its record in the batch. */
   readonly #waiterIndexes: number[] = [];
+  /** Called when the batch is stored or given up. */
   readonly settledListeners: (() => void)[] = [];
 
   constructor(options: OpenBatchOptions) {
@@ -54,7 +56,10 @@ export class OpenBatch {
     this.#waiterIndexes.push(this.#builder.recordCount - 1);
   }
 
-  /** Closes the batch and adds it to `lane`, its partition's send queue, which numbers it. */
+  /**
+   * Seals the batch with the next sequence number of `lane`, the partition's send queue, and adds
+   * it to that queue.
+   */
   close(lane: ProduceLane, options: { readonly expectedOffset?: number } = {}): ProduceBatch {
     const sequence = lane.takeSequence(this.#builder.recordCount);
     const batch = this.seal({ sequence, identity: lane.identity, ...options });
@@ -62,7 +67,7 @@ export class OpenBatch {
     return batch;
   }
 
-  /** Closes the batch; its lane may renumber it. */
+  /** Builds the finished batch without queueing it. A lane may change its sequence number later. */
   seal(place: {
     readonly sequence: number;
     readonly identity: ProducerIdentity | undefined;

@@ -11,8 +11,8 @@ export interface PartitionQueueOptions extends LaneOptions {
   readonly partition: number;
   readonly maxBatchBytes: number;
   /**
-   * Conditional appends have separate queues, so that a refused one leaves no sequence gap for
-   * others.
+   * A conditional append is stored only at its expected offset. Such appends have their own queue,
+   * so that a refusal leaves no gap in the sequence numbers of plain batches.
    */
   readonly kind: "plain" | "conditional";
   readonly buffers: BatchBuffers;
@@ -29,8 +29,8 @@ export interface Appended {
 const FIRST_BATCH_BYTES = 1_024;
 
 /**
- * The unsent and unacknowledged records of one partition: one open batch, and the lane of closed
- * ones. Created by `ProducerTopic` and `Producer`.
+ * The unsent and unacknowledged records of one partition. The open batch collects new records; the
+ * lane queues closed batches until they are stored. Created by `ProducerTopic` and `Producer`.
  */
 export class PartitionQueue {
   readonly topic: string;
@@ -69,6 +69,7 @@ export class PartitionQueue {
       closed = this.closeOpen();
       open = this.#openBatch(nowMs);
       before = 0;
+      // Cannot fail: an empty batch accepts a record of any size.
       open.tryAppend(record);
     }
     if (waiter !== undefined) open.addWaiter(waiter);

@@ -9,6 +9,7 @@ import type { Work, WorkWindow } from "./work-window.ts";
 export class WorkScheduler<Item> {
   readonly #concurrency: number;
   #ready: Work<Item>[] = [];
+  /** Index in `#ready` of the next work to take. */
   #head = 0;
   readonly #running = new Set<Work<Item>>();
 
@@ -36,15 +37,15 @@ export class WorkScheduler<Item> {
     return work;
   }
 
-  /** Finishes a work and queues the one that waited for it. */
+  /** Finishes a work and queues its follower: the work that had to wait for it. */
   finish(work: Work<Item>): void {
-    this.#leave(work);
+    this.#freeSlot(work);
     this.offer(work.window.finish(work));
   }
 
-  /** Pauses a work until `resume`, so that another may run; works that wait for it keep waiting. */
+  /** Sets a running work aside until `resume`, which frees its slot. Its followers keep waiting. */
   suspend(work: Work<Item>): void {
-    this.#leave(work);
+    this.#freeSlot(work);
     work.state = "suspended";
   }
 
@@ -57,7 +58,8 @@ export class WorkScheduler<Item> {
 
   /** Ends a work that is not done, because its partition was revoked or the run ended. */
   discard(work: Work<Item>): void {
-    this.#leave(work);
+    this.#freeSlot(work);
+    // `abandon` drops no running work, so this one must leave that state first.
     work.state = "suspended";
     work.window.abandon();
   }
@@ -72,12 +74,12 @@ export class WorkScheduler<Item> {
     for (const work of window.held.splice(0)) this.offer(work);
   }
 
-  #leave(work: Work<Item>): void {
+  #freeSlot(work: Work<Item>): void {
     const wasRunning = this.#running.delete(work);
     assert(wasRunning, "a work ended that did not run");
   }
 
-  /** The next ready work whose window is not paused; forgets what was dropped. */
+  /** The next ready work. Skips dropped works, and holds those of a paused window for `unpause`. */
   #takeReady(): Work<Item> | undefined {
     for (;;) {
       const work = this.#ready[this.#head];

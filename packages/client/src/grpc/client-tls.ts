@@ -27,8 +27,8 @@ export interface ChannelSecurity {
 export type SecurityOf = (address: string) => ChannelSecurity;
 
 /**
- * Server name for brokers with an IP address. TLS has no server name for these, but the library
- * sends the address, and Node warns of that (DEP0123).
+ * Placeholder server name for a broker that is dialled by IP address. Without it the gRPC library
+ * sends the address as the name, which TLS forbids and Node warns of (DEP0123).
  */
 const NO_NAME = "brokers.invalid";
 
@@ -69,6 +69,7 @@ export function channelSecurity(tls: true | ClientTls): SecurityOf {
     if (isIP(host) === 0) {
       return { credentials: byName, channelOptions: {}, tls: { secureContext } };
     }
+    // The certificate must match the IP address, not the placeholder.
     const byAddress = credentials.createFromSecureContext(secureContext, {
       checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
     });

@@ -23,7 +23,8 @@ export interface ProduceCallOptions {
 }
 
 /**
- * Bytes that wait for the socket before `write` reports congestion. More would only delay records.
+ * `write` reports congestion once this many bytes wait for the socket. A longer queue would only
+ * delay records.
  */
 const CONGESTED_BYTES = 1024 * 1024;
 
@@ -72,6 +73,7 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
     });
   }
 
+  /** Returns false when the caller should wait for `onDrain`. An ended call drops the request. */
   write(request: Input<ProduceStreamRequest>): boolean {
     if (this.#isEnded || this.#stream.closed) return true;
     const parts = encodeProduceParts(request);
@@ -134,6 +136,7 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
   #receiveStatus(headers: IncomingHttpHeaders): void {
     const code = Number(headers["grpc-status"]);
     const { address } = this.#options;
+    // Even a clean end may leave batches unanswered, so it is reported as a retriable error.
     if (code === Status.OK) {
       this.#finish(new CodedError("REQUEST_TIMED_OUT", `${address} ended the stream`));
       return;
@@ -148,9 +151,10 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
   /** The error of a stream that ended without a status. */
   #brokenError(): CodedError {
     const why = this.#failure?.message ?? "the connection ended";
-    // `fromCallError` recognises by this text, which is also the library's, that nothing was sent.
-    const isSent = this.#options.wasConnected();
-    const text = isSent ? why : `No connection established. Last error: ${why}`;
+    // The gRPC library words a failed dial this way, and `fromCallError` concludes from the wording
+    // that nothing was sent.
+    const mayHaveSent = this.#options.wasConnected();
+    const text = mayHaveSent ? why : `No connection established. Last error: ${why}`;
     return this.#callError(Status.UNAVAILABLE, text);
   }
 
@@ -169,7 +173,7 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
     // open.
     if (!this.#stream.closed) this.#stream.close(constants.NGHTTP2_CANCEL);
     const reason = this.#isCancelled ? closed : error;
-    // The reason for the stream's end does not tell whether its batches were stored.
+    // Once connected, the broker may have stored batches, whatever ended the stream.
     listener.onEnd(this.#options.wasConnected() ? reason.withOutcomeUnknown() : reason);
   }
 }

@@ -104,7 +104,7 @@ export class ProduceChannel {
     const session = connect(ANY_URL, {
       createConnection: () => socket,
       settings: { enablePush: false },
-      // Node's limit includes bytes that wait to be sent, which each call limits itself.
+      // Node would count unsent bytes against this limit. Each call bounds those itself.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     });
     const dialled: Dialled = { session, calls: new Set(), wasConnected: false };
@@ -120,7 +120,7 @@ export class ProduceChannel {
       session.on("close", stop);
     });
     session.on("goaway", (code, _lastStream, text) => {
-      if (code === constants.NGHTTP2_ENHANCE_YOUR_CALM) this.#askLess(text);
+      if (code === constants.NGHTTP2_ENHANCE_YOUR_CALM) this.#pingLessOften(text);
     });
     // The calls of the connection report the error.
     session.on("error", () => {});
@@ -133,10 +133,10 @@ export class ProduceChannel {
   }
 
   /**
-   * Sends pings less often. A proxy allows fewer pings, so the next connection doubles the interval
-   * (gRPC's A8).
+   * Doubles the ping interval of later connections, if a server or proxy closed this one for too
+   * many pings (gRPC proposal A8).
    */
-  #askLess(text: Uint8Array | undefined): void {
+  #pingLessOften(text: Uint8Array | undefined): void {
     if (text === undefined || Buffer.from(text).toString() !== TOO_MANY_PINGS) return;
     this.#keepaliveMs *= 2;
     const { address, logger } = this.#options;
@@ -154,7 +154,7 @@ export class ProduceChannel {
   }
 }
 
-/** Not used: `dialSocket` has the address, and the call's headers have authority and path. */
+/** A placeholder, because `connect` demands a URL. `dialSocket` decides the real address. */
 const ANY_URL = "http://broker";
 
 /**

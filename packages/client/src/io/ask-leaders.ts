@@ -35,9 +35,9 @@ type Ask<Question> = (
 const QUESTIONS_PER_REQUEST = 1_000;
 
 /**
- * Asks the partitions' leaders; repeats the questions whose leader moved, for at most the client's
- * request timeout. The results are in the order of the questions. Called by `listOffsets` and
- * `deleteRecords`.
+ * Asks each partition's leader for an offset. Repeats the questions that fail with a retriable
+ * error, for at most the client's request timeout. The results are in the order of the questions.
+ * Called by `listOffsets` and `deleteRecords`.
  */
 export async function askLeaders<Question extends LeaderQuestion>(
   cluster: Cluster,
@@ -92,6 +92,7 @@ interface Failure<Question> {
   readonly error: CodedError;
 }
 
+/** Writes each offset into `work.found` at the index of its question. Returns the failures. */
 async function takeAnswers<Question extends LeaderQuestion>(
   answering: Promise<readonly OffsetAnswer[]>,
   group: readonly Indexed<Question>[],
@@ -121,6 +122,7 @@ async function takeAnswers<Question extends LeaderQuestion>(
   return failures;
 }
 
+/** Replaces the cached leader by the one that the error names, or else forgets it. */
 function forgetLeader(cluster: Cluster, question: LeaderQuestion, error: CodedError): void {
   const { topic, partition } = question;
   if (cluster.cache.applyHint(topic, partition, error.details)) return;

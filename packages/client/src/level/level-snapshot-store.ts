@@ -11,6 +11,7 @@ type Database = Level<Uint8Array, Uint8Array>;
 
 const CRC_BYTES = 4;
 const AFTER_NAME = "\u0000";
+/** Sorts right after `AFTER_NAME`, so it bounds the keys of one name. */
 const AFTER_ALL_KEYS = "\u0001";
 
 /**
@@ -115,6 +116,7 @@ function checkName(name: string): void {
   );
 }
 
+/** The bytes with their checksum in front, which `checked` verifies and removes. */
 function sealed(bytes: Uint8Array): Uint8Array {
   const value = new Uint8Array(CRC_BYTES + bytes.length);
   new DataView(value.buffer).setUint32(0, crc32c(bytes));

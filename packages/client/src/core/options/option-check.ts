@@ -7,7 +7,7 @@ interface OptionRule {
   /** Names that other clients use for it. The check refuses them and suggests the right name. */
   readonly otherWords?: readonly string[];
   readonly isRequired?: boolean;
-  /** The options of its object value. */
+  /** For an option whose value is an object: the options inside it. */
   readonly parts?: OptionSet;
 }
 
@@ -17,10 +17,7 @@ export interface OptionSet {
   readonly owner: string;
   readonly code: ErrorCode;
   readonly rules: Readonly<Record<string, OptionRule>>;
-  /**
-   * Options of other clients that this client takes in another place: their name, and what to
-   * write.
-   */
+  /** Options that other clients take in this call but this client does not: advice, by name. */
   readonly elsewhere?: Readonly<Record<string, string>>;
 }
 
@@ -52,8 +49,8 @@ export function checkOptions(set: OptionSet, options: unknown): readonly string[
     if (value === undefined) continue;
     const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
     if (rule === undefined) {
-      const cure = cureOf(set, name, options);
-      if (cure !== undefined) refuse(`there is no option "${name}": ${cure}`);
+      const advice = adviceFor(set, name, options);
+      if (advice !== undefined) refuse(`there is no option "${name}": ${advice}`);
       unknown.push(name);
     } else if (value !== null) {
       if (!rule.kind.accepts(value))
@@ -71,19 +68,19 @@ export function checkOptions(set: OptionSet, options: unknown): readonly string[
 }
 
 /** What to write instead of an unknown name; undefined when it resembles no known name. */
-function cureOf(set: OptionSet, name: string, options: object): string | undefined {
-  const meant = new Map<string, string>();
+function adviceFor(set: OptionSet, name: string, options: object): string | undefined {
+  const adviceByName = new Map<string, string>();
   for (const [known, { otherWords = [] }] of Object.entries(set.rules)) {
-    // The right name is given too, so the wrong one is only ignored.
+    // An option that is given already is not suggested: the unknown name must mean something else.
     if (isGiven(options, known)) continue;
-    for (const word of [known, ...otherWords]) meant.set(word, `write "${known}"`);
+    for (const word of [known, ...otherWords]) adviceByName.set(word, `write "${known}"`);
   }
-  for (const [word, cure] of Object.entries(set.elsewhere ?? {})) meant.set(word, cure);
-  // "linger.ms" is `lingerMs`.
+  for (const [word, advice] of Object.entries(set.elsewhere ?? {})) adviceByName.set(word, advice);
+  // Without separators, Kafka's "linger.ms" matches `lingerMs`.
   const plain = name.replaceAll(/[._-]/g, "");
   const editsMax = plain.length < SHORT_LENGTH ? EDITS_MAX.short : EDITS_MAX.long;
-  const nearest = nearestName(plain, [...meant.keys()], editsMax);
-  return nearest === undefined ? undefined : meant.get(nearest);
+  const nearest = nearestName(plain, [...adviceByName.keys()], editsMax);
+  return nearest === undefined ? undefined : adviceByName.get(nearest);
 }
 
 /** Reads the property, so that getters of a class count. */

@@ -7,13 +7,13 @@ import { repairsDescription } from "./describe.ts";
 import type { RepairsDescription, ReplicaChangeOptions } from "./repair-types.ts";
 
 const UINT32_MAX = 2 ** 32 - 1;
-/** The controller first asks every broker, and waits some seconds for a silent one. */
+/** Before it describes repairs, the controller waits some seconds for each broker's answer. */
 const DESCRIBE_TIMEOUT_MS = 5_000;
 
 /**
  * The calls of `Admin` that change where replicas are. Each resolves when the controller has
- * accepted the change, before anything has moved, and may be repeated. Below feature level 2 all
- * reject with UNSUPPORTED_VERSION.
+ * accepted the change, before anything has moved, and may be repeated. All reject with
+ * UNSUPPORTED_VERSION until the cluster is upgraded to feature level 2.
  */
 export class RepairAdmin {
   readonly #cluster: Cluster;
@@ -39,8 +39,9 @@ export class RepairAdmin {
   }
 
   /**
-   * Moves a partition to as many brokers as its replication factor, the preferred leader first.
-   * Balancing leaves it there. Rejects with REASSIGNMENT_IN_PROGRESS while it moves elsewhere.
+   * Moves a partition to `brokers`: one for each replica, the preferred leader first. Automatic
+   * balancing does not undo the move. Rejects with REASSIGNMENT_IN_PROGRESS during a move of the
+   * partition to other brokers.
    */
   async movePartition(
     move: TopicPartition & { readonly brokers: readonly number[] },
@@ -118,7 +119,7 @@ export class RepairAdmin {
     { signal }: AdminCallOptions,
   ): Promise<MethodResponse<"AdminService", M>> {
     const effect = method === "describeRepairs" ? "read" : "change";
-    // The change may remove the only broker that this client knows.
+    // Learns all brokers first, because the change may remove the only one that this client knows.
     if (effect === "change") await this.#cluster.refresh([], signal);
     try {
       return await this.#cluster.callAny({

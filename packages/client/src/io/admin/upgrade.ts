@@ -15,18 +15,15 @@ const ACTIONS = {
   resume: "UPGRADE_ACTION_RESUME",
 } as const;
 
-/**
- * The state of the upgrade from the first broker that can tell it: while brokers of two releases
- * run side by side, the older ones cannot. Called by `Admin`.
- */
+/** The state of the cluster's upgrade to a new release. Called by `Admin`. */
 export async function describeUpgrade(
   cluster: Cluster,
   options: AdminCallOptions,
 ): Promise<UpgradeDescription> {
-  return (await findTeller(cluster, options)).upgrade;
+  return (await findCapableBroker(cluster, options)).upgrade;
 }
 
-/** Sends a change to a broker that can tell the state of the upgrade. Called by `Admin`. */
+/** Finishes, holds or resumes the upgrade. Called by `Admin`. */
 export async function changeUpgrade(
   cluster: Cluster,
   action: UpgradeAction,
@@ -36,14 +33,18 @@ export async function changeUpgrade(
     const names = Object.keys(ACTIONS).join(", ");
     throw new CodedError("INVALID_REQUEST", `${String(action)} is none of ${names}`);
   }
-  const { connection } = await findTeller(cluster, options);
+  const { connection } = await findCapableBroker(cluster, options);
   const limits = { timeoutMs: cluster.options.requestTimeoutMs, signal: options.signal };
   const request = { action: ACTIONS[action], withoutBrokerIds: options.without ?? [] };
   const { upgrade } = await connection.call("AdminService", "changeUpgrade", request, limits);
   return descriptionOf(upgrade);
 }
 
-async function findTeller(
+/**
+ * Asks the brokers in turn until one describes the upgrade. Brokers of the first release cannot,
+ * and may run beside newer ones.
+ */
+async function findCapableBroker(
   cluster: Cluster,
   { signal }: AdminCallOptions,
 ): Promise<{ readonly connection: Connection; readonly upgrade: UpgradeDescription }> {

@@ -12,11 +12,15 @@ export interface OwnedBatch<Key, Value> {
   readonly position: PartitionPosition;
 }
 
-/** The batches of a consumer's partitions, for a loop or a run. Created by `Consumer`. */
+/**
+ * The batches of a consumer's partitions, for a `for await` loop or for `Consumer.run`. Created by
+ * `Consumer`.
+ */
 export class BatchSource<Key, Value> {
   readonly #queue: BatchQueue<Key, Value>;
   readonly #table: PartitionTable;
   readonly #owner: PartitionOwner;
+  /** Whether a batch is committed before it is delivered (at-most-once delivery). */
   readonly #commitsAhead: boolean;
   readonly yielder: EventLoopYielder;
 
@@ -42,6 +46,7 @@ export class BatchSource<Key, Value> {
         reading.check(signal);
         if (this.yielder.isDue) await reading.race(this.yielder.yield(), signal);
         await this.#owner.begin(signal);
+        // Subscribes before `take`, so that a batch that arrives meanwhile is not missed.
         const changed = this.#queue.changed();
         const batch = await this.#queue.take();
         if (batch === undefined) {
@@ -75,8 +80,8 @@ export class BatchSource<Key, Value> {
       if (!isFenced) throw error;
       return false;
     }
-    // The partition may be revoked or the consumer closed meanwhile. Its last commit then undoes
-    // this one, so that the next owner reads the batch.
+    // During the commit, the partition may have been revoked or the consumer closed. The final
+    // commit of the partition then moves the offset back, so that the next owner reads the batch.
     const isOurs = this.#table.get(position) === position && !this.#owner.isClosing;
     return isOurs && batch.isCurrent();
   }

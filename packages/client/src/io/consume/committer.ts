@@ -18,7 +18,7 @@ export function offsetAfter(record: TopicPartition & { readonly position: number
   return { topic: record.topic, partition: record.partition, offset: record.position + 1 };
 }
 
-/** The inner form of an offset from the application. */
+/** Converts an offset from the application, which may be a bigint, to a number. */
 export function innerOffset(given: OffsetCommit): CommitOffset {
   const { topic, partition, metadata } = given;
   const offset = fromPublicOffset(given.offset);
@@ -43,13 +43,16 @@ export class Committer {
     this.#groupId = groupId;
   }
 
-  /** Commits the passed offsets of some partitions; a deleted topic does not block the others. */
+  /**
+   * Commits each partition's `passed` offset, before which all records are done. If a topic was
+   * deleted, the other topics are still committed before the call rejects.
+   */
   async commitPassed(positions: readonly PartitionPosition[], signal: AbortSignal): Promise<void> {
     try {
       await this.#commitPositions(positions, signal);
     } catch (thrown) {
       const topics = new Set(positions.map(({ topic }) => topic));
-      if (!isGone(thrown) || topics.size < 2) throw thrown;
+      if (!isDeleted(thrown) || topics.size < 2) throw thrown;
       // The coordinator stores a commit completely or not at all, so each topic is tried alone.
       const outcomes = await Promise.allSettled(
         [...topics].map((topic) => {
@@ -66,6 +69,7 @@ export class Committer {
     positions: readonly PartitionPosition[],
     signal: AbortSignal,
   ): Promise<void> {
+    // A copy, because `passed` may advance during the commit.
     const passed = positions.map(({ passed: offset }) => offset);
     const offsets = positions.map(({ topic, partition, passed: offset }) => ({
       topic,
@@ -101,11 +105,10 @@ export class Committer {
         this.#cluster.telemetry.committed(this.#groupId, offsets);
         return;
       } catch (thrown) {
-        // The coordinator knows the topics that it assigns, so retrying a deleted one does not
-        // help.
-        if (isGone(thrown) || !CodedError.from(thrown).retriable || signal.aborted) throw thrown;
-        // The stream broke. The coordinator decides by the call below whether the member may
-        // commit.
+        // An unknown topic is usually worth a retry. Here it was deleted, because the coordinator
+        // knows every topic that it has assigned.
+        if (isDeleted(thrown) || !CodedError.from(thrown).retriable || signal.aborted) throw thrown;
+        // The session's stream broke, so the commit falls back to the separate call below.
       }
     }
     const member =
@@ -119,6 +122,6 @@ export class Committer {
   }
 }
 
-function isGone(thrown: unknown): boolean {
+function isDeleted(thrown: unknown): boolean {
   return CodedError.from(thrown).code === "UNKNOWN_TOPIC_OR_PARTITION";
 }

@@ -12,27 +12,29 @@ export interface ReadableBatch<Read> {
   isCurrent(): boolean;
 }
 
-/** The records of the current batch that the loop has read. */
+/** The offsets of the current batch that the loop has read; `to` is exclusive. */
 interface Reading {
   readonly from: number;
   to: number;
 }
 
 /**
- * The record or batch that a loop was given last. It is done when the loop requests the next one.
- * Created by `Consumer`.
+ * The delivery is the record or batch that the application's `for await` loop was given last. It is
+ * done when the loop requests the next one. That advances `position.passed`, the offset that may be
+ * committed. A `key` is the name of a partition. Created by `Consumer`.
  */
 export class CurrentDelivery implements PartitionReader {
   readonly #clock: Clock;
   #position: PartitionPosition | undefined;
   /** The delivery has the records before this offset. */
   #end = 0;
-  /** Undefined for a record. */
+  /** Undefined when the delivery is a single record. */
   #reading: Reading | undefined;
   #isSuspended = false;
-  /** Whether no loop reads: it was left, or a run has ended. */
+  /** True from the end of a loop, or of `Consumer.run`, until a loop requests a record. */
   #isLeft = false;
   #completedCount = 0;
+  /** `#completedCount` when `busyMs` last saw progress, which was at `#seenMs`. */
   #seenCount = -1;
   #seenMs = 0;
   /** Resolves when the delivery is over, for callers that wait for that. */
@@ -47,7 +49,7 @@ export class CurrentDelivery implements PartitionReader {
     return this.#position;
   }
 
-  /** Whether the loop was left before it was done. */
+  /** Whether the loop was left, by `break` or an exception, before the delivery was done. */
   get isSuspended(): boolean {
     return this.#isSuspended;
   }
@@ -91,18 +93,18 @@ export class CurrentDelivery implements PartitionReader {
   }
 
   /**
-   * Marks the delivered records as done before the loop requests more. A batch that is only partly
-   * read stays current, because its other records are not done and may still be revoked.
+   * Marks the records read so far as done, for `Consumer.pass` and `Consumer.commit`. A partly read
+   * batch remains the delivery, because the loop may go on to read the rest.
    */
   completeRead(): void {
     const position = this.#position;
     if (position === undefined) return;
     this.#completedCount++;
     const reading = this.#reading;
-    const isOpen = reading !== undefined && reading.to < this.#end;
+    const hasUnread = reading !== undefined && reading.to < this.#end;
     // A batch of which no record was read counts as done, as when the loop requests the next one.
-    position.passed = isOpen && reading.to > reading.from ? reading.to : this.#end;
-    if (!isOpen) this.clear();
+    position.passed = hasUnread && reading.to > reading.from ? reading.to : this.#end;
+    if (!hasUnread) this.clear();
   }
 
   /** The loop was left: the delivery is not done, but a revocation need not wait for it. */
@@ -142,7 +144,7 @@ export class CurrentDelivery implements PartitionReader {
     position.delivered = this.#end;
   }
 
-  /** Called when the loop requests a record, so it is processing none. */
+  /** Resolves at once: it is only called while the loop requests a record and so processes none. */
   idle(): Promise<void> {
     return Promise.resolve();
   }
@@ -153,9 +155,9 @@ export class CurrentDelivery implements PartitionReader {
    */
   busyMs(): number {
     const nowMs = this.#clock.monotonicMs();
-    const isAsking = this.#position === undefined && !this.#isLeft;
-    if (isAsking || this.#completedCount !== this.#seenCount) {
-      // Each record only costs a counter; the clock is read here, which is called seldom.
+    const isRequesting = this.#position === undefined && !this.#isLeft;
+    if (isRequesting || this.#completedCount !== this.#seenCount) {
+      // Reading the clock for each record would be slow, so a completion only raises a counter.
       this.#seenCount = this.#completedCount;
       this.#seenMs = nowMs;
     }

@@ -11,7 +11,7 @@ import { Producer } from "../producer/producer.ts";
 import type { DeadLetterOptions } from "./run-options.ts";
 
 const TIMEOUT_MS = 30_000;
-/** The largest allowed value, because a copy with its headers is larger than the record. */
+/** Size limit of a new dead-letter topic: the highest allowed, because a copy gains headers. */
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Why a record is given up. */
@@ -57,7 +57,7 @@ export class DeadLetterSink {
       this.#producer ??= new Producer(this.#cluster, { deliveryTimeoutMs });
       await this.#producer.send({
         topic,
-        // Records of one partition stay in one, so that a redrive keeps their order.
+        // Records of one partition stay together, so that they can be sent back in their order.
         partition: partition % partitionCount,
         key: record.keyBytes,
         value: record.valueBytes,
@@ -90,7 +90,7 @@ export class DeadLetterSink {
     if (count === undefined) {
       count = this.#findOrCreate(topic, origin);
       this.#partitionCounts.set(topic, count);
-      // The next record tries again.
+      // A failure is not cached, so the next record tries again.
       count.catch(() => this.#partitionCounts.delete(topic));
     }
     return count;

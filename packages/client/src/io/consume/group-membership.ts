@@ -16,6 +16,7 @@ export interface PartitionHost {
   assign(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<void>;
   /** Removes all partitions at once, because other members may own them already. */
   lose(error: CodedError): void;
+  /** Ends the consumer with an error that no retry can fix. */
   fail(error: CodedError): void;
 }
 
@@ -31,7 +32,7 @@ export class GroupMembership {
   /** The newest assignment from the coordinator. */
   #target: Assignment | undefined;
   /** The assignment that was last applied completely. */
-  #done: Assignment | undefined;
+  #applied: Assignment | undefined;
   #isReconciling = false;
 
   constructor(
@@ -60,7 +61,7 @@ export class GroupMembership {
         },
         onLost: (error) => {
           this.#target = undefined;
-          this.#done = undefined;
+          this.#applied = undefined;
           options.host.lose(error);
         },
         onFatal: (error) => options.host.fail(error),
@@ -76,7 +77,7 @@ export class GroupMembership {
   async leave(timeoutMs: number): Promise<void> {
     // Both are cleared, because `#reconcile` runs while they differ.
     this.#target = undefined;
-    this.#done = undefined;
+    this.#applied = undefined;
     await this.session.leave(timeoutMs);
     this.#scope.close();
   }
@@ -85,7 +86,7 @@ export class GroupMembership {
   async #reconcile(): Promise<void> {
     if (this.#isReconciling) return;
     this.#isReconciling = true;
-    for (let attempt = 1; this.#target !== this.#done && !this.#scope.isClosed; attempt++) {
+    for (let attempt = 1; this.#target !== this.#applied && !this.#scope.isClosed; attempt++) {
       const target = this.#target;
       try {
         await this.#apply(target);
@@ -93,9 +94,9 @@ export class GroupMembership {
       } catch (thrown) {
         const error = CodedError.from(thrown);
         if (this.#scope.isClosed) break;
-        // The failure concerns an outdated assignment, so it does not end the consumer.
-        const isOvertaken = this.#target !== target;
-        if (!error.retriable && !isOvertaken) {
+        // If a newer assignment has arrived, the failure of this one does not end the consumer.
+        const isOutdated = this.#target !== target;
+        if (!error.retriable && !isOutdated) {
           this.#host.fail(error);
           break;
         }
@@ -103,7 +104,7 @@ export class GroupMembership {
           { error: error.message },
           `new partitions are assigned later: ${error.message}`,
         );
-        if (isOvertaken) continue;
+        if (isOutdated) continue;
         const waitMs = backoffMs(RETRY_BACKOFF, attempt, this.#cluster.environment.random);
         // A rejection means that the scope is closed, which ends the loop.
         await this.#scope.sleep(waitMs).catch(() => {});
@@ -115,12 +116,12 @@ export class GroupMembership {
   async #apply(target: Assignment | undefined): Promise<void> {
     if (target === undefined) return;
     const isWanted = (): boolean => this.#target === target;
-    const tooMany = without(this.#host.owned(), target.partitions);
-    if (tooMany.length > 0) await this.#host.revoke(tooMany);
+    const toRevoke = without(this.#host.owned(), target.partitions);
+    if (toRevoke.length > 0) await this.#host.revoke(toRevoke);
     if (!isWanted()) return;
     this.session.acknowledge(target.revision, target.partitions);
     const missing = without(target.partitions, this.#host.owned());
     if (missing.length > 0) await this.#host.assign(missing, isWanted);
-    if (isWanted()) this.#done = target;
+    if (isWanted()) this.#applied = target;
   }
 }

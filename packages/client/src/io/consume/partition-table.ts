@@ -5,7 +5,10 @@ import type { Feed } from "../fetch/feed.ts";
 import type { Fetcher } from "../fetch/fetcher.ts";
 import type { StartOffset } from "./start-offsets.ts";
 
-/** Why a partition is paused; "assigning": until the listeners of "assigned" have finished. */
+/**
+ * Why a partition is paused. "user": the application asked. "run": its handlers in `Consumer.run`
+ * are stuck. "assigning": the listeners of the "assigned" event have not finished.
+ */
 type Pauser = "user" | "run" | "assigning";
 
 interface Row {
@@ -17,8 +20,9 @@ interface Row {
 }
 
 /**
- * The assigned partitions of a consumer, each with its feed and its position. Created by
- * `Consumer`.
+ * The assigned partitions of a consumer. Each has a feed, which is its state in the fetcher, and a
+ * position. Records before `position.delivered` have reached the application; those before
+ * `position.passed` are done and may be committed. Created by `Consumer`.
  */
 export class PartitionTable {
   readonly #fetcher: Fetcher;
@@ -121,9 +125,9 @@ export class PartitionTable {
   }
 
   /**
-   * Returns to the first record that is not done. "delivered": only in partitions with delivered
-   * records that are not done. "all": in all, because a run may have taken records that were not
-   * delivered.
+   * Fetches again from the first record that is not done. "delivered" skips the partitions whose
+   * delivered records are all done. "all" skips none, because `Consumer.run` may have taken batches
+   * from the fetcher without delivering them.
    */
   rewind(which: "delivered" | "all"): void {
     for (const { feed, position } of this.#rows.values()) {

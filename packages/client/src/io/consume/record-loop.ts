@@ -21,9 +21,10 @@ export interface RecordLoopOptions<Key, Value> {
 }
 
 /**
- * Delivers records, or batches, to one `for await` after the other. A request for the next record
- * completes the last delivery. If a loop ends by `break` or an exception, the delivery is suspended
- * instead: its record is not done, and the next loop begins with it. Created by `Consumer`.
+ * Serves a consumer's `for await` loops, one loop at a time. A delivery is the record or batch that
+ * the loop was given last; requesting the next one marks it as done. If a loop ends by `break` or
+ * an exception, the delivery is suspended instead, and the next loop begins with it. Created by
+ * `Consumer`.
  */
 export class RecordLoop<Key, Value> {
   readonly #options: RecordLoopOptions<Key, Value>;
@@ -70,7 +71,7 @@ export class RecordLoop<Key, Value> {
     }
   }
 
-  /** Releases the current batch, which returns its credit. */
+  /** Releases the current batch, which frees its share of the fetch buffer. */
   release(): void {
     this.#current?.batch.release();
     this.#current = undefined;
@@ -83,6 +84,7 @@ export class RecordLoop<Key, Value> {
       delivery.complete();
       return;
     }
+    // After `clear`, `complete` marks nothing as done. It only notes that a loop reads again.
     delivery.clear();
     delivery.complete();
     this.#options.table.rewind("delivered");
@@ -108,6 +110,7 @@ export class RecordLoop<Key, Value> {
     return this.#nextRecordSlow();
   }
 
+  /** The path that waits: for the next batch, or to let timers and sockets run. */
   async #nextRecordSlow(): Promise<IteratorResult<ConsumedRecord<Key, Value>>> {
     const { yielder } = this.#options.source;
     try {
@@ -126,8 +129,8 @@ export class RecordLoop<Key, Value> {
   }
 
   /**
-   * The current batch while it may be read. Must be read again after every wait, because of
-   * revocations, seeks and close.
+   * The current batch, unless a revocation, seek or close has ended it. Any of these can happen
+   * during an `await`, so the result must not be kept across one.
    */
   get #readable(): OwnedBatch<Key, Value> | undefined {
     const { isClosing, signal } = this.#options;

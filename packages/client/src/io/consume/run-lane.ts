@@ -6,17 +6,18 @@ import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
 import { onAbort } from "../abort-watch.ts";
 import { HandledRecord } from "./handled-record.ts";
 
-/** A batch whose records are being handled. It holds its credit until all are done. */
+/** A batch whose records are being handled. It occupies the fetch buffer until all are done. */
 export interface HeldBatch<Key, Value> {
   readonly batch: OpenedFeedBatch<Key, Value>;
+  /** Records that have entered the window and are neither done nor dropped. */
   unfinishedCount: number;
-  /** Whether all of its records were taken or dropped. */
+  /** Whether no more of its records will enter the window. */
   isTaken: boolean;
 }
 
 /**
- * One partition in a run: its fetched batches, and the window of records in work. Created by
- * `HandlerRun`.
+ * One partition in `Consumer.run`. Fetched batches wait here until their records fit into the
+ * window, which holds the records that are being handled. Created by `HandlerRun`.
  */
 export class RunLane<Key, Value> {
   readonly position: PartitionPosition;
@@ -26,11 +27,11 @@ export class RunLane<Key, Value> {
   readonly #controller = new AbortController();
   readonly #unlink: () => void;
   #idle: Deferred<void> | undefined;
-  /** Whether the outcome of its records no longer counts. */
+  /** Set by `discard`: handlers may still run, but their outcome no longer counts. */
   isGone = false;
-  /** Whether it only finishes the records that were started. */
+  /** Whether the consumer is giving up the partition and only finishes the work begun. */
   isLeaving = false;
-  /** Whether its batches were returned because it is stuck. */
+  /** Whether fetching is paused because the window is full and does not advance. */
   isStuck = false;
   /** `window.doneTo` at the last check for stuck partitions. */
   lastDoneTo = -1;
@@ -80,7 +81,7 @@ export class RunLane<Key, Value> {
       if (held.batch.isCurrent()) this.window.skipTo(held.batch.end);
       this.#waiting.shift();
       held.isTaken = true;
-      this.#settle(held);
+      this.#releaseIfDone(held);
     }
     return undefined;
   }
@@ -88,20 +89,20 @@ export class RunLane<Key, Value> {
   /** Called when a record of a batch is done or dropped. */
   finish(held: HeldBatch<Key, Value>): void {
     held.unfinishedCount--;
-    this.#settle(held);
+    this.#releaseIfDone(held);
   }
 
   /** Releases the batches that are not read to their end. */
   dropWaiting(): void {
     for (const held of this.#waiting.splice(0)) {
       held.isTaken = true;
-      this.#settle(held);
+      this.#releaseIfDone(held);
     }
   }
 
   /**
-   * Updates the passed offset. It never decreases, because a handler may commit its own record
-   * early.
+   * Advances `position.passed`, the offset that may be committed, and wakes the callers of `idle`.
+   * The offset can be ahead of the window already, when a handler has committed its own record.
    */
   updatePassed(): void {
     const { position, window } = this;
@@ -111,7 +112,7 @@ export class RunLane<Key, Value> {
     this.#idle = undefined;
   }
 
-  /** Resolves when no record is in work, or the outcome no longer counts. */
+  /** Resolves when the window has no unfinished record, or the lane is discarded. */
   idle(): Promise<void> {
     if (this.window.isIdle || this.isGone) return Promise.resolve();
     this.#idle ??= deferred<void>();
@@ -143,7 +144,7 @@ export class RunLane<Key, Value> {
   }
 
   /** Releases a batch once all of its records are done or dropped. */
-  #settle(held: HeldBatch<Key, Value>): void {
+  #releaseIfDone(held: HeldBatch<Key, Value>): void {
     if (held.isTaken && held.unfinishedCount === 0) held.batch.release();
   }
 }

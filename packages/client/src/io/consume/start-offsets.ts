@@ -24,8 +24,9 @@ export interface StartRules extends ResetRules {
 }
 
 /**
- * The group's committed offsets; for partitions without one, the offsets of the reset rule. Called
- * by `PartitionOwner`.
+ * The group's committed offsets. A partition without one follows the reset rule
+ * (`autoOffsetReset`), unless it was created after the group: then it starts at its first record.
+ * Called by `PartitionOwner`.
  */
 export async function findStartOffsets(
   cluster: Cluster,
@@ -34,7 +35,7 @@ export async function findStartOffsets(
 ): Promise<readonly StartOffset[]> {
   const { group, reset, signal } = rules;
   const { committed, fromFirst } =
-    group === undefined ? NOTHING : await stored(cluster, group, { partitions, signal });
+    group === undefined ? NOTHING : await fetchStored(cluster, group, { partitions, signal });
   const missing = partitions.filter((each) => !committed.has(partitionName(each)));
   const isNew = (each: TopicPartition): boolean => fromFirst.has(partitionName(each));
   const found = new Map<string, number>();
@@ -88,8 +89,8 @@ async function resetOffsets(
 }
 
 /**
- * Finds the offset of one partition, retried without a time limit, because a running consumer waits
- * for its brokers. Undefined once `isWanted` is false.
+ * Applies the reset rule to one partition. Retries without a time limit, because a running consumer
+ * outlasts an outage. Resolves to undefined once `isWanted` is false.
  */
 export async function resetOffset(
   cluster: Cluster,
@@ -116,7 +117,7 @@ interface Stored {
 
 const NOTHING: Stored = { committed: new Map(), fromFirst: new Set() };
 
-async function stored(
+async function fetchStored(
   cluster: Cluster,
   groupId: string,
   about: { readonly partitions: readonly TopicPartition[]; readonly signal: AbortSignal },

@@ -17,6 +17,7 @@ import { Fetcher } from "./fetcher.ts";
 
 /** A fetched batch that is open for reading. */
 export interface OpenedFeedBatch<Key, Value> {
+  /** The fetcher's state of the batch's partition. */
   readonly feed: Feed;
   readonly reader: BatchReader<Key, Value>;
   /** First offset to read. */
@@ -25,7 +26,7 @@ export interface OpenedFeedBatch<Key, Value> {
   readonly end: number;
   /** False after a seek, pause or removal of its feed. */
   isCurrent(): boolean;
-  /** Returns its bytes to the stream's credit. Must be called once. */
+  /** Frees its share of the fetch buffer, so that the broker may send more. Must be called once. */
   release(): void;
 }
 
@@ -71,19 +72,19 @@ export class BatchQueue<Key, Value> {
     });
   }
 
-  /** Wakes a waiting reader. */
+  /** Resolves the promise of `changed`. */
   wake(): void {
     this.#wake?.resolve();
     this.#wake = undefined;
   }
 
-  /** Makes the reader throw. */
+  /** Makes `take` throw from now on. */
   fail(error: CodedError): void {
     this.#failure ??= error;
     this.wake();
   }
 
-  /** Makes the reader throw while a feed is at an offset that cannot be read. */
+  /** Makes `take` throw for as long as the feed is stopped at an offset that cannot be read. */
   failAt(feed: Feed, error: CodedError): void {
     this.#stopped.set(feed, error);
     this.wake();
@@ -112,6 +113,7 @@ export class BatchQueue<Key, Value> {
     return this.#wake.promise;
   }
 
+  /** Undefined when the batch has nothing to read, or became outdated while its codec loaded. */
   async #open(fetched: FetchedBatch): Promise<OpenedFeedBatch<Key, Value> | undefined> {
     const { feed, bytes, from } = fetched;
     const validation = validateBatch(bytes, {

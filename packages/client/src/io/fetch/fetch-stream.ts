@@ -27,9 +27,9 @@ const PARTITIONS_PER_MESSAGE = 1_000;
 const CODECS: readonly Codec[] = ["CODEC_GZIP", "CODEC_SNAPPY", "CODEC_LZ4", "CODEC_ZSTD"];
 
 /**
- * A consume stream to one broker. The broker may send `bufferBytes` ahead. The client grants new
- * credit for bytes that were read, a quarter of the buffer at a time, so that a fast reader never
- * waits for credit. Created by `Fetcher`.
+ * A consume stream to one broker. The broker sends only as many bytes as it has credit for, at
+ * first `bufferBytes`. The client returns the credit of bytes that were read, a quarter of the
+ * buffer at a time, so that a fast reader never waits. Created by `Fetcher`.
  */
 export class FetchStream {
   readonly #stream: OutgoingStream<Input<ConsumeRequest>>;

@@ -96,7 +96,9 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     return run;
   }
 
-  /** @internal Loads the snapshot, if there is one of this fold and topic. */
+  /**
+   * @internal Loads the snapshot, if there is one for this topic and this `version` of the fold.
+   */
   async load(): Promise<void> {
     const { topic, signal } = this.#options;
     this.#topicId = (await newestTopic(this.#cluster, topic, signal)).topicId;
@@ -145,8 +147,8 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       for (const record of batch) this.#apply(record);
       if (this.#isSnapshotDue()) await this.#save();
     }
-    // A partition may end with control batches, which have no records: the position is still its
-    // end.
+    // A range may end with control batches, which have no records for `#apply`. This moves each
+    // position past them.
     for (const { partition, wantedStart, wantedEnd, latest } of bounds) {
       const end = Math.max(wantedStart, Math.min(wantedEnd, latest));
       this.#positions.set(partition, Math.max(end, this.#positions.get(partition) ?? 0));

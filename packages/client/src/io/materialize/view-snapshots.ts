@@ -4,8 +4,9 @@ import { decodeViewHeader, encodeViewHeader } from "../../core/view-header.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 
 /**
- * Saves and loads the snapshots of one view. Collects the keys that changed since the last save and
- * writes them with their positions in one call. Created by `MaterializedView`.
+ * Saves and loads the snapshots of one view. A snapshot has a state for each key, and a position
+ * (the next offset) for each partition. A save writes only the changed keys, together with the
+ * positions. Created by `MaterializedView`.
  */
 export class ViewSnapshots<State> {
   readonly #store: SnapshotStore;
@@ -14,7 +15,7 @@ export class ViewSnapshots<State> {
   readonly #serde: Serde<State>;
   readonly #isKept: boolean;
   readonly #changed = new Set<string>();
-  #noted = 0;
+  #changeCount = 0;
 
   constructor(options: {
     readonly store: SnapshotStore;
@@ -31,24 +32,24 @@ export class ViewSnapshots<State> {
     this.#isKept = options.isKept;
   }
 
-  /** Records folded since the last save. */
+  /** Records folded or skipped since the last save. */
   get changeCount(): number {
-    return this.#noted;
+    return this.#changeCount;
   }
 
   /**
-   * Notes a folded record, or a skipped one with null. A skipped record still moves the position,
-   * which must be saved before retention deletes the records at the old one.
+   * Notes the key of a folded record; null for a skipped record. Skipped records also count as
+   * changes, or the saved position could fall behind what retention keeps.
    */
   note(key: string | null): void {
     if (!this.#isKept) return;
-    this.#noted += 1;
+    this.#changeCount += 1;
     if (key !== null) this.#changed.add(key);
   }
 
   /**
-   * Loads the states and returns the snapshot's positions. A snapshot of another topic or fold is
-   * deleted.
+   * Loads the states and returns the snapshot's positions. A snapshot of another topic, or of
+   * another version of the fold function, is deleted.
    */
   async load(topicId: string, into: Map<string, State>): Promise<ReadonlyMap<number, number>> {
     const stored = await this.#store.load(this.#name);
@@ -76,10 +77,10 @@ export class ViewSnapshots<State> {
     }
     const header = encodeViewHeader({ topicId, foldVersion: this.#foldVersion, positions });
     await this.#store.save(this.#name, { header, put, delete: gone });
-    // After a failed save the changes stay for the next one. Folds of a view never overlap, so no
-    // change is lost here.
+    // Cleared only now, so that a failed save keeps the changes. The view folds no record during a
+    // save, so none is missed.
     this.#changed.clear();
-    this.#noted = 0;
+    this.#changeCount = 0;
   }
 
   #serialize(key: string, state: State): Uint8Array {

@@ -34,7 +34,7 @@ export class BufferMemory {
     this.#environment = options.environment;
     this.#scope = options.scope;
     const onClose = (): void => {
-      this.#settle((each) => each.room.reject(this.#scope.closedError()));
+      this.#endWaits((each) => each.room.reject(this.#scope.closedError()));
     };
     this.#scope.onClose(onClose);
   }
@@ -53,7 +53,7 @@ export class BufferMemory {
 
   giveBack(sizeBytes: number): void {
     this.#usedBytes -= sizeBytes;
-    if (this.hasRoom && this.#waiting.size > 0) this.#settle((each) => each.room.resolve());
+    if (this.hasRoom && this.#waiting.size > 0) this.#endWaits((each) => each.room.resolve());
   }
 
   /** Deadline of a send that begins to wait now, on the monotonic clock. */
@@ -61,7 +61,10 @@ export class BufferMemory {
     return this.#environment.clock.monotonicMs() + this.#maxBlockMs;
   }
 
-  /** Resolves when there may be room; rejects with BUFFER_FULL at `dueMs`. */
+  /**
+   * Resolves when there is room. All waiters wake together, so each must check `hasRoom` again.
+   * Rejects with BUFFER_FULL at `dueMs`.
+   */
   waitForRoom(signal?: AbortSignal, dueMs = this.dueMs()): Promise<void> {
     if (this.#scope.isClosed) return Promise.reject(this.#scope.closedError());
     if (this.#waiting.size >= WAITERS_MAX) {
@@ -81,7 +84,7 @@ export class BufferMemory {
     return signal === undefined ? room.promise : this.#scope.race(room.promise, signal);
   }
 
-  #settle(end: (waiting: Waiting) => void): void {
+  #endWaits(end: (waiting: Waiting) => void): void {
     const waiting = this.#waiting;
     this.#waiting = new Set();
     for (const each of waiting) {

@@ -39,7 +39,7 @@ export class LeaderSearch {
     this.#waiting.clear();
   }
 
-  /** The leader has stored a batch: resets the partition's attempts. */
+  /** Ends the search for a partition's leader, once a batch was stored. */
   end(queue: PartitionQueue): void {
     if (this.#waiting.size > 0) this.#waiting.delete(queue);
   }
@@ -50,10 +50,12 @@ export class LeaderSearch {
     const { cache, environment } = this.#cluster;
     const isNewLeader = cache.applyHint(topic, partition, error.details);
     const leader = cache.leader(topic, partition);
+    // Another broker leads by now, so no backoff is needed.
     if (isNewLeader || (leader !== undefined && leader.brokerId !== brokerId)) {
       this.#retryNow(queue);
       return;
     }
+    // A sequence error comes from the leader itself. Any other error puts the leader in doubt.
     if (error.code !== "OUT_OF_ORDER_SEQUENCE") {
       cache.forgetLeader(topic, partition, brokerId);
       this.refresh(topic);
@@ -63,7 +65,8 @@ export class LeaderSearch {
   }
 
   /**
-   * Refreshes the topic of a partition without a known leader, and notes the reason on its batches.
+   * For a partition without a known leader: schedules a retry and refreshes the metadata. An error
+   * of the refresh is noted on the batches in `lane`, the partition's send queue.
    */
   findLeader(queue: PartitionQueue): void {
     const { topic, lane } = queue;

@@ -37,9 +37,8 @@ interface Unanswered {
 }
 
 /**
- * Messages are sent at this size: smaller ones cost more each, larger ones delay others. A full
- * batch gets its own message, which the broker uses without a copy; batches that share a message
- * are copied.
+ * A message is sent once it reaches this size: smaller messages add overhead, larger ones add
+ * delay. A batch of this size travels alone, which saves the broker a copy.
  */
 export const MESSAGE_BYTES = 192 * 1024;
 const APPENDS_PER_MESSAGE = 1_024;
@@ -52,6 +51,7 @@ export class ProducerStream {
   readonly #stream: OutgoingStream<Input<ProduceStreamRequest>>;
   readonly #listener: ProducerStreamListener;
   readonly #messageBytes: number;
+  /** By correlation: the number that the broker repeats in its answer to a batch. */
   readonly #unanswered = new Map<number, Unanswered>();
   #unansweredBytes = 0;
   #correlation = 0;
@@ -78,7 +78,7 @@ export class ProducerStream {
     return this.#isCongested;
   }
 
-  /** Time that the unanswered bytes may need on the line, which delays answers. */
+  /** Time that the unanswered bytes may need to cross the network, which delays answers. */
   get transferMs(): number {
     return transferMs(this.#unansweredBytes);
   }
@@ -98,7 +98,7 @@ export class ProducerStream {
     if (isFull) this.flush();
   }
 
-  /** Sends the collected batches. */
+  /** Sends the gathered batches as one message. */
   flush(): void {
     if (this.#gathered.length === 0) return;
     const appends = this.#gathered;
@@ -154,7 +154,7 @@ export class ProducerStream {
     this.#unansweredBytes = 0;
     this.#listener.onEnd(error);
     for (const { sent, append } of unanswered) {
-      const refusal = unreadError(append, error);
+      const refusal = sizeRefusal(append, error);
       if (refusal === undefined) this.#listener.onUnanswered(sent, error);
       else this.#listener.onRefused(sent, refusal);
     }
@@ -162,11 +162,10 @@ export class ProducerStream {
 }
 
 /**
- * The refusal of a batch that exceeds the broker's limit; undefined for other errors. A broker ends
- * the stream when a message exceeds its limit. For a batch that exceeds the limit alone, this is a
- * refusal, because a retry would fail too.
+ * A broker ends the stream when a message exceeds its size limit. If this batch exceeds the limit
+ * even alone, a retry would fail too, so the result is a refusal. Otherwise it is undefined.
  */
-function unreadError(append: Input<BatchAppend>, error: CodedError): CodedError | undefined {
+function sizeRefusal(append: Input<BatchAppend>, error: CodedError): CodedError | undefined {
   const { limitBytes } = error.details;
   if (error.code !== "MESSAGE_TOO_LARGE" || typeof limitBytes !== "number") return undefined;
   const parts = encodeProduceParts({ appends: [append] });

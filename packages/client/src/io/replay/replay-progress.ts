@@ -15,7 +15,7 @@ export interface PartitionProgress {
 
 /** Progress of a replay. */
 export interface ReplayProgress {
-  /** Records that were read or that `keys` skipped. */
+  /** Records that were read, or skipped by the replay's `keys` filter. */
   readonly done: bigint;
   /** Number of records, fixed at the start of the replay. */
   readonly total: bigint;

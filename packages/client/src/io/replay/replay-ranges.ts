@@ -18,7 +18,8 @@ export function rangesOf(bounds: readonly ReplayPartition[]): readonly Partition
 }
 
 /**
- * Looks up where a replay begins and ends in each partition, confirmed by the partitions' quorums.
+ * Looks up, for each partition, the offsets that `from` and `to` stand for (`wantedStart`,
+ * `wantedEnd`) and the offsets that the log has (`earliest`, `latest`).
  */
 export async function resolveBounds(
   cluster: Cluster,
@@ -40,8 +41,8 @@ export async function resolveBounds(
   const place = { partitions, resolve };
   const wantedEnd = await resolvePoint(options.to ?? "end", { ...place, named: latest });
   const earliest = await resolve("earliest");
-  // A start by time may find a record that was appended after the end was fixed: the replay is
-  // empty then.
+  // A start by time may find a record that was appended after `latest` was looked up. Clamping
+  // makes such a range empty instead of out of range.
   const start = await resolvePoint(options.from ?? "earliest", { ...place, named: earliest });
   const wantedStart = start.map((offset, index) =>
     isTime(options.from) ? clamp(offset, earliest[index] ?? 0, latest[index] ?? 0) : offset,
@@ -73,11 +74,12 @@ function outOfRangeError(partition: ReplayPartition): CodedError {
   );
 }
 
+/** The offset that a point stands for in each partition. */
 async function resolvePoint(
   point: "earliest" | "end" | ReplayPoint,
   place: {
     readonly partitions: readonly number[];
-    /** The offset of "earliest" or "end" in each of them. */
+    /** Each partition's offset for "earliest" or "end"; also used where `offsets` has no entry. */
     readonly named: readonly number[];
     readonly resolve: (at: OffsetSpec) => Promise<readonly number[]>;
   },
