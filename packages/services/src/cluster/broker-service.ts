@@ -36,8 +36,8 @@ export interface BrokerServiceOptions {
 }
 
 /**
- * Describes this broker alone. Clients ask each broker for itself. Rejects with CodedErrors.
- * Created by `createServices`.
+ * Describes this broker alone. A client that wants all brokers asks each of them. Rejects with
+ * CodedErrors. Created by `createServices`.
  */
 export class BrokerService {
   readonly #options: BrokerServiceOptions;
@@ -46,16 +46,16 @@ export class BrokerService {
     this.#options = options;
   }
 
-  /** The settings of this broker. `id` is the broker that the client means. */
+  /** The settings of this broker. Throws INVALID_REQUEST when `id` names another broker. */
   settings(id: number, { principal }: Pick<Call, "principal">): readonly BrokerSetting[] {
     const { access, brokerId, facts, metadata } = this.#options;
     access.demand(principal, "describe", "cluster", "");
     if (id === brokerId) {
       const replicationFactor = String(defaultReplicationFactor(metadata.image));
       return facts.settings.map((setting) => {
-        // Unless it is set, it depends on the number of brokers.
-        const isOpen = setting.name === "default.replication.factor" && setting.value === null;
-        return isOpen ? { ...setting, value: replicationFactor } : setting;
+        // When not configured, the default replication factor depends on the number of brokers.
+        const isUnset = setting.name === "default.replication.factor" && setting.value === null;
+        return isUnset ? { ...setting, value: replicationFactor } : setting;
       });
     }
     const message = `this is broker ${brokerId}, which does not know the settings of broker ${id}`;

@@ -43,9 +43,9 @@ export interface BrokerLoad {
   readonly registration: BrokerRegistration;
   readonly leaderCount: number;
   readonly replicaCount: number;
-  /** Whether the broker votes on the controller. */
+  /** Whether the broker is a voter in the controller's Raft group. */
   readonly isControllerVoter: boolean;
-  /** Until when it is drained, in milliseconds since 1970. */
+  /** End of its drain, during which it hands over leadership; in milliseconds since 1970. */
   readonly drainedUntilMs: number | undefined;
   /** Whether it is being decommissioned. */
   readonly isLeaving: boolean;
@@ -89,7 +89,7 @@ export class ClusterService {
     this.#options = options;
   }
 
-  /** "all": all topics with client records. "all-and-internal": internal topics as well. */
+  /** The brokers and the named topics. "all" leaves out the cluster's internal topics. */
   routing(
     names: readonly string[] | "all" | "all-and-internal",
     { principal }: Pick<Call, "principal">,
@@ -150,13 +150,16 @@ export class ClusterService {
     return replicationView(this.#options);
   }
 
-  /** The feature level, and what the next one waits for. */
+  /** The cluster's feature level, and what prevents raising it. */
   async describeUpgrade({ principal }: Pick<Call, "principal">): Promise<UpgradeView> {
     this.#options.access.demand(principal, "describe", "cluster", "");
     return await this.#options.upgrade.describe();
   }
 
-  /** Raises the feature level, holds it, or ends a hold. */
+  /**
+   * Raises the feature level, holds it where it is, or ends a hold. `without` lists fenced brokers
+   * whose old release must not prevent the raise.
+   */
   async changeUpgrade(
     action: UpgradeCommand,
     { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
@@ -192,7 +195,8 @@ export class ClusterService {
       return { name, topic };
     }
     const error = unknownTopic(metadata, name);
-    // Another broker may know the topic. The whole call fails, so that the client asks there.
+    // This broker's metadata is not current yet. The whole call fails, so that the client asks
+    // another broker.
     if (error.code === "CONTROLLER_NOT_AVAILABLE") throw error;
     return { name, error };
   }

@@ -46,7 +46,8 @@ const CONSUME_SESSION_LIMITS: ConsumeSessionLimits = {
  * Pushes the records of a client's subscribed partitions over one stream. Subscriptions that may
  * have records take turns in a queue, so that a busy partition does not starve the others. The
  * client grants credit: the bytes that it is ready to receive. Batches are read only while there is
- * credit and the stream is writable. Partitions call back when they have records.
+ * credit and the stream is writable. A push is the batches or the error of one subscription; a
+ * message carries several pushes.
  *
  * Invariants: each subscription has at most one read at a time, so its pushes are in order of
  * offset. The bytes read but not sent are at most `readCount` reads and one message.
@@ -93,7 +94,7 @@ export class ConsumeSession {
     this.#readPartition = options.readPartition ?? ((replica, request) => replica.read(request));
   }
 
-  /** Subscriptions that count towards the limit: also failed ones whose errors are not sent yet. */
+  /** Subscriptions that count towards the limit, including failed ones whose error is unsent. */
   get heldCount(): number {
     return this.#subscriptions.size + this.#waitingErrors;
   }
@@ -202,10 +203,11 @@ export class ConsumeSession {
     return this.#subscriptions.get(subscription.id) === subscription;
   }
 
+  /** Queues a subscription for a read, after a subscribe, seek or resume, or for new records. */
   #enqueue(subscription: PartitionSubscription): void {
     if (subscription.isQueued || subscription.isPaused || !this.#isLive(subscription)) return;
     if (subscription.isReading) {
-      // The current read may have started before this change, so another one follows.
+      // The running read may miss the new records or offset, so `#endRead` queues another one.
       subscription.hasChanged = true;
       return;
     }
@@ -214,6 +216,7 @@ export class ConsumeSession {
     this.#pumpSoon();
   }
 
+  /** Schedules one `#pump`, so that changes made together leave in one message. */
   #pumpSoon(): void {
     if (this.#isPumpDue || this.#isClosed) return;
     this.#isPumpDue = true;
@@ -226,7 +229,7 @@ export class ConsumeSession {
   /** Reads and sends while there are records, credit and room in the stream. */
   #pump(): void {
     while (!this.#isClosed && this.#stream.isWritable) {
-      this.#gather();
+      this.#fillMessage();
       if (this.#pushes.length === 0) return;
       const pushes = this.#pushes;
       this.#pushes = [];
@@ -237,7 +240,7 @@ export class ConsumeSession {
   }
 
   /** Fills one message. Each queued subscription gets at most one turn. */
-  #gather(): void {
+  #fillMessage(): void {
     const turns = this.#queue;
     this.#queue = [];
     let index = 0;
@@ -247,7 +250,7 @@ export class ConsumeSession {
       if (subscription.isPaused || !this.#isLive(subscription)) continue;
       this.#read(subscription);
     }
-    // Subscriptions without a turn precede those that had one.
+    // Subscriptions that got no turn stay ahead of those that were read and queued again.
     if (index < turns.length) this.#queue = [...turns.slice(index), ...this.#queue];
   }
 
@@ -294,9 +297,10 @@ export class ConsumeSession {
     this.#pumpSoon();
   }
 
+  /** Adds the result of a read to the next message, and charges its bytes to the credit. */
   #take(subscription: PartitionSubscription, generation: number, result: FetchResult): void {
     if (!this.#isLive(subscription)) return;
-    // The client seeked during the read.
+    // The client moved the subscription during the read, so the result is for an old offset.
     if (subscription.generation !== generation) {
       this.#enqueue(subscription);
       return;
@@ -304,7 +308,8 @@ export class ConsumeSession {
     const { batches, bytes, nextOffset, highWatermark, logStartOffset, leaderEpoch } = result;
     subscription.offset = nextOffset;
     if (batches.length > 0 && nextOffset < highWatermark) this.#enqueue(subscription);
-    // Without records, one push is still sent after a subscribe or seek: it has the offsets.
+    // The first push after a subscribe or seek is sent even when empty: it announces the
+    // partition's start and end.
     if (batches.length === 0 && subscription.isAnnounced) return;
     subscription.isAnnounced = true;
     this.#creditBytes -= bytes;

@@ -69,6 +69,7 @@ export class FetchService {
   async fetchRecords(request: RecordsFetch, principal: Principal): Promise<FetchedRecords> {
     try {
       const replica = this.#finder.find(request, "read", principal);
+      // Batches in codecs other than none, gzip and zstd are recoded before they are opened.
       const result = await this.#recodedReads.recode(await replica.fetch(request), replica, {
         ...request,
         compressions: FIRST_COMPRESSIONS,
@@ -85,6 +86,10 @@ export class FetchService {
   }
 }
 
+/**
+ * Decodes records up to the limits. An unreadable batch throws only when no record precedes it;
+ * otherwise the earlier records are returned, and the next request meets the error.
+ */
 function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
   const { highWatermark, logStartOffset, leaderEpoch } = result;
   const bounds = { highWatermark, logStartOffset, leaderEpoch };
@@ -107,7 +112,7 @@ function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
       }
       records.push(cursor.view());
     }
-    // A valid checksum does not prove that the records are well formed. An unreadable rest is
+    // A valid checksum does not prove that the records are well formed. Malformed records are
     // reported, not skipped.
     if (!cursor.isCorrupt) continue;
     if (records.length > 0) return { records, nextOffset: nextAfter(records), ...bounds };

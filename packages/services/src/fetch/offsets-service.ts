@@ -29,8 +29,8 @@ export type PartitionAnswer<Result> =
   | { readonly ok: false; readonly error: unknown };
 
 /**
- * Finds offsets of partitions, and moves their start. Answers in the order of the queries. A failed
- * query does not affect the others. Created by `createServices`.
+ * Finds offsets of partitions, and deletes their oldest records. Answers in the order of the
+ * queries. A failed query does not affect the others. Created by `createServices`.
  */
 export class OffsetsService {
   readonly #finder: PartitionFinder;
@@ -39,7 +39,10 @@ export class OffsetsService {
     this.#finder = finder;
   }
 
-  /** Finds the earliest, the latest or the newest record, or one by time. */
+  /**
+   * Finds a partition's start ("earliest"), its end ("latest"), the record with the highest
+   * timestamp ("newest"), or a record by time.
+   */
   async list(
     queries: readonly OffsetQuery[],
     principal: Principal,
@@ -62,7 +65,7 @@ export class OffsetsService {
     return this.#each(queries, access, async (replica, query) => replica.endOfEpoch(query));
   }
 
-  /** Deletes the records below an offset of each partition, and returns the first one that is left. */
+  /** Deletes the records below an offset of each partition, and returns its new start offset. */
   deleteRecords(
     deletions: readonly (PartitionName & Pick<RecordDeletion, "before">)[],
     { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,

@@ -10,7 +10,7 @@ import { readUpTo } from "./read-up-to.ts";
 export interface PolledPlace {
   /** Empty: `topicId` names the topic. */
   readonly topic: string;
-  /** Empty: not checked. */
+  /** Empty: any topic with the name `topic` is accepted. */
   readonly topicId: string;
   readonly partition: number;
 }
@@ -31,7 +31,7 @@ export type PolledResult = PolledPartition &
 export interface PollLimits {
   /** The poll waits until this much can be returned, a partition fills its limit, or one fails. */
   readonly minBytes: number;
-  /** Soft limit: the first batch of all is returned at any size. */
+  /** Soft limit: the poll's first batch is returned at any size. */
   readonly maxBytes: number;
   readonly maxWaitMs: number;
   /** Makes the poll return at once with what it has read. */
@@ -49,6 +49,7 @@ export interface PollSessionOptions {
 
 type Outcome = { readonly result: FetchResult } | { readonly error: CodedError };
 
+/** The session's state for one partition. */
 interface Entry {
   partition: PolledPartition;
   replica: PartitionService | undefined;
@@ -67,7 +68,7 @@ const NO_BATCHES: readonly Uint8Array[] = [];
 export class PollSession {
   readonly #options: PollSessionOptions;
   readonly #entries = new Map<string, Entry>();
-  /** Entries to read, in order of turn. */
+  /** Entries that may have something new, in the order in which they will be read. */
   readonly #due = new Set<Entry>();
   /** What was read since the last answer. */
   readonly #outcomes = new Map<Entry, Outcome>();
@@ -118,7 +119,7 @@ export class PollSession {
     try {
       for (;;) {
         const isEnough = await this.#readDue(limits);
-        if (isEnough || isOver) return this.#take(answer);
+        if (isEnough || isOver) return this.#takeResults(answer);
         if (this.#due.size === 0) await this.#nextChange();
       }
     } finally {
@@ -130,7 +131,7 @@ export class PollSession {
   /** Releases every partition. */
   close(): void {
     for (const entry of this.#entries.values()) entry.stopListening();
-    for (const entry of this.#outcomes.keys()) this.#drop(entry);
+    for (const entry of this.#outcomes.keys()) this.#dropOutcome(entry);
     this.#entries.clear();
     this.#due.clear();
     this.#wake();
@@ -148,20 +149,21 @@ export class PollSession {
   /** Reads what is due. Returns whether the poll can be answered. */
   async #readDue({ minBytes, maxBytes }: PollLimits): Promise<boolean> {
     let isEnough = false;
-    // Entries that become due during the reads have their turn afterwards.
+    // A copy: entries that become due during these reads wait for the next call.
     const turns = [...this.#due];
     for (const entry of turns) {
       if (this.#readBytes > 0 && this.#readBytes >= maxBytes) return true;
-      // The session may have been closed during the read before.
+      // The session may have been closed during the previous read.
       if (!this.#due.delete(entry)) continue;
-      this.#drop(entry);
+      this.#dropOutcome(entry);
       const outcome = await this.#read(entry, maxBytes - this.#readBytes);
       if ("error" in outcome) {
         isEnough = true;
       } else {
         const { bytes, nextOffset, highWatermark, release } = outcome.result;
         if (this.#readBytes > 0 && this.#readBytes + bytes > maxBytes) {
-          // A first batch is returned at any size, but only one may exceed the limit.
+          // Only the poll's first batch may exceed `maxBytes`, so this read waits for the next
+          // poll.
           release?.();
           this.#due.add(entry);
           return true;
@@ -186,7 +188,8 @@ export class PollSession {
       });
       return { result: read instanceof Promise ? await read : read };
     } catch (error) {
-      // The replica may have moved, or another topic may have its name by the next poll.
+      // The next poll looks the replica up again: it may have moved, or its topic may have been
+      // deleted and created again.
       entry.stopListening();
       entry.stopListening = () => {};
       entry.replica = undefined;
@@ -218,7 +221,7 @@ export class PollSession {
   }
 
   /** Forgets what was read for an entry. */
-  #drop(entry: Entry): void {
+  #dropOutcome(entry: Entry): void {
     const outcome = this.#outcomes.get(entry);
     if (outcome === undefined) return;
     this.#outcomes.delete(entry);
@@ -241,7 +244,8 @@ export class PollSession {
     }
   }
 
-  #take(answer: "all" | "changed"): readonly PolledResult[] {
+  /** Builds the poll's answer from the outcomes, and clears them for the next poll. */
+  #takeResults(answer: "all" | "changed"): readonly PolledResult[] {
     const results: PolledResult[] = [];
     const { metrics } = this.#options;
     for (const [entry, outcome] of this.#outcomes) {

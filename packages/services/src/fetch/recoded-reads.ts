@@ -8,7 +8,7 @@ import type { ServiceMetrics } from "../ports/service-metrics.ts";
 export interface RecodedRead extends PartitionReadRequest {
   /** Codecs that the client knows. */
   readonly compressions: readonly Compression[];
-  /** Records up to this size are sent uncompressed, larger ones in gzip. */
+  /** A recoded batch is sent uncompressed up to this size of its records, and in gzip above it. */
   readonly plainBytesMax: number;
   /** Aborts when the client is gone: its waiting read is then skipped. */
   readonly signal: AbortSignal;
@@ -41,7 +41,10 @@ export class RecodedReads {
     return result.then((late) => this.recode(late, replica, request));
   }
 
-  /** Returns a result that was read already, or reads it again to recode it. */
+  /**
+   * Returns `result` itself when the client knows all its codecs. Otherwise releases it, and queues
+   * a new read whose batches are recoded.
+   */
   recode(
     result: FetchResult,
     replica: PartitionService,
@@ -76,7 +79,7 @@ export class RecodedReads {
       batches.push(readable);
       bytes += readable.length;
       nextOffset = endOffsetOf(batch, 0);
-      // The records are larger than the batches that were read, so the rest may have no room.
+      // Recoding can enlarge batches, so fewer may fit in `maxBytes` than were read.
       if (bytes >= request.maxBytes) break;
     }
     return { ...result, batches, bytes, nextOffset };

@@ -45,7 +45,7 @@ export class GroupService {
     this.#coordinator = options.coordinator;
   }
 
-  /** Opens a member's session. Its join names the group, so access is checked there. */
+  /** Opens a member's session. Access is checked at the join message, which names the group. */
   openSession(principal: Principal, send: (message: CoordinatorMessage) => void): MemberSession {
     const session = this.#coordinator.openSession(send);
     return {

@@ -26,9 +26,10 @@ import { checkGroupId } from "./group-service.ts";
 type Caller = Pick<Call, "principal">;
 
 /**
- * Consumer groups for Kafka's clients, which send a request for each step where native members keep
- * a gRPC stream open. Checks access and passes each call to the coordinator. What a member did
- * wrong is in the answer; other failures reject with CodedErrors. Created by `createServices`.
+ * Consumer groups for Kafka's clients, which poll: they send one request per step instead of
+ * keeping a stream open. Checks access and passes each call to the coordinator. A member's own
+ * mistake, such as an old generation, is returned in the answer; other failures reject with
+ * CodedErrors. Created by `createServices`.
  */
 export class PolledGroupService {
   readonly #access: Access;
@@ -66,6 +67,7 @@ export class PolledGroupService {
     return await this.#for(poll.groupId, "read", call).poll(poll);
   }
 
+  /** Commits offsets; each one succeeds or is refused independently. */
   async commitEach(commit: CommitEach, call: Caller): Promise<readonly OffsetOutcome[]> {
     return await this.#for(commit.groupId, "read", call).commitEach(commit);
   }
@@ -86,11 +88,15 @@ export class PolledGroupService {
     return await this.#for(groupId, "manage", call).deleteOffsets(groupId, partitions);
   }
 
-  /** Undefined: there is no such group, or the coordinator assigns its partitions. */
+  /**
+   * Describes a "classic" group, whose members assign the partitions themselves. Undefined: there
+   * is no such group, or the coordinator assigns its partitions.
+   */
   async describeClassic(groupId: string, call: Caller): Promise<ClassicDetails | undefined> {
     return await this.#for(groupId, "describe", call).describeClassic(groupId);
   }
 
+  /** Checks the group's name and the caller's right, then returns the coordinator's interface. */
   #for(groupId: string, right: Right, { principal }: Caller): PolledGroups {
     checkGroupId(groupId);
     this.#access.demand(principal, right, "group", groupId);

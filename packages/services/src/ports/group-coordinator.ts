@@ -28,12 +28,12 @@ export interface MemberJoin {
   readonly revision: number;
   readonly instanceId?: string;
   readonly topics: readonly string[];
-  /** Undefined: none. */
+  /** The member also reads every topic whose name starts with one of these. */
   readonly topicPrefixes?: readonly string[];
   readonly rack?: string;
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
-  /** Longest time for one record; undefined: the client enforces it. */
+  /** Longest time that the member may work on one record; undefined: the client enforces it. */
   readonly maxPollIntervalMs?: number;
   readonly owned: readonly NamedPartitions[];
   readonly clientId: string;
@@ -60,9 +60,13 @@ export type MemberMessage =
       readonly memberEpoch: number;
       readonly offsets: readonly GroupOffset[];
     }
+  /** `keepStatic`: the member's place is kept for its `instanceId` until the session times out. */
   | { readonly type: "leave"; readonly keepStatic: boolean };
 
-/** A message to a member. `fenced` and `moved` are the last of a session. */
+/**
+ * A message to a member. A session ends with `left`, with `fenced` (the member is refused or
+ * removed), or with `moved` (this broker does not coordinate the group).
+ */
 export type CoordinatorMessage =
   | {
       readonly type: "welcome";
@@ -118,6 +122,7 @@ export interface MemberDetails {
   /** Regular expression of topic names; empty: none. */
   readonly topicPattern: string;
   readonly owned: readonly NamedPartitions[];
+  /** Partitions that the member will own when the rebalance is complete. */
   readonly target: readonly NamedPartitions[];
   /** Time until the member is removed if it stays silent. */
   readonly expiresInMs: number;
@@ -149,7 +154,7 @@ export interface CommitRequest {
 export interface GroupCoordinator {
   /**
    * The broker that coordinates a group. Creates the groups' topic on first use. Rejects with
-   * COORDINATOR_NOT_AVAILABLE while there is none.
+   * COORDINATOR_NOT_AVAILABLE while the group has no coordinator.
    */
   findCoordinator(groupId: string, options: { readonly timeoutMs: number }): Promise<BrokerId>;
   /**

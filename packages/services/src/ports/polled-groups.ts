@@ -39,7 +39,7 @@ export type PollRefusalCode =
   | "INVALID_REGULAR_EXPRESSION"
   | "INVALID_REQUEST"
   | "GROUP_MAX_SIZE_REACHED"
-  /** The group's members are classic ones. */
+  /** The group exists, but its members use JoinGroup and SyncGroup. */
   | "GROUP_NOT_FOUND";
 
 /**
@@ -51,7 +51,10 @@ export interface MemberPoll {
   readonly memberId: string;
   readonly clientId: string;
   readonly clientAddress: string;
-  /** A number above 0: the member's epoch. */
+  /**
+   * A number is the member's epoch, in an ordinary heartbeat. "pause": a static member leaves and
+   * will return.
+   */
   readonly step: "join" | "leave" | "pause" | number;
   readonly instanceId?: string;
   readonly rack?: string;
@@ -70,7 +73,7 @@ export type PollAnswer =
       readonly memberId: string;
       readonly memberEpoch: number;
       readonly heartbeatIntervalMs: number;
-      /** Undefined: as before. */
+      /** Undefined: the assignment has not changed. */
       readonly assigned: readonly TopicPartitionList[] | undefined;
     }
   | { readonly ok: false; readonly code: PollRefusalCode; readonly message: string };
@@ -91,7 +94,7 @@ export interface OffsetOutcome {
   readonly refusal: OffsetRefusalCode | undefined;
 }
 
-/** Offsets of which each is committed or refused by itself. */
+/** Offsets to commit; each one succeeds or is refused independently. */
 export interface CommitEach {
   readonly groupId: string;
   /** Generation −1 without an id: partitions assigned manually. */
@@ -99,7 +102,7 @@ export interface CommitEach {
   readonly offsets: readonly GroupOffset[];
 }
 
-/** Offsets to read, for a member if the client names it. */
+/** Offsets to read. When `member` is given, its id and epoch are checked first. */
 export interface OffsetQuery {
   readonly groupId: string;
   readonly partitions: readonly NamedPartitions[] | "all";
@@ -129,10 +132,10 @@ export interface ClassicDetails {
 }
 
 /**
- * Groups for Kafka's clients, which send a request for each step where native members keep a gRPC
+ * Groups for Kafka's clients, which poll: they send one request per step instead of keeping a
  * stream open. "Classic" members use JoinGroup and SyncGroup, and assign the partitions themselves.
  * All methods reject with NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE, like the
- * `GroupCoordinator`. What a member did wrong is in the answer.
+ * `GroupCoordinator`. A member's own mistake is returned in the answer.
  */
 export interface PolledGroups {
   /** Waits for the next generation. `signal` ends the wait. */
@@ -145,9 +148,12 @@ export interface PolledGroups {
   /** The heartbeat of a member to which the coordinator assigns partitions. */
   poll(request: MemberPoll): Promise<PollAnswer>;
   commitEach(commit: CommitEach): Promise<readonly OffsetOutcome[]>;
-  /** Why a member may not read offsets: others may have its partitions. */
+  /** Checks a member's id and epoch before it reads offsets. Undefined: the member may read. */
   refuseReader(groupId: string, member: ClassicCommitter): OffsetRefusalCode | undefined;
-  /** Rejects with GROUP_NOT_FOUND, and with GROUP_NOT_EMPTY when members may read any topic. */
+  /**
+   * Rejects with GROUP_NOT_FOUND, and with GROUP_NOT_EMPTY when the group has members that are not
+   * consumers, since their topics are unknown.
+   */
   deleteOffsets(
     groupId: string,
     partitions: readonly NamedPartitions[],

@@ -1,7 +1,7 @@
 import type { BrokerId } from "@stratalog/base";
 import type { ChangeReason } from "@stratalog/metadata";
 
-/** A change of one group's replicas that is under way or due. */
+/** A running or needed change to the replicas of a partition or of the controller. */
 export interface RepairView {
   /** `orders/3`, or `controller`. */
   readonly name: string;
@@ -17,7 +17,7 @@ export interface RepairView {
   readonly copiedBytes: number;
   /** Bytes to copy; 0 when unknown. */
   readonly totalBytes: number;
-  /** For how long the current controller has known of it. */
+  /** For how long the current controller has known of this repair. */
   readonly ageMs: number;
 }
 

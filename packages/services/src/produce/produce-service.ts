@@ -8,7 +8,9 @@ import type { PartitionFinder, PartitionName } from "../topics/partition-finder.
 /** Options of an append. */
 export interface AppendOptions extends PartitionName {
   readonly acks: Acks;
+  /** Whether to wait for a busy partition or disk, instead of failing at once with THROTTLED. */
   readonly waitsForRoom?: boolean;
+  /** The append fails unless the partition ends at this offset. */
   readonly expectedOffset?: number | undefined;
   readonly leaderEpoch?: number | undefined;
   readonly timeoutMs: number;
@@ -26,7 +28,8 @@ export interface RecordsRequest extends AppendOptions {
 
 /**
  * Appends to the partitions that this broker leads. The budget counts the bytes of unanswered
- * batches over all clients; callers check it before they read more. Created by `createServices`.
+ * batches over all clients; callers check it before they read more requests. Created by
+ * `createServices`.
  */
 export class ProduceService {
   readonly budget: ByteBudget;
@@ -47,8 +50,8 @@ export class ProduceService {
   }
 
   /**
-   * Appends one batch. Immediate refusals happen synchronously, in order. Rejects with a
-   * CodedError.
+   * Appends one batch. The batch reaches its partition synchronously, so batches keep the order of
+   * the calls. Rejects with a CodedError.
    */
   async append(request: BatchRequest, principal: Principal): Promise<ProduceResult> {
     const bytes = request.batch.byteLength;

@@ -56,7 +56,7 @@ export class ProduceSession {
   #inflightBytes = 0;
   #inflightCount = 0;
   #outcomes: AppendOutcome[] = [];
-  #isFlushing = false;
+  #isFlushScheduled = false;
   #isReading = true;
   #state: "open" | "ending" | "closed" = "open";
   /** Set while the broker's budget of bytes in flight is exhausted; cancels the wait for room. */
@@ -87,7 +87,7 @@ export class ProduceSession {
     this.#pace();
   }
 
-  /** Answers an append that could not be decoded like a failed one. */
+  /** Answers with an error for an append that could not be decoded. */
   refuse(correlation: number, error: unknown): void {
     this.#answer({ correlation, error });
   }
@@ -129,13 +129,14 @@ export class ProduceSession {
     );
   }
 
+  /** Queues an outcome. The flush is deferred, so that outcomes ready together share a message. */
   #answer(outcome: AppendOutcome): void {
     if (this.#state === "closed") return;
     this.#outcomes.push(outcome);
-    if (this.#isFlushing) return;
-    this.#isFlushing = true;
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     this.#timers.endOfStep(() => {
-      this.#isFlushing = false;
+      this.#isFlushScheduled = false;
       this.#flush();
       this.#pace();
     });

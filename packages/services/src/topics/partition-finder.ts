@@ -15,7 +15,7 @@ import type { ReplicaLookup } from "../ports/replica-lookup.ts";
 export interface PartitionName {
   readonly topic: string;
   readonly partition: number;
-  /** Empty: not checked. */
+  /** Detects a topic that was deleted and created again. Empty or absent: not checked. */
   readonly topicId?: string;
 }
 
@@ -87,7 +87,10 @@ export class PartitionFinder {
   }
 }
 
-/** The error for a name without a usable topic. */
+/**
+ * The error for a topic that was not found. A broker that has not caught up with the controller
+ * cannot tell whether the topic exists, and answers CONTROLLER_NOT_AVAILABLE.
+ */
 export function unknownTopic(metadata: ClusterMetadata, topic: string): CodedError {
   const problem = checkTopicName(topic);
   if (problem !== undefined) return new CodedError("INVALID_TOPIC", problem);

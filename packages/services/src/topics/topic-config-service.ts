@@ -86,8 +86,8 @@ export class TopicConfigService {
   }
 
   /**
-   * Makes several edits in one change. Lists are taken from this broker's copy of the metadata, which
-   * may miss the latest change of another caller.
+   * Makes several edits in one change. "append" and "subtract" start from the list in this broker's
+   * copy of the metadata, which may miss the latest change of another caller.
    */
   async edit(
     topic: {
@@ -132,6 +132,7 @@ export class TopicConfigService {
       return;
     }
     await controller.submit(command, { timeoutMs: call.timeoutMs });
+    // Waits until this broker's metadata has the change, so that the client's next read sees it.
     await followChange(metadata, { ...call, timers }, () => {
       return showsChange(topicByName(metadata.image, name)?.config ?? {}, change);
     });
@@ -163,7 +164,7 @@ function listOf(value: string): readonly string[] {
   return value.split(",").flatMap((item) => item.trim() || []);
 }
 
-/** Whether a change is in effect. The copy may contain later changes of other callers as well. */
+/** Whether `config` contains the change. Settings that the change does not name are ignored. */
 function showsChange(
   config: TopicConfigOverrides,
   change: Pick<TopicConfigChange, "set" | "reset">,
