@@ -23,13 +23,15 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
   readonly #environment: CallEnvironment;
   readonly #call: ServerDuplexStream<Request | Malformed, Input<Response>>;
   readonly #writer: StreamWriter<Input<Response>>;
+  /** Counts the call's memory and pauses its reads. */
   readonly #guard: CallGuard;
   readonly #method: string;
   #handler: StreamHandler<Request> | undefined;
   #isOver = false;
-  /** Why the stream ends once started work is answered; undefined while it stays open. */
+  /** Set by `#drain`: the error with which the stream ends after its started work is answered. */
   #drainReason: CodedError | undefined;
-  #forget: () => void = () => {};
+  /** Removes the stream from the listener's open calls. */
+  #unregister: () => void = () => {};
 
   constructor(
     environment: CallEnvironment,
@@ -50,10 +52,14 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
     return principalOf(this.#call);
   }
 
+  /**
+   * Also false while the connection or the broker is at its memory limit ("crowded"). The handler's
+   * `onWritable` is then called when memory is freed.
+   */
   get isWritable(): boolean {
     if (!this.#writer.isWritable) return false;
     if (!this.#guard.isCrowded) return true;
-    this.#guard.onRoom(() => this.#guarded(() => this.#handler?.onWritable()));
+    this.#guard.onRoom(() => this.#tryOrFail(() => this.#handler?.onWritable()));
     return false;
   }
 
@@ -64,18 +70,19 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
     call.on("cancelled", () => this.#finish("ABORTED"));
     call.on("error", () => this.#finish("INTERNAL"));
     call.on("close", () => this.#finish("ABORTED"));
-    this.#guarded(() => {
+    this.#tryOrFail(() => {
       this.#handler = serve(this);
     });
     call.on("data", (message: Request | Malformed) => {
-      this.#guarded(() => this.#receive(message));
+      this.#tryOrFail(() => this.#receive(message));
     });
-    call.on("end", () => this.#guarded(() => this.#handler?.onEnd()));
-    this.#forget = this.#environment.calls.add({
+    call.on("end", () => this.#tryOrFail(() => this.#handler?.onEnd()));
+    this.#unregister = this.#environment.calls.add({
       connection: this.#guard.connection,
       end: (reason) => this.#drain(reason),
     });
-    if (this.#isOver) this.#forget();
+    // `serve` may have ended the stream before it was registered.
+    if (this.#isOver) this.#unregister();
   }
 
   write(response: Input<Response>, onCopied?: () => void): void {
@@ -102,8 +109,8 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
   fail(error: unknown): void {
     const { status, code } = failure(this.#environment, this.#method, error);
     if (!this.#finish(code)) return;
-    // Emitting an error is how grpc-js ends a stream with a status; the listener above receives it
-    // too.
+    // Emitting an error is how grpc-js ends a stream with a status; the "error" listener in `run`
+    // receives it too.
     this.#call.emit("error", status);
   }
 
@@ -114,7 +121,7 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
   #drain(reason: CodedError): void {
     this.#drainReason ??= reason;
     this.setReading(false);
-    this.#guarded(() => this.#handler?.onEnd());
+    this.#tryOrFail(() => this.#handler?.onEnd());
   }
 
   #receive(message: Request | Malformed): void {
@@ -124,7 +131,7 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
   }
 
   /** Runs the handler's code. An exception ends the stream and never the process. */
-  #guarded(task: () => void): void {
+  #tryOrFail(task: () => void): void {
     if (this.#isOver) return;
     try {
       task();
@@ -133,11 +140,11 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
     }
   }
 
-  /** Returns whether the stream was still open. */
+  /** Cleans up once. Returns false when the stream had ended already. */
   #finish(code: ErrorCode | "OK"): boolean {
     if (this.#isOver) return false;
     this.#isOver = true;
-    this.#forget();
+    this.#unregister();
     this.#writer.close();
     this.#environment.metrics.streamClosed(this.#method, code);
     this.#handler?.onClose();

@@ -25,8 +25,8 @@ export interface GrpcPortOptions extends Omit<MethodEnvironment, "listener"> {
   /** Default: no encryption. */
   readonly tls?: ListenerTls | undefined;
   /**
-   * Time for connections and calls. A test may move `clock` and `timers`, which the services use;
-   * this time always follows the machine.
+   * The real clock and timers, for timeouts of connections and calls. The services use `clock` and
+   * `timers`, which a test may advance.
    */
   readonly steadyTime: Time;
   readonly random: Random;
@@ -37,7 +37,7 @@ export interface GrpcPortOptions extends Omit<MethodEnvironment, "listener"> {
   readonly limits?: Partial<ListenerLimits>;
   /** Timeout of a unary call without a deadline. Default 30,000. */
   readonly requestTimeoutMs?: number;
-  /** Topics in one metadata request. Default 1,000. */
+  /** Most topics in one metadata request. Default 1,000. */
   readonly metadataTopics?: number;
 }
 

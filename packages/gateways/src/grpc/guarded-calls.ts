@@ -6,7 +6,7 @@ import { decoderOf, streamOf, type CallDecoder, type CallStream } from "./grpc-i
 
 /** HTTP/2 error code for excessive load. */
 const ENHANCE_YOUR_CALM = 11;
-/** Memory of a piece of a message besides its bytes: a view and an entry in a list. */
+/** Estimated overhead of each buffered piece of a message: a view and an entry in a list. */
 const PIECE_BYTES = 256;
 
 type Call = Parameters<ServerInterceptor>[1];
@@ -42,6 +42,7 @@ class GuardedCall extends ServerInterceptingCall {
       super.sendMessage(message, callback);
       return;
     }
+    // grpc-js encodes the message, so its size is measured as the growth of the stream's buffer.
     const beforeBytes = stream.writableLength;
     let bytes = 0;
     super.sendMessage(message, () => {
@@ -54,8 +55,9 @@ class GuardedCall extends ServerInterceptingCall {
 }
 
 /**
- * Finds the guard of a call by the call's metadata, the one object that interceptor and handler
- * share. Created by `createGrpcPort`.
+ * Gives each call a guard, which counts its memory and can pause its reads. A handler finds the
+ * guard by the call's metadata, the one object that interceptor and handler share. Created by
+ * `createGrpcPort`.
  */
 export class GuardedCalls {
   readonly #clock: Clock;
@@ -90,7 +92,7 @@ export class GuardedCalls {
     return new GuardedCall(call, { guard, stream, responder });
   };
 
-  /** The guard of the call with this metadata, or an unlimited one. */
+  /** The guard of the call with this metadata. An unknown call gets a guard without a stream. */
   of(metadata: Metadata): CallGuard {
     return this.#guards.get(metadata) ?? this.#createGuard(undefined);
   }
@@ -114,8 +116,9 @@ export class GuardedCalls {
 }
 
 /**
- * Counts the bytes of incomplete requests. When the decoder throws, grpc-js answers
- * RESOURCE_EXHAUSTED but would continue to collect data, so later data is discarded.
+ * Wraps the decoder to count the bytes of incomplete requests, and to throw when the guard has no
+ * room for them. grpc-js then answers RESOURCE_EXHAUSTED but keeps feeding the decoder, so the
+ * wrapper discards later data.
  */
 function limitRequests(decoder: CallDecoder, guard: CallGuard): void {
   const write = decoder.write.bind(decoder);

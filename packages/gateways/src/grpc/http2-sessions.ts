@@ -9,7 +9,7 @@ export interface SessionLimits {
   readonly handshakeMs: number;
   /** Age at which a connection accepts no more calls, varied by up to a tenth; 0: none. */
   readonly ageMs: number;
-  /** Time for its calls to end after that. */
+  /** Time that open calls get to finish after `ageMs`. */
   readonly ageGraceMs: number;
   /** Time without incoming bytes before a ping is sent, and time to answer it. */
   readonly keepaliveMs: number;
@@ -24,7 +24,7 @@ export interface Http2SessionsOptions {
   readonly counter: ConnectionCounter;
   readonly timers: Timers;
   readonly random: Random;
-  /** Called when a connection has reached its age, to end its calls. */
+  /** Called when a connection has reached `ageMs`. The callback ends its calls. */
   readonly onOld: (session: object) => void;
   /** Receive window of a connection, see Http2Settings. */
   readonly windowBytes: number;

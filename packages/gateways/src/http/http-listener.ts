@@ -58,7 +58,7 @@ export class HttpListener {
   readonly #options: HttpListenerOptions;
   readonly #pages: ReadonlyMap<string, Pages[string]>;
   readonly #server: Server;
-  #forget: () => void = () => {};
+  #stopFollowingCertificates: () => void = () => {};
 
   constructor(options: HttpListenerOptions) {
     this.#options = options;
@@ -85,7 +85,7 @@ export class HttpListener {
 
   /** Closes all connections immediately; no page takes long. */
   stop(): Promise<void> {
-    this.#forget();
+    this.#stopFollowingCertificates();
     return new Promise((resolve) => {
       // The only possible error is that the server was not listening.
       this.#server.close(() => resolve());
@@ -98,11 +98,12 @@ export class HttpListener {
     const bounds = boundsOf(requestMs);
     if (tls === undefined) return createServer(bounds, answer);
     const server = createTlsServer({ ...bounds, ...tlsServerOptions(tls, requestMs) }, answer);
-    this.#forget = followCertificates(server, tls, this.#options.logger);
+    this.#stopFollowingCertificates = followCertificates(server, tls, this.#options.logger);
     return server;
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    // Discards the body, which no page reads.
     request.resume();
     if (request.method !== "GET" && request.method !== "HEAD") {
       response.setHeader("allow", "GET, HEAD");

@@ -19,7 +19,7 @@ const ERRORS: Readonly<Partial<Record<ErrorCode, KafkaError>>> = {
   UNKNOWN_BROKER: "INVALID_REPLICA_ASSIGNMENT",
   REASSIGNMENT_IN_PROGRESS: "REASSIGNMENT_IN_PROGRESS",
   NOT_CONTROLLER: "NOT_CONTROLLER",
-  // Retried, like the next two; Kafka has no closer one.
+  // Kafka has no equivalent of these three, so they get an error that clients retry.
   CONTROLLER_NOT_AVAILABLE: "LEADER_NOT_AVAILABLE",
   CLUSTER_NOT_FORMED: "LEADER_NOT_AVAILABLE",
   BROKER_NOT_AVAILABLE: "LEADER_NOT_AVAILABLE",
@@ -33,7 +33,8 @@ const ERRORS: Readonly<Partial<Record<ErrorCode, KafkaError>>> = {
   UNSUPPORTED_COMPRESSION: "UNSUPPORTED_COMPRESSION_TYPE",
   OUT_OF_ORDER_SEQUENCE: "OUT_OF_ORDER_SEQUENCE_NUMBER",
   INVALID_PRODUCER_EPOCH: "INVALID_PRODUCER_EPOCH",
-  // Surely not stored, and retried. The error for throttling is final for librdkafka's producer.
+  // Clients retry this error and count the records as not stored. Kafka's own error for throttling
+  // would make librdkafka's producer give up.
   STORAGE_FULL: "KAFKA_STORAGE_ERROR",
   STORAGE_DAMAGED: "KAFKA_STORAGE_ERROR",
   THROTTLED: "KAFKA_STORAGE_ERROR",
@@ -77,7 +78,7 @@ export function administrationErrorOf(error: unknown, call: { readonly logger: L
   return code === KAFKA_ERRORS.LEADER_NOT_AVAILABLE ? KAFKA_ERRORS.NOT_CONTROLLER : code;
 }
 
-/** Kafka's error for what a member of a group, or a request about its offsets, did wrong. */
+/** Kafka's error for each refusal by a group's coordinator. */
 const GROUP_ERRORS: Readonly<
   Record<ClassicRefusalCode | PollRefusalCode | OffsetRefusalCode, KafkaError>
 > = {
@@ -107,13 +108,14 @@ export function groupErrorOf(code: keyof typeof GROUP_ERRORS): number {
 }
 
 /**
- * Kafka's error code for a failed call to a coordinator. Clients of groups know few errors; after a
- * transient one they look for the coordinator again.
+ * Kafka's error code for a failed call to a coordinator. Clients of groups handle few errors, so
+ * every transient error but NOT_COORDINATOR becomes COORDINATOR_NOT_AVAILABLE. After either, they
+ * look for the coordinator again.
  */
 export function coordinatorErrorOf(error: unknown, call: { readonly logger: Logger }): number {
   if (!CodedError.is(error)) return kafkaErrorOf(error, call);
-  const mayPass = error.retriable || error.code === "ABORTED";
+  const isTransient = error.retriable || error.code === "ABORTED";
   const name =
-    mayPass && error.code !== "NOT_COORDINATOR" ? "COORDINATOR_NOT_AVAILABLE" : undefined;
+    isTransient && error.code !== "NOT_COORDINATOR" ? "COORDINATOR_NOT_AVAILABLE" : undefined;
   return name === undefined ? kafkaErrorOf(error, call) : KAFKA_ERRORS[name];
 }

@@ -17,21 +17,21 @@ export interface KafkaClient extends ConnectedClient {
   readonly closed: AbortSignal;
 }
 
-/** Topics that are remembered for one connection. */
+/** Most topics that are remembered for one connection. */
 const TOPICS_MAX = 1_000;
 
-/** Notes that a client reads or writes a topic, for those who ask who uses it. */
+/** Notes that a client reads or writes a topic, so that operators can list the topic's clients. */
 export function noteTopic({ topics }: KafkaClient, name: string): void {
   if (topics.size < TOPICS_MAX) topics.add(name);
 }
 
 /**
  * What a handler gets besides its request. `signal` aborts when the connection has closed or the
- * listener stops: a request that only waits is then answered, or dropped by throwing.
+ * listener stops: a handler that is waiting must then answer at once, or throw.
  */
 export interface KafkaCall extends Call {
   readonly version: number;
-  /** Name that the client's configuration gives it; may be empty. */
+  /** The client's configured `client.id`; may be empty. */
   readonly clientId: string;
   readonly client: KafkaClient;
   /** Name of the listener; answers contain the brokers' addresses on the listener of this name. */
@@ -66,8 +66,8 @@ export interface KafkaHandler {
 export type ResponseWriter = (writer: MessageWriter) => void;
 
 /**
- * A handler from a function of the request. The function reports expected failures in the response;
- * an exception closes the connection.
+ * Creates a handler that decodes the request, calls `answer` and encodes its response. `answer`
+ * reports expected failures in the response; an exception closes the connection.
  */
 export function kafkaHandler<A extends Api>(
   api: A,

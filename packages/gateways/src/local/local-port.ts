@@ -10,8 +10,8 @@ export interface LocalPortOptions extends MethodEnvironment {
   /** The number that `start` resolves with. */
   readonly port: number;
   /**
-   * Runs a task on the other side, in order. Default: at the end of the turn. A simulation adds
-   * delay.
+   * Stands in for the network: runs, in order, the tasks that deliver messages between client and
+   * broker. Default: at the end of the event loop's turn. A simulation adds delay.
    */
   readonly carry?: (task: () => void) => void;
 }
@@ -99,7 +99,7 @@ export class LocalPort implements ClientPort {
 
   /** The method with this name, if there is one. */
   method(service: ServiceName, name: string): LocalMethod | undefined {
-    // Each method's type names its messages; this table has them without.
+    // The cast erases each method's own message types, so that any name can be looked up.
     const methods = this.#methods[service] as unknown as Record<string, LocalMethod>;
     return Object.hasOwn(methods, name) ? methods[name] : undefined;
   }

@@ -14,7 +14,7 @@ export interface CallGuardOptions {
   readonly reset: () => void;
 }
 
-/** Reason why a call holds memory for its client. */
+/** What a call holds memory for: an incomplete request, unsent answers, or subscriptions. */
 type Hold = "request" | "answers" | "state";
 
 /**
@@ -34,7 +34,7 @@ export class CallGuard {
   /** Time since which an incomplete request has waited. */
   #requestSinceMs = 0;
   #isClosed = false;
-  #forgetRoom: () => void = () => {};
+  #cancelRoomWait: () => void = () => {};
 
   constructor(options: CallGuardOptions) {
     this.#options = options;
@@ -45,14 +45,14 @@ export class CallGuard {
     return this.#options.connectionKey;
   }
 
-  /** Whether the connection or the broker has reached its limit. */
+  /** Whether the connection or the broker has reached its memory limit. */
   get isCrowded(): boolean {
     return this.#options.total.isExhausted || this.#options.connection.isExhausted;
   }
 
   /**
-   * How long the client has delayed the call: without receiving a waiting answer, or without
-   * completing a request. 0 when neither is pending.
+   * How long the client has failed to accept a waiting answer or to complete a request, whichever
+   * is longer. 0 when the call waits for neither.
    */
   get stalledMs(): number {
     const nowMs = this.#options.clock.monotonicMs();
@@ -61,16 +61,16 @@ export class CallGuard {
     return Math.max(answersMs, requestMs);
   }
 
-  /** Size of the waiting answers or of the incomplete request. */
+  /** Size of the waiting answers or of the incomplete request, whichever is larger. */
   get owedBytes(): number {
     return Math.max(this.#held.answers, this.#held.request);
   }
 
   /** Calls back once when there may be room again. A later call replaces the callback. */
   onRoom(callback: () => void): void {
-    this.#forgetRoom();
+    this.#cancelRoomWait();
     const { total, connection } = this.#options;
-    this.#forgetRoom = (connection.isExhausted ? connection : total).onRoom(callback);
+    this.#cancelRoomWait = (connection.isExhausted ? connection : total).onRoom(callback);
   }
 
   /** Sets the size of an incomplete request. Returns false when there is no room for it. */
@@ -94,14 +94,14 @@ export class CallGuard {
     return !isMore || !this.isCrowded;
   }
 
-  /** Called when a message is passed on for sending. */
+  /** Counts an answer that was queued for sending. */
   addAnswer(bytes: number): void {
     if (this.#answerCount === 0) this.#waitingSinceMs = this.#options.clock.monotonicMs();
     this.#answerCount++;
     this.#set("answers", this.#held.answers + bytes);
   }
 
-  /** Called when the connection has accepted a message. */
+  /** Releases an answer that the connection has accepted. */
   removeAnswer(bytes: number): void {
     if (this.#isClosed) return;
     this.#answerCount--;
@@ -115,7 +115,7 @@ export class CallGuard {
 
   /** Releases everything at the end of the call. */
   close(): void {
-    this.#forgetRoom();
+    this.#cancelRoomWait();
     for (const hold of ["request", "answers", "state"] as const) this.#set(hold, 0);
     this.#answerCount = 0;
     this.#isClosed = true;

@@ -18,7 +18,7 @@ export interface SocketAcceptorOptions {
   readonly accept: (socket: Socket) => void;
 }
 
-/** Concurrent TLS handshakes; each computes a signature. */
+/** Most TLS handshakes at a time. Each costs processor time for a signature. */
 export const HANDSHAKES_MAX = 256;
 
 /**
@@ -70,7 +70,7 @@ export class SocketAcceptor {
       // Node does not link an encrypted socket to its plain one, so they are matched by the
       // client's address and port.
       for (const open of this.#handshakes) {
-        if (hasSameEnd(open, socket)) this.#handshakes.delete(open);
+        if (hasSamePeer(open, socket)) this.#handshakes.delete(open);
       }
       if (protocol === undefined || socket.alpnProtocol === protocol) accept(socket);
       else socket.destroy();
@@ -80,6 +80,6 @@ export class SocketAcceptor {
   }
 }
 
-function hasSameEnd(a: Socket, b: Socket): boolean {
+function hasSamePeer(a: Socket, b: Socket): boolean {
   return a.remotePort === b.remotePort && a.remoteAddress === b.remoteAddress;
 }

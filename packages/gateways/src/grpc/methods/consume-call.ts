@@ -29,8 +29,9 @@ const PARTITIONS = { name: "partitions", min: 1, max: 1_000 };
 const SUBSCRIPTIONS = { name: "subscriptions", min: 1, max: 10_000 };
 
 /**
- * One consume stream: commands in, pushes out. The first command, which may set options, creates
- * the session. Created by `fetchMethods`.
+ * One consume stream: the client sends commands and receives pushes, each with the batches or the
+ * error of one subscription. The first command, which may set options, creates the session. Created
+ * by `fetchMethods`.
  */
 export class ConsumeCall implements StreamHandler<ConsumeRequest> {
   readonly #environment: MethodEnvironment;
@@ -68,7 +69,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     this.#session?.onWritable();
   }
 
-  /** A consumer that can send no more credit is done. */
+  /** The client has ended its side and cannot ask for more bytes, so the stream ends too. */
   onEnd(): void {
     this.#stream.end();
   }
@@ -87,7 +88,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     );
   }
 
-  /** Counts the memory of all subscriptions. Returns false when there is no room for it. */
+  /** Charges the subscriptions' memory to the stream. Returns false when there is no room. */
   #hold(session: ConsumeSession): boolean {
     return this.#stream.setHeldBytes(session.heldCount * SUBSCRIPTION_BYTES);
   }
@@ -114,6 +115,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
           const message = { pushes: pushes.map((push) => this.#encode(push)) };
           stream.write(message, () => releaseAll(pushes));
           const session = this.#session;
+          // A failed subscription stops counting once its error is sent.
           if (session !== undefined && pushes.some((push) => "error" in push)) this.#hold(session);
         },
       },

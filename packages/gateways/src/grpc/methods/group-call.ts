@@ -18,7 +18,7 @@ import {
 /** Unanswered commits at which reading stops. */
 const COMMITS_INFLIGHT_MAX = 64;
 /**
- * Limit of the messages that wait for a member. Above it the stream ends, and the member
+ * Most messages that may be queued for a member. Above that the stream ends, and the member
  * reconnects.
  */
 const QUEUE_LENGTH_MAX = 256;
@@ -44,6 +44,7 @@ export class GroupCall implements StreamHandler<GroupSessionRequest> {
 
   onMessage(request: GroupSessionRequest): void {
     if (this.#isEnding) return;
+    // Refuses a second join, and any other message before the join.
     if (this.#hasJoined === (request.join !== undefined)) {
       throw invalidRequest("join must be the first message of a group session, and only the first");
     }
@@ -64,8 +65,8 @@ export class GroupCall implements StreamHandler<GroupSessionRequest> {
   }
 
   /**
-   * The client closed its side. After a leave the stream stays open until the member is removed,
-   * which the client waits for. Otherwise this is like a broken stream.
+   * The client ended its side. After a leave the stream stays open until the coordinator confirms
+   * with "left". Without a leave the stream ends now, and the member stays until its timeout.
    */
   onEnd(): void {
     if (!this.#isLeaving) this.#stream.end();
@@ -99,10 +100,12 @@ export class GroupCall implements StreamHandler<GroupSessionRequest> {
     }
     this.#isEnding =
       message.type === "left" || message.type === "fenced" || message.type === "moved";
+    // "left" has no wire message: the end of the stream confirms the leave.
     if (message.type === "left") this.#flush();
     else this.#send(sessionResponse(this.#withAddress(message)));
   }
 
+  /** Adds the new coordinator's address to an error that names that broker. */
   #withAddress<Message extends CoordinatorMessage>(message: Message): Message {
     if (!("error" in message) || message.error === undefined) return message;
     const error = CodedError.from(localized(this.#environment, message.error));

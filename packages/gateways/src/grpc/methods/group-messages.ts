@@ -62,9 +62,10 @@ function memberJoin(join: WireJoin, clientAddress: string): MemberJoin {
   if (!MEMBER_ID.test(join.memberId)) throw invalidRequest("member_id is not a UUID in text form");
   const wanted = [...join.topics, ...join.topicPrefixes];
   checkCount(wanted, { name: "topics and topic_prefixes", min: 1, max: TOPICS_MAX });
+  // Limits the length of every text field. The blanked fields are checked separately.
   for (const [name, text] of Object.entries({
     ...join,
-    // The service refuses a long one as INVALID_GROUP_ID.
+    // The service refuses a long group id as INVALID_GROUP_ID.
     groupId: "",
     topics: "",
     topicPrefixes: "",

@@ -28,15 +28,15 @@ export interface OpenStream<Response> {
   readonly principal: Principal;
   readonly isWritable: boolean;
   /**
-   * Writes a message; check `isWritable` first. `onCopied` is called when the message's bytes are
-   * no longer used, and never by a transport that does not copy them.
+   * Writes a message; check `isWritable` first. `onCopied` is called once the transport has copied
+   * the message's bytes, which may then be reused. A transport that does not copy never calls it.
    */
   write(response: Input<Response>, onCopied?: () => void): void;
   /** Pauses or resumes reading. */
   setReading(isReading: boolean): void;
   /**
-   * Sets the memory that the client's requests occupy while the stream is open, without messages in
-   * transit. Returns false when there is no room; the handler must then refuse the request.
+   * Sets the size of the state that the handler keeps for the client, such as subscriptions.
+   * Returns false when there is no room; the handler must then refuse the request.
    */
   setHeldBytes(bytes: number): boolean;
   /** Ends the stream with success after the written messages. */

@@ -25,6 +25,7 @@ import {
 } from "./method.ts";
 
 const TIMEOUT_MS = { name: "timeout_ms", absent: 30_000, min: 1, max: 300_000 };
+/** Batches of a message up to this size are never copied; see `ownBytes`. */
 const SMALL_MESSAGE_BYTES = 16 * 1024;
 const APPENDS = { name: "appends", min: 1, max: 1_024 };
 const RECORDS = { name: "records", min: 1, max: 10_000 };

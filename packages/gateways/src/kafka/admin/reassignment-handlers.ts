@@ -56,6 +56,7 @@ export const alterPartitionReassignmentsHandler = kafkaHandler(
   },
 );
 
+/** Moves a partition to `brokers`; null cancels its move. */
 async function reassign(
   place: { readonly topic: string; readonly partition: number },
   brokers: readonly number[] | null,
@@ -71,7 +72,7 @@ async function reassign(
   }
 }
 
-/** Kafka lists the target first, then the replicas that go. */
+/** A partition's move, or [] without one. Kafka lists target replicas before those to remove. */
 function reassignmentOf(partition: PartitionImage) {
   const { move, replicaIds } = partitionView(partition, undefined);
   if (move === undefined) return [];

@@ -24,7 +24,7 @@ interface Wanted {
   readonly topicId: string;
 }
 
-/** Time to create a topic that a client asks for; afterwards the client asks again. */
+/** Longest wait for the automatic creation of a topic. After a timeout the client asks again. */
 const CREATION_MS_MAX = 5_000;
 
 /** Answers with the brokers and the leaders of partitions. Called by `kafkaHandlers`. */
@@ -62,6 +62,7 @@ function wantedTopics(
   { topics }: RequestOf<typeof metadataApi>,
   { version }: KafkaCall,
 ): readonly Wanted[] | "all" {
+  // Version 0 has no null list: an empty list asks for all topics.
   if (topics === null || (version === 0 && topics.length === 0)) return "all";
   const wanted = topics.map(({ name, topicId }) => ({ name: name ?? undefined, topicId }));
   return distinct(wanted, ({ name, topicId }) => name ?? topicId);
@@ -112,6 +113,7 @@ async function createTopic(name: string, call: KafkaCall): Promise<Topic> {
   }
   const created = findTopic(name, call);
   if (!("error" in created)) return topicToWire(created, call);
+  // The new topic has not reached this broker's metadata yet. Clients retry after this error.
   const errorCode = KAFKA_ERRORS.LEADER_NOT_AVAILABLE;
   return failedTopic({ name, topicId: NO_UUID, errorCode });
 }
@@ -134,8 +136,8 @@ function partitionToWire(partition: PartitionImage, { services, listener }: Kafk
   const { brokers } = services.metadata.image;
   const leader = services.leaders.leaderOf(partition.group);
   const { replicaIds: replicaNodes, move } = partitionView(partition, leader);
-  // Only the leader knows how far a new replica is, so it is out of sync until it leads or its move
-  // is complete.
+  // Only the leader knows a new replica's progress. A new replica is therefore reported as out of
+  // sync until it leads or the move is complete.
   const caughtUp =
     move === undefined
       ? replicaNodes
@@ -157,7 +159,7 @@ function partitionToWire(partition: PartitionImage, { services, listener }: Kafk
   };
 }
 
-/** The broker with its address on the client's listener; nothing when it has none. */
+/** The broker with its address on the client's listener; [] without one, or when fenced. */
 function brokerToWire(
   broker: BrokerRegistration,
   listener: string,

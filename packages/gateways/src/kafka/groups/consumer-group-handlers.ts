@@ -22,10 +22,13 @@ const STEPS: Readonly<Record<number, MemberPoll["step"]>> = {
   [-1]: "leave",
   [-2]: "pause",
 };
-/** A member to which the coordinator assigns topics. */
+/** Kafka's `memberType` for a member whose partitions the coordinator assigns. */
 const ASSIGNED_MEMBER = 1;
 
-/** Keeps a member in a group that the coordinator assigns. Used by `groupHandlers`. */
+/**
+ * Handles joins, heartbeats and leaves in groups whose partitions the coordinator assigns. Used by
+ * `groupHandlers`.
+ */
 export const consumerGroupHeartbeatHandler = kafkaHandler(
   consumerGroupHeartbeatApi,
   async (request, call) => {
@@ -45,7 +48,7 @@ export const consumerGroupHeartbeatHandler = kafkaHandler(
   },
 );
 
-/** Describes groups that the coordinator assigns. Used by `groupHandlers`. */
+/** Describes groups whose partitions the coordinator assigns. Used by `groupHandlers`. */
 export const consumerGroupDescribeHandler = kafkaHandler(
   consumerGroupDescribeApi,
   async (request, call) => {
@@ -71,6 +74,7 @@ function pollFromWire(
   { client, clientId }: KafkaCall,
 ): MemberPoll {
   const { groupId, memberId, memberEpoch, rebalanceTimeoutMs } = request;
+  // A heartbeat has null for each field that has not changed. Those fields are left out.
   const changed = {
     instanceId: request.instanceId,
     rack: request.rackId,
@@ -114,7 +118,7 @@ function detailsToWire(group: GroupDetails, call: KafkaCall): Described {
   };
 }
 
-/** Partitions of topics that exist. */
+/** Encodes partitions, leaving out those of topics that do not exist. */
 function partitionsToWire(list: readonly NamedPartitions[], { services }: KafkaCall) {
   const topicPartitions = list.flatMap(({ topic: topicName, partitions }) => {
     const topicId = topicByName(services.metadata.image, topicName)?.topicId;

@@ -13,10 +13,10 @@ import { fromBase64, hostToWire } from "./member-fields.ts";
 
 type DescribedGroup = ResponseTo<typeof describeGroupsApi>["groups"][number];
 
-/** Protocol type of groups to which the coordinator assigns topics. */
+/** Protocol type of groups whose partitions the coordinator assigns. */
 const CONSUMERS = "consumer";
 
-/** Kafka's names of the states of classic groups. Tools read them. */
+/** Kafka's state names for "classic" groups, whose members assign the partitions themselves. */
 const PHASES = {
   empty: "Empty",
   preparing: "PreparingRebalance",
@@ -31,8 +31,8 @@ export const listGroupsHandler = kafkaHandler(listGroupsApi, async (request, cal
   try {
     const listed = (await call.services.groups.list(call)).map(listingToWire);
     const groups = listed.filter(({ groupState, groupType }) => {
-      const isState = states.size === 0 || states.has(groupState.toLowerCase());
-      return isState && (types.size === 0 || types.has(groupType));
+      const matchesState = states.size === 0 || states.has(groupState.toLowerCase());
+      return matchesState && (types.size === 0 || types.has(groupType));
     });
     return { errorCode: KAFKA_ERRORS.NONE, groups };
   } catch (error) {
@@ -45,7 +45,7 @@ export const describeGroupsHandler = kafkaHandler(describeGroupsApi, async (requ
   const groups = distinct(request.groups).map(async (groupId): Promise<DescribedGroup> => {
     try {
       const details = await call.services.polledGroups.describeClassic(groupId, call);
-      // A group that is unknown, or no classic one, has this state and no error.
+      // A group that is unknown or not classic is reported as "Dead", without an error.
       return details === undefined
         ? withoutMembers(groupId, "Dead", KAFKA_ERRORS.NONE)
         : detailsToWire(details);
@@ -78,7 +78,7 @@ function listingToWire({ groupId, state, classic }: GroupListing) {
   };
 }
 
-/** Kafka's name of the state of a group to which the coordinator assigns topics. */
+/** Kafka's name of the state of a group whose partitions the coordinator assigns. */
 export function stateToWire(state: string): string {
   return `${state.slice(0, 1).toUpperCase()}${state.slice(1)}`;
 }

@@ -18,7 +18,7 @@ const GROUP_ERROR_SINCE = 2;
 /** First version with a list of groups. */
 const LIST_SINCE = 8;
 
-/** Reads how far groups have read. Used by `groupHandlers`. */
+/** Returns the committed offsets of groups. Used by `groupHandlers`. */
 export const offsetFetchHandler = kafkaHandler(offsetFetchApi, async (request, call) => {
   if (call.version < LIST_SINCE) {
     const query = { groupId: request.groupId, topics: request.topics };
@@ -26,6 +26,7 @@ export const offsetFetchHandler = kafkaHandler(offsetFetchApi, async (request, c
     if (call.version >= GROUP_ERROR_SINCE || errorCode === KAFKA_ERRORS.NONE) {
       return { topics, errorCode };
     }
+    // These versions have no field for the group's error, so each partition carries it.
     return { topics: failedTopics(request.topics, errorCode) };
   }
   const groups = distinct(request.groups, ({ groupId }) => groupId).map(async (group) => {
@@ -34,7 +35,10 @@ export const offsetFetchHandler = kafkaHandler(offsetFetchApi, async (request, c
   return { groups: await Promise.all(groups) };
 });
 
-/** Offsets that are asked for. Only members to which the coordinator assigns say who they are. */
+/**
+ * The request for one group's offsets. Only members whose partitions the coordinator assigns send
+ * their id and epoch.
+ */
 interface WantedGroup {
   readonly groupId: string;
   readonly topics: Topics;
@@ -60,7 +64,7 @@ async function fetchGroup(
   }
 }
 
-/** Each partition once, because each may be answered with kilobytes of metadata. */
+/** Removes duplicate partitions, because each may be answered with kilobytes of metadata. */
 function partitionsOf(topics: NonNullable<Topics>) {
   const byTopic = new Map<string, Set<number>>();
   for (const { name, partitionIndexes } of topics) {

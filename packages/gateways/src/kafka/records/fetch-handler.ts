@@ -20,6 +20,7 @@ const READ_COMMITTED = 1;
 export function fetchHandler() {
   const sessions = new FetchSessions();
   return kafkaHandler(fetchApi, async (request, call): Promise<Response> => {
+    // A turn is this request's use of a session, which remembers partitions between requests.
     const turn = sessions.begin(request, call);
     if ("errorCode" in turn) return { errorCode: turn.errorCode, responses: [] };
     try {
@@ -75,6 +76,7 @@ function partitionToWire(result: PolledResult, isCommitted: boolean, call: Kafka
     partitionIndex: result.partition,
     errorCode: KAFKA_ERRORS.NONE,
     highWatermark,
+    // There are no transactions, so every record is stable and none is aborted.
     lastStableOffset: highWatermark,
     logStartOffset,
     abortedTransactions: isCommitted ? [] : null,

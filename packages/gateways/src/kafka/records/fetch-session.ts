@@ -7,14 +7,15 @@ type Request = RequestOf<typeof fetchApi>;
 
 /** First version that names topics by their ids. */
 export const TOPIC_IDS_SINCE = 13;
+/** Largest int32. Session ids and epochs both wrap from here to 1. */
 const SESSION_ID_MAX = 0x7fff_ffff;
 /**
- * Partitions of one session. A client with more gets no session, and names its partitions in each
- * request.
+ * Most partitions in one session. A client with more gets no session, and names its partitions in
+ * each request.
  */
 const SESSION_PARTITIONS_MAX = 10_000;
 
-/** The partitions of a fetch, and how it is answered. */
+/** What one fetch request needs: the partitions to poll, and which of them to answer. */
 export interface FetchTurn {
   readonly poll: PollSession;
   /** 0: the client sends all partitions with each request. */
@@ -35,15 +36,18 @@ interface Session {
 }
 
 /**
- * The fetch sessions of a listener. A client sends its partitions once and then only changes. Each
- * connection has at most one session, which ends with it, so that a client that forgets its
- * sessions leaves none behind. Created by `fetchHandler`.
+ * The fetch sessions of a listener. A client sends its partitions once and afterwards only what has
+ * changed. Each connection has at most one session, which ends with the connection, so abandoned
+ * sessions cannot pile up. Created by `fetchHandler`.
  */
 export class FetchSessions {
   readonly #byClient = new WeakMap<KafkaClient, Session>();
   #lastId = 0;
 
-  /** Returns an error code when the client must open a new session. */
+  /**
+   * Begins a request. A `sessionEpoch` above 0 continues a session, 0 opens a new one, and -1
+   * fetches without one. Returns an error code when the client must open a new session.
+   */
   begin(request: Request, call: KafkaCall): FetchTurn | { readonly errorCode: number } {
     const { sessionId, sessionEpoch } = request;
     const { client } = call;
@@ -83,6 +87,7 @@ export class FetchSessions {
     return { poll: session.poll, sessionId: session.id, answer: "changed", end: () => {} };
   }
 
+  /** Closes the connection's session; with `id`, only if the session has that id. */
   #close(client: KafkaClient, id?: number): void {
     const session = this.#byClient.get(client);
     if (session === undefined || (id !== undefined && session.id !== id)) return;

@@ -23,8 +23,8 @@ const ACKS: Readonly<Record<number, Acks>> = { [-1]: "all", 0: "none", 1: "leade
 const ZSTD_SINCE = 7;
 
 /**
- * Appends batches. Each one reaches its partition in the turn in which the request is read. Used by
- * `kafkaHandlers`.
+ * Appends batches. Each one reaches its partition synchronously, so pipelined requests keep their
+ * order. Used by `kafkaHandlers`.
  */
 export const produceHandler = kafkaHandler(
   produceApi,
@@ -45,7 +45,7 @@ export const produceHandler = kafkaHandler(
     if (hasFailed) call.disconnect();
     return undefined;
   },
-  // librdkafka compresses only when it finds version 0 in ApiVersions, but never sends it.
+  // librdkafka compresses only when it finds version 0 in ApiVersions, but never uses version 0.
   { listedSince: 0, isPipelined: true },
 );
 
@@ -87,16 +87,17 @@ async function append(
   }
 }
 
-/** Refuses what is not one batch in today's format. */
+/** Kafka's error code for an append that cannot be served; undefined for a valid one. */
 function refuse(
   { acks, transactionalId }: Request,
   records: Uint8Array | null,
   version: number,
 ): number | undefined {
   if (ACKS[acks] === undefined) return KAFKA_ERRORS.INVALID_REQUIRED_ACKS;
-  // There are no transactions yet; a producer learns it before its first batch.
+  // Transactions are not supported. A producer normally learns that before its first batch.
   if (transactionalId !== null) return KAFKA_ERRORS.UNSUPPORTED_VERSION;
   if (records === null || records.length < BATCH_HEADER_BYTES) return KAFKA_ERRORS.INVALID_RECORD;
+  // A batch that claims more bytes than were sent passes here; the partition refuses it.
   const isOneBatch =
     magicOf(records, 0) === BATCH_MAGIC && totalBytesOf(records, 0) >= records.length;
   if (!isOneBatch) return KAFKA_ERRORS.INVALID_RECORD;
