@@ -27,8 +27,8 @@ export interface Contract {
 export type ServiceName = keyof Contract;
 
 /**
- * 64-bit integers become numbers. One above 2^53 is rounded, but never to a safe integer, so the
- * checks of `wire-number.ts` refuse it. Bytes are views of the received message.
+ * 64-bit integers become numbers. A value above 2^53 is rounded, but never to a safe integer, so
+ * the checks of `wire-number.ts` refuse it. Bytes are views of the received message.
  */
 const LOADER_OPTIONS = { longs: Number, enums: String, defaults: true, oneofs: true } as const;
 
@@ -40,8 +40,8 @@ export const packageDefinition: PackageDefinition = loadFileDescriptorSetFromBuf
 
 /**
  * Definitions for the reflection service. Every message of the package carries the descriptors of
- * all files, and that service decodes each copy. One message per set of files is enough and halves
- * the start time of a broker. Called by `GrpcListener` (gateways).
+ * all files, and that service decodes each copy. Keeping one message per set of descriptors loses
+ * nothing, and halves the start time of a broker. Called by `GrpcListener` (gateways).
  */
 export function reflectionDefinition(): PackageDefinition {
   const seen = new Set<unknown>();
@@ -62,8 +62,8 @@ export function serviceDefinition(name: ServiceName): ServiceDefinition {
     definition !== undefined && !("format" in definition),
     () => `service ${name} is not defined`,
   );
-  // Both packages declare the same structure; the loader's types omit fields that only grpc-js
-  // reads.
+  // proto-loader and grpc-js declare the same structure; the loader's types omit fields that only
+  // grpc-js reads.
   return definition as ServiceDefinition;
 }
 
@@ -99,7 +99,7 @@ export function messageCodec<Message>(name: string): MessageCodec<Message> {
     definition !== undefined && "serialize" in definition,
     () => `message ${name} is not defined`,
   );
-  // The loader types every message as a plain object; a test compares the generated types with it.
+  // The loader types every message as a plain object; a test checks the generated types.
   const codec = definition as unknown as MessageTypeDefinition<Input<Message>, Message>;
   return { encode: codec.serialize, decode: codec.deserialize };
 }

@@ -13,10 +13,8 @@ import type { ErrorDetail, LeaderHint, WireError } from "./gen/error.ts";
 import type { Input } from "./method.ts";
 
 /**
- * gRPC status of each error code. Only this file maps the two. The code itself travels in the
- * trailing metadata; the status is for tools that do not know our codes. The details leaderId,
- * leaderEpoch, leaderHost and leaderPort travel as the error's leader hint when leaderId is
- * present, and become details again.
+ * gRPC status of each error code. The code itself travels in the trailing metadata; the status is
+ * for tools that do not know our codes.
  */
 const STATUS_OF: Readonly<Record<ErrorCode, Status>> = {
   INVALID_REQUEST: Status.INVALID_ARGUMENT,
@@ -88,7 +86,7 @@ const STATUS_MESSAGE_BYTES_MAX = 1_024;
 const DETAIL_COUNT_MAX = 32;
 const DETAIL_KEY_BYTES_MAX = 64;
 const DETAIL_TEXT_BYTES_MAX = 1_024;
-/** Trailers share a header block that peers limit, often to 8 KiB; in base64 these are 5.3 KiB. */
+/** Limit for an encoded error: 5.3 KiB in base64. Peers often limit all trailers to 8 KiB. */
 const METADATA_BYTES_MAX = 4_096;
 
 /** The parts of a failed call that grpc-js reads. */
@@ -100,7 +98,7 @@ export interface CallStatus {
 
 const errorCodec = messageCodec<WireError>("Error");
 
-/** Encodes an error. An error without a code is a bug; its text stays in the log. */
+/** Encodes an error. An error without a code is a bug; its text is not sent to the client. */
 export function toWireError(error: unknown): Input<WireError> {
   if (!CodedError.is(error)) {
     return { code: "INTERNAL", message: "A bug in the broker; its log has the details." };
@@ -139,13 +137,13 @@ export function toCallStatus(error: unknown): CallStatus {
 }
 
 /**
- * Converts the error of a failed grpc-js call; CodedErrors are returned unchanged. The outcome
- * counts as known only for an error from a broker or a request that never left this machine: a
- * proxy may answer for a broker that has executed the call.
+ * Converts the error of a failed grpc-js call; CodedErrors are returned unchanged. An error without
+ * our metadata is marked `outcomeUnknown`, unless the request never left this machine: a proxy may
+ * answer for a broker that has executed the call.
  */
 export function fromCallError(error: unknown): CodedError {
   if (CodedError.is(error)) return error;
-  if (!isServiceError(error)) return CodedError.from(error);
+  if (!isCallError(error)) return CodedError.from(error);
   const carried = error.metadata?.get(ERROR_METADATA_KEY)[0];
   if (Buffer.isBuffer(carried)) {
     const wire = tryDecode(carried);
@@ -167,7 +165,7 @@ interface CallError extends Error {
   readonly metadata?: Metadata;
 }
 
-function isServiceError(error: unknown): error is CallError {
+function isCallError(error: unknown): error is CallError {
   return (
     error instanceof Error &&
     "code" in error &&
@@ -177,10 +175,10 @@ function isServiceError(error: unknown): error is CallError {
   );
 }
 
-/** Messages of grpc-js for calls that never left this machine. */
+/** Error texts of grpc-js for calls that never left this machine. */
 const NEVER_SENT =
   /No connection established|Name resolution failed|ECONNREFUSED|Channel closed before call started/;
-/** Message of grpc-js for a message above the limit, with the limit. */
+/** Error text of grpc-js for an oversized message. The group captures the limit. */
 const TOO_LARGE = /larger than max(?: \(\d+ vs\.? (\d+)\))?/;
 
 function foreignCode(error: CallError): ErrorCode {
@@ -198,11 +196,12 @@ function tryDecode(bytes: Buffer): WireError | undefined {
   try {
     return errorCodec.decode(bytes);
   } catch {
-    // The metadata has our name but another content, so only the status counts.
+    // The value under our key is not an Error message, so only the status counts.
     return undefined;
   }
 }
 
+/** Encodes an error, dropping the later half of its details until it fits or has none. */
 function encodeWithin(wire: Input<WireError>, limitBytes: number): Buffer {
   let details = [...(wire.details ?? [])];
   let encoded = errorCodec.encode(wire);
@@ -220,6 +219,7 @@ function toWireDetail([key, value]: readonly [string, ErrorDetails[string]]): In
   return { key: name, text: truncateUtf8(value, DETAIL_TEXT_BYTES_MAX) };
 }
 
+/** Moves the details about a leader into the wire's leader hint. `leaderDetails` reverses it. */
 function splitLeader(details: ErrorDetails): {
   readonly leader: Input<LeaderHint> | null;
   readonly rest: ErrorDetails;
