@@ -47,7 +47,7 @@ export class Api<Request extends Fields = Fields, Response extends Fields = Fiel
 
   /** Throws `MalformedMessage`. */
   readRequest(reader: MessageReader, version: number): Decoded<Request> {
-    // The codec is made from the fields that the type is made from. The same holds below.
+    // The cast is safe, as in `readResponse`: codec and type derive from the same fields.
     return this.#codecsOf(version).request.read(reader) as Decoded<Request>;
   }
 

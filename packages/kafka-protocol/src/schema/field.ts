@@ -2,7 +2,7 @@ import type { ValueCodec, Encoding } from "./encoding.ts";
 
 /** A type of the protocol, such as an integer or an array. */
 export interface Kind {
-  /** Value of a field in versions that lack it. */
+  /** The type's empty value, such as 0 or "": the value of an absent field without a default. */
   readonly zero: unknown;
   codec(encoding: Encoding, isNullable: boolean): ValueCodec<unknown>;
 }
@@ -14,7 +14,10 @@ interface FieldRules {
   readonly nullableSince: number;
   /** Number of a tagged field. */
   readonly tag?: number;
-  /** Value where the field is absent or not given; undefined: the type's zero, always given. */
+  /**
+   * The default, set by `Field.default`. Undefined: a writer must give a value, and versions
+   * without the field read as the type's `zero`.
+   */
   readonly fallback?: unknown;
 }
 
@@ -25,11 +28,11 @@ const EVERY_VERSION: FieldRules = {
 };
 
 /**
- * One field of a message. `Read` is the type of its value in a decoded message, `Written` in one to
- * encode, where fields with a default may be left out.
+ * One field of a message. `Read` is the type of its decoded value, and `Written` the type that the
+ * encoder accepts. With `HasDefault`, a message to encode may leave the field out.
  */
 export class Field<Read = unknown, Written = unknown, HasDefault extends boolean = boolean> {
-  // These exist for the types alone.
+  // These have no value at run time; `Decoded` and `Encoded` read their types.
   declare readonly read: Read;
   declare readonly written: Written;
   declare readonly hasDefault: HasDefault;
@@ -74,6 +77,7 @@ export class Field<Read = unknown, Written = unknown, HasDefault extends boolean
     return version >= this.rules.first && version <= this.rules.last;
   }
 
+  /** The field's value when a message does not contain it. */
   get absent(): unknown {
     return this.rules.fallback === undefined ? this.kind.zero : this.rules.fallback;
   }

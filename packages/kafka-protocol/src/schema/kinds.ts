@@ -53,7 +53,7 @@ export const uuid = primitive<string>(NO_UUID, {
   },
 });
 
-/** The part of a non-null value that comes after its length prefix. */
+/** Codec of a non-null value. `read` starts after the length prefix; `write` writes it too. */
 interface Content<Read, Written> {
   read(reader: MessageReader, length: number): Read;
   write(writer: MessageWriter, value: Written, length: ValueCodec<number>): void;
@@ -80,7 +80,7 @@ function sized<Read, Written>(
         write: (writer, value) => {
           // Versions that know no null have the empty value instead.
           if (value === null) length.write(writer, isNullable ? -1 : 0);
-          // The types of the table allow nothing else.
+          // The cast is safe: the field's type admits only `Written` and null.
           else content.write(writer, value as Written, length);
         },
       };
@@ -103,7 +103,7 @@ export const string = sized<string, string>(
 
 const NO_BYTES = new Uint8Array(0);
 
-/** A view into the message. */
+/** Raw bytes. A decoded value is a view into the message, not a copy. */
 export const bytes = sized<Uint8Array, Uint8Array>(NO_BYTES, () => ({
   read: (reader, length) => reader.bytes(length),
   write: (writer, value, length) => {
@@ -123,7 +123,7 @@ export const records = sized<Uint8Array, Uint8Array | readonly Uint8Array[]>(NO_
   },
 }));
 
-/** Fields that belong together. Null has a byte of its own in versions that allow it. */
+/** Fields that belong together. A nullable struct starts with a byte: -1 for null, else 1. */
 export function struct<F extends Fields>(fields: F): Field<Decoded<F>, Encoded<F>, false> {
   const kind: Kind = {
     // Only tagged structs are ever absent; their fields are then at their defaults.
@@ -151,7 +151,7 @@ export function arrayOf<Read, Written>(
   element: Field<Read, Written>,
 ): Field<readonly Read[], readonly Written[], false> {
   return sized<readonly Read[], readonly Written[]>([], (encoding) => {
-    // A field's codec has the field's types.
+    // The cast is safe: the element's codec reads `Read` and writes `Written`.
     const codec = element.codec(encoding) as ValueCodec<Read | Written>;
     return {
       read: (reader, count) => {

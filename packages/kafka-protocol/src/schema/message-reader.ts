@@ -6,8 +6,8 @@ export class MalformedMessage extends Error {
 }
 
 /**
- * Bounds the objects that one message can make: an element takes as little as one byte on the wire
- * and a hundred in memory.
+ * Most array elements in one message. It bounds memory: an element can take one byte on the wire
+ * and about a hundred when decoded.
  */
 const ELEMENTS_MAX = 250_000;
 const TWO_32 = 2 ** 32;
@@ -70,7 +70,7 @@ export class MessageReader {
     return decodeUtf8(this.bytes(count));
   }
 
-  /** Counts the elements of an array before they are read. */
+  /** Called before an array is read. Throws when `count` elements exceed the message or limit. */
   expectElements(count: number): void {
     this.#elementCount += count;
     if (count > this.remaining || this.#elementCount > ELEMENTS_MAX) {
@@ -78,6 +78,7 @@ export class MessageReader {
     }
   }
 
+  /** Advances by `count` bytes and returns the position of the first. */
   #take(count: number): number {
     const position = this.#position;
     if (count > this.#bytes.length - position) {

@@ -1,4 +1,4 @@
-/** Bytes from this size on are sent from where they are; copying smaller ones is cheaper. */
+/** Byte arrays of at least this size are sent without a copy; smaller ones are cheaper to copy. */
 const REFERENCE_BYTES_MIN = 4_096;
 const BUFFER_BYTES_MIN = 512;
 const BUFFER_BYTES_MAX = 65_536;
@@ -53,11 +53,11 @@ export class MessageWriter {
     this.int8(rest);
   }
 
-  /** Large bytes are not copied: they must stay as they are until the message is sent. */
+  /** A large array is not copied, so it must not change until the message is sent. */
   bytes(value: Uint8Array): void {
     if (value.length >= REFERENCE_BYTES_MIN) {
-      this.#cut();
-      this.#add(value);
+      this.#endPiece();
+      this.#addPiece(value);
       return;
     }
     const position = this.#reserve(value.length);
@@ -66,14 +66,17 @@ export class MessageWriter {
 
   /** The written pieces in order. The writer is not used afterwards. */
   finish(): readonly Uint8Array[] {
-    this.#cut();
+    this.#endPiece();
     return this.#pieces;
   }
 
-  /** Makes room and returns its position. May replace `#view`, so call it before reading that. */
+  /**
+   * Reserves bytes and returns their position. May replace `#buffer` and `#view`, so read those
+   * fields only after the call.
+   */
   #reserve(count: number): number {
     if (this.#position + count > this.#buffer.length) {
-      this.#cut();
+      this.#endPiece();
       const doubled = Math.min(this.#buffer.length * 2, BUFFER_BYTES_MAX);
       this.#buffer = new Uint8Array(Math.max(doubled, count));
       this.#view = new DataView(this.#buffer.buffer);
@@ -85,14 +88,14 @@ export class MessageWriter {
     return position;
   }
 
-  #cut(): void {
+  #endPiece(): void {
     if (this.#position > this.#start) {
-      this.#add(this.#buffer.subarray(this.#start, this.#position));
+      this.#addPiece(this.#buffer.subarray(this.#start, this.#position));
     }
     this.#start = this.#position;
   }
 
-  #add(piece: Uint8Array): void {
+  #addPiece(piece: Uint8Array): void {
     this.#pieces.push(piece);
     this.#pieceBytes += piece.length;
   }
