@@ -50,7 +50,7 @@ export interface BatchBuilderOptions extends ProducerFields {
 
 /** Timestamps are in [−1, 2^51], so that the difference of two of them is exact. */
 const TIMESTAMP_MAX = 2 ** 51;
-/** For fewer bytes a loop copies faster than `set`. */
+/** Up to this size a loop copies faster than `set`. */
 const LOOP_COPY_BYTES_MAX = 24;
 /** Largest batch that the length field allows; larger than any broker accepts. */
 const BATCH_BYTES_MAX = 0x7fff_ffff;
@@ -110,6 +110,8 @@ export class BatchBuilder {
     const { key, value } = record;
     const headers = record.headers ?? NO_HEADERS;
     const keyNames = headers.length === 0 ? undefined : headers.map((h) => encodeUtf8(h.key));
+    // A record's body: one byte of attributes (always 0), timestamp delta, offset delta (the count
+    // of earlier records), key, value, headers.
     const bodyBytes =
       1 +
       varlongBytes(timestampDelta) +
@@ -141,7 +143,8 @@ export class BatchBuilder {
 
   /**
    * Completes the batch with header and checksum. The bytes belong to the caller from now on. The
-   * base offset is 0 and the leader epoch −1. `producer` replaces the constructor's options.
+   * base offset is 0 and the leader epoch −1. `producer` overrides the producer fields of the
+   * options.
    */
   build(producer: ProducerFields = this.#options): Uint8Array {
     assert(!this.#isBuilt && this.#recordCount > 0, "build of an empty or built batch");
@@ -165,7 +168,7 @@ export class BatchBuilder {
     return bytes;
   }
 
-  /** Starts the next batch in a new buffer with the size of the previous buffer. */
+  /** Starts the next batch, with a buffer as large as the previous batch's. */
   reset(options: BatchBuilderOptions = this.#options): void {
     this.#options = options;
     // After `build` the caller owns the buffer; otherwise it is reused.

@@ -23,8 +23,8 @@ export interface BatchRules {
   /** Allowed codecs. Default: all. */
   readonly compressions?: readonly Compression[];
   /**
-   * Whether control batches and log append time are allowed, which only brokers may write: never
-   * from a producer, always in a log. Default "refuse".
+   * Whether control batches and log append time are allowed. Only brokers may write these, so use
+   * "refuse" (the default) for a producer's batch and "accept" for one read from a log.
    */
   readonly controlBatches?: "refuse" | "accept";
 }
@@ -122,7 +122,7 @@ function checkCount(header: BatchHeader, rules: BatchRules): BatchFailure | unde
 function checkProducer(header: BatchHeader): BatchFailure | undefined {
   const { producerId, producerEpoch, baseSequence } = header;
   if (producerId === -1) {
-    // Epoch and sequence are ignored then: Java clients send −1, kafkajs sends 0.
+    // Without a producer id, epoch and sequence are ignored: Java sends −1, kafkajs sends 0.
     if (!header.isTransactional) return undefined;
     return batchFailure("INVALID_REQUEST", "a transactional batch needs a producer id");
   }

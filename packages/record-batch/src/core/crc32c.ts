@@ -6,6 +6,7 @@ const POLYNOMIAL = 0x82f63b78;
 const SLICES = 8;
 const TABLE = createTables();
 
+/** Table k starts at 256 × k, and holds the CRC step for each byte followed by k zero bytes. */
 function createTables(): Int32Array {
   const tables = new Int32Array(SLICES * 256);
   for (let byte = 0; byte < 256; byte++) {
@@ -59,7 +60,7 @@ export function crc32cPortable(
   return ~crc >>> 0;
 }
 
-/** For fewer bytes the call into native code costs more than it saves. */
+/** Below this size the call into native code costs more than it saves. */
 const NATIVE_BYTES_MIN = 256;
 
 let native: Crc32c | undefined;

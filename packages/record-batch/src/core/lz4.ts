@@ -21,7 +21,7 @@ const FLAG = {
 const VERSION_1 = 0x40;
 /** Set in the size of a block that is not compressed. */
 const PLAIN_BLOCK_BIT = 0x8000_0000;
-/** A byte of a long match stands for 255 of output. */
+/** Largest ratio of output to input: each length byte of a match adds at most 255 bytes. */
 const EXPANSION_MAX = 255;
 /** Usual size of the output in relation to the input. */
 const EXPANSION_EXPECTED = 4;
@@ -68,11 +68,13 @@ export function decodeLz4(
 function readHeader(bytes: Uint8Array): Lz4Frame | undefined {
   const flags = bytes[4] ?? 0;
   if (readUint32(bytes, 0) !== MAGIC || (flags & FLAG.version) !== VERSION_1) return undefined;
-  // The dictionary itself is not in the frame.
+  // A frame that needs a dictionary cannot be decoded: it carries only the dictionary's id.
   if ((flags & (FLAG.reserved | FLAG.dictionary)) !== 0) return undefined;
   const hasContentSize = (flags & FLAG.contentSize) !== 0;
   const end = hasContentSize ? 14 : 6;
+  // The header's checksum is the second byte of the hash of the fields after the magic.
   if (bytes[end] !== ((xxhash32(bytes, 4, end) >>> 8) & 0xff)) return undefined;
+  // 4 to 7 stand for a largest block of 64 KiB, 256 KiB, 1 MiB and 4 MiB.
   const sizeNumber = (bytes[5] ?? 0) >>> 4;
   if (sizeNumber < 4 || sizeNumber > 7) return undefined;
   return {
@@ -86,7 +88,10 @@ function readHeader(bytes: Uint8Array): Lz4Frame | undefined {
   };
 }
 
-/** Position after the last block; undefined when one is damaged or the output is at its limit. */
+/**
+ * Decodes all blocks into `output` and returns the position after the end mark. Undefined when a
+ * block is damaged or the output exceeds its limit.
+ */
 function decodeBlocks(bytes: Uint8Array, frame: Lz4Frame, output: LzOutput): number | undefined {
   let position = frame.blocksStart;
   while (position + 4 <= bytes.length) {

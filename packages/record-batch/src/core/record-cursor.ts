@@ -25,8 +25,8 @@ export interface RecordSection {
 }
 
 /**
- * The section of a batch whose records are `bytes[start, end)`: its own bytes, or the decompressed
- * ones.
+ * Combines the header of the batch at `position` with its uncompressed `records`, which lie either
+ * in the batch itself or in a buffer of decompressed bytes.
  */
 export function recordSection(
   batch: Uint8Array,
@@ -96,6 +96,7 @@ export class RecordCursor {
     const section = this.#section;
     const bodyBytes = this.#readVarint();
     const recordEnd = this.#position + bodyBytes;
+    // A body has six fields of at least a byte: attributes, two deltas, key, value, header count.
     if (bodyBytes < 6 || recordEnd > section.end) return this.#becomeCorrupt();
     this.#position++; // Attributes of a record: none are defined.
     const timestampDelta = this.#readVarlong();
@@ -113,7 +114,7 @@ export class RecordCursor {
       return this.#becomeCorrupt();
     }
     if (this.headerCount !== 0 || this.#position !== recordEnd) {
-      if (!this.#headersHold(recordEnd)) return this.#becomeCorrupt();
+      if (!this.#areHeadersValid(recordEnd)) return this.#becomeCorrupt();
     }
     this.#position = recordEnd;
     this.#recordEnd = recordEnd;
@@ -182,7 +183,7 @@ export class RecordCursor {
   /**
    * Validates the headers of the current record once, so that `headers` can rely on their lengths.
    */
-  #headersHold(recordEnd: number): boolean {
+  #areHeadersValid(recordEnd: number): boolean {
     if (this.headerCount < 0 || this.headerCount > HEADERS_MAX) return false;
     for (let index = 0; index < this.headerCount; index++) {
       const nameLength = this.#readVarint();
@@ -197,8 +198,8 @@ export class RecordCursor {
 
   #readVarint(): number {
     const bytes = this.#bytes;
-    // Undefined past the end. The operators below treat that as zero, and the following bounds
-    // check detects it.
+    // A byte past the end is undefined, which the bit operators treat as zero. The caller's bounds
+    // check then detects the overrun.
     let byte = bytes[this.#position++] as number;
     let zigzag = byte & 0x7f;
     for (let shift = 7; byte >= 0x80 && shift < 35; shift += 7) {
@@ -208,6 +209,7 @@ export class RecordCursor {
     return (zigzag >>> 1) ^ -(zigzag & 1);
   }
 
+  /** Bit operators have only 32 bits, so the bytes after the fourth are added by multiplication. */
   #readVarlong(): number {
     const bytes = this.#bytes;
     let byte = bytes[this.#position++] as number;

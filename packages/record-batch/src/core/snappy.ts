@@ -1,10 +1,10 @@
 import { readInt32, readLittleEndian, readUint8 } from "./integers.ts";
 import { LzOutput } from "./lz-output.ts";
 
-// Snappy's format is a length and one block of literals and matches. Java's clients cut the records
-// into several such parts, in the framing of the xerial library: this magic, two version numbers,
-// and before each part its length. No block begins like the magic, whose second tag would be a
-// match without earlier output.
+// A Snappy part is its uncompressed size, followed by literals (bytes to copy from the input) and
+// matches (bytes to repeat from earlier output). The input is one part, or several in the xerial
+// framing of Java's clients: this magic, two version numbers, then each part after its length. The
+// two cannot be confused: read as a part, the magic would start with a match before any output.
 const XERIAL_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0];
 const XERIAL_HEADER_BYTES = 16;
 
@@ -58,7 +58,7 @@ function partsOf(bytes: Uint8Array): readonly SnappyPart[] | undefined {
   return position === bytes.length && parts.length > 0 ? parts : undefined;
 }
 
-/** Reads a block's declared output size; undefined when it is malformed or impossibly large. */
+/** Reads a part's declared output size; undefined when it is malformed or impossibly large. */
 function partAt(bytes: Uint8Array, start: number, end: number): SnappyPart | undefined {
   let outputBytes = 0;
   for (let index = 0; index < SIZE_FIELD_BYTES_MAX && start + index < end; index++) {
@@ -73,6 +73,11 @@ function partAt(bytes: Uint8Array, start: number, end: number): SnappyPart | und
   return undefined;
 }
 
+/**
+ * Appends a part's output; false when the part is damaged. Each element starts with a tag whose low
+ * two bits are its kind: 0 is a literal; 1, 2 and 3 are matches with a distance of 11, 16 and 32
+ * bits.
+ */
 function decodePart(bytes: Uint8Array, part: SnappyPart, output: LzOutput): boolean {
   const { end } = part;
   let { position } = part;

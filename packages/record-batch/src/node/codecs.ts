@@ -53,8 +53,8 @@ export async function loadCodec(compression: Compression): Promise<boolean> {
 
 /**
  * Compresses a batch from `BatchBuilder.build`; returns it unchanged when compression does not make
- * it smaller. Rejects with UNSUPPORTED_COMPRESSION for snappy and lz4, which are only read here,
- * and when the codec cannot be loaded.
+ * it smaller. Rejects with UNSUPPORTED_COMPRESSION for snappy and lz4, which this package can only
+ * decompress, and when the codec cannot be loaded.
  */
 export async function compressBatch(
   batch: Uint8Array,

@@ -15,8 +15,9 @@ interface ZlibWithZstd {
 }
 
 /**
- * A second `init` replaces the memory of calls in progress, whose output is then all zeros. So all
- * copies of this package in a process share the promise of the first one.
+ * Key under which the WebAssembly module keeps the promise of its first `init`, for all copies of
+ * this package in a process. A second `init` would replace the memory of calls in progress, whose
+ * output would then be all zeros.
  */
 const STARTED = Symbol.for("stratalog.zstd.started");
 
@@ -28,7 +29,7 @@ interface WasmModule {
 }
 
 const LEVEL = 1;
-/** Zstd's error code for output that is larger than its buffer, which the message contains. */
+/** Zstd's error code for output that exceeds its buffer. It appears in the thrown error's text. */
 const OUTPUT_TOO_LARGE = "-70";
 /** WebAssembly memory never shrinks, so no batch may make it larger than this. */
 const WASM_BYTES_MAX = 256 * 1024 * 1024;
@@ -43,7 +44,7 @@ export function builtInZstd(): Codec | undefined {
     compress: (bytes) => plainBytes(module.zstdCompressSync(bytes)),
     decompress(bytes, maxBytes) {
       const frame = withoutSkippableFrames(bytes);
-      // Node decompresses no bytes at all to an empty result.
+      // Checked here because Node accepts empty input and returns an empty result.
       if (zstdContentSize(frame).kind === "invalid") return noFrame();
       try {
         const records = module.zstdDecompressSync(frame, { maxOutputLength: maxBytes });
@@ -69,8 +70,8 @@ export async function loadWasmZstd(): Promise<Codec | undefined> {
     compression: "zstd",
     compress(bytes) {
       const frame = module.compress(bytes, LEVEL);
-      // Other code may call `init` too. Output that is not a zstd frame is discarded, and the batch
-      // stays uncompressed.
+      // An `init` by another library can zero the output. Returning the input instead leaves the
+      // batch uncompressed, because `compressBatch` uses only output that is smaller.
       return zstdContentSize(frame).kind === "invalid" ? bytes : frame;
     },
     decompress: (bytes, maxBytes) => wasmDecompress(module, bytes, maxBytes),
