@@ -21,8 +21,9 @@ export interface PartitionService {
    */
   read(request: PartitionReadRequest): FetchResult | Promise<FetchResult>;
   /**
-   * Calls back, at most once per turn, whenever `read` may return something else: the high
-   * watermark moved, leadership ended, or the replica closed. Returns a function that unsubscribes.
+   * Calls back, at most once per turn of the event loop, whenever `read` may return something else:
+   * the high watermark moved, leadership ended, or the replica closed. Returns a function that
+   * unsubscribes.
    */
   onAvailable(callback: () => void): () => void;
   /**
@@ -82,7 +83,7 @@ export interface FetchResult {
   /** Whole batches in order. The first one may begin below the requested offset. */
   readonly batches: readonly Uint8Array[];
   readonly bytes: number;
-  /** Offset after the last batch, or the requested offset. */
+  /** Offset after the last batch, or the requested offset when there is no batch. */
   readonly nextOffset: number;
   readonly highWatermark: number;
   readonly logStartOffset: number;
