@@ -26,7 +26,10 @@ export interface SegmentFacts {
   readonly isSealed: boolean;
 }
 
-/** State of one group after all WAL batches up to `batch`. */
+/**
+ * State of one Raft group's log after all WAL batches up to `batch`. A frame is one entry of the
+ * log. Indexes count frames; offsets count the records in them.
+ */
 export interface GroupCheckpoint {
   readonly descriptor: GroupDescriptor;
   readonly batch: number;
@@ -37,6 +40,7 @@ export interface GroupCheckpoint {
   readonly logStartOffset: number;
   /** Frames at and below this index may be removed. */
   readonly droppableIndex: number;
+  /** Term of the frame before `firstIndex`. */
   readonly termBefore: number;
   readonly termRuns: readonly TermRun[];
   /** Indexes of the membership changes in the log, so that a start need not scan for them. */
@@ -66,7 +70,7 @@ const GROUP_DIGITS = 10;
 const INDEX_DIGITS = 20;
 const PREFIX = "log/";
 
-/** All keys of the log store, as a half-open range. */
+/** All keys of the log store, as a half-open range: "0" is the character after "/". */
 export const CHECKPOINT_KEYS = { from: PREFIX, to: "log0" } as const;
 /** Key of the WAL's checkpoint. */
 export const WAL_KEY = `${PREFIX}wal`;

@@ -48,8 +48,8 @@ const KIND_OF_TYPE: readonly (FrameKind | undefined)[] = [
 ];
 
 /**
- * Why bytes are not a valid frame. `later-release`: the checksum is right, but the type or the
- * flags are unknown.
+ * Why bytes are not a valid frame, the stored form of one Raft log entry. `later-release`: the
+ * checksum is right, but the type or the flags are unknown.
  */
 export interface FrameRefusal {
   readonly ok: false;
@@ -67,6 +67,7 @@ export interface FrameHeader {
   readonly term: number;
   readonly index: number;
   readonly baseOffset: number;
+  /** Number of record offsets that the frame takes; 0 unless it is a data frame. */
   readonly span: number;
   readonly payloadBytes: number;
   readonly payloadCrc: number;
@@ -127,14 +128,15 @@ export function createFrame(fields: FrameFields): LogFrame {
   return new LogFrame(fields);
 }
 
-/** The header that the frame was decoded from or sent with, if it was encoded for this group. */
+/** The header cached by `decodeFrame` or `encodeFrame`, if its checksum is for this group. */
 function knownHeader(group: number, frame: Frame): Uint8Array | undefined {
   return frame instanceof LogFrame && frame.headerGroup === group ? frame.header : undefined;
 }
 
 /**
- * Writes a frame's header at a position of `target`. The header is not cached: one more object for
- * every frame in memory costs more than encoding the header again.
+ * Writes a frame's header at a position of `target`. Uses a cached header but, unlike
+ * `encodeFrame`, does not cache a new one: one more object for every frame in memory costs more
+ * than encoding the header again.
  */
 export function writeFrameHeader(
   group: number,

@@ -1,16 +1,17 @@
 import { assert } from "@stratalog/base";
 import type { Frame } from "./frame.ts";
 
-/** Consumed slots are removed, by copying the array, when there are more than this. */
+/** The array is compacted when its empty slots exceed both this count and half its length. */
 const SLACK_MAX = 1024;
 
 /**
- * The newest frames of a log in memory, without a gap up to the log's last frame. Followers,
- * tailing consumers and the apply loop read from here. Frames that are not yet in a segment exist
- * only here and in the WAL. Created by `GroupState`.
+ * The newest frames (Raft entries) of a log in memory, without a gap up to the log's last frame.
+ * Followers, tailing consumers and the apply loop read from here. Frames that are not yet in a
+ * segment exist only here and in the WAL. Created by `GroupState`.
  */
 export class FrameTail {
   #frames: (Frame | undefined)[] = [];
+  /** Slot of the oldest frame. The slots before it are empty. */
   #head = 0;
   #nextIndex: number;
   #bytes = 0;
@@ -48,7 +49,7 @@ export class FrameTail {
     return slot < this.#head ? undefined : this.#frames[slot];
   }
 
-  /** Frames [from, to), at least one, then at most `maxBytes`; `from` is held. */
+  /** Frames [from, to) that fit in `maxBytes`, but at least one. Frame `from` must be held. */
   slice(from: number, to: number, maxBytes: number): readonly Frame[] {
     const start = this.#head + (from - this.firstIndex);
     const limit = Math.min(start + (to - from), this.#frames.length);
@@ -69,6 +70,7 @@ export class FrameTail {
   indexOfOffset(offset: number): number | undefined {
     const oldest = this.#frames[this.#head];
     if (oldest === undefined || oldest.baseOffset > offset) return undefined;
+    // Finds the first frame that ends after the offset. `span` is a frame's number of offsets.
     let low = this.#head;
     let high = this.#frames.length;
     while (low < high) {
@@ -80,7 +82,7 @@ export class FrameTail {
     return low === this.#frames.length ? undefined : (this.#frames[low] as Frame).index;
   }
 
-  /** Removes the frames at `from` and above; returns their bytes. */
+  /** Removes the frames at `from` and above; returns their size in bytes. */
   truncateSuffix(from: number): number {
     const before = this.#bytes;
     while (this.count > 0 && this.#nextIndex > from) {
@@ -91,7 +93,7 @@ export class FrameTail {
     return before - this.#bytes;
   }
 
-  /** Removes the frames below `first`; returns their bytes. */
+  /** Removes the frames below `first`; returns their size in bytes. */
   truncatePrefix(first: number): number {
     const before = this.#bytes;
     while (this.count > 0 && this.firstIndex < first) {

@@ -43,6 +43,7 @@ export function encodeIndexBlock(
   writeInt32(bytes, 4, rowCount);
   writeInt64(bytes, 8, owner.identity);
   writeInt64(bytes, 16, block.coveredBytes);
+  // Times are stored plus 1, so that −1 (no record) fits an unsigned field.
   writeInt64(bytes, 24, block.maxTimestamp + 1);
   for (let row = 0; row < rowCount; row++) {
     const entry = index.entry(block.fromRow + row);

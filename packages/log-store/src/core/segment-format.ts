@@ -69,7 +69,10 @@ export function frameMemoryBytes(frames: readonly Frame[]): number {
   return bytes;
 }
 
-/** Encodes frames, one after the other, for one vectored write. */
+/**
+ * Encodes frames for one vectored write. Headers and small payloads go into `memory`, whose size
+ * `frameMemoryBytes` gives. Large payloads are not copied.
+ */
 export function encodeFrames(
   group: number,
   frames: readonly Frame[],

@@ -90,8 +90,8 @@ export class SparseIndex {
   }
 
   /**
-   * How many of `maxBytes` to read from a position so that the read ends between two frames. Where
-   * no row is in the second half of that range, all of them.
+   * Size of a read from `position` that ends at a row, and so between two frames. It is at most
+   * `maxBytes`. When ending at a row would leave less than half of that, returns `maxBytes`.
    */
   wholeFrameBytes(position: number, maxBytes: number): number {
     const row = this.#floor((at) => (this.#position[at] as number) <= position + maxBytes);

@@ -1,6 +1,9 @@
 import { assert } from "@stratalog/base";
 
-/** Consecutive frames of one term. All runs together are the leader-epoch table of a partition. */
+/**
+ * Consecutive frames (Raft entries) of one term. All runs together are the leader-epoch table of a
+ * partition.
+ */
 export interface TermRun {
   readonly term: number;
   readonly startIndex: number;
@@ -64,7 +67,8 @@ export class TermRuns {
 
   /**
    * The largest term in the log that is at most `term`, and the offset after its records. A term
-   * older than all runs ends where the first run begins. Undefined when `term` is above `lastTerm`.
+   * older than all runs ends where the first run begins. The last term ends at `nextOffset`, the
+   * log's end. Undefined when `term` is above `lastTerm`.
    */
   endOfTerm(
     term: number,
@@ -102,8 +106,8 @@ export class TermRuns {
   }
 
   /**
-   * Removes every frame below `first`. `firstOffset` is that frame's offset, for the run that is
-   * cut.
+   * Removes every frame below `first`. `firstOffset` is the offset of frame `first`; a run that
+   * loses its first frames starts at this offset afterwards.
    */
   truncatePrefix(first: number, firstOffset: number): void {
     if (first <= this.#firstIndex) return;

@@ -30,9 +30,10 @@ export interface WalBatchHeader {
   readonly batch: number;
   /** Every batch up to this one was synced before this batch was written. */
   readonly syncedThrough: number;
-  /** Recovery does not need batches below this one, which is always the head of a file. */
+  /** The batch at which recovery begins; always the first batch of a file. */
   readonly replayFrom: number;
   readonly recordCount: number;
+  /** Size of the table, which follows the header and lists the batch's records. */
   readonly tableBytes: number;
   readonly payloadBytes: number;
   readonly tableCrc: number;

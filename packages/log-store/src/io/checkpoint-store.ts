@@ -31,7 +31,7 @@ export interface StoredCheckpoints {
    * Partial copies: logs that are still being copied from another broker, and are not in `groups`.
    */
   readonly copies: ReadonlyMap<number, GroupCheckpoint>;
-  /** Facts by group, ascending by base index. */
+  /** The checkpoints ("facts") of each group's segments, ascending by base index. */
   readonly segments: ReadonlyMap<number, readonly SegmentFacts[]>;
 }
 
@@ -127,7 +127,7 @@ export async function deleteGroup(
   return keys.map((key) => ({ type: "delete", key }));
 }
 
-/** Whether a checkpoint failed because the broker stopped while it waited for disk space. */
+/** Whether a checkpoint was still waiting for disk space when the broker stopped, and failed. */
 export function isRefusedAtStop(error: unknown): boolean {
   return CodedError.is(error) && error.code === "CLOSED";
 }

@@ -15,10 +15,10 @@ import type { LogStoreSettings } from "./store-options.ts";
  * segments only.
  */
 const STATE_MACHINE_SEGMENT_BYTES = 16 * 1024 * 1024;
-/** 6 MiB of index; a segment with more rows is closed. */
+/** A segment is sealed when its index has this many rows: 6 MiB at 24 bytes a row. */
 const INDEX_ROWS_MAX = 262_144;
 
-/** All parts of one open group. */
+/** All parts of one Raft group's open log. */
 export interface GroupEntry {
   readonly descriptor: GroupDescriptor;
   readonly directory: string;
@@ -58,6 +58,7 @@ export function openGroupEntry(
   const onDamage = (reason: string): void => {
     if (state.damage !== undefined) return;
     state.damage = reason;
+    // The next checkpoint must store the damage, so that it survives a restart.
     writer.factsChanged();
     parts.handleDamage(descriptor.group, reason);
   };
@@ -81,7 +82,7 @@ export function segmentContext(parts: StoreParts, descriptor: GroupDescriptor): 
   };
 }
 
-/** Creates an entry for a new group, which is empty or has copied segments. */
+/** Creates an entry for a new group, which is empty or has segments copied from another broker. */
 export function newGroupEntry(
   parts: StoreParts,
   checkpoint: GroupCheckpoint,

@@ -30,9 +30,9 @@ export type SearchKey =
   | { readonly by: "timestamp"; readonly timestampMs: number };
 
 /**
- * One segment file with its index. Only the newest segment grows, at its end. A segment may be cut
- * once and is never written after that, so a position in an index stays right while it is inside
- * the file.
+ * One file of frames (Raft entries), with a sparse index whose rows give their positions. Only the
+ * newest segment grows, at its end. A cut seals a segment against appends, so a row stays right
+ * while it points inside the file. `facts` is what a checkpoint stores about the segment.
  *
  * Invariants: frames [baseIndex, lastIndex] are in [SEGMENT_HEADER_BYTES, sizeBytes). Bytes above
  * that are not part of the segment. Created by `SegmentSet`.
@@ -45,11 +45,9 @@ export class Segment {
   #facts: SegmentFacts;
   #index: SparseIndex | undefined;
   #loading: Promise<SparseIndex> | undefined;
+  /** The next frame that begins at or after this byte gets an index row. */
   #nextRowPosition = 0;
-  /**
-   * Number of rows in the index file, and the position of its next block; undefined until the file
-   * was read.
-   */
+  /** Rows and size of the index file. Undefined: `persistIndex` writes the file from its start. */
   #persisted: { readonly rows: number; readonly fileBytes: number } | undefined;
 
   constructor(context: SegmentContext, facts: SegmentFacts) {
@@ -101,8 +99,8 @@ export class Segment {
   }
 
   /**
-   * Verifies that the file belongs to the facts; returns its size. Rejects with STORAGE_DAMAGED, or
-   * with UNSUPPORTED_VERSION when a later release wrote it.
+   * Verifies the file's header against `facts`; returns the file's size. Rejects with
+   * STORAGE_DAMAGED, or with UNSUPPORTED_VERSION when a later release wrote it.
    */
   async verify(): Promise<number> {
     try {
@@ -159,7 +157,8 @@ export class Segment {
 
   /**
    * Removes the frames at `from` and above from the file and seals the segment; returns the offset
-   * at which `from` began. Rejects with STORAGE_DAMAGED when frames below it are missing.
+   * at which `from` began. Rejects with STORAGE_DAMAGED when earlier frames are missing.
+   * `fileBytes` is the file's real size, which after a crash may differ from `facts.sizeBytes`.
    */
   async cut(from: number, fileBytes: number): Promise<number> {
     const facts = this.#facts;
@@ -249,10 +248,7 @@ export class Segment {
     this.#persisted = undefined;
   }
 
-  /**
-   * The index: from memory, else from its file and a scan of the bytes that the file does not
-   * cover.
-   */
+  /** The index from memory; else from the index file, plus a scan of the frames that it lacks. */
   async index(fileBytes = this.#facts.sizeBytes): Promise<SparseIndex> {
     if (this.#facts.isSealed) this.#context.indexes.touch(this);
     if (this.#index !== undefined) return this.#index;
@@ -326,10 +322,10 @@ export class Segment {
         return visit(frame, position);
       });
     } catch (error) {
-      const isDoubtful = isFirst && row !== undefined && CodedError.is(error);
-      if (!isDoubtful || this.#index !== index) throw error;
-      // The row does not point at a frame. The index may be wrong, which only a scan from the start
-      // can show.
+      const isRowSuspect = isFirst && row !== undefined && CodedError.is(error);
+      if (!isRowSuspect || this.#index !== index) throw error;
+      // The scan failed at its first frame, so the row may be wrong. Passing an empty index file
+      // rebuilds the index from the whole segment.
       this.#index = await this.#loadIndex(this.#facts.sizeBytes, new Uint8Array(0));
       this.#persisted = undefined;
       await this.#scanFromRow(floorOf(this.#index, key), reading, visit);
@@ -343,7 +339,7 @@ export class Segment {
   ): Promise<void> {
     const position = row?.position ?? SEGMENT_HEADER_BYTES;
     const { sizeBytes } = this.#facts;
-    // The next read would fetch a frame again that this one cuts in two.
+    // Ends the read between two frames: a frame split by this read would be read again.
     const index = position + reading.blockBytes < sizeBytes ? this.#index : undefined;
     const blockBytes = index?.wholeFrameBytes(position, reading.blockBytes) ?? reading.blockBytes;
     let isFirst = true;

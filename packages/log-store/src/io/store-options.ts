@@ -43,7 +43,7 @@ export interface LogStoreOptions {
    * A group's frames are written to its segment when this many bytes are pending. Default 64 KiB.
    */
   readonly flushBytes?: number;
-  /** They are written at the latest after this time. Default 1,000. */
+  /** Longest time before pending frames are written to their segment. Default 1,000. */
   readonly flushMs?: number;
   /**
    * Maximum number of open files that are not in use; should exceed the number of written
@@ -51,8 +51,8 @@ export interface LogStoreOptions {
    */
   readonly openFilesMax?: number;
   /**
-   * Below this many free bytes the store reports that the disk is full. The rest is reserved for
-   * votes, truncations, retention and checkpoints. 0 disables it. Default 256 MiB.
+   * Below this many free bytes the store reports that the disk is full. These bytes are reserved
+   * for votes, truncations, retention and checkpoints. 0 disables it. Default 256 MiB.
    */
   readonly diskReserveBytes?: number;
   /** A copy of another broker's log records its progress after this many bytes. Default 32 MiB. */

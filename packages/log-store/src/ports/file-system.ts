@@ -7,7 +7,7 @@
  * second sync would succeed although the bytes are lost.
  */
 export interface FileSystem {
-  /** A synced write is one call to the disk instead of a write and a `dataSync`. */
+  /** Opens a file. With `writes` "synced", each write is durable without a separate `dataSync`. */
   open(path: string, mode: OpenMode, writes?: WriteMode): Promise<FileHandle>;
   /** Names in a directory, sorted. Rejects with ENOENT when the directory does not exist. */
   list(directory: string): Promise<readonly string[]>;
