@@ -41,6 +41,7 @@ export function maybeCampaign(state: ReplicaState, kind: CampaignKind): boolean 
 function campaign(state: ReplicaState, kind: CampaignKind): void {
   if (kind === "pre-vote") becomePreCandidate(state);
   else becomeCandidate(state);
+  // A pre-candidate asks about the next term without entering it.
   const term = kind === "pre-vote" ? state.term + 1 : state.term;
   const lastIndex = state.log.lastIndex;
   const lastTerm = state.log.lastTerm;
@@ -75,6 +76,8 @@ function campaign(state: ReplicaState, kind: CampaignKind): void {
 /** Answers a vote request of this term, or a pre-vote request of a later one. */
 export function handleVoteRequest(state: ReplicaState, request: VoteRequest): void {
   const isPreVote = request.type === "pre-vote-request";
+  // One vote per term: a replica may repeat its vote, or cast its first while it knows no leader. A
+  // pre-vote for a later term binds it to nothing.
   const canVote =
     state.vote === request.from ||
     (state.vote === NO_REPLICA && state.leader === NO_REPLICA) ||
@@ -98,8 +101,8 @@ export function handleVoteRequest(state: ReplicaState, request: VoteRequest): vo
 }
 
 /**
- * Raises the commit index to another replica's, where the logs match. A candidate must apply a
- * newly committed configuration before it can count votes.
+ * Raises the commit index to another replica's, where the logs match. A candidate ends its campaign
+ * if that may have committed a configuration, since it would count the wrong voters.
  */
 export function learnCommit(state: ReplicaState, message: VoteRequest | VoteResponse): void {
   const { commit, commitTerm } = message;
@@ -107,8 +110,8 @@ export function learnCommit(state: ReplicaState, message: VoteRequest | VoteResp
   const { log } = state;
   if (commit <= log.committed || !log.matches(commit, commitTerm)) return;
   log.commitTo(commit);
-  const isConfigured = !log.configurationIndexes.mayHaveUnapplied(log.applied, log.committed);
-  if (state.role.name !== "follower" && !isConfigured) {
+  const knowsVoters = !log.configurationIndexes.mayHaveUnapplied(log.applied, log.committed);
+  if (state.role.name !== "follower" && !knowsVoters) {
     becomeFollower(state, state.term, NO_REPLICA);
   }
 }
@@ -123,15 +126,18 @@ function commitHint(state: ReplicaState): { commit?: number; commitTerm?: number
 }
 
 /**
- * Refuses a pre-vote of an earlier term and returns the later one. Without a response, a group in
- * which only some replicas use pre-votes could deadlock.
+ * Refuses a pre-vote of an earlier term. The refusal carries this replica's term. Without it, a
+ * group in which only some replicas use pre-votes could deadlock.
  */
 export function refusePreVote(state: ReplicaState, request: VoteRequest): void {
   const refusal = { to: request.from, term: state.term, reject: true, ...commitHint(state) };
   sendVote(state, "pre-vote-response", refusal);
 }
 
-/** Whether a live leader blocks an election that is not forced (thesis, section 4.2.3). */
+/**
+ * Whether the leader's lease holds: the leader was alive within the last election timeout. The
+ * lease blocks every election that is not forced (Raft thesis, section 4.2.3).
+ */
 export function isInLease(state: ReplicaState): boolean {
   return (
     state.options.checkQuorum &&
@@ -150,8 +156,8 @@ export function handleVoteResponse(
   const result = jointVote(state.confState, candidate.votes);
   if (result === "won") {
     if (candidate.name === "pre-candidate") campaign(state, "vote");
-    // The other votes may be enough before its own vote is durable. If it led now, it could lead
-    // the same term again after a crash, with other entries.
+    // The other votes may be enough before the candidate's own vote is durable. If it led now, it
+    // could lead the same term again after a crash, with other entries.
     else if (candidate.votes.voteOf(state.id) === true) {
       broadcastAppend(state, becomeLeader(state));
     }

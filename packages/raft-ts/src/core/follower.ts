@@ -7,7 +7,10 @@ import { NO_REPLICA } from "./types.ts";
 /** A message from the leader of this term. */
 export type LeaderMessage = AppendMessage | HeartbeatMessage | SnapshotMessage;
 
-/** Whether the message was handled, or contains a proposal that no replica here accepts. */
+/**
+ * `taken`: the message was handled or ignored. `proposal-dropped`: it carried a proposal that this
+ * replica neither appended nor forwarded.
+ */
 export type StepOutcome = "taken" | "proposal-dropped";
 
 /** Handles a message of this term, as follower. Called by `raft-core.ts`. */
@@ -38,7 +41,8 @@ export function stepFollower(state: ReplicaState, message: Message): StepOutcome
       state.readStates.push({ index: message.index, context: message.context });
       return "taken";
     case "timeout-now":
-      // The leader asked for this election: it needs no pre-vote, and a lease does not block it.
+      // The leader asked for this election: it needs no pre-vote, and voters answer although their
+      // leader is alive.
       maybeCampaign(state, "forced");
       return "taken";
     case "append-response":
@@ -84,12 +88,14 @@ function handleAppend(state: ReplicaState, message: AppendMessage): void {
   }
   if (log.maybeAppend(prevIndex, prevTerm, entries)) {
     const lastIndex = prevIndex + entries.length;
+    // Entries after `lastIndex` may differ from the leader's, so the commit index stops before
+    // them.
     log.commitTo(Math.min(message.commit, lastIndex));
     state.acknowledge(message.from, lastIndex);
     return;
   }
-  // The leader's log has no term above prevTerm up to prevIndex. So positions of this log with a
-  // higher term cannot match.
+  // The logs differ at `prevIndex`. The rejection hints where the leader should try next. The
+  // leader's earlier entries have at most `prevTerm`, so the hint skips entries of higher terms.
   const hint = log.lastPossibleMatch(Math.min(prevIndex, log.lastIndex), prevTerm);
   state.sendAfterAppend({
     type: "append-response",

@@ -66,17 +66,18 @@ export function tickLeader(state: ReplicaState, leader: LeaderRole): void {
       becomeFollower(state, state.term, NO_REPLICA);
       return;
     }
-    // The target did not take over in time: this replica continues to lead.
+    // A leadership transfer that took a whole election timeout is abandoned.
     leader.transferee = NO_REPLICA;
   }
   if (leader.heartbeatElapsed >= state.options.heartbeatTicks) {
     leader.heartbeatElapsed = 0;
     broadcastHeartbeat(state, leader);
+    // These are disk reads of entries that followers need, not linearizable reads.
     retryPendingReads(state, leader, "all");
   }
 }
 
-/** Whether a quorum was active since the last check. Starts a new period. */
+/** Whether a quorum was active since the last check. Clears the marks for the next check. */
 function isQuorumActive(state: ReplicaState, leader: LeaderRole): boolean {
   const result = jointVote(state.confState, leader.progress);
   for (const progress of leader.progress.items) {
@@ -98,15 +99,17 @@ function handleAppendResponse(
 }
 
 /**
- * Steps back after a follower rejected an append. The hint is the follower's last position that may
- * match. Terms never decrease along a log, so this leader skips its entries with a term above the
- * hint's. That leaves at most one probe per term (Raft paper, end of section 5.3).
+ * Resends from an earlier index after a follower rejected an append. The hint is the follower's
+ * last position that may match. Terms never decrease along a log, so this leader skips its entries
+ * with a term above the hint's. That leaves at most one attempt per term (Raft paper, end of
+ * section 5.3).
  */
 function handleRejection(
   state: ReplicaState,
   progress: Progress,
   { index, hintIndex, hintTerm }: AppendResponse,
 ): void {
+  // A `hintTerm` of 0 means that the follower does not know the term at `hintIndex`.
   const match = hintTerm > 0 ? state.log.lastPossibleMatch(hintIndex, hintTerm).index : hintIndex;
   if (!progress.maybeDecreaseTo(index, match)) return;
   if (progress.state === "replicate") progress.becomeProbe();
@@ -118,17 +121,18 @@ function handleAcknowledgement(
   leader: LeaderRole,
   { progress, index }: { readonly progress: Progress; readonly index: number },
 ): void {
-  // A probe's response may acknowledge no new entry and still prove that the follower can receive a
-  // stream.
+  // In state `probe` the leader sends one append at a time, to find where the logs match. A
+  // response that acknowledges no new entry still proves the match, so streaming can begin.
   const endsProbe = progress.match === index && progress.state === "probe";
   if (!progress.maybeUpdate(index) && !endsProbe) return;
+  // The leader also acknowledges its own entries, once they are durable.
   const isOther = progress.id !== state.id;
   if (progress.state === "probe") {
     progress.becomeReplicate();
   } else if (progress.state === "replicate") {
     progress.inflights.freeThrough(index);
   } else if (progress.match + 1 >= state.log.firstIndex) {
-    // The follower installed a snapshot, whichever it was: the log continues from there.
+    // State `snapshot` ends, because this log has all entries that the follower still lacks.
     progress.becomeProbe();
     progress.becomeReplicate();
   }
@@ -156,8 +160,8 @@ function handleHeartbeatResponse(
   if (progress === undefined) return;
   progress.recentActive = true;
   progress.isFlowPaused = false;
-  // Entries in flight may be lost. So an empty append also goes to a follower with a full window,
-  // and to one whose probe got no response.
+  // Entries in flight may be lost. So an empty append also goes to a follower at its limit of
+  // appends in flight, and to one whose probe got no response.
   if (progress.match < state.log.lastIndex || progress.state === "probe") {
     maybeSendAppend(state, progress, "even-if-empty");
   }
@@ -170,6 +174,7 @@ export function startTransfer(state: ReplicaState, leader: LeaderRole, to: Repli
   if (progress === undefined || !isVoter(state.confState, to)) return;
   if (leader.transferee === to) return;
   leader.transferee = NO_REPLICA;
+  // A transfer to the leader itself only cancels the transfer in progress.
   if (to === state.id) return;
   leader.transferee = to;
   // The target has one election timeout to take over.

@@ -2,8 +2,8 @@ import type { Entry, HardState, ReadContext, ReplicaId, Snapshot } from "./types
 
 /**
  * Messages between replicas, and between a replica and its own storage workers. `term` is the
- * sender's term. It is 0 in messages that belong to no term: forwarded proposals and reads, and all
- * local messages.
+ * sender's term. It is 0 in messages that belong to no term: forwarded proposals and reads,
+ * messages to and from the apply worker, and writes without a hard state.
  */
 
 interface Envelope {
@@ -73,8 +73,8 @@ export interface VoteRequest extends Envelope, CommitHint {
   readonly lastIndex: number;
   readonly lastTerm: number;
   /**
-   * Set when the old leader or an operator asked for this election: a live leader's lease does not
-   * block it.
+   * Set when the old leader or an operator asked for this election: voters answer even while their
+   * leader is alive.
    */
   readonly force: boolean;
 }
@@ -124,8 +124,8 @@ export interface ReadIndexResponse extends Envelope {
 }
 
 /**
- * To the append worker: write all of this, then deliver `responses`, in the order of these
- * messages. Without responses the write needs no sync.
+ * To the append worker: write the snapshot, entries and hard state, then deliver `responses`. The
+ * worker handles these messages in order. Without responses the write needs no sync.
  */
 export interface StorageAppendMessage extends Envelope {
   readonly type: "storage-append";
@@ -140,7 +140,7 @@ export interface StorageAppendMessage extends Envelope {
 /** From the append worker: the snapshot and everything through (`index`, `logTerm`) are durable. */
 export interface StorageAppendResponse extends Envelope {
   readonly type: "storage-append-response";
-  /** Last durable entry, with its term; 0 when the write carried none. */
+  /** Last durable entry, with its term; 0 when no entry awaited confirmation. */
   readonly index: number;
   readonly logTerm: number;
   readonly snapshot?: Snapshot | undefined;

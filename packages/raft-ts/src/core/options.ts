@@ -21,14 +21,15 @@ export interface RaftOptions {
   /** Index up to which the application has applied the log before this start. Default 0. */
   readonly applied?: number;
   /**
-   * Sends storage work as messages with attached responses, instead of `advance`. Default false.
+   * Hands out storage work as messages. The application reports finished work by delivering the
+   * responses attached to them, and never calls `advance`. Default false.
    */
   readonly asyncStorageWrites?: boolean;
   /** Checks whether an election could be won before the term rises. Default true. */
   readonly preVote?: boolean;
   /**
-   * A leader without a quorum for an election timeout steps down, and followers keep a live leader.
-   * Default true.
+   * A leader without a quorum for an election timeout steps down, and followers ignore vote
+   * requests while their leader is alive. Default true.
    */
   readonly checkQuorum?: boolean;
   /** Default `quorum`. */
@@ -49,8 +50,8 @@ export interface RaftOptions {
   /** Bytes of committed entries handed out and not yet applied. Default: `maxBytesPerMessage`. */
   readonly maxCommittedBytesPerReady?: number;
   /**
-   * New entries of a leader are sent once per Ready, in as few messages as possible, instead of
-   * once per proposal. Default true.
+   * New entries of a leader are sent once per call of `ready()`, in as few messages as possible,
+   * instead of once per proposal. Default true.
    */
   readonly coalesceAppends?: boolean;
   /**
@@ -59,13 +60,13 @@ export interface RaftOptions {
    * writes, and its followers apply a little later. Default true.
    */
   readonly announceCommits?: boolean;
-  /** Reads pending for a quorum, above which a leader refuses more. Default 10,000. */
+  /** Reads that may wait for a quorum at one time; a leader refuses more. Default 10,000. */
   readonly maxPendingReads?: number;
   /** A follower refuses proposals instead of sending them to its leader. Default true. */
   readonly disableProposalForwarding?: boolean;
   /**
-   * The caller itself proposes only valid configuration changes, one at a time. Unstable: for
-   * tests. Default false.
+   * A leader does not check proposed configuration changes. The caller must propose only valid
+   * ones, one at a time. For tests; not a stable API. Default false.
    */
   readonly disableConfChangeValidation?: boolean;
   /** A leader that applies its own removal or demotion becomes a follower. Default true. */

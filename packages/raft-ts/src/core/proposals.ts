@@ -24,7 +24,7 @@ export type ProposeResult =
       readonly accepted: true;
       readonly index: number;
       readonly term: number;
-      /** A configuration change may not start now; an empty entry replaced it. */
+      /** Why the leader appended an empty entry in place of a proposed configuration change. */
       readonly refusedChange?: ConfChangeRefusal;
     }
   | { readonly accepted: true; readonly index: undefined; readonly term: undefined }
@@ -80,6 +80,7 @@ function findConfChangeRefusal(
   change: ConfChange,
 ): ConfChangeRefusal | undefined {
   if (leader.pendingConfIndex > state.log.applied) return "unapplied-change";
+  // A change without steps leaves a joint configuration (old and new voters decide together).
   const leaves = change.changes.length === 0;
   if (isJoint(state.confState) && !leaves) return "must-leave-joint";
   if (!isJoint(state.confState) && leaves) return "not-joint";

@@ -29,7 +29,10 @@ export function tickReplica(state: ReplicaState): void {
   }
 }
 
-/** Requests committed entries again when a request got no answer. */
+/**
+ * Committed entries that are not in memory are requested from the application. After one heartbeat
+ * interval without an answer, this clears `applyIsPending` so that the request is repeated.
+ */
 function retryApply(state: ReplicaState): void {
   if (!state.log.applyIsPending) return;
   state.pendingApplyTicks++;
@@ -110,8 +113,8 @@ function enterLaterTerm(state: ReplicaState, message: Message): boolean {
       becomeFollower(state, message.term, NO_REPLICA);
       return true;
     case "pre-vote-response":
-      // A granted pre-vote carries the term that this replica asked for. A refusal carries a term
-      // that exists.
+      // A granted pre-vote carries the term that this replica asked for. Only a refusal carries the
+      // sender's own term.
       if (message.reject) becomeFollower(state, message.term, NO_REPLICA);
       return true;
     case "append":
@@ -141,16 +144,17 @@ function handleEarlierTerm(state: ReplicaState, message: Message): void {
     case "append":
     case "heartbeat":
       // With pre-vote or check-quorum the others may ignore this replica's vote requests for ever,
-      // because they follow a leader of an earlier term. The response gives that leader the later
-      // term, which frees this replica.
+      // because they follow a leader of an earlier term. This response acknowledges nothing (index
+      // 0), but its later term makes that leader step down.
       if (state.options.checkQuorum || state.options.preVote) state.acknowledge(message.from, 0);
       return;
     case "pre-vote-request":
       refusePreVote(state, message);
       return;
     case "storage-append-response":
-      // A write in flight may have overwritten the durable entries, so they do not count; a later
-      // response confirms them. A snapshot is committed state in any term.
+      // The confirmed entries do not count as durable, because a write of a later term may still
+      // replace them. That write's response confirms the log. A snapshot counts in any term, since
+      // it is committed.
       finishSnapshot(state, message);
       return;
     case "append-response":

@@ -37,16 +37,18 @@ export type StepResult = StepOutcome | "unknown-sender" | "not-a-peer-message";
 
 /**
  * One replica of one Raft group: a deterministic state machine without I/O, clock or randomness of
- * its own. The methods are its inputs; `ready()` returns its outputs.
+ * its own. The methods are its inputs; `ready()` returns its outputs as a Ready: a batch of things
+ * to store, send and apply.
  *
  * When each call is legal:
  *
- * - `ready()` hands out work and counts it as accepted. In synchronous mode at most one Ready is
- *  open: `advance(ready)` must come before the next `ready()`. In asynchronous mode `advance` is
- *  never called. Any number of Readies may be open, and their storage messages must be carried out
- *  in order.
+ * - `ready()` hands out each piece of work once. In synchronous mode at most one Ready is open:
+ *   `advance(ready)` must come before the next `ready()`. With `asyncStorageWrites`, `advance` is
+ *   never called. Any number of Readies may be open, and their storage messages must be carried out
+ *   in order.
  * - `applyConfChange(change)` must be called for each committed configuration entry while it is
- *  applied: before `advance`, or before the response of its storage-apply message is stepped.
+ *   applied: before `advance`, or before the response of its storage-apply message is passed to
+ *   `step`.
  * - Every other method may be called at any time, also between `ready()` and `advance()`.
  */
 export class RaftNode {
@@ -68,8 +70,8 @@ export class RaftNode {
   /**
    * Starts an election now, with a pre-vote if that is enabled. Does nothing when this replica
    * leads, may not be elected, or has committed configuration entries to apply. `force` skips the
-   * pre-vote and overrides the lease of a live leader; it is for an operator, or for a transfer
-   * that the old leader asked for. Returns whether it campaigns.
+   * pre-vote and makes voters answer although their leader is alive; it is for an operator, or for
+   * a transfer that the old leader asked for. Returns whether it campaigns.
    */
   campaign(options?: { readonly force?: boolean }): boolean {
     const kind = options?.force === true ? "forced" : usualCampaign(this.#state);
@@ -78,7 +80,8 @@ export class RaftNode {
 
   /**
    * Makes a follower forget its leader, so that it may grant its vote to another replica. Ignored
-   * in other roles. Also ignored with lease reads, which depend on the leader's lease.
+   * in other roles. Also ignored with lease reads, which rely on followers not voting for an
+   * election timeout.
    */
   forgetLeader(): "done" | "ignored-for-lease" {
     const state = this.#state;
@@ -94,6 +97,7 @@ export class RaftNode {
    */
   transferLeadership(to: ReplicaId): void {
     const { role } = this.#state;
+    // A follower forwards the request to its leader. In that message `from` names the target.
     if (role.name === "leader") startTransfer(this.#state, role, to);
     else this.step({ type: "transfer-leader", from: to, to: this.#state.id, term: 0 });
   }
@@ -213,7 +217,8 @@ export class RaftNode {
   }
 
   /**
-   * The entries of a `Ready.wants` request are in memory now. Unnecessary and stale calls are
+   * Reports that entries which `Ready.wants` asked to load from disk are in memory now. `reader` is
+   * the request's `for`: the follower that needs them, or "apply". Unnecessary and stale calls are
    * harmless.
    */
   entriesAvailable(reader: ReplicaId | "apply"): void {
@@ -223,14 +228,14 @@ export class RaftNode {
   }
 
   /**
-   * Whether this replica only exchanges heartbeats at the moment. `isAbsent` names members that may
-   * lack entries; default none.
+   * Whether this replica is idle: its whole log is applied, and it only exchanges heartbeats. On a
+   * leader every member must also have the whole log, except those for which `isAbsent` is true.
    */
   isSettled(isAbsent: (peer: ReplicaId) => boolean = () => false): boolean {
     return isSettled(this.#state, isAbsent);
   }
 
-  /** Allocates only the returned object. */
+  /** The cheap part of `status()`: allocates only the returned object. */
   basicStatus(): BasicStatus {
     return basicStatusOf(this.#state);
   }
@@ -273,8 +278,7 @@ export class RaftNode {
   }
 
   /**
-   * For integrators, unstable: replaces the random election timeout until the next change of term
-   * or role.
+   * Not a stable API. Replaces the random election timeout until the next change of term or role.
    */
   setRandomizedElectionTimeout(ticks: number): void {
     this.#state.randomizedElectionTicks = ticks;

@@ -14,7 +14,10 @@ export type ReadIndexResult =
   | { readonly accepted: true }
   | { readonly accepted: false; readonly reason: "no-leader" | "too-many-reads" };
 
-/** Handles a read of this replica or of a follower. Called by `stepLeader` and `RaftNode`. */
+/**
+ * Handles a linearizable read that this leader or a follower requested. The answer is the commit
+ * index, given once the leader is sure that it still leads. Called by `stepLeader` and `RaftNode`.
+ */
 export function handleReadRequest(
   state: ReplicaState,
   leader: LeaderRole,
@@ -26,8 +29,8 @@ export function handleReadRequest(
   if (state.hasCommittedInTerm) {
     startRead(state, leader, request);
   } else {
-    // An entry that an earlier leader acknowledged may be committed although this leader does not
-    // know it yet.
+    // The read waits for the first commit of this term. Until then the commit index may miss
+    // entries that an earlier leader committed.
     leader.reads ??= new ReadQueue(leader.progress);
     leader.reads.defer(request);
   }
@@ -41,8 +44,8 @@ export function releaseDeferredReads(state: ReplicaState, leader: LeaderRole): v
 }
 
 /**
- * Answers the reads that a quorum has confirmed. A heartbeat response confirms this leader for the
- * reads up to its number.
+ * Records that a follower confirmed this leader for all reads up to `readSequence`, and answers the
+ * reads that now have a quorum.
  */
 export function confirmReads(
   state: ReplicaState,
@@ -63,6 +66,7 @@ export function answerConfirmedReads(state: ReplicaState, leader: LeaderRole): v
 
 function startRead(state: ReplicaState, leader: LeaderRole, request: ReadRequest): void {
   const index = state.log.committed;
+  // With a lease or a single voter, no heartbeats are needed to confirm the leader.
   if (state.options.readMode === "lease" || isSingleton(state.confState)) {
     answer(state, request, index);
     return;

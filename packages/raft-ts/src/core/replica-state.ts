@@ -13,9 +13,9 @@ import {
 } from "./types.ts";
 
 /**
- * The whole state of one replica, and its outputs until the next Ready. The rules that change it
- * are in the files beside this one. Only `transitions.ts` writes `role` and `term`. Created by
- * `RaftNode`.
+ * The whole state of one replica, and its outputs until `ready()` hands them out. The rules that
+ * change it are in the files beside this one. Only `transitions.ts` writes `role` and `term`.
+ * Created by `RaftNode`.
  */
 export class ReplicaState {
   readonly id: ReplicaId;
@@ -34,14 +34,14 @@ export class ReplicaState {
   electionElapsed = 0;
   /** Ticks of silence after which this replica campaigns, in [electionTicks, 2 * electionTicks). */
   randomizedElectionTicks = 0;
-  /** Ticks since committed entries were requested for applying. */
+  /** Ticks since the application was asked to load committed entries from disk. */
   pendingApplyTicks = 0;
   /** Messages to other replicas that may leave at once. */
   messages: Message[] = [];
   /** Messages, also to this replica itself, that wait until all state so far is durable. */
   messagesAfterAppend: (AppendResponse | VoteRequest | VoteResponse)[] = [];
   readStates: ReadState[] = [];
-  /** Ranges of the log that are not in memory: the caller reads them from disk. */
+  /** Ranges of the log that are not in memory: the application loads them from disk. */
   wants: Want[] = [];
 
   constructor(options: ResolvedOptions) {
@@ -72,8 +72,8 @@ export class ReplicaState {
   /**
    * Sends a vote or an acknowledgement of log entries. It promises state that must survive a
    * restart (thesis, section 3.8), so it waits for the disk. Refusals wait too, since they may
-   * depend on state that is not durable yet. So does a vote request with entries that are not
-   * durable.
+   * depend on state that is not durable yet. A vote request waits if the log that it describes is
+   * not durable yet.
    */
   sendAfterAppend(message: AppendResponse | VoteRequest | VoteResponse): void {
     this.messagesAfterAppend.push(message);

@@ -40,6 +40,7 @@ export function appendOwn(
  */
 function acknowledgeOwn(state: ReplicaState): void {
   if (state.options.coalesceAppends) {
+    // The new acknowledgement covers the previous one, so it replaces one that still waits.
     const last = state.messagesAfterAppend.at(-1);
     const isOwnAck =
       last?.type === "append-response" && last.to === state.id && last.term === state.term;
@@ -70,9 +71,9 @@ export function sendAppends(state: ReplicaState, progress: Progress): void {
 }
 
 /**
- * Sends the next append to a follower unless it is paused. `need` decides about an append without
- * entries, which carries the commit index or probes a stalled follower. Sends a snapshot when the
- * log no longer has the entries. Returns whether it sent a message.
+ * Sends the next append to a follower unless it is paused. With `even-if-empty` it also sends an
+ * append without entries, which carries the commit index and makes a stalled follower respond.
+ * Sends a snapshot when the log no longer has the entries. Returns whether it sent a message.
  */
 export function maybeSendAppend(
   state: ReplicaState,
@@ -85,8 +86,8 @@ export function maybeSendAppend(
   if (typeof prevTerm !== "number") return maybeSendSnapshot(state, progress);
 
   let entries = NO_ENTRIES;
-  // With a full window only an empty append may pass. If everything in the window was lost, its
-  // response reveals it.
+  // With a full window only an empty append may pass. The follower rejects that append if the
+  // earlier ones were lost.
   if (progress.state !== "replicate" || !progress.inflights.isFull) {
     const maxBytes = state.options.maxBytesPerMessage;
     const read = state.log.slice(progress.next, state.log.lastIndex + 1, maxBytes);
@@ -100,9 +101,9 @@ export function maybeSendAppend(
 }
 
 /**
- * The next entries are not in memory. A probe leaves without them, since a rejection would make
- * them useless. Otherwise they are requested, and the follower gets nothing before they are in
- * memory.
+ * Handles a follower whose next entries are not in memory. A probe only looks for where the logs
+ * match, so it leaves without entries. Otherwise `wants` asks the application to load them from
+ * disk, and appends pause until then. Returns whether a message was sent.
  */
 function awaitEntries(
   state: ReplicaState,
@@ -168,7 +169,10 @@ function maybeSendSnapshot(state: ReplicaState, progress: Progress): boolean {
   return true;
 }
 
-/** Sends heartbeats to all followers, with a request to confirm the pending reads. */
+/**
+ * Sends heartbeats to all followers, with a request to confirm this leader for the linearizable
+ * reads that wait.
+ */
 export function broadcastHeartbeat(state: ReplicaState, leader: LeaderRole): void {
   const readSequence = leader.reads?.sequence ?? 0;
   for (const progress of leader.progress.items) {
@@ -187,7 +191,10 @@ export function broadcastHeartbeat(state: ReplicaState, leader: LeaderRole): voi
   }
 }
 
-/** Sends requested entries that are in memory now, and requests the others again. */
+/**
+ * Resumes appends to the follower `reader`, or to all, that waited for a disk read. Entries that
+ * are still not in memory are requested again.
+ */
 export function retryPendingReads(
   state: ReplicaState,
   leader: LeaderRole,

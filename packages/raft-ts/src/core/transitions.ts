@@ -58,8 +58,8 @@ export function becomeLeader(state: ReplicaState): LeaderRole {
     progress: new ProgressList(state.confState, state.id, lastIndex, state.options),
     heartbeatElapsed: 0,
     transferee: NO_REPLICA,
-    // Any entry of the inherited log may change the configuration. Waiting for all of them costs
-    // nothing.
+    // Any entry of the inherited log may change the configuration. So a new change must wait until
+    // all of them are applied.
     pendingConfIndex: lastIndex,
     uncommittedBytes: 0,
     hasUnsentAppends: false,

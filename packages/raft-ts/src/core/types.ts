@@ -78,7 +78,10 @@ export interface ConfChange {
   readonly context?: Uint8Array;
 }
 
-/** State that must be durable before any message that depends on it leaves. `commit` is a hint. */
+/**
+ * State that must be durable before any message that depends on it leaves. Only `commit` needs no
+ * sync, since a replica can learn it again.
+ */
 export interface HardState {
   readonly term: number;
   /** The replica that got this replica's vote in `term`; `NO_REPLICA` for none. */

@@ -7,7 +7,10 @@ import { UnstableLog } from "./unstable-log.ts";
 
 const NO_ENTRIES: readonly Entry[] = [];
 
-/** A range of the log, or why it cannot be read now. */
+/**
+ * A range of the log, or why it cannot be read. `compacted`: the entries were dropped. `pending`:
+ * they must first be loaded from disk.
+ */
 export type LogRead = readonly Entry[] | "compacted" | "pending";
 
 /** The state that a log starts from. */
@@ -24,7 +27,7 @@ export interface RaftLogStart {
 
 /**
  * The log as the replica sees it: the entries that the storage confirmed, the unstable (not yet
- * durable) entries after them, and three cursors.
+ * durable) entries after them, and the cursors `committed`, `applying` and `applied`.
  *
  * Invariant: firstIndex - 1 <= applied <= applying <= committed <= lastIndex.
  *
@@ -38,7 +41,7 @@ export class RaftLog {
   /** Last index that was handed out for applying. */
   applying: number;
   applied: number;
-  /** The next committed entries are not in memory and were requested. */
+  /** Applying waits until the application has loaded the next committed entries from disk. */
   applyIsPending = false;
   readonly #maxApplyingBytes: number;
   #applyingBytes = 0;
@@ -55,8 +58,8 @@ export class RaftLog {
     );
     this.applied = Math.max(start.applied, compacted);
     this.applying = this.applied;
-    // The commit index is written without a sync, so it may be above the entries or below the
-    // applied index.
+    // The commit index is written without a sync, so after a crash it may be beyond the last entry
+    // or below the applied index.
     this.committed = Math.max(this.applied, Math.min(start.commit, lastIndex));
     this.unstable = new UnstableLog(lastIndex + 1);
     this.configurationIndexes = new ConfigurationIndexes(start.configurationIndexes, lastIndex);
@@ -103,6 +106,7 @@ export class RaftLog {
    */
   maybeAppend(prevIndex: number, prevTerm: number, entries: readonly Entry[]): boolean {
     if (!this.matches(prevIndex, prevTerm)) return false;
+    // Entries that this log already has are skipped, so that a late duplicate cuts nothing.
     let start = 0;
     for (const entry of entries) {
       if (!this.matches(entry.index, entry.term)) break;
@@ -149,13 +153,17 @@ export class RaftLog {
     return true;
   }
 
+  /** Replaces the whole log by a leader's snapshot. */
   restore(snapshot: Snapshot): void {
     this.committed = snapshot.index;
     this.unstable.restore(snapshot);
     this.configurationIndexes.truncateFrom(0);
   }
 
-  /** Entries [from, to): at least one, and more up to `maxBytes`; fewer where memory ends. */
+  /**
+   * Entries [from, to): at least one, and more up to `maxBytes`. The result ends early at an entry
+   * that is not in memory.
+   */
   slice(from: number, to: number, maxBytes: number): LogRead {
     if (from >= to) return NO_ENTRIES;
     if (from < this.firstIndex) return "compacted";
@@ -163,6 +171,7 @@ export class RaftLog {
     if (from >= offset) return this.unstable.slice(from, to, maxBytes);
     const storedEnd = Math.min(to, offset);
     const stored = this.storage.entries(from, storedEnd, maxBytes);
+    // Unstable entries are added only if the range reaches them and the stored part is complete.
     if (typeof stored === "string" || to <= offset || stored.length < storedEnd - from) {
       return stored;
     }
@@ -170,6 +179,7 @@ export class RaftLog {
     if (room <= 0) return stored;
     const rest = this.unstable.slice(offset, to, room);
     const first = rest[0];
+    // `unstable.slice` returns its first entry even if that entry does not fit.
     if (first === undefined || (rest.length === 1 && entryBytes(first) > room)) return stored;
     return [...stored, ...rest];
   }
@@ -220,12 +230,13 @@ export class RaftLog {
     );
     this.applying = last.index;
     this.#applyingBytes += totalEntryBytes(entries);
-    // Fewer entries than possible were handed out, so the next one does not fit into the limit.
+    // Applying pauses at the byte limit. A read that ended early counts as having reached it.
     this.#applyIsPaused =
       this.#applyingBytes >= this.#maxApplyingBytes ||
       last.index < this.#appliableIndex(allowUnstable);
   }
 
+  /** Records that entries through `index` are applied, and frees their `bytes` of the limit. */
   appliedTo(index: number, bytes: number): void {
     assert(
       index >= this.applied && index <= this.committed,

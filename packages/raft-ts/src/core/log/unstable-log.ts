@@ -64,16 +64,16 @@ export class UnstableLog {
     return this.#snapshotInProgress ? undefined : this.#snapshot;
   }
 
-  /** All entries and the snapshot were handed out. */
+  /** Marks all entries and the snapshot as handed out for writing. */
   acceptInProgress(): void {
     this.#offsetInProgress = this.offset + this.#entries.length;
     if (this.#snapshot !== undefined) this.#snapshotInProgress = true;
   }
 
   /**
-   * The entry (`index`, `term`) and all before it are durable. Ignored when another entry is at
-   * this index, since the confirmed write was overwritten. The caller ensures that no older write
-   * in flight can still overwrite it.
+   * Drops the entries through (`index`, `term`), which the storage confirmed as durable. Does
+   * nothing if an entry of another term has replaced that entry since. The caller ensures that no
+   * write in flight can still overwrite the confirmed entries.
    */
   stableTo(index: number, term: number): void {
     if (index < this.offset || this.#entries[index - this.offset]?.term !== term) return;
@@ -84,7 +84,7 @@ export class UnstableLog {
     this.#offsetInProgress = Math.max(this.#offsetInProgress, this.offset);
   }
 
-  /** The snapshot at `index` is installed. */
+  /** Drops the snapshot at `index`, which the storage confirmed as installed. */
   stableSnapshotTo(index: number): void {
     if (this.#snapshot?.index !== index) return;
     this.#snapshot = undefined;

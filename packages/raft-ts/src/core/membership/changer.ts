@@ -10,10 +10,7 @@ export type ChangeRefusal =
   | "no-voters-left"
   | "more-than-one-voter";
 
-/**
- * A changed configuration. `added` are the replicas that were not members before this change added
- * them.
- */
+/** The configuration after a change, or a refusal. `added` lists the new members. */
 export type ChangeOutcome =
   | { readonly ok: true; readonly confState: ConfState; readonly added: readonly ReplicaId[] }
   | { readonly ok: false; readonly reason: ChangeRefusal };
@@ -52,8 +49,8 @@ export function changeSimply(
 }
 
 /**
- * Starts a change of any size: from here on both the old and the new voters must agree (thesis,
- * section 4.3).
+ * Starts a change of any size with a joint configuration, in which both the old (outgoing) and the
+ * new voters must agree (thesis, section 4.3). With `autoLeave` the leader ends it unasked.
  */
 export function enterJoint(
   confState: ConfState,
@@ -83,8 +80,8 @@ export function leaveJoint(confState: ConfState): ChangeOutcome {
 }
 
 /**
- * A configuration under change. Steps touch the incoming voters and the learners, never the
- * outgoing voters.
+ * A configuration under change. Steps touch the new voters and the learners, never the outgoing
+ * voters.
  */
 class Draft {
   readonly voters: Set<ReplicaId>;
@@ -102,7 +99,7 @@ class Draft {
 
   applyAll(steps: readonly ConfChangeStep[]): void {
     for (const step of steps) {
-      // The application may clear a step that it decides not to carry out.
+      // The application cancels a step by setting its replica to `NO_REPLICA`.
       if (step.replica !== NO_REPLICA) this.#apply(step);
     }
   }

@@ -19,12 +19,12 @@ export interface ProgressStart {
 }
 
 /**
- * A leader's view of one replica, and how it feeds it:
+ * A leader's view of one replica. Its state decides how the leader sends entries:
  *
  * - probe: the end of the follower's log is not known; one message at a time finds it.
  * - replicate: entries stream ahead of their acknowledgements, within the inflight window.
- * - snapshot: the follower needs entries that are gone; nothing is sent until a snapshot connects
- *   it again.
+ * - snapshot: the follower needs entries that are gone; nothing is sent until the snapshot transfer
+ *   ends.
  *
  * Invariant: match < next. In state snapshot, next === pendingSnapshot + 1.
  *
@@ -33,21 +33,23 @@ export interface ProgressStart {
 export class Progress {
   readonly id: ReplicaId;
   state: ProgressState = "probe";
+  /** Highest index through which the replica's log is known to equal the leader's. */
   match: number;
+  /** Index of the next entry to send. */
   next: number;
   isLearner: boolean;
   /** Active since the last quorum check. Always true for the leader itself. */
   recentActive: boolean;
   /**
-   * A message was sent whose response decides how to continue. A heartbeat response also ends the
-   * pause.
+   * Appends pause because a probe is in flight or the window is full. A response to an append or to
+   * a heartbeat ends the pause.
    */
   isFlowPaused = false;
   /** The next entries are being fetched into memory. */
   isReadPending = false;
   /** Index of the snapshot in transfer, 0 for none. */
   pendingSnapshot = 0;
-  /** Highest read sequence that a heartbeat response confirmed. */
+  /** Number of the last linearizable read for which the replica confirmed this leader. */
   ackedReads = 0;
   readonly inflights: Inflights;
   /** Highest commit index sent and not known to be lost. */
@@ -97,7 +99,7 @@ export class Progress {
       this.next += count;
       this.inflights.add(this.next - 1, bytes);
     }
-    // With a full window this was the one message that may pass: wait for its response.
+    // A full window pauses appends until the follower's next response.
     this.isFlowPaused = this.inflights.isFull;
   }
 
@@ -106,7 +108,8 @@ export class Progress {
   }
 
   /**
-   * Whether sending `commit` now can raise the follower's commit index, given what was sent before.
+   * Whether sending `commit` now can raise the follower's commit index. A follower commits no
+   * further than the last entry that was sent to it, `next - 1`.
    */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;
@@ -122,8 +125,8 @@ export class Progress {
   }
 
   /**
-   * The follower rejected an append after `rejected` and may match at `matchHint`. `false` when the
-   * rejection is stale.
+   * Lowers `next` after the follower rejected an append. `rejected` is that append's `prevIndex`,
+   * and `matchHint` the highest index that may still match. `false` when the rejection is stale.
    */
   maybeDecreaseTo(rejected: number, matchHint: number): boolean {
     if (this.state === "replicate") {
