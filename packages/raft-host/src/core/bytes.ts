@@ -148,8 +148,9 @@ export class MalformedMessageError extends Error {
 }
 
 /**
- * The error for a message that only a later release reads. The feature level keeps brokers from
- * sending one, so one of the two brokers runs another release than the cluster assumes.
+ * The error for a message that only a later release reads. Brokers send a new kind of message only
+ * once the cluster has recorded that all of them read it. So this error means that a broker runs a
+ * different release than recorded.
  */
 export function laterMessage(what: string): MalformedMessageError {
   const message = `${what} of a later release: start this broker with the release of the other one`;

@@ -1,7 +1,9 @@
 /**
- * Calls between brokers. A request: correlation (varint), method (block), body. A response:
- * correlation (varint), outcome (0 answered, 1 failed), then the body, or the error as JSON { code,
- * message, details }.
+ * The encoding of calls between brokers. The correlation number pairs a response with its request.
+ *
+ * - Request: correlation (varint), method (varint length, UTF-8), body.
+ * - Response: correlation (varint), outcome (0 answered, 1 failed), then the body or the error as
+ *   JSON `{ code, message, details }`.
  */
 import {
   CodedError,

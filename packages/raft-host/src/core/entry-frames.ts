@@ -15,7 +15,8 @@ import { ByteReader, ByteWriter, laterMessage, MalformedMessageError } from "./b
 import { membershipAfter } from "./membership-codec.ts";
 
 /**
- * A configuration entry with the frame that it was read from. The core keeps entries as they are.
+ * A configuration entry with its frame: the form in which an entry is stored and sent. The Raft
+ * core passes entries on unchanged, so the extra field survives.
  */
 interface FramedConfChange extends ConfChangeEntry {
   readonly frame: Frame;
@@ -90,8 +91,8 @@ export function snapshotData(data: EntryData | undefined): SnapshotContent {
 }
 
 /**
- * A configuration change as the payload of a frame: version (1), transition, number of steps, per
- * step kind and replica, then the context as a block (empty for none).
+ * The payload of a configuration frame holds, in order: this version, the transition, the number of
+ * steps, each step's kind and replica, and the context with its length (0 for none).
  */
 
 const VERSION = 1;

@@ -24,18 +24,18 @@ export interface PeerHubOptions {
    */
   readonly checkHello?: (hello: PeerHello) => string | undefined;
   /**
-   * Whether this broker knows a broker as a member of the cluster. Raft messages of others are
-   * dropped. Their calls are answered, since a new broker joins by a call. Default: all are
-   * members.
+   * Whether `broker` is a known member of the cluster. Raft messages of non-members are dropped.
+   * Their calls are answered, since a new broker joins by a call. Default: all are members.
    */
   readonly isMember?: (broker: BrokerId) => boolean;
 }
 
-/** The part of a Raft host that peers use. */
+/** The part of a Raft host that peers use. A lane is one of the connections to a peer. */
 export interface RaftEndpoint {
   handlePeerMessage(from: BrokerId, lane: Lane, payload: Uint8Array): void;
   onPeerUp(peer: BrokerId): void;
   onPeerDown(peer: BrokerId, reason: PeerDownReason): void;
+  /** A lane that was full accepts messages again. */
   onDrained(peer: BrokerId, lane: Lane): void;
 }
 
@@ -78,7 +78,7 @@ export class PeerHub {
     return () => this.#listeners.delete(listener);
   }
 
-  /** The peers that are up, with their hellos. */
+  /** The peers that are up, each with its hello: what it said about itself in the handshake. */
   peersUp(): ReadonlyMap<BrokerId, PeerHello> {
     return this.#up;
   }
@@ -115,7 +115,7 @@ export class PeerHub {
   #deliver(from: BrokerId, lane: Lane, kind: PeerMessageKind, payload: Uint8Array): void {
     switch (kind) {
       case PEER_MESSAGE.raft:
-        // A member that is not known yet loses nothing: its leader sends everything again.
+        // Dropping is safe even if the sender has just joined: Raft repeats lost messages.
         if (this.#options.isMember?.(from) === false) return;
         this.#raft?.handlePeerMessage(from, lane, payload);
         return;

@@ -8,8 +8,9 @@ interface Confirmation {
 }
 
 /**
- * The leadership confirmations of one group with their callers. Calls of one turn share one round
- * to the quorum. Created by `HostedGroup`.
+ * The callers that wait for a quorum to confirm this replica as leader. All callers of one turn
+ * (one batch of the host's work) share one confirmation. A number, the context, identifies each
+ * confirmation to the Raft core. Created by `HostedGroup`.
  */
 export class ReadRequests {
   readonly #countMax: number;
@@ -23,7 +24,10 @@ export class ReadRequests {
     this.#countMax = countMax;
   }
 
-  /** Adds a caller. `begin` asks the core, once per turn, and returns whether the core accepted. */
+  /**
+   * Adds a caller; resolves with the confirmed index once that index is applied. `begin` asks the
+   * core, once per turn, and returns whether the core accepted.
+   */
   add(begin: (context: number) => boolean): Promise<number> {
     if (this.#count >= this.#countMax) {
       const message = `${this.#countMax} confirmations of leadership wait already; try again`;
@@ -41,7 +45,7 @@ export class ReadRequests {
     return waiter.promise;
   }
 
-  /** The turn is over: the next caller starts a new round. */
+  /** The turn is over: the next caller starts a new confirmation. */
   endTurn(): void {
     this.#openContext = undefined;
   }

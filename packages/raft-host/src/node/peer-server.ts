@@ -17,8 +17,8 @@ export interface PeerServerOptions extends Pick<TcpPeerLinkOptions, "tls"> {
   /** Connections that may be in their TLS handshake at one time. */
   readonly handshakeCountMax: number;
   /**
-   * Takes over a connection; an encrypted one after its TLS handshake. With a refusal the
-   * connection may carry nothing but that refusal.
+   * Takes over a connection, after its TLS handshake if it has one. `refusal` says why the peer's
+   * certificate is not accepted. If it is set, the connection may be used only to send that reason.
    */
   readonly accept: (socket: Socket, refusal: string | undefined) => void;
 }
@@ -65,11 +65,11 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
     warn(error.message, socket.remoteAddress);
     socket.destroy();
   });
-  const forget = tls.onChange(() => server.setSecureContext(tls.current));
+  const stopFollowingCertificates = tls.onChange(() => server.setSecureContext(tls.current));
   return {
     server,
     stop: () => {
-      forget();
+      stopFollowingCertificates();
       for (const socket of handshakes) socket.destroy();
     },
   };

@@ -59,15 +59,15 @@ export class GroupMembers {
     this.#current = membership;
   }
 
-  /** Takes the membership of a snapshot that passed `withNewest`. */
+  /** Takes the membership of a snapshot. `withNewest` has ensured that it is not older. */
   install(membership: Membership): void {
     this.#areVotersConfirmed = false;
     this.#current = membership;
   }
 
   /**
-   * Replaces the membership in a received snapshot by this replica's, if that is newer. A new
-   * leader may not have applied the change that an earlier leader's snapshot brought here.
+   * Replaces the membership in a received snapshot by this replica's, if that is newer. This
+   * replica may have got a change from an earlier leader that the new leader has not applied yet.
    */
   withNewest(message: SnapshotMessage): SnapshotMessage {
     const { index, term, data } = message.snapshot;
