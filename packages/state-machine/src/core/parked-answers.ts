@@ -7,8 +7,8 @@ export interface ParkedAnswer {
 }
 
 /**
- * lost-leadership: the command was proposed and may still take effect; not-proposed, overloaded: it
- * had no effect.
+ * After `lost-leadership` the command may still take effect, because it was proposed. After the
+ * other reasons it has no effect.
  */
 export type RejectReason = "lost-leadership" | "not-proposed" | "overloaded";
 
