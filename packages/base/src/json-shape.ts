@@ -85,6 +85,7 @@ function version(max: number): Shape<number> {
   };
 }
 
+/** One of these texts. Any other text counts as written by a later release. */
 function oneOf<const T extends string>(values: readonly T[]): Shape<T> {
   return {
     read: (value, path) =>
@@ -133,7 +134,8 @@ function object<F extends Fields>(fields: F): Shape<ObjectOf<F>> {
 
 /**
  * An object with exactly these fields, for stored data: ignoring a field of a later release would
- * lose it with the next snapshot. `type` and `version` are read elsewhere.
+ * lose it with the next snapshot. The fields `type` and `version` are always allowed, since other
+ * shapes check them.
  */
 function exact<F extends Fields>(fields: F): Shape<ObjectOf<F>> {
   const known = new Set([...Object.keys(fields), "type", "version"]);
@@ -175,7 +177,8 @@ function tagged<M extends Readonly<Record<string, Shape<object>>>>(
 }
 
 /**
- * A shape whose values are converted, for instance branded. The function throws to refuse a value.
+ * Reads a value with `of` and converts it, for instance to a branded type. `convert` throws to
+ * refuse the value; the error then names `expected`.
  */
 function converted<A, B>(of: Shape<A>, convert: (value: A) => B, expected: string): Shape<B> {
   return {
@@ -212,7 +215,7 @@ export type JsonDecoding<T> = { readonly ok: true; readonly value: T } | JsonRef
 export interface JsonRefusal {
   readonly ok: false;
   readonly reason: string;
-  /** A later release wrote it, so it may be undamaged. */
+  /** The bytes seem to come from a later release, so they may be undamaged. */
   readonly isLater?: boolean;
 }
 

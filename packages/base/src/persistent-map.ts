@@ -12,10 +12,9 @@ function bucketOf(key: string | number): number {
 
 /**
  * An immutable map: `with` and `without` return a new map that shares all but one bucket with the
- * old one. So a replicated state can keep its applied and its speculative version, and drop one at
- * no cost.
+ * old one. Keeping several versions is therefore cheap.
  *
- * A change copies 128 pointers and one bucket: about eight thousand entries in a map of a million.
+ * A change copies the list of 128 buckets and one bucket, which holds about 1/128 of the entries.
  * Entries have no defined order; sort them where the order matters.
  */
 export class PersistentMap<K extends string | number, V> implements ReadonlyMap<K, V> {
