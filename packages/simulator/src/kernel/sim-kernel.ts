@@ -6,8 +6,8 @@ import { Trace } from "./trace.ts";
 
 export interface ScheduleOptions {
   /**
-   * first: before all other events of its instant, in the order of scheduling; default: a random
-   * order.
+   * The order among events of the same instant. `first`: before the others, in the order of
+   * scheduling. `drawn` (default): at random.
    */
   readonly order?: "first" | "drawn";
   /** Appears in the trace. */
@@ -69,7 +69,7 @@ export class SimKernel implements Clock {
     });
   }
 
-  /** Ends the run with an error from a promise's callback, which cannot throw into it. */
+  /** Ends the run with `error`. For promise callbacks, whose throws would not reach `run`. */
   fail(error: unknown): void {
     this.schedule(0, () => {
       throw error;

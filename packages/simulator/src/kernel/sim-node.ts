@@ -6,9 +6,9 @@ export type SimNodeState = "running" | "paused" | "down";
 
 /**
  * One machine's process in a simulation, with its time, timers and randomness. A crash drops
- * everything that it scheduled. A pause delays it, and a resume runs it in order, like a stopped
- * process that continues with overdue timers and full sockets. Created by `PartitionCluster`,
- * `CoreReplica` and `RaftCluster`.
+ * everything that it scheduled. A pause holds due tasks back, and a resume runs them in order, like
+ * a stopped process that continues with overdue timers and full sockets. Created by
+ * `PartitionCluster`, `CoreReplica` and `RaftCluster`.
  */
 export class SimNode {
   readonly id: number;
@@ -51,7 +51,7 @@ export class SimNode {
     this.#runNumber++;
     this.#state = "running";
     this.#held = [];
-    // The label decides what known seeds do.
+    // The label seeds the fork: rewording it changes the history of every recorded seed.
     this.#random = this.kernel.random.fork(`node ${this.id} life ${this.#runNumber}`);
   }
 

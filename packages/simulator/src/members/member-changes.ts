@@ -23,14 +23,16 @@ export interface ChangingCluster<Member extends ChangingMember> extends FaultTar
   replace(member: Member, group: GroupNumber, replica: number | undefined): void;
 }
 
-/** Sizes of replica sets, by how often they are drawn. */
+/** Sizes of replica sets. A size that is listed more often is drawn more often. */
 const REPLICA_COUNTS: readonly number[] = [1, 1, 2, 3, 3, 3, 3, 5];
 const DECISION_PAUSE_MS = 1500;
+/** Longest time for which a broker learns of no new decision. */
 const STALE_MS = 4000;
-/** The time of a few syncs and round trips, in which a step is half done. */
+/** A few syncs and round trips. A fault within this time after a step finds the step half done. */
 const STEP_MS = 40;
-/** Ten election timeouts. */
+/** Time limit for all changes to complete once faults have ended: ten election timeouts. */
 const SETTLE_MS = 15_000;
+/** The steps that are traced and may be followed by a fault. */
 const ACTIONS: ReadonlySet<MemberStep["type"]> = new Set([
   "adding",
   "promoting",
@@ -51,7 +53,7 @@ export class MemberChanges<Member extends ChangingMember> {
   readonly #cluster: ChangingCluster<Member>;
   readonly #faults: FaultPlan<Member>;
   readonly #random: Random;
-  readonly #roundMs: number;
+  readonly #reconcileMs: number;
   readonly #staleUntilMs = new Map<Member, number>();
   #isOver = false;
 
@@ -59,15 +61,15 @@ export class MemberChanges<Member extends ChangingMember> {
     this.#cluster = cluster;
     this.#faults = faults;
     this.#random = cluster.kernel.random.fork("members");
-    this.#roundMs = this.#pick([20, 100]);
+    this.#reconcileMs = this.#pick([20, 100]);
   }
 
   start(): void {
     this.#decideSometimes();
-    this.#round();
+    this.#reconcileAll();
   }
 
-  /** Ends decisions and faults. Brokers go on with what is wanted. */
+  /** Ends decisions and faults. Brokers still carry out the last decision. */
   stop(): void {
     this.#isOver = true;
     this.#staleUntilMs.clear();
@@ -82,6 +84,7 @@ export class MemberChanges<Member extends ChangingMember> {
 
   #isDone(group: GroupNumber): boolean {
     const { placements, members: rules } = this.#cluster.ledger(group);
+    // A placement has a revision only while its change is in progress.
     if (placements.newest.revision !== undefined) return false;
     return this.#cluster.members.every((member) => {
       const raft = this.#cluster.raftOf(member, group);
@@ -137,13 +140,13 @@ export class MemberChanges<Member extends ChangingMember> {
     this.#cluster.kernel.note(`wanted ${group} ${target.join()} revision ${newest.revision}`);
   }
 
-  #round(): void {
+  #reconcileAll(): void {
     const { kernel, members, groups } = this.#cluster;
     for (const member of members) {
       if (member.node.state !== "running") continue;
       for (const group of groups) this.#reconcile(member, group);
     }
-    kernel.schedule(this.#random.fraction() * 2 * this.#roundMs, () => this.#round());
+    kernel.schedule(this.#random.fraction() * 2 * this.#reconcileMs, () => this.#reconcileAll());
   }
 
   #reconcile(member: Member, group: GroupNumber): void {
@@ -177,6 +180,7 @@ export class MemberChanges<Member extends ChangingMember> {
     this.#disturb(leader, group);
   }
 
+  /** Sometimes follows a step with a fault, at the leader or any machine, or a new decision. */
   #disturb(leader: Member, group: GroupNumber): void {
     const choice = this.#random.below(24);
     const member = choice === 0 ? leader : this.#pick(this.#cluster.members);
@@ -184,6 +188,7 @@ export class MemberChanges<Member extends ChangingMember> {
     else if (choice === 2) this.#later(STEP_MS, () => this.#decide(group));
   }
 
+  /** The controller receives a leader's report that the change of `revision` is complete. */
   #settle(group: GroupNumber, revision: number): void {
     const { kernel, members } = this.#cluster;
     const { placements, members: rules } = this.#cluster.ledger(group);

@@ -17,6 +17,7 @@ export class MemberRules {
   readonly #placements: PlacementHistory;
   readonly #committed: Membership[];
   readonly #lastSeen = new WeakMap<RaftGroup, Membership>();
+  /** Each leader's commit index at each of its steps. */
   readonly #commits = new WeakMap<RaftGroup, { readonly atMs: number; readonly index: number }[]>();
 
   constructor(placements: PlacementHistory) {
@@ -30,8 +31,9 @@ export class MemberRules {
   }
 
   /**
-   * Whether these replicas may commit the next entry. A membership takes effect when it is applied,
-   * so the leader may still use the quorum of the previous membership.
+   * Whether the replicas for which `has` is true suffice to commit the next entry. A membership
+   * takes effect when it is applied, so the leader may still use the quorum of the previous
+   * membership.
    */
   isQuorum(has: (replica: number) => boolean): boolean {
     const isMajority = (half: readonly number[]): boolean =>
@@ -68,6 +70,7 @@ export class MemberRules {
     const at = this.#committed.findIndex(({ index }) => index === membership.index);
     const isCommitted = JSON.stringify(this.#committed[at]) === JSON.stringify(membership);
     must(isCommitted, `a membership in force is a committed one: ${what}`);
+    // The next change, which this replica has yet to apply, must not be below its log's start.
     const nextIndex = this.#committed[at + 1]?.index ?? firstIndex;
     must(nextIndex >= firstIndex, `no change is lost with the start of a log: ${what}`);
   }
@@ -83,6 +86,8 @@ export class MemberRules {
     must(voters.includes(raft.self), `a leader is a voter: ${raft.self}`);
     must(transferee === 0 || voters.includes(transferee), `no learner takes over: ${transferee}`);
     if (step.type !== "promoting") return;
+    // A learner may be promoted once it has what was committed one election timeout ago, and the
+    // entry of the current membership.
     const oldCommit = commits.findLast(({ atMs }) => nowMs - atMs > ELECTION_MS)?.index ?? 0;
     for (const { id, match, isLearner } of progress) {
       if (!isLearner || !wanted.includes(id)) continue;
@@ -106,7 +111,10 @@ function membersOf({ voters, votersOutgoing, learners }: ConfState): readonly nu
   return [...voters, ...votersOutgoing, ...learners];
 }
 
-/** The voters stay, or a joint membership begins whose new voters were learners. */
+/**
+ * Whether a change is legal: either the voters stay, or a joint membership begins in which every
+ * added voter was a learner.
+ */
 function isOneStep(before: ConfState, after: ConfState): boolean {
   const areFormerVoters = (ids: readonly number[]): boolean =>
     ids.length === before.voters.length && ids.every((id) => before.voters.includes(id));

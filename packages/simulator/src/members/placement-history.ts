@@ -24,6 +24,7 @@ export class PlacementHistory {
   readonly founders: readonly number[];
   readonly #history: PlacementVersion[];
   readonly #knownVersions = new Map<BrokerId, number>();
+  /** Replicas that were wiped. */
   readonly #lost = new Set<number>();
   /** The source of both revisions and replica epochs. */
   #counter = 0;
@@ -66,7 +67,10 @@ export class PlacementHistory {
     return this.replicaAt(brokerOf(replica), this.newest) !== replica;
   }
 
-  /** Wants replicas on these brokers. A broker that still has one keeps it, with its log. */
+  /**
+   * Decides that the group should have its replicas on these brokers. A broker that still has one
+   * keeps it, with its log.
+   */
   want(brokers: readonly BrokerId[]): void {
     const { newest } = this;
     const set = brokers.map((id) => this.replicaAt(id, newest) ?? replicaOf(id, ++this.#counter));
@@ -82,8 +86,8 @@ export class PlacementHistory {
   }
 
   /**
-   * Wipes a broker's replica for good. False when there is none, or when a set that may be the
-   * voters would lose its majority.
+   * Wipes a broker's replica for good. False when there is none, or when one of the newest `sets`
+   * would lose its majority. Any of those sets may be the current voters.
    */
   wipe(broker: BrokerId): boolean {
     const replica = this.replicaAt(broker, this.newest);

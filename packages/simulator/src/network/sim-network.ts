@@ -7,7 +7,10 @@ import type { SimPeerLink } from "./sim-peer-link.ts";
 export interface SimNetworkOptions {
   /** Minimum and maximum latency of a message. */
   readonly latencyMs?: readonly [minimum: number, maximum: number];
-  /** Bytes in flight per lane above which `send` returns `full`. */
+  /**
+   * Bytes in flight per lane (an independent stream within a connection) above which `send` returns
+   * `full`.
+   */
   readonly laneBytesMax?: number;
   /** Silence after which a connection is given up. */
   readonly silentMs?: number;
@@ -31,6 +34,7 @@ export class SimNetwork {
   readonly #redialMs: number;
   readonly #links = new Map<number, SimPeerLink>();
   readonly #connections = new Map<string, SimConnection>();
+  /** The cut paths, each with the time of its cut. */
   readonly #cuts = new Map<string, number>();
   tap: WireTap | undefined;
 
@@ -43,7 +47,7 @@ export class SimNetwork {
     this.#redialMs = options.redialMs ?? 100;
   }
 
-  /** A process starts to listen and dials all brokers that it knows. */
+  /** A process starts to listen. */
   attach(link: SimPeerLink): void {
     const self = link.node.id;
     this.#links.set(self, link);
@@ -57,7 +61,7 @@ export class SimNetwork {
     if (this.#links.get(self) === link) this.#links.delete(self);
     for (const connection of this.#connections.values()) {
       if (connection.from === self) connection.break();
-      else if (connection.to === self && connection.state === "up") this.#tellGone(connection);
+      else if (connection.to === self && connection.state === "up") this.#reportDeath(connection);
     }
   }
 
@@ -89,7 +93,7 @@ export class SimNetwork {
     this.#end(this.#connection(from, to), "closed");
   }
 
-  /** Ends the connections with brokers that a process refuses by now. */
+  /** Ends the connections with brokers whose hello `link` no longer accepts. */
   checkAgain(link: SimPeerLink): void {
     const self = link.node.id;
     for (const [id, peer] of this.#links) {
@@ -138,15 +142,16 @@ export class SimNetwork {
     const isReachable =
       !this.#isCut(connection) && !this.#cuts.has(keyOf(connection.to, connection.from));
     if (isReachable && target !== undefined && target.node.state === "running") {
-      const [refusal, welcome] = [target.check(link.hello), link.check(target.hello)];
-      if (refusal === undefined && welcome === undefined) {
+      const [refusal, ownRefusal] = [target.check(link.hello), link.check(target.hello)];
+      if (refusal === undefined && ownRefusal === undefined) {
         const isUnlisted = !target.knows(connection.from);
         connection.open();
         link.handleUp(target);
+        // The target did not know the dialling broker, so it dials back only now.
         if (isUnlisted) this.dial(connection.to, connection.from);
         return;
       }
-      link.handleDown(connection.to, "rejected", refusal ?? welcome);
+      link.handleDown(connection.to, "rejected", refusal ?? ownRefusal);
     } else if (isReachable && target === undefined) {
       link.handleDown(connection.to, "refused");
     }
@@ -176,10 +181,10 @@ export class SimNetwork {
   }
 
   /**
-   * The far end's process died. Its kernel reports it unless the path is cut: then the silence
-   * reveals it.
+   * The dialled process died, and its operating system closes the connection. If the path back is
+   * cut, the dialling side notices only after `silentMs`.
    */
-  #tellGone(connection: SimConnection): void {
+  #reportDeath(connection: SimConnection): void {
     if (!this.#cuts.has(keyOf(connection.to, connection.from))) {
       this.#end(connection, "closed");
       return;
@@ -193,6 +198,7 @@ export class SimNetwork {
   #arriveLater(connection: SimConnection, message: SimMessage): void {
     const lane = connection.lane(message.lane);
     const nowMs = this.kernel.monotonicMs();
+    // A message arrives strictly after the previous one of its lane, whatever latency it draws.
     lane.lastArrivalMs = Math.max(lane.lastArrivalMs + 0.000_1, nowMs + this.#latency());
     const { epoch } = connection;
     this.kernel.schedule(lane.lastArrivalMs - nowMs, () => {

@@ -23,6 +23,7 @@ export class SimPeerLink implements PeerLink {
   #peers = new Set<number>();
   #handler: PeerHandler | undefined;
   #hello: PeerHello | undefined;
+  /** The last state reported for each peer, so that a repeated failure is reported once. */
   #reported = new Map<number, string>();
 
   constructor(network: SimNetwork, node: SimNode) {
@@ -68,7 +69,7 @@ export class SimPeerLink implements PeerLink {
     return this.#handler !== undefined && this.#network.isUp(this.node.id, peer);
   }
 
-  /** Whether this side dials the peer: a listed one, or one that is connected to it. */
+  /** Whether this side dials the peer: `setPeers` listed it, or it has connected to this side. */
   knows(peer: number): boolean {
     return this.#peers.has(peer) || this.#network.isUp(peer, this.node.id);
   }

@@ -13,9 +13,9 @@ const BROKER_TIMEOUT_MS = 1500;
 const CLIENT_TIMEOUT_MS = 2500;
 
 /**
- * A client's connection to one run of a broker. Requests arrive in order. The connection breaks as
- * a whole, and then the client does not learn the results of its pending requests. Created by
- * `SimProducer`.
+ * A client's connection to a broker; it does not outlive the broker's process. Requests arrive in
+ * order. The connection breaks as a whole, and then the client does not learn the results of its
+ * pending requests. Created by `SimProducer`.
  */
 export class ClientConnection {
   readonly #kernel: SimKernel;
@@ -64,7 +64,7 @@ export class ClientConnection {
   }
 
   #arrive(batch: Uint8Array, answer: (answer: ProduceAnswer) => void): void {
-    if (!this.#isAlive) return;
+    if (!this.#isBrokerAlive) return;
     this.#member.node.scheduleNow(() => {
       const { process, isStopping } = this.#member;
       if (process?.replica === undefined || isStopping) {
@@ -73,16 +73,16 @@ export class ClientConnection {
       }
       process.replica.produce({ batch, acks: "all", timeoutMs: BROKER_TIMEOUT_MS }).then(
         ({ baseOffset }) => {
-          if (this.#isAlive) answer({ ok: true, baseOffset });
+          if (this.#isBrokerAlive) answer({ ok: true, baseOffset });
         },
         (error: unknown) => {
-          if (this.#isAlive) answer({ ok: false, error: CodedError.from(error) });
+          if (this.#isBrokerAlive) answer({ ok: false, error: CodedError.from(error) });
         },
       );
     });
   }
 
-  get #isAlive(): boolean {
+  get #isBrokerAlive(): boolean {
     const { runNumber, state } = this.#member.node;
     return runNumber === this.#runNumber && state !== "down";
   }

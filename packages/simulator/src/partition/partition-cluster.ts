@@ -78,8 +78,9 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
       this.#member(i + 1, options),
     );
     const founders = this.members.slice(0, options.founderCount).map(({ id }) => id);
-    // Only a crash shows which entries a log store has made durable, so this counts all replicas.
-    // `WireRules` checks after each restart that no acknowledged entry is missing.
+    // Only a crash shows which entries a log store has made durable, so `() => true` lets the
+    // ledger assume that every replica has them. `WireRules` checks after each restart that no
+    // acknowledged entry is missing.
     this.#commits = new CommitLedger(PARTITION_GROUP, new PlacementHistory(founders), () => true);
     this.#wire = new WireRules((broker) =>
       present(this.#memberOf(broker).disk.logs(PARTITION_GROUP), "log"),
@@ -90,7 +91,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     };
   }
 
-  /** The member that leads according to any running process; the newest term wins. */
+  /** Of the running members that believe they lead, the one with the highest term. */
   get leader(): PartitionMember | undefined {
     let found: PartitionMember | undefined;
     let term = -1;
@@ -141,6 +142,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     return process?.raft;
   }
 
+  /** Deletes the member's replica and opens an empty one with the id `self`, if that is given. */
   replace(member: PartitionMember, _group: GroupNumber, self: number | undefined): void {
     const { process, node } = member;
     if (process === undefined || process.isReplacing || member.isStopping) return;
@@ -222,7 +224,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     );
   }
 
-  /** A process ended because of its disk, as it must. Any other reason is a bug. */
+  /** Restarts a process that a disk failure ended. Any other error fails the simulation. */
   #handleFailure(member: PartitionMember, runNumber: number, error: unknown): void {
     if (member.node.runNumber !== runNumber || member.node.state === "down") return;
     const isOfDisk =

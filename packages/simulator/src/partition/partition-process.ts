@@ -13,7 +13,7 @@ import { hastyStorage, type PlantedFault, withoutProducers } from "./planted-fau
 /** The Raft group of the only partition. */
 export const PARTITION_GROUP = groupNumber(1);
 
-/** Events of a process for the simulated world. */
+/** What a process needs from the simulated cluster, and the events that it reports to it. */
 export interface PartitionWorld {
   readonly network: SimNetwork;
   readonly members: readonly PartitionMember[];
@@ -77,7 +77,7 @@ export class PartitionProcess {
     return process;
   }
 
-  /** Deletes this broker's replica and opens an empty one, unless `self` is undefined. */
+  /** Deletes this broker's replica and opens an empty one with the id `self`, if that is given. */
   async replace(self: number | undefined): Promise<void> {
     const { replica } = this;
     this.isReplacing = true;
@@ -118,7 +118,7 @@ export class PartitionProcess {
     await this.store.close();
   }
 
-  /** The machine's kernel closes the files of the process. */
+  /** Closes the connections of a crashed process, as its operating system would. */
   abandon(): void {
     void this.#host.link.stop();
   }
@@ -127,6 +127,7 @@ export class PartitionProcess {
     const [world, member] = [this.#world, this.#member];
     const { founders } = world.ledger().placements;
     const knownIndex = this.store.view(PARTITION_GROUP).hardState.commit;
+    // The planted fault: entries that are replayed after a restart lose their producers.
     const isForgotten = (frames: readonly Frame[]): boolean =>
       world.fault === "forgets-producers" && (frames[0]?.index ?? 0) <= knownIndex;
     const raft = this.#host.host.addGroup({

@@ -33,6 +33,7 @@ export interface PartitionSimulationReport {
 }
 
 const PRODUCER_COUNT = 3;
+/** How long faults last. A run that changes members uses `CHANGES_MS` instead. */
 const FAULTS_MS = 15_000;
 const CHANGES_MS = 10_000;
 const PROGRESS_MS = 40_000;
@@ -58,6 +59,7 @@ async function simulate(
   kernel: SimKernel,
   options: PartitionSimulationOptions,
 ): Promise<PartitionSimulationReport> {
+  // Draws the set-up of this run: cluster size, disks and retention.
   const shape = kernel.random.fork("shape");
   const hasFullDisks = shape.below(3) === 0;
   const { changesMembers = false } = options;

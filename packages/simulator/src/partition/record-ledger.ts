@@ -3,8 +3,8 @@ import { baseTimestampOf } from "@stratalog/record-batch/testing";
 import { must } from "../raft/violation.ts";
 
 /**
- * The producer of a batch and its number there. It is stored in the batch's timestamp, which no
- * component changes.
+ * Names a batch by its producer and its number among that producer's batches. The name is stored in
+ * the batch's timestamp, which no component changes.
  */
 export interface BatchName {
   readonly producer: number;
@@ -30,10 +30,12 @@ export function timestampOf({ producer, number }: BatchName): number {
  * order of sending, and at the acknowledged offset. Created by `PartitionCluster`.
  */
 export class RecordLedger {
-  /** Contains each batch once per record. */
+  /** For each offset, the batch that contains its record. */
   readonly #byOffset: StoredBatch[] = [];
   readonly #byTimestamp = new Map<number, StoredBatch>();
+  /** The acknowledged base offset of each batch, by timestamp. */
   readonly #acknowledged = new Map<number, number>();
+  /** The timestamp of each producer's last stored batch. */
   readonly #newest = new Map<number, number>();
 
   /** Number of stored batches. */
@@ -45,7 +47,10 @@ export class RecordLedger {
     return this.#acknowledged.size;
   }
 
-  /** A replica applies a frame. Another check proves that all replicas apply the same frames. */
+  /**
+   * Records a frame (a log entry) when the first replica applies it. `CommitLedger` checks that the
+   * other replicas apply the same frames.
+   */
   commit({ kind, payload, baseOffset, span }: Frame): void {
     if (kind !== "data" || baseOffset < this.#byOffset.length) return;
     const timestampMs = baseTimestampOf(payload, 0);

@@ -15,12 +15,13 @@ const RETRY_MS = 100;
 const BREAK_MS = 700;
 /** Long enough for retention and restarts between a batch and its retry. */
 const CUT_OFF_MS = 4000;
-/** Producer ids of one simulated producer; each new identity takes the next one. */
+/** Size of each simulated producer's range of producer ids. A new identity takes the next id. */
 const IDENTITIES_MAX = 100_000;
 
 /**
- * A producer with the client's real lane, which decides on order and sequence numbers. Only its
- * connection to the broker is simulated. Created by `runPartitionSimulation`.
+ * A producer with the client's real `ProduceLane`: the queue of one partition's batches, which
+ * decides their order and sequence numbers. Only its connection to the broker is simulated. Created
+ * by `runPartitionSimulation`.
  */
 export class SimProducer {
   readonly #cluster: PartitionCluster;
@@ -28,6 +29,7 @@ export class SimProducer {
   readonly #random: Random;
   readonly #lane = new ProduceLane({ isIdempotent: true, maxInFlight: 5 });
   readonly #connections = new Map<PartitionMember, ClientConnection>();
+  /** Adds batches one by one with pauses, instead of keeping the lane full. */
   readonly #isSparse: boolean;
   #batchCount = 0;
   #identityCount = 0;
@@ -48,7 +50,7 @@ export class SimProducer {
 
   start(): void {
     if (this.#isSparse) this.#addSometimes();
-    this.#work();
+    this.#pumpRegularly();
     this.#breakSometimes();
   }
 
@@ -58,9 +60,9 @@ export class SimProducer {
     this.#isFinishing = true;
   }
 
-  #work(): void {
+  #pumpRegularly(): void {
     this.#pump();
-    this.#cluster.kernel.schedule(20 + this.#random.below(100), () => this.#work());
+    this.#cluster.kernel.schedule(20 + this.#random.below(100), () => this.#pumpRegularly());
   }
 
   get #hasRoom(): boolean {
@@ -91,6 +93,7 @@ export class SimProducer {
     for (const connection of this.#connections.values()) connection.break();
   }
 
+  /** Refills the lane and sends every batch that it releases. */
   #pump(): void {
     const { kernel, leader } = this.#cluster;
     if (kernel.monotonicMs() < this.#cutOffUntilMs) return;

@@ -22,8 +22,9 @@ const EXPECTED_CODES: ReadonlySet<string> = new Set(["NOT_LEADER", "OFFSET_OUT_O
 export class SimReader {
   readonly #cluster: PartitionCluster;
   readonly #random: Random;
+  /** Reads in bursts with idle times between them, instead of steadily. */
   readonly #isSparse: boolean;
-  /** By process: reads of a process that has ended never return. */
+  /** Reads under way, counted per process because those of an ended process never return. */
   readonly #underWayCounts = new WeakMap<PartitionProcess, number>();
   /** Batches that were read. */
   batchCount = 0;

@@ -10,7 +10,7 @@ export interface CoreApplicationWorld {
   readonly latencyMs: () => number;
   /** Called for each applied entry. Returns the new configuration after a configuration change. */
   readonly onApplied: (entry: Entry) => ConfState | undefined;
-  /** Entries were applied, and the state that must be durable for that is. */
+  /** The entries of `work` are applied, and any configuration change among them is durable. */
   readonly onAnswer: (work: StorageApplyMessage) => void;
 }
 

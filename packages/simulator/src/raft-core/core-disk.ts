@@ -29,7 +29,7 @@ export interface CoreDiskWorld {
 export class CoreDisk {
   readonly #node: SimNode;
   readonly #world: CoreDiskWorld;
-  /** The log as the core last described it. Only the rules read it. */
+  /** The log with every write that the Raft core has handed out. Only checks read it. */
   handed: CoreLog;
   written: CoreLog;
   durable: CoreLog;
@@ -37,7 +37,7 @@ export class CoreDisk {
   #unsynced: StorageAppendMessage[] = [];
   #toAnswer: StorageAppendMessage[] = [];
   #isSyncing = false;
-  /** The durable log before the last sync. */
+  /** Only for `forgetful-disk`: the durable log before the last sync, which a crash restores. */
   #beforeSync: CoreLog | undefined;
 
   constructor(node: SimNode, confState: ConfState, world: CoreDiskWorld) {
@@ -48,14 +48,17 @@ export class CoreDisk {
     this.handed = this.durable.copy();
   }
 
-  /** Takes a write of the current run. */
+  /** Queues a write that the Raft core hands out. */
   hand(work: StorageAppendMessage): void {
     this.handed.write(work);
     this.#toWrite.push(work);
     if (this.#toWrite.length === 1) this.#scheduleWrite();
   }
 
-  /** Makes a checkpoint durable and then calls `done`. It never replaces a later one. */
+  /**
+   * Makes a checkpoint of the state machine durable and then calls `done`. It never replaces a
+   * later one.
+   */
   save(checkpoint: Snapshot, done: () => void): void {
     this.#node.schedule(this.#world.latencyMs(), () => {
       for (const log of [this.written, this.durable]) {
@@ -65,7 +68,7 @@ export class CoreDisk {
     });
   }
 
-  /** Drops the log through `index`, up to the durable checkpoint. */
+  /** Drops the log through `index`, but not beyond the durable checkpoint. */
   compact(index: number): void {
     const target = Math.min(index, this.durable.checkpoint.index);
     this.handed.compact(target);
@@ -73,7 +76,10 @@ export class CoreDisk {
     this.durable.compact(target);
   }
 
-  /** The process ended. */
+  /**
+   * Keeps a random prefix of the unsynced writes. The prefix is counted in parts (a snapshot, an
+   * entry or a hard state), so its last write may be torn.
+   */
   crash(random: Random): void {
     if (this.#beforeSync !== undefined) this.durable = this.#beforeSync.copy();
     const parts = this.#unsynced.reduce((sum, work) => sum + partCountOf(work), 0);

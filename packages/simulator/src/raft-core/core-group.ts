@@ -18,10 +18,12 @@ const REPORT_MS = 5;
  */
 export class CoreGroup {
   readonly kernel: SimKernel;
+  /** The settings that the seed drew for this run. */
   readonly shape: CoreShape;
   readonly options: CoreSimulationOptions;
   readonly rules: CoreRules;
   readonly ledger: CoreLedger;
+  /** The network: the messages in flight. */
   readonly bag: MessageBag;
   readonly #replicas = new Map<ReplicaId, CoreReplica>();
   readonly #random: Random;
@@ -62,6 +64,7 @@ export class CoreGroup {
     return found;
   }
 
+  /** Whether another machine may be spawned. */
   get hasRoom(): boolean {
     return this.#replicas.size < REPLICAS_MAX;
   }
@@ -76,8 +79,8 @@ export class CoreGroup {
   }
 
   /**
-   * Stops removed replicas for good, once all remaining members know it durably. Before that their
-   * votes may still be needed.
+   * Stops removed replicas for good, once all remaining members have stored the new configuration.
+   * Before that, the votes of the removed replicas may still be needed.
    */
   retire(): void {
     const { index, confState } = this.ledger.configuration;

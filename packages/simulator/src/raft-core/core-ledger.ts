@@ -12,7 +12,7 @@ import {
 
 interface Committed {
   readonly entry: Entry;
-  /** Term of the leader that first had it committed. */
+  /** The term in which the entry was committed; it may be later than the entry's own. */
   readonly inTerm: number;
   /** Digest over everything up to here. */
   readonly digest: number;
@@ -40,7 +40,7 @@ export class CoreLedger {
     return this.#entries.length;
   }
 
-  /** Configurations so far, with the first. */
+  /** Number of configurations so far, including the initial one. */
   get configurationCount(): number {
     return this.#configurations.length;
   }
@@ -69,7 +69,7 @@ export class CoreLedger {
     return index === 0 ? 0 : this.#entries[index - 1]?.digest;
   }
 
-  /** Adds the next entry when a replica in `inTerm` first has it committed. */
+  /** Adds the next entry when the first replica commits it. `inTerm` is that replica's term. */
   commit(entry: Entry, inTerm: number): void {
     const { index } = entry;
     if (index !== this.lastIndex + 1) {

@@ -102,7 +102,7 @@ export class CoreLog {
     if (work.hardState !== undefined && left > 0) this.hardState = work.hardState;
   }
 
-  /** Drops the entries through `index`, up to the checkpoint. */
+  /** Drops the entries through `index`, but not beyond the checkpoint. */
   compact(index: number): void {
     const target = Math.min(index, this.checkpoint.index);
     const term = this.term(target);

@@ -16,7 +16,7 @@ import { CoreDisk } from "./core-disk.ts";
 import type { CoreGroup } from "./core-group.ts";
 import { CoreStorage } from "./core-storage.ts";
 
-/** One in so many requests for entries is never served. */
+/** One in so many requests to load entries from disk (`Ready.wants`) is never served. */
 const UNSERVED_ONE_IN = 20;
 
 /** The state of a replica at its last check. */
@@ -25,13 +25,14 @@ export interface Seen {
   commit: number;
   /** The last term that it led; 0 for none. */
   leadsTerm: number;
-  /** Whether its log was checked since. */
+  /** Whether its log was checked for leader completeness in `leadsTerm`. */
   isComplete: boolean;
 }
 
 /**
- * One machine with a core, its disk and its state machine. Each input is followed by a turn after a
- * short time, so that one Ready may contain the work of several inputs. Created by `CoreGroup`.
+ * One machine with a core, its disk and its state machine. In a turn it takes the core's Ready: a
+ * batch of things to store, send and apply. The turn follows an input after a short delay, so one
+ * Ready may contain the work of several inputs. Created by `CoreGroup`.
  */
 export class CoreReplica {
   readonly id: ReplicaId;
@@ -100,7 +101,7 @@ export class CoreReplica {
   input(act: (raft: RaftNode) => void): void {
     if (this.node.state !== "running") return;
     act(this.raft);
-    this.#after();
+    this.#checkAndScheduleTurn();
   }
 
   /** Receives a message; a paused process takes it later. */
@@ -108,7 +109,7 @@ export class CoreReplica {
     this.node.scheduleNow(() => this.input((raft) => raft.step(message)));
   }
 
-  #after(): void {
+  #checkAndScheduleTurn(): void {
     this.#group.rules.observe(this);
     if (this.#isTurnDue || this.#openReady !== undefined || !this.raft.hasReady()) return;
     this.#isTurnDue = true;
@@ -132,7 +133,7 @@ export class CoreReplica {
     }
     for (const read of ready.readStates) rules.answerRead(read);
     rules.settle(this);
-    this.#after();
+    this.#checkAndScheduleTurn();
   }
 
   get #isSynchronous(): boolean {
@@ -168,9 +169,11 @@ export class CoreReplica {
 
   #handleDurable({ responses, hardState }: StorageAppendMessage): void {
     const ready = this.#openReady;
+    // Asynchronous storage has no open Ready. The rest of this method is for synchronous storage.
     if (ready === undefined) return this.#deliver(responses);
     const { id } = this;
-    // The core steps its own vote in `advance`; the rules must know it before.
+    // The core counts its own vote inside `advance`, without a visible message. The rules must
+    // record that vote first, so they get an equivalent message.
     if (hardState?.vote === id) {
       const vote = { from: id, to: id, term: hardState.term, reject: false };
       this.#group.rules.checkPromise(this, { type: "vote-response", ...vote });
@@ -185,7 +188,7 @@ export class CoreReplica {
     const ready = this.#openReady;
     this.#openReady = undefined;
     if (ready !== undefined) this.raft.advance(ready);
-    this.#after();
+    this.#checkAndScheduleTurn();
   }
 
   /** Delivers responses of the disk to this replica and to others. */
@@ -227,7 +230,7 @@ export class CoreReplica {
       onAnswer: (work) => {
         this.#deliver(work.responses);
         if (this.#isSynchronous) this.#advance();
-        else this.#after();
+        else this.#checkAndScheduleTurn();
       },
     });
   }

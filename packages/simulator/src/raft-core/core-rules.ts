@@ -35,16 +35,22 @@ const IDS_MAX = 64;
 
 /**
  * Checks the guarantees of Raft for a group after every event. Each event concerns one replica, so
- * only the changes there are checked. Created by `CoreGroup`.
+ * only that replica's changes are checked.
+ *
+ * The ledger holds the group's committed entries. A replica's `disk.handed` is its log with every
+ * write that it has handed to its disk; `disk.durable` has only the synced writes.
+ *
+ * Created by `CoreGroup`.
  */
 export class CoreRules {
   readonly #replicas: Replicas;
   readonly #ledger: CoreLedger;
   readonly #registry = new EntryRegistry();
+  /** The leader of each term. */
   readonly #leaders: (ReplicaId | undefined)[] = [];
   /** The votes of each replica, by term and replica. */
   readonly #votes = new Map<number, Vote>();
-  /** The committed index at the request of each read. */
+  /** For each read, the group's commit index when the read was requested. */
   readonly #reads: number[] = [];
   readonly #leaderOf = (term: number): ReplicaId | undefined => this.#leaders[term];
 
@@ -68,12 +74,15 @@ export class CoreRules {
     if (raft.role === "candidate" || raft.role === "pre-candidate") this.#checkCandidate(replica);
   }
 
-  /** A replica hands out a write that its log does not have yet. */
+  /** Checks log matching for a write, before the write enters `disk.handed`. */
   handOut(replica: CoreReplica, work: StorageAppendMessage): void {
     this.#registry.check(replica.id, replica.disk.handed, work, this.#leaderOf);
   }
 
-  /** A replica has handed out all of its work. */
+  /**
+   * Checks a replica that has handed out all of its writes, so that `disk.handed` is its whole log.
+   * Leader completeness is checked once per term.
+   */
   settle(replica: CoreReplica): void {
     const { seen, disk, raft } = replica;
     this.#ledger.checkCommit(replica.id, disk.handed, seen.commit);
@@ -114,7 +123,7 @@ export class CoreRules {
     this.#ledger.reconfigure(replica.id, index, confState);
   }
 
-  /** Registers a read and returns its context. */
+  /** Registers a read and returns its context: the number that identifies it in `answerRead`. */
   askRead(): number {
     this.#reads.push(this.#ledger.lastIndex);
     return this.#reads.length;
@@ -126,7 +135,7 @@ export class CoreRules {
     must(index <= this.#ledger.lastIndex, `reads wait for what is committed: ${index}`);
   }
 
-  /** A candidate must count votes by a configuration that it does not know to be replaced. */
+  /** A candidate must have applied every configuration change that it knows to be committed. */
   #checkCandidate({ id, application, seen, disk }: CoreReplica): void {
     for (let index = application.index + 1; index <= seen.commit; index++) {
       if (disk.handed.entry(index)?.type !== "conf-change") continue;
@@ -149,7 +158,8 @@ export class CoreRules {
       `a leader's own vote is durable: replica ${id} leads term ${term}`,
     );
     const voters = this.#ledger.configurationAt(application.index);
-    // It has handed out no entry of its own term yet: this is the log that it campaigned with.
+    // The new leader has handed out no entry of its own term yet: this is the log that it
+    // campaigned with.
     const { lastIndex } = replica.disk.handed;
     const lastTerm = replica.disk.handed.term(lastIndex);
     const isElected = isAgreed(voters, (voter) => {
@@ -177,11 +187,13 @@ export class CoreRules {
       );
     }
     if (commit <= ledger.lastIndex) return;
+    // This replica is the first to commit these entries.
     this.#checkDurable(replica, commit);
     const from = ledger.lastIndex + 1;
     for (let index = from; index <= commit; index++) {
       ledger.commit(present(disk.handed.entry(index), `entry ${index} at ${id}`), raft.term);
     }
+    // A leader of a later term may be elected already. It must have the new entries too.
     for (const other of this.#replicas.values()) {
       const { isUp, seen: its } = other;
       if (!isUp || !its.isComplete || its.leadsTerm <= raft.term) continue;

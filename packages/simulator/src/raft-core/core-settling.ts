@@ -14,22 +14,23 @@ const CALM_NETWORK: BagOptions = {
 };
 const CALM_DISK = { least: 0.05, most: 1 };
 /**
- * Time limit for progress after the repair: this many election timeouts, plus this time for each
- * entry that a replica misses. A log may be sent entry by entry, each after a read from disk.
+ * Time limit for progress after the repair: this many election timeouts, plus `CATCH_UP_MS` for
+ * each entry that a replica misses. A log may be sent entry by entry, each after a read from disk.
  */
 const PROGRESS_TIMEOUTS = 15;
 const CATCH_UP_MS = 15;
 /** Interval between two checks for progress. */
-const LOOK_MS = 20;
+const CHECK_MS = 20;
 
 /**
- * Repairs everything. Then a leader must exist, and an entry that it accepts must reach every
- * member in time. Replicas outside of the newest configuration are stopped, as a host would do.
- * Created by `runCoreSimulation`.
+ * The last phase of a run, which repairs all faults. Then a leader must exist, and an entry that it
+ * accepts must reach every member in time. Replicas outside of the newest configuration are
+ * stopped, as a host would do. Created by `runCoreSimulation`.
  */
 export class CoreSettling {
   readonly #group: CoreGroup;
   readonly #work: CoreWork;
+  /** The proposed entry that every member must apply. */
   #goal: { readonly index: number; readonly term: number } | undefined;
   #isReached = false;
 
@@ -50,7 +51,7 @@ export class CoreSettling {
       replica.node.resume();
       replica.boot();
     }
-    this.#scheduleLook();
+    this.#scheduleCheck();
     const timeoutMs = 2 * (shape.raft.electionTicks ?? 10) * shape.tickMs;
     const longest = Math.max(...replicas.map(({ disk }) => disk.handed.lastIndex));
     const missing = longest - Math.min(...replicas.map(({ application }) => application.index));
@@ -61,18 +62,18 @@ export class CoreSettling {
     return kernel.monotonicMs() - startMs;
   }
 
-  #scheduleLook(): void {
-    this.#group.kernel.schedule(LOOK_MS, () => {
-      this.#isReached = this.#look();
-      this.#scheduleLook();
+  #scheduleCheck(): void {
+    this.#group.kernel.schedule(CHECK_MS, () => {
+      this.#isReached = this.#checkProgress();
+      this.#scheduleCheck();
     });
   }
 
   /**
-   * Takes the steps of an operator that a group may need. Returns whether the group has made
-   * progress.
+   * Whether every member has applied the goal, and no configuration change is half done. If not,
+   * helps the group along as an operator would.
    */
-  #look(): boolean {
+  #checkProgress(): boolean {
     const group = this.#group;
     group.retire();
     const { confState } = group.ledger.configuration;
@@ -95,10 +96,10 @@ export class CoreSettling {
       leader.input((raft) => raft.transferLeadership(confState.voters[0] ?? 0));
       return false;
     }
-    // A follower may wait for a snapshot that is newer than its membership.
+    // A follower accepts only a snapshot that lists it as a member, so the leader saves a new one.
     leader.disk.save(leader.application.capture(), () => {});
-    // A leader in a transfer could not leave the joint configuration. It does so with the next
-    // entry that it applies.
+    // During a leadership transfer a leader cannot propose to leave a joint configuration. It tries
+    // again when it next applies an entry, so it needs a new one.
     const isStuck = confState.autoLeave && leader.application.index >= (goal?.index ?? 0);
     if (goal === undefined || goal.term !== leader.raft.term || isStuck) {
       this.#goal = this.#work.propose(leader);

@@ -29,19 +29,23 @@ export interface CoreShape {
   readonly confState: ConfState;
   readonly raft: Omit<RaftOptions, "id" | "storage" | "random" | "applied" | "asyncStorageWrites">;
   readonly tickMs: number;
-  /** Longest time between an input and the Ready with its work. */
+  /** Longest time between an input to a replica and the call of `ready()` that takes its output. */
   readonly turnMs: number;
   /** Entries at the log's end that are in memory. */
   readonly residentCount: number;
   readonly network: BagOptions;
   readonly diskMs: { readonly least: number; readonly most: number };
+  /** How long the phase with faults lasts. */
   readonly faultsMs: number;
-  /** Mean time between two pieces of work. A kind is listed once per unit of its weight. */
+  /** Mean time between two pieces of work. */
   readonly workMs: number;
+  /** The kinds of work to draw from. A kind is listed once per unit of its weight. */
   readonly work: readonly WorkKind[];
-  /** Mean time between two faults, and their longest duration. */
+  /** Mean time between two faults. */
   readonly troubleMs: number;
+  /** Longest duration of one fault. */
   readonly outageMs: number;
+  /** The kinds of faults to draw from, weighted like `work`. */
   readonly trouble: readonly TroubleKind[];
 }
 
@@ -71,8 +75,8 @@ const TROUBLE: readonly (readonly [TroubleKind, number])[] = [
 ];
 
 /**
- * Draws the shape of a run. Each kind of work or fault is either included or not: a mix of all
- * would hide the effects of one kind alone. Called by `runCoreSimulation`.
+ * Draws the shape of a run. Each run omits some kinds of work and of faults: a mix of all would
+ * hide the effects of one kind alone. Called by `runCoreSimulation`.
  */
 export function drawShape(random: Random): CoreShape {
   const pick = <T>(...items: readonly T[]): T => present(items[random.below(items.length)], "item");

@@ -77,6 +77,7 @@ export class CoreTrouble {
     this.#later(() => replica.boot());
   }
 
+  /** Schedules the end of a fault, within the longest outage that was drawn for this run. */
   #later(task: () => void): void {
     const { kernel, shape } = this.#group;
     kernel.schedule(this.#random.fraction() * shape.outageMs, () => {

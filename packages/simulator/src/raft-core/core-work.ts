@@ -46,7 +46,9 @@ export class CoreWork {
     this.#isOver = true;
   }
 
-  /** Proposes an entry; returns its position when it is accepted. */
+  /**
+   * Proposes one to four entries; returns the position of the last if this replica appended them.
+   */
   propose(replica: CoreReplica): { readonly index: number; readonly term: number } | undefined {
     let position: { readonly index: number; readonly term: number } | undefined;
     replica.input((raft) => {
@@ -68,8 +70,8 @@ export class CoreWork {
     const replica = this.#pick(group.replicas);
     const other = this.#pick(group.replicas);
     const leader = group.leader ?? replica;
-    // Sometimes uses a replica that wrongly believes to lead: it causes stale reads and diverging
-    // logs.
+    // Sometimes uses a replica that wrongly believes that it leads, to provoke stale reads and
+    // diverging logs.
     const leaders = group.replicas.filter(({ raft, isUp }) => isUp && raft.role === "leader");
     const anyLeader = leaders.length === 0 ? replica : this.#pick(leaders);
     const anybody = this.#random.below(3) === 0 ? replica : anyLeader;
@@ -118,7 +120,7 @@ export class CoreWork {
     });
   }
 
-  /** Proposes a valid change, if the leader knows the current configuration. */
+  /** Proposes a change that is valid for the configuration that the leader has applied. */
   #change(leader: CoreReplica): void {
     if (leader.node.state !== "running" || leader.raft.role !== "leader") return;
     const { confState } = leader.application;
@@ -141,7 +143,7 @@ export class CoreWork {
     const changes: ConfChangeStep[] = [];
     const count = this.#random.below(3) === 0 ? 1 + this.#random.below(3) : 1;
     for (let i = 0; i < count; i++) {
-      const replica = this.#candidate(confState);
+      const replica = this.#drawReplica(confState);
       if (replica === undefined) continue;
       const isMember = membersOf(confState).has(replica);
       const kinds = isMember
@@ -150,11 +152,12 @@ export class CoreWork {
       changes.push({ kind: this.#pick(kinds), replica });
     }
     const transition = this.#pick(["auto", "auto", "joint-implicit", "joint-explicit"] as const);
+    // With `auto`, a change without steps would mean leaving a joint configuration.
     return { transition: changes.length === 0 ? "joint-implicit" : transition, changes };
   }
 
   /** A member, or a machine that was never one. */
-  #candidate(confState: ConfState): ReplicaId | undefined {
+  #drawReplica(confState: ConfState): ReplicaId | undefined {
     const members = membersOf(confState);
     const fresh = this.#group.replicas
       .map(({ id }) => id)

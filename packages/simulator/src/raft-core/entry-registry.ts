@@ -70,6 +70,7 @@ export class EntryRegistry {
           `others after ${known.previousTerm}${known.entry === entry ? "" : ", and another entry"}`,
       );
     }
+    // The entry is seen for the first time, so this replica created it.
     if (leaderOf(term) !== replica) {
       throw new Violation(
         `entries come from the leader of their term: ${index}/${term} from ${replica}`,

@@ -5,7 +5,7 @@ import type { SimKernel } from "../kernel/sim-kernel.ts";
 export interface BagOptions {
   /** Latency of most messages. */
   readonly latencyMs: readonly [minimum: number, maximum: number];
-  /** Longest latency of the others, which later messages overtake. */
+  /** Longest latency of a late message, which others overtake. */
   readonly lateMs: number;
   readonly latePercent: number;
   readonly lossPercent: number;
@@ -19,11 +19,12 @@ export interface BagWorld {
   lost(message: Message): void;
 }
 
+/** Above all replica ids, so that the two ends of a path fit into one number. */
 const IDS_MAX = 64;
 
 /**
- * Messages in flight, like datagrams: lost, late, duplicated, in any order, in one direction only.
- * Created by `CoreGroup`.
+ * Messages in flight, like datagrams: lost, late, duplicated, in any order. A path can be cut in
+ * one direction alone. Created by `CoreGroup`.
  */
 export class MessageBag {
   readonly #kernel: SimKernel;

@@ -40,7 +40,7 @@ export class CommitLedger {
     return this.#entries.length;
   }
 
-  /** Checks a committed frame that a replica delivered. */
+  /** Checks a committed frame (a log entry) that a replica delivered to its state machine. */
   deliver(replica: number, frame: Frame): void {
     const where = `group ${this.#group} index ${frame.index} at replica ${replica}`;
     const known = this.#entries[frame.index - 1];
@@ -53,6 +53,7 @@ export class CommitLedger {
     must(frame.index === this.lastIndex + 1, `deliveries leave no gap: ${where}`);
     must(frame.baseOffset === (before?.nextOffset ?? 0), `offsets are dense: ${where}`);
     must(
+      // A replica that may be deleted counts as having the entry, since its disk cannot be checked.
       this.members.isQuorum((id) => this.placements.isGone(id) || this.#witness(id, frame)),
       `committed entries are durable on a majority: ${where}`,
     );

@@ -15,7 +15,7 @@ import { SnapshotShelf } from "./snapshot-shelf.ts";
 import { Violation } from "./violation.ts";
 
 export interface LogStoreDiskOptions {
-  /** Minimum and maximum time of a call. */
+  /** Minimum and maximum time of a read, write or sync. */
   readonly latencyMs: readonly [minimum: number, maximum: number];
   /** tiny: files roll, flush and are read from disk all the time. */
   readonly sizes: "tiny" | "usual";
@@ -63,7 +63,7 @@ export class LogStoreDisk implements SimDisk {
     this.snapshots = new SnapshotShelf(node, () => this.#latency());
   }
 
-  /** The process's other state. A crash treats it like the log's own checkpoints. */
+  /** The key-value store that the log store shares with the rest of the process. */
   get keyValue(): KeyValueStore {
     return this.#keyValue;
   }
@@ -73,7 +73,7 @@ export class LogStoreDisk implements SimDisk {
     this.#isFailureDue = true;
   }
 
-  /** Limits the free space until the next call or the machine's crash. */
+  /** Limits the free space until the limit is set again or the machine crashes. */
   limitFreeBytes(freeBytes: number): void {
     this.#fileSystem.capacityBytes = this.#fileSystem.usedBytes() + freeBytes;
   }
@@ -111,6 +111,7 @@ export class LogStoreDisk implements SimDisk {
     return store;
   }
 
+  /** Makes the group's log that of `replica`, deleting any other's. Undefined only deletes. */
   place(group: GroupNumber, replica: number | undefined): Promise<void> {
     return this.#place(present(this.#store, "open log store"), group, replica);
   }
@@ -145,6 +146,7 @@ export class LogStoreDisk implements SimDisk {
     this.#log(group)?.dropPrefix(index);
   }
 
+  /** Always unknown: only a crash shows what the log store has made durable. */
   hasDurable(): undefined {}
 
   #log(group: GroupNumber): GroupLog | undefined {
@@ -152,7 +154,7 @@ export class LogStoreDisk implements SimDisk {
   }
 
   #maybeFail(operation: string, path: string): void {
-    // The store is not responsible for the name of its data directory.
+    // The sync of "/" comes from `boot`, not from the store under test, so it never fails.
     if (path === "/" || this.node.random.below(FAILING_CALL_RATE) > 0) return;
     this.#isFailureDue = false;
     this.node.kernel.note(`failed ${operation} ${this.node.id}`);

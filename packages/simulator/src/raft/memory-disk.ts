@@ -16,13 +16,14 @@ export interface MemoryDiskOptions {
 
 /**
  * A disk with the simplest log storage. The durable state is known exactly at every moment, so that
- * every promise can be checked. Created by `runRaftSimulation`.
+ * every vote and acknowledgement can be checked against it. Created by `runRaftSimulation`.
  */
 export class MemoryDisk implements SimDisk {
   readonly node: SimNode;
   readonly codec = plainFrameCodec;
   readonly snapshots: SnapshotShelf;
   readonly #options: MemoryDiskOptions;
+  /** The logs as the last crash left them. */
   #survivors: ReadonlyMap<GroupNumber, MemoryLog> = new Map();
   #storage: MemoryLogStorage | undefined;
   #waiting: (() => void)[] = [];
@@ -48,6 +49,7 @@ export class MemoryDisk implements SimDisk {
     return Promise.resolve(this.#options.lies ? new LyingStorage(storage) : storage);
   }
 
+  /** Makes the group's log that of `replica`, deleting any other's. Undefined only deletes. */
   place(group: GroupNumber, replica: number | undefined): Promise<void> {
     if (this.snapshots.assign(group, replica)) this.#storage?.dropGroup(group);
     if (replica !== undefined) this.#storage?.createGroup(group);
@@ -73,7 +75,7 @@ export class MemoryDisk implements SimDisk {
 
   dropPrefix(group: GroupNumber, index: number): void {
     const storage = this.#storage;
-    // Only where both the process and the disk have it.
+    // The entry at `index` must be both visible to the process and durable.
     if (storage?.visibleLog(group).frame(index) === undefined) return;
     if (storage.durableLog(group).frame(index) === undefined) return;
     storage.dropPrefix(group, index);

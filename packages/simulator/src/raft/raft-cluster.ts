@@ -53,12 +53,12 @@ export function isStateMachine(group: GroupNumber): boolean {
 
 /** Entries between the snapshots of a state machine. */
 const SNAPSHOT_ENTRIES = 15;
-/** Entries that stay below a snapshot, so that a slow follower does not need it. */
+/** Entries that stay below a snapshot, so that a slow follower can catch up from the log. */
 const KEPT_ENTRIES = 5;
 
 /**
  * Real Raft hosts on simulated machines. Every rule is checked against them. Even groups are state
- * machines with snapshots, odd ones plain logs. Created by `runRaftSimulation`.
+ * machines with snapshots, odd ones are partitions. Created by `runRaftSimulation`.
  */
 export class RaftCluster {
   readonly kernel: SimKernel;
@@ -67,6 +67,7 @@ export class RaftCluster {
   readonly groups: readonly GroupNumber[];
   readonly #ledgers = new Map<GroupNumber, CommitLedger>();
   readonly #wire: WireRules;
+  /** The last term seen, by replica, group and run of the process. */
   readonly #terms = new Map<string, number>();
 
   constructor(kernel: SimKernel, options: RaftClusterOptions) {
@@ -97,7 +98,7 @@ export class RaftCluster {
     return present(this.#ledgers.get(group), `ledger of group ${group}`);
   }
 
-  /** The member that leads a group according to any running process; the newest term wins. */
+  /** Of the running members that believe they lead the group, the one with the highest term. */
   leaderOf(group: GroupNumber): SimMember | undefined {
     let found: SimMember | undefined;
     let term = -1;
@@ -152,7 +153,7 @@ export class RaftCluster {
     return member.replicas.get(group)?.group;
   }
 
-  /** See `ChangingCluster`. */
+  /** Deletes the member's replica and opens an empty one with the id `self`, if that is given. */
   replace(member: SimMember, group: GroupNumber, self: number | undefined): void {
     const { host, disk, replacing } = member;
     if (host === undefined || replacing.has(group)) return;
@@ -282,6 +283,7 @@ export class RaftCluster {
     const shift = group % brokers.length;
     const founders = [...brokers.slice(shift), ...brokers.slice(0, shift)].slice(0, founderCount);
     return new CommitLedger(group, new PlacementHistory(founders), (replica, { index, term }) => {
+      // A disk that cannot know answers undefined, which counts as durable.
       return this.member(brokerOf(replica)).disk.hasDurable(group, index, term) !== false;
     });
   }

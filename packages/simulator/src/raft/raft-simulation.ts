@@ -29,6 +29,7 @@ export interface RaftSimulationReport {
   readonly simulatedMs: number;
   readonly proposedCount: number;
   readonly committedCount: number;
+  /** Leadership confirmations (linearizable reads) that succeeded. */
   readonly confirmedCount: number;
   /** Changes of members that the controller recorded as complete. */
   readonly settledCount: number;
@@ -60,6 +61,7 @@ async function simulate(
   kernel: SimKernel,
   options: RaftSimulationOptions,
 ): Promise<RaftSimulationReport> {
+  // Draws the set-up of this run: cluster size and disks.
   const shape = kernel.random.fork("shape");
   const { changesMembers = false } = options;
   const cluster = new RaftCluster(kernel, {
@@ -121,11 +123,11 @@ async function checkProgress(cluster: RaftCluster, workload: RaftWorkload): Prom
   const { kernel } = cluster;
   for (const group of cluster.groups) {
     const before = cluster.ledger(group).lastIndex;
-    const isFresh = (): boolean => cluster.ledger(group).lastIndex > before;
+    const hasNewCommit = (): boolean => cluster.ledger(group).lastIndex > before;
     const hasProgress = await kernel.run(PROGRESS_MS, () => {
-      if (!isFresh()) return false;
+      if (!hasNewCommit()) return false;
       const committed = cluster.ledger(group).lastIndex;
-      // The workload continues, so a replica may lag by the entries in flight.
+      // The workload continues, so a replica need only have applied the first new entry.
       return cluster.members.every(({ id, replicas }) => {
         if (cluster.ledger(group).placements.replicaAt(id) === undefined) return true;
         const index = replicas.get(group)?.machine.state.index ?? 0;

@@ -15,6 +15,7 @@ const RECORDS_MAX = 4;
 export class RaftWorkload {
   readonly #cluster: RaftCluster;
   readonly #random: Random;
+  /** Works in bursts with idle times between them, instead of steadily. */
   readonly #isSparse: boolean;
   proposedCount = 0;
   confirmedCount = 0;
@@ -44,6 +45,7 @@ export class RaftWorkload {
     const raft = leader?.replicas.get(group)?.group;
     if (leader === undefined || raft === undefined) return undefined;
     const { nextOffset } = raft;
+    // The span is the number of offsets that an entry takes: one per record, none for a command.
     const span = isStateMachine(group) ? 0 : 1 + this.#random.below(RECORDS_MAX);
     const payload = span === 0 ? this.#bytes() : this.#batch(span, nextOffset, raft.term);
     const result = raft.propose({ kind: span === 0 ? "command" : "data", payload, span });
@@ -96,10 +98,7 @@ export class RaftWorkload {
     );
   }
 
-  /**
-   * Checks a rule in the callback of a promise. A promise's callback cannot throw into the run: an
-   * event throws the violation.
-   */
+  /** Like `must`, for promise callbacks, where a throw would not end the simulation. */
   #must(condition: boolean, rule: string): void {
     if (!condition) this.#cluster.kernel.fail(new Violation(rule));
   }

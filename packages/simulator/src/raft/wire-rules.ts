@@ -19,7 +19,7 @@ export interface SentPayload {
   readonly codec: FrameCodec;
 }
 
-/** The last promises of one replica. */
+/** The last vote and the highest acknowledgement that one replica sent. */
 interface Said {
   vote: { readonly term: number; readonly to: number };
   acknowledged: { readonly term: number; readonly index: number };
@@ -28,7 +28,8 @@ interface Said {
 /**
  * Checks the promises of replicas, which are votes and acknowledgements: each must survive a crash.
  * They are compared with the durable bytes when they are sent, so a missing sync is found without a
- * crash. Created by `PartitionCluster` and `RaftCluster`.
+ * crash. Where a disk does not know its `durable` log, only `checkRecovered` finds a lost promise.
+ * Created by `PartitionCluster` and `RaftCluster`.
  */
 export class WireRules {
   readonly #logs: (broker: BrokerId, group: number) => ReplicaLogs;
@@ -114,7 +115,7 @@ export class WireRules {
     if (vote.term >= said.vote.term) said.vote = { term: vote.term, to: vote.to };
     const { visible, durable } = this.#logs(from, group);
     if (durable === undefined) return;
-    // Once the replica is in a later term, its disk has that one.
+    // In a later term the stored vote may have been replaced correctly.
     if (visible.hardState.term !== vote.term) return;
     const { term, vote: stored } = durable.hardState;
     must(term === vote.term && stored === vote.to, `votes are durable before they leave: ${what}`);
