@@ -40,15 +40,14 @@ import { addProcessMetrics } from "./telemetry/process-metrics.ts";
  */
 export interface Environment {
   /**
-   * Time of the broker's state: timestamps, segments and their retention, group members, expiry. A
-   * test may move it.
+   * The time that the broker's state depends on: timestamps, retention of segments, sessions of
+   * group members, expiry. A test may move it.
    */
   readonly clock: Clock;
   readonly timers: Timers;
   /**
-   * Time for waiting on other machines, sockets and disks: elections, heartbeats and calls of
-   * brokers, client requests. In production it is the same time; where a test moves `clock`, this
-   * one still follows the machine.
+   * The time for waiting on other machines, sockets and disks: elections, heartbeats, timeouts of
+   * calls. In production it equals `clock`. When a test moves `clock`, this one is not moved.
    */
   readonly steadyTime: Time;
   readonly random: Random;

@@ -27,7 +27,7 @@ export interface ListenerConfig {
   readonly tls: TlsConfig | undefined;
 }
 
-/** One initial voter of the controller, at its peer listener. */
+/** A broker to ask for the cluster at start, with the address of its peer listener. */
 export interface Seed {
   readonly brokerId: number;
   readonly host: string;
@@ -109,7 +109,10 @@ interface GroupsConfig {
   readonly heartbeatIntervalMs: number;
   /** Time in which a member must return after its connection was closed. */
   readonly reconnectMs: number;
-  /** How long an empty classic group waits for more members after the first one. */
+  /**
+   * How long an empty group waits for more members after the first one. Applies only to groups
+   * whose members assign the partitions themselves (Kafka's "classic" protocol).
+   */
   readonly initialRebalanceDelayMs: number;
   /** Time for which a group is kept after its last member or commit. */
   readonly offsetsRetentionMs: number;
@@ -122,7 +125,7 @@ export interface LimitsConfig {
   readonly connectionsPerAddress: number;
   readonly handshakeMs: number;
   readonly idleMs: number;
-  /** 0: no maximum age. */
+  /** Age at which a connection accepts no more calls; 0: no maximum age. */
   readonly ageMs: number;
   readonly keepaliveMs: number;
   readonly keepaliveTimeoutMs: number;
@@ -133,6 +136,7 @@ export interface LimitsConfig {
   /** Memory for the calls of one connection, and of all connections. */
   readonly connectionBytes: number;
   readonly allConnectionsBytes: number;
+  /** Time in which a client must read one message of an answer, or finish sending one. */
   readonly stalledMs: number;
   /** Bytes of produce requests that are not answered yet. */
   readonly produceInflightBytes: number;

@@ -82,6 +82,7 @@ function checkValue(key: SettingName, winner: GivenValue | undefined): string | 
   return `${key} is ${shown.slice(0, 80)} (${winner.origin}); it must be ${rule.allowed}`;
 }
 
+/** Problems between settings whose values are each valid alone. */
 function contradictions(values: SettingValues): string[] {
   const problems: string[] = [];
   const nodeId = values["node.id"];

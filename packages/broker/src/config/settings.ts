@@ -14,8 +14,8 @@ const DAY_MS = 86_400 * SECOND_MS;
 const SAFE_MAX = Number.MAX_SAFE_INTEGER;
 
 /**
- * Defaults of topics have the bounds of the topic settings: a default outside them would fail when
- * a topic is created.
+ * The broker's defaults for topics take their bounds from the topic settings. A default outside
+ * those bounds would make the creation of a topic fail.
  */
 const {
   "segment.bytes": segmentBytes,
@@ -28,12 +28,12 @@ const {
 const seed = z.string().refine((item) => parseSeed(item) !== undefined);
 
 /**
- * Every setting of a broker under its public name, with type, range, default and meaning. Defaults
- * of topics are named like Kafka's topic settings, without the `log.` of its broker settings. Names
- * end in their unit.
+ * Every setting of a broker under its public name, with type, range, default and meaning. Names end
+ * in their unit. Defaults for topics have the names of Kafka's topic settings: `retention.ms`, not
+ * `log.retention.ms`.
  *
- * `loadBrokerConfig` reads them. Released names stay. After a change, `npm run docs:configuration`
- * writes the reference table.
+ * `loadBrokerConfig` reads them. A released name must never change. After editing a setting, run
+ * `npm run docs:configuration` to rewrite the reference table.
  */
 export const brokerSettings = z.object({
   "node.id": whole(1, 65_535).describe(

@@ -22,11 +22,14 @@ export interface GroupsTopicOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly partitionCount: number;
-  /** Undefined: the cluster's default, which grows with it. Creation waits for the brokers. */
+  /** Undefined: the default factor, which is raised as the cluster grows. */
   readonly replicationFactor: number | undefined;
 }
 
-/** Creates the groups' topic on first use. Created by `GroupCoordinators`. */
+/**
+ * Creates, on first use, the internal topic that stores consumer groups and their offsets. Created
+ * by `GroupCoordinators`.
+ */
 export class GroupsTopic {
   readonly #options: GroupsTopicOptions;
   #creation: Promise<void> | undefined;
@@ -78,6 +81,7 @@ export class GroupsTopic {
       const failure = CodedError.from(error);
       // Another broker created it; the metadata will bring it here.
       if (failure.code === "TOPIC_ALREADY_EXISTS") return;
+      // Too few brokers have joined for the configured factor. `ensure` retries until its deadline.
       const isTooEarly = failure.code === "INVALID_REPLICATION_FACTOR";
       if (!isTooEarly && !failure.retriable) throw failure;
       await sleep(timers, RETRY_MS);

@@ -65,7 +65,7 @@ export function refuseMissing(
   return partition >= 0 && partition < count ? undefined : "UNKNOWN_TOPIC_OR_PARTITION";
 }
 
-/** How the command names the committer, or why it may not commit. */
+/** The fields of the commit command that identify the committer, or why it may not commit. */
 async function committerOf(
   { classic, machine }: CoordinatorReplica,
   groupId: GroupId,
@@ -78,9 +78,11 @@ async function committerOf(
     const isEmpty = (classic.find(groupId)?.memberCount ?? 0) === 0;
     return isEmpty ? {} : "UNKNOWN_MEMBER";
   }
+  // The coordinator assigns this group's partitions. Kafka sends the member epoch as `generation`.
   if ((machine.state.groups.get(groupId)?.members.size ?? 0) > 0) {
     return { member: { memberId: memberId as MemberId, memberEpoch: generation } };
   }
+  // A "classic" group, whose members assign the partitions themselves, is checked in memory.
   const answer = await classic.act(groupId, (core) => core.commit(committer));
   return answer.ok ? { isClassic: true } : answer.code;
 }

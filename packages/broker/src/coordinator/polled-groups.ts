@@ -36,8 +36,11 @@ export type CoordinatorCall = <T>(
 
 /**
  * Routes the group requests of Kafka's clients to the replica that coordinates the group. Those
- * clients poll by request and answer, whereas native members keep a gRPC stream open. Created by
- * `GroupCoordinators`.
+ * clients poll by request and answer, whereas native members keep a gRPC stream open.
+ *
+ * `join`, `sync`, `heartbeat` and `leave` serve "classic" groups, whose members assign the
+ * partitions themselves. `poll` is the heartbeat in groups whose partitions the coordinator
+ * assigns. Created by `GroupCoordinators`.
  */
 export class RequestedGroups implements PolledGroups {
   readonly #find: ReplicaFinder;
@@ -101,6 +104,7 @@ export class RequestedGroups implements PolledGroups {
     return await this.#call(groupId, replica, commitEach(replica, commit));
   }
 
+  /** Why a member may not read the committed offsets; undefined when it may. */
   refuseReader(id: string, member: ClassicCommitter): OffsetRefusalCode | undefined {
     const groupId = id as GroupId;
     const members = this.#find(groupId).machine.state.groups.get(groupId)?.members;
@@ -119,6 +123,7 @@ export class RequestedGroups implements PolledGroups {
     const replica = this.#find(groupId);
     const live = replica.classic.find(groupId);
     const members = live?.members ?? [];
+    // Only the subscriptions of consumers can be decoded. Other members might read any topic.
     if (members.length > 0 && live?.protocolType !== CONSUMERS) {
       const message = `group ${id} has ${members.length} members; stop them first`;
       throw new CodedError("GROUP_NOT_EMPTY", message);

@@ -8,14 +8,14 @@ import { worstLoad } from "./load-watch.ts";
 import { SourceClient, type SourceClientOptions } from "./source-client.ts";
 
 /**
- * Copying ends, and Raft replicates the rest, once fewer bytes are left than this or than the
- * partition grows by in `REST_SECONDS`.
+ * Copying ends when little is left: less than `REST_BYTES`, or less than the partition grows by in
+ * `REST_SECONDS`. Raft then replicates the rest.
  */
 const REST_BYTES = 1024 * 1024;
 const REST_SECONDS = 0.5;
 /**
- * Rounds without progress after which a source is given up. It is 2 because asking for a second
- * offer makes the source check the frame that arrived invalid.
+ * Rounds without progress after which a source is given up. A source gets a second chance because,
+ * asked again for a frame that arrived invalid, it checks that frame on its own disk.
  */
 const FAILURES_MAX = 2;
 
@@ -25,7 +25,7 @@ export interface CopyAttemptOptions extends SourceClientOptions {
   readonly logger: Logger;
   sources(): readonly BrokerId[];
   onProgress(progress: CopyProgress): void;
-  /** The piece is not used any more. */
+  /** Called when a piece (the bytes of one read) is written, so that its memory can be reused. */
   onWritten(piece: Uint8Array): void;
 }
 
@@ -34,9 +34,10 @@ interface Offer extends SourceOffer {
 }
 
 /**
- * One attempt to fill a log from other brokers, in rounds. A round asks every source what it has
- * beyond the copy, and pulls that from one of them. Sources keep no state, so each round may take
- * another one. Created by `ReplicaCopies`.
+ * One attempt to copy a log from other brokers (the sources), in rounds. A round asks every source
+ * for an offer: the byte ranges of its segments (extents) that the copy still lacks. It then pulls
+ * the extents of one offer. Sources keep no state, so each round may use a different source.
+ * Created by `ReplicaCopies`.
  */
 export class CopyAttempt {
   readonly #options: CopyAttemptOptions;
@@ -49,7 +50,7 @@ export class CopyAttempt {
     this.#client = new SourceClient(options);
   }
 
-  /** Resolves once the copy is a log, or is discarded because too little was there. */
+  /** Resolves once the copy has become the replica's log, or there was too little to copy. */
   async run(): Promise<void> {
     let offers = await this.#askForOffers();
     this.#client.load = worstLoad(offers.map(({ load }) => load));
@@ -84,7 +85,8 @@ export class CopyAttempt {
   async #round(offers: readonly Offer[]): Promise<boolean> {
     const { copy } = this.#options;
     const trimmed = offers.reduce((a, b) => (b.origin.firstIndex > a.origin.firstIndex ? b : a));
-    // The log start is replicated: what one source has removed is of no use to any replica.
+    // If retention at any source has passed the end of the copy, the copy starts over at that
+    // source's log start. The log start is replicated, so no replica needs the earlier records.
     const isPassed = trimmed.origin.firstIndex > copy.nextIndex;
     if (isPassed) await copy.discard();
     const offer = offers.find((each) => this.#isWorthCopying(each));
@@ -97,8 +99,8 @@ export class CopyAttempt {
   }
 
   #isWorthCopying({ extents, leftBytes }: Offer): boolean {
-    // Several segments are copied however small they are: written by Raft they would count as new,
-    // and their retention time would start over.
+    // A log of several segments is copied however small it is. If Raft replicated it, the segments
+    // would count as new, and their retention time would start over.
     if (this.#options.copy.sizeBytes === 0 && extents.length > 1) return true;
     return leftBytes >= Math.max(REST_BYTES, this.#client.growthBytesPerSecond * REST_SECONDS);
   }
@@ -111,13 +113,17 @@ export class CopyAttempt {
       if (copy.nextIndex > nextIndex) return;
       throw new CodedError("CORRUPT_BATCH", `broker ${source} offered no whole frame`);
     } catch (error) {
+      // Any progress clears the source's earlier failures.
       const earlier = copy.nextIndex > nextIndex ? 0 : (this.#failures.get(source) ?? 0);
       const problem = this.#blame(source, error, earlier + 1).message;
       logger.warn({ source, problem }, "a copy was interrupted; its sources are asked again");
     }
   }
 
-  /** Asks for pieces ahead, verifies them as they come, and writes them. No write outlives the call. */
+  /**
+   * Requests several pieces at a time, but verifies and writes them in order. No write is still
+   * running when this resolves or rejects.
+   */
   async #pull(source: BrokerId, extents: readonly Extent[]): Promise<void> {
     const { copy, pacer, signal } = this.#options;
     const window: Promise<void>[] = [];
@@ -152,7 +158,10 @@ export class CopyAttempt {
     }
   }
 
-  /** Gets the state at the end of the copy from a source that has come as far. */
+  /**
+   * Turns the copy into the replica's log. This needs the partition's state as of the last copied
+   * entry, from a source that has applied that entry. The leader is asked first.
+   */
   async #adopt(offers: readonly Offer[]): Promise<void> {
     const { copy, group, logger } = this.#options;
     const end = { index: copy.nextIndex - 1, nextOffset: copy.nextOffset };
@@ -175,7 +184,7 @@ export class CopyAttempt {
     this.#options.onProgress({ copiedBytes: sizeBytes, totalBytes: sizeBytes + leftBytes });
   }
 
-  /** Notes the failure of a source. Throws when another source would not help. */
+  /** Sets a source's count of failures. Rethrows an error that another source would not avoid. */
   #blame(source: BrokerId, error: unknown, failures: number): CodedError {
     const { signal, copy } = this.#options;
     signal.throwIfAborted();

@@ -4,7 +4,7 @@ import type { Load } from "./load-watch.ts";
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Every copy gets this much, and twice what its partition grows by, so that it ends. */
+/** A copy's minimum rate is this plus twice its partition's growth, so that it catches up. */
 const FLOOR_BYTES_PER_SECOND = MIB;
 const FLOOR_GROWTH_FACTOR = 2;
 /** While producers write, copies get this share of the limit, but at least the minimum below. */
@@ -17,17 +17,24 @@ const BUSY_PIECE_BYTES = 256 * KIB;
 const IDLE_SYNC_BYTES = 16 * MIB;
 /** At a low rate pieces shrink, so that a change of the rate takes effect soon. */
 const PIECES_PER_SECOND_MIN = 10;
-/** Unused time that may be made up for. Timers are late by about this much. */
+/** How much unused time a copy may make up for in a burst. This compensates for late timers. */
 const BUSY_BURST_MS = 2;
 const IDLE_BURST_MS = 50;
 
-/** What holds copies back. */
+/**
+ * Why copies are slowed: producers are writing, the disk syncs slowly, the event loop is late, or
+ * the configured limit is reached.
+ */
 export type Throttle = "producers" | "disk" | "loop" | "limit";
 
 /**
- * The rate that the incoming copies of one broker share. It is halved while producers are held up,
- * here or at a source, and grows back slowly. It has no clock and does no I/O. Created by
- * `CopyPacer`.
+ * The rate that all copies of replicas into one broker share. Copies fetch their bytes in pieces.
+ * The rate follows the load of this broker and of the brokers that it copies from (the sources):
+ * - idle, no producer writes: the configured limit.
+ * - busy, producers write unhindered: it rises step by step to a small share of the limit.
+ * - any other load means that producers are held up: it is halved at each `adjust`.
+ *
+ * The class has no clock and does no I/O. Created by `CopyPacer`.
  */
 export class CopyBudget {
   /** Time that copies have waited, by its cause. */
@@ -40,6 +47,7 @@ export class CopyBudget {
   #cause: Throttle = "producers";
   /** When the bytes that were granted so far will have been sent at the allowed rate. */
   #paidMs = Number.NEGATIVE_INFINITY;
+  /** Waiting up to this time is in `throttledMs` already. */
   #countedMs = Number.NEGATIVE_INFINITY;
 
   constructor(limitBytesPerSecond: number) {
@@ -69,7 +77,7 @@ export class CopyBudget {
     return this.#isIdle ? IDLE_SYNC_BYTES : BUSY_PIECE_BYTES;
   }
 
-  /** Takes the worst load of an interval, and how fast each partition grows that is being copied. */
+  /** Sets the rate from the last interval's worst load and the growth of each copied partition. */
   adjust(load: Load, growthsBytesPerSecond: readonly number[]): void {
     // Copies share the rate evenly, so each needs the floor of the partition that grows fastest.
     const growth = Math.max(0, ...growthsBytesPerSecond);

@@ -15,11 +15,14 @@ export type Load = (typeof LOADS)[number];
 
 /** Interval at which loads are measured, asked for and acted on. */
 export const LOAD_INTERVAL_MS = 100;
-/** A broker is idle after this long without a record, and stops measuring when no copy has asked. */
+/**
+ * After this long without a record the broker is idle. After this long without a call of `load` the
+ * measuring stops.
+ */
 const QUIET_MS = 1_000;
 const LOOP_LATE_MS = 20;
 const SLOW_SYNC_FACTOR = 3;
-/** A faster sync is never slow, whatever is usual. */
+/** A sync below this duration never counts as slow, however fast syncs usually are. */
 const SLOW_SYNC_MS_MIN = 1;
 /** Weight of one interval in the usual sync time, a moving average over about half a minute. */
 const USUAL_WEIGHT = 1 / 300;
@@ -34,14 +37,17 @@ export function worstLoad(loads: readonly Load[]): Load {
   return LOADS.findLast((load) => loads.includes(load)) ?? "idle";
 }
 
-/** Measures this broker's load while copies ask for it. Created by `ReplicaCopies`. */
+/**
+ * Measures this broker's load, so that copies of replicas can slow down in favour of producers. It
+ * measures only while `load` keeps being called. Created by `ReplicaCopies`.
+ */
 export class LoadWatch {
   readonly #time: Time;
   readonly #stats: () => Stats;
   #load: Load = "busy";
   #timer: Timer | undefined;
-  #askedMs = 0;
-  #recordsMs = Number.NEGATIVE_INFINITY;
+  #lastAskedMs = 0;
+  #lastRecordMs = Number.NEGATIVE_INFINITY;
   #usualSyncMs = 0;
 
   constructor(time: Time, stats: () => Stats) {
@@ -51,7 +57,7 @@ export class LoadWatch {
 
   /** The load of the last interval; "busy" until one has passed. */
   load(): Load {
-    this.#askedMs = this.#time.clock.monotonicMs();
+    this.#lastAskedMs = this.#time.clock.monotonicMs();
     if (this.#timer === undefined) {
       const stats = this.#stats();
       this.#load = "busy";
@@ -71,15 +77,15 @@ export class LoadWatch {
     this.#timer = timers.after(LOAD_INTERVAL_MS, () => {
       const nowMs = clock.monotonicMs();
       const stats = this.#stats();
-      if (stats.recordWrites > before.recordWrites) this.#recordsMs = nowMs;
-      const isIdle = nowMs - this.#recordsMs > QUIET_MS;
-      // Producers that a full disk refuses gain nothing from a slower copy, which may free it.
+      if (stats.recordWrites > before.recordWrites) this.#lastRecordMs = nowMs;
+      const isIdle = nowMs - this.#lastRecordMs > QUIET_MS;
+      // A full disk is no reason to slow down: moving a replica away may be what frees space.
       if (stats.isOverloaded && !stats.isDiskFull) this.#load = "producers";
       else if (isIdle) this.#load = "idle";
       else if (this.#judgeSyncs(before, stats) === "slow") this.#load = "disk";
       else this.#load = nowMs - dueMs > LOOP_LATE_MS ? "loop" : "busy";
       this.#timer = undefined;
-      if (nowMs - this.#askedMs < QUIET_MS) this.#measureFrom(stats);
+      if (nowMs - this.#lastAskedMs < QUIET_MS) this.#measureFrom(stats);
     });
   }
 

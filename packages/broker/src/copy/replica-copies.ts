@@ -24,7 +24,7 @@ export interface ReplicaCopiesOptions extends CopySources {
 /** A replica of a clients' topic that has no log on this broker yet. */
 export interface CopyRequest {
   readonly descriptor: GroupDescriptor;
-  /** Brokers with a replica, best first. Called before each round. */
+  /** The brokers to copy from, best first. Called repeatedly during the copy. */
   readonly sources: () => readonly BrokerId[];
   readonly signal: AbortSignal;
   readonly onProgress: (progress: CopyProgress) => void;
@@ -64,9 +64,11 @@ export class ReplicaCopies {
   }
 
   /**
-   * Resolves once the replica's log exists durably and lacks only a little, or without a log when
-   * too little was there to copy. Rejects with ABORTED, STORAGE_FULL, or BROKER_NOT_AVAILABLE when
-   * every source has failed. The next call resumes.
+   * Copies a replica's log from other brokers. Resolves once the log is durable here and Raft can
+   * replicate the small rest. A log too small to be worth copying is not created at all.
+   *
+   * Rejects with ABORTED, STORAGE_FULL, or BROKER_NOT_AVAILABLE when every source has failed. The
+   * next call resumes the copy.
    */
   async copy(request: CopyRequest): Promise<void> {
     const { descriptor, signal } = request;
@@ -124,6 +126,7 @@ export class ReplicaCopies {
     const { logs, calls, time, logger } = this.#options;
     const { descriptor } = request;
     const { group, topic, partition, replicaEpoch } = descriptor;
+    // An earlier copy has finished: the replica has its log.
     if (logs.group(group)?.descriptor.replicaEpoch === replicaEpoch) return;
     const parts = {
       ...request,
@@ -140,7 +143,7 @@ export class ReplicaCopies {
     try {
       await logs.copies.fill(descriptor, (copy) => new CopyAttempt({ ...parts, copy }).run());
     } catch (error) {
-      // Producers that are refused need the space more than a copy that cannot end.
+      // On a full disk the copy cannot finish, and producers need the space that it takes.
       if (logs.stats().isDiskFull) await logs.copies.discard(descriptor);
       throw error;
     }

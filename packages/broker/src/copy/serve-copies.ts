@@ -35,7 +35,15 @@ export interface CopySources {
   runningReplica(group: GroupNumber): SourceReplica | undefined;
 }
 
-/** Answers the calls of brokers that copy replicas from this one. Called by `ReplicaCopies`. */
+/**
+ * Answers the calls of brokers that copy replicas from this one:
+ * - OFFER: which byte ranges of segments this broker has from an index on.
+ * - READ: the bytes of one such range, or of a piece of it.
+ * - LOAD: how busy this broker is, so that the caller can slow down.
+ * - STATE: the partition's state as of the last copied entry.
+ *
+ * Called by `ReplicaCopies`.
+ */
 export function serveCopies(
   sources: CopySources,
   hooks: { load(): Load; onSent(sizeBytes: number): void },
@@ -75,6 +83,7 @@ export function serveCopies(
     hooks.onSent(sizeBytes);
     return piece;
   };
+  // The "copy" lane is a connection of its own, so large answers do not delay Raft's messages.
   sources.calls.handle(READ.method, read, { lane: "copy" });
 }
 

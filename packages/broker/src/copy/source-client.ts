@@ -11,11 +11,11 @@ import { type CopyCall, decodeBody, LOAD, READ } from "./copy-calls.ts";
 import type { SourceLoad } from "./copy-pacer.ts";
 import type { Load } from "./load-watch.ts";
 
-/** An offer may have to read a segment's index. */
+/** Generous, because a source may have to read a segment's index before it answers. */
 const ASK_TIMEOUT_MS = 5_000;
-/** Enough for a whole window of pieces on a line of 10 Mbit/s. */
+/** Enough for all reads that are in flight together to arrive at 10 Mbit/s. */
 const READ_TIMEOUT_MS = 15_000;
-/** The growth of a partition is its mean over about this long. */
+/** `growthBytesPerSecond` is a moving average over about this long. */
 const GROWTH_MS = 1_000;
 
 export interface SourceClientOptions {
@@ -26,8 +26,8 @@ export interface SourceClientOptions {
 }
 
 /**
- * Calls the sources of one copy, and polls the load of the source that it last read from. Created
- * by `CopyAttempt`.
+ * Calls the brokers that one replica is copied from (its sources), and polls the load of the source
+ * that it last read from. Created by `CopyAttempt`.
  */
 export class SourceClient implements SourceLoad {
   load: Load = "busy";
@@ -65,6 +65,7 @@ export class SourceClient implements SourceLoad {
     throw new CodedError("CORRUPT_BATCH", `broker ${source} sent a piece of another size`);
   }
 
+  /** Updates `load` and `growthBytesPerSecond` in the background. */
   refresh(): void {
     const source = this.#current;
     if (source === undefined || this.#isRefreshing) return;
@@ -74,7 +75,7 @@ export class SourceClient implements SourceLoad {
         this.load = load;
         this.#measureGrowth(source, sizeBytes);
       })
-      // The reads fail as well, and the copy turns to another source.
+      // Ignored: reads from this source will fail too, and then the copy changes its source.
       .catch(() => {})
       .finally(() => {
         this.#isRefreshing = false;

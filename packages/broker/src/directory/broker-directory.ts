@@ -21,8 +21,8 @@ const META_BYTES_MAX = 65_536;
 const versionShape = shape.object({ formatVersion: shape.integer(1) });
 const metaShape = shape.object({
   /**
-   * The highest feature level that the directory was used at, and so the highest level of its
-   * contents. The first release accepts only 1 and refuses others before it opens a log.
+   * The highest feature level (version of the stored formats) that the directory was used at. The
+   * first release refuses any value but 1 before it opens a log.
    */
   formatVersion: shape.integer(1),
   brokerId: shape.integer(1, 0xffff),
@@ -107,7 +107,7 @@ export class BrokerDirectory implements IdentityStore {
     }
   }
 
-  /** Locks the directory of any broker, and creates none. Rejects as `open` does. */
+  /** Like `open`, but accepts any broker id and never creates the directory. */
   static async openExisting(
     options: Omit<BrokerDirectoryOptions, "brokerId">,
   ): Promise<BrokerDirectory> {
@@ -132,8 +132,8 @@ export class BrokerDirectory implements IdentityStore {
   }
 
   /**
-   * Resolves when the level is durable. Nothing of that level may be written before. One call at a
-   * time.
+   * Records a higher level durably. The caller must await this before it writes anything in that
+   * level's formats. One call at a time.
    */
   async raiseFeatureLevel(level: number): Promise<void> {
     if (level <= this.#featureLevel) return;
@@ -141,6 +141,7 @@ export class BrokerDirectory implements IdentityStore {
     this.#featureLevel = level;
   }
 
+  /** Records the cluster id if there is none yet. Rejects another id with CLUSTER_ID_MISMATCH. */
   async adoptCluster(clusterId: string): Promise<void> {
     const { identity } = this;
     if (identity.clusterId === clusterId) return;
@@ -155,7 +156,7 @@ export class BrokerDirectory implements IdentityStore {
     await this.changeCluster(clusterId);
   }
 
-  /** Records the cluster whatever it was before, as a recovery must; durable when it resolves. */
+  /** Overwrites the cluster id durably. A recovery needs this: it gives the cluster a new id. */
   async changeCluster(clusterId: string): Promise<void> {
     const adopted = { ...this.#identity, clusterId };
     const { featureLevel } = this;
@@ -219,7 +220,7 @@ function decodeMeta(
     identity: { brokerId: decoding.value.brokerId, directoryId, clusterId },
     featureLevel,
   };
-  // With a flipped letter in an id this broker would take part as another replica with an old log.
+  // A damaged id can still be valid JSON. The broker would then run under a wrong identity.
   if (checksum !== undefined && checksum !== checksumOf(meta)) {
     throw damagedMeta(path, "it fails its checksum");
   }

@@ -70,8 +70,8 @@ export function addBrokerGauges(
   const ofReplicas = "of all partition replicas on this broker.";
   gauge("replicas_log_end_offset", `Sum of the log end offsets ${ofReplicas}`, logEnds);
   gauge("replicas_high_watermark", `Sum of the high watermarks ${ofReplicas}`, highWatermarks);
-  // Earlier names, kept for existing dashboards. "_sum" belongs to histograms (OpenMetrics,
-  // "Suffixes").
+  // Earlier names, kept for existing dashboards. They were replaced because OpenMetrics reserves
+  // the suffix "_sum" for histograms and summaries.
   gauge("log_end_offset_sum", "The same as stratalog_replicas_log_end_offset.", logEnds);
   gauge("high_watermark_sum", "The same as stratalog_replicas_high_watermark.", highWatermarks);
 }

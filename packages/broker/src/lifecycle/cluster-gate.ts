@@ -26,9 +26,10 @@ export interface ClusterServices {
 }
 
 /**
- * The cluster as the client ports see it from the moment they open. Until `open` is called, every
- * request is answered with CLUSTER_NOT_FORMED or COORDINATOR_NOT_AVAILABLE, which clients retry;
- * after it, requests pass through. Created by `startBroker`.
+ * Stands in for the cluster's services, because the client ports listen before those exist. Until
+ * `open` is called, lookups find nothing and requests fail with CLUSTER_NOT_FORMED or
+ * COORDINATOR_NOT_AVAILABLE, which clients retry. Afterwards everything passes through. Created by
+ * `startBroker`.
  */
 export class ClusterGate {
   #services: ClusterServices | undefined;

@@ -28,13 +28,12 @@ export interface OpenController {
 }
 
 /**
- * Reconciles this broker's replica of the controller (the Raft group that holds the cluster's
- * metadata) with that metadata. It opens a replica when the broker is to become a voter, and
- * deletes it once the metadata no longer lists it. A broker without a replica fetches the metadata
- * from the voters.
+ * Opens and deletes this broker's replica of the controller, the Raft group that holds the
+ * cluster's metadata. The metadata itself says which brokers have such a replica (the voters). A
+ * broker without one fetches the metadata from the voters.
  *
- * The metadata must be durable here before a log is created or deleted because of it: a restart at
- * any point then comes to the same decision. Created by `startBroker`.
+ * The metadata is flushed to disk before a log is created or deleted because of it, so a restart at
+ * any point comes to the same decision. Created by `startBroker`.
  */
 export class ControllerGroup implements OpenController {
   readonly node: ControllerNode;
@@ -93,7 +92,7 @@ export class ControllerGroup implements OpenController {
     this.#wake();
   }
 
-  /** The controller's first voters: from the metadata, or from formation while there is none. */
+  /** The controller's first voters. Until metadata is stored, `FormedCluster` supplies them. */
   get #founders(): readonly ReplicaIdentity[] {
     const founders = foundersOf(this.#parts.storedMetadata.image.controller);
     if (founders.length > 0) return founders;
@@ -105,6 +104,7 @@ export class ControllerGroup implements OpenController {
     return this.#parts.storage.logs.groups().find(({ group }) => group === CONTROLLER_GROUP);
   }
 
+  /** Queues a `#reconcile`, unless one is waiting already. */
   #wake(): void {
     if (this.#isQueued) return;
     this.#isQueued = true;

@@ -39,6 +39,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const deadlines = new Deadlines(steadyTime.clock, steadyTime.timers);
   stops.add("deadlines", () => deadlines.close());
   const coordinator = createCoordinators(parts);
+  // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const clients = partitionOpener({
     clock,
@@ -52,7 +53,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({
     broker: brokerId,
-    // The value comes from the directory's own meta file, which created it.
+    // The cast is safe: the id was generated with the directory and is read from its meta file.
     directoryId: identity.directoryId as DirectoryId,
     incarnation: peers.incarnation,
     metadata: view,
@@ -107,8 +108,8 @@ function createCoordinators(parts: JoinedParts): GroupCoordinators {
 }
 
 /**
- * Publishes this broker's leaderships to the other brokers and to the log. Returns the function to
- * call when they change.
+ * Announces this broker's leaderships to the other brokers, and logs their changes. Returns the
+ * function to call when they change.
  */
 async function publishLeaders(parts: JoinedParts, replicas: ReplicaRegistry): Promise<() => void> {
   const { brokerId, environment, peers, leaders, stops, controller } = parts;
@@ -173,7 +174,7 @@ function addGauges(
   });
 }
 
-/** Exchanges with the other brokers whose disk is full. */
+/** Tracks which brokers have a full disk, and reports this broker's disk to the others. */
 function watchFullDisks(parts: JoinedParts, onFull: (broker: BrokerId) => void): FullDisks {
   const { environment, storage, peers, stops } = parts;
   const fullDisks = new FullDisks({

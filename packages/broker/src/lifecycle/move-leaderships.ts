@@ -9,8 +9,9 @@ import { LeadershipMoves, type LeadershipParts } from "./leadership-moves.ts";
 const HAND_OVER_SHARE = 0.4;
 
 /**
- * Moves leaderships away when this broker stops, is drained, or its disk cannot serve, and back to
- * the preferred leaders when those are up again. Called by `hostReplicas`.
+ * Moves leaderships away when this broker stops, is drained for maintenance, or has a full or stuck
+ * disk. Also returns leaderships to their preferred leaders once those are up again. Called by
+ * `hostReplicas`.
  */
 export function moveLeaderships(
   parts: JoinedParts,
@@ -45,10 +46,7 @@ export function moveLeaderships(
   return drain;
 }
 
-/**
- * Hands leaderships over when the disk is full or has not answered for the time in which a follower
- * would give up on its leader.
- */
+/** Hands leaderships over when the disk is full, or a write hangs for an election timeout. */
 function watchDisk(parts: JoinedParts, moves: LeadershipMoves): void {
   const { environment, config, storage, stops } = parts;
   const { electionMs } = config.raft;
@@ -64,11 +62,15 @@ function watchDisk(parts: JoinedParts, moves: LeadershipMoves): void {
   stops.add("disk watch", () => watch.stop());
 }
 
-/** Gives leaderships back to the preferred leaders, unless this broker gives all of them away. */
+/**
+ * Gives leaderships back to the preferred leaders. Pauses while this broker is drained, because the
+ * drain hands all of them over anyway.
+ */
 function returnLeaderships(parts: JoinedParts, moves: LeadershipMoves, drain: BrokerDrain): void {
   const { brokerId, environment, config, peers, stops } = parts;
   const { delayMs } = config.leaderRebalance;
-  // The brokers of a new cluster start one after the other, and their first topics find leaders.
+  // Wait longer after the first start: the brokers of a new cluster are still coming up, and its
+  // first topics are still electing leaders.
   const isFirstStart = startNumberOf(peers.incarnation) === 1;
   const preferred = new PreferredLeaders({
     settleMs: delayMs,

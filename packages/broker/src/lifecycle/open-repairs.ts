@@ -11,8 +11,10 @@ import type { JoinedParts } from "./broker-parts.ts";
 import { ownReport, roomBytes } from "./own-report.ts";
 
 /**
- * Starts this broker's three parts in repairs: it reports to the controller, changes the members of
- * the groups that it leads, and plans while it is the controller. Called by `hostReplicas`.
+ * Starts this broker's share in repairing and moving replicas. The broker reports its health to the
+ * controller, changes the members of the Raft groups that it leads, and deletes the files of
+ * replicas that have moved away. While it is the controller, it also plans the repairs. Called by
+ * `hostReplicas`.
  */
 export function openRepairs(
   parts: JoinedParts,

@@ -29,6 +29,7 @@ export async function openStorage(
   onDamaged: (group: GroupNumber, reason: string) => void,
 ): Promise<Storage> {
   const { fileSystem, random, clock, timers, logger } = environment;
+  // The ballast is a file that is deleted to make room when the disk is completely full.
   const ballast = new DiskBallast({
     fileSystem,
     directory: config.dataDir,
@@ -53,6 +54,7 @@ export async function openStorage(
     },
   });
   stops.add("data directory", () => directory.close());
+  // Refuses a directory in which `strata cluster recover` was interrupted.
   await endRecovery(directory.keyValue, config.dataDir);
   const { walFileBytes, checkpointIntervalMs, tailCacheBytes, flushBytes, flushMs } =
     config.storage;

@@ -14,8 +14,8 @@ import type { JoinedParts } from "./broker-parts.ts";
 type Trouble = BrokerReport["troubles"][number];
 
 /**
- * The report of this broker for the controller, without the `steps` that `MemberChanges` adds.
- * Called by `openRepairs`.
+ * This broker's report on its disk and replicas, from which the controller plans repairs. The
+ * caller adds `steps`, the progress of membership changes. Called by `openRepairs`.
  */
 export function ownReport(
   parts: JoinedParts,
@@ -26,6 +26,7 @@ export function ownReport(
   const running = [...replicas.running()];
   const groups = [parts.controller.group ?? [], running.map(({ group }) => group)].flat();
   const sizeBytesOf = ({ group }: RaftGroup): number => logs.group(group)?.sizeBytes ?? 0;
+  // A new replica first copies segment files. Then it opens and catches up through Raft.
   const copying = Array.from(replicas.copies, ([group, { progress, failure }]) => ({
     group,
     copiedBytes: progress.copiedBytes,
@@ -51,14 +52,15 @@ export function ownReport(
 }
 
 /**
- * Bytes that new replicas may take. Producers are refused at the disk's reserve, so copies leave
- * twice the reserve free.
+ * Bytes that new replicas may take. Producers are refused once only the disk's reserve is free. To
+ * stay clear of that point, copies leave twice the reserve free.
  */
 export function roomBytes({ storage, config }: JoinedParts): number {
   const bytes = Math.floor(storage.freeSpace.bytes - 2 * config.storage.diskReserveBytes);
   return bytes > 0 ? Math.min(bytes, Number.MAX_SAFE_INTEGER) : 0;
 }
 
+/** Replicas on this broker that cannot run. One that fails to open is reported as "behind". */
 function ownTroubles(
   { brokerId, controller, storage }: JoinedParts,
   replicas: ReplicaRegistry,
@@ -83,9 +85,10 @@ function ownTroubles(
   ];
 }
 
+/** The followers that do not keep up with a group; none unless this broker leads the group. */
 function followerTroubles({ controller, peers }: JoinedParts, led: RaftGroup): readonly Trouble[] {
   if (led.role !== "leader") return [];
-  // The controller sees by itself that a whole broker is gone.
+  // Followers on fenced brokers are left out: the controller knows that those brokers are gone.
   const isIn = (id: BrokerId): boolean =>
     controller.node.view.image.brokers.get(id)?.isFenced === false;
   const { commit, progress } = led.status();

@@ -3,13 +3,13 @@ import { parsePartitionKey } from "@stratalog/groups";
 import type { ReplicaRegistry } from "../replicas/replica-registry.ts";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 
-/** Number of pairs of group and topic whose lag is exported: the largest lags. */
+/** Lag is exported per consumer group and topic, but only for this many largest lags. */
 const LAGS_MAX = 100;
 
 /** Sources of the metrics. */
 export interface PartitionGaugeParts {
   readonly replicas: ReplicaRegistry;
-  /** Groups that this broker coordinates. */
+  /** Consumer groups that this broker coordinates. */
   groups(): Iterable<Group>;
 }
 
@@ -80,6 +80,7 @@ export interface GroupLagParts extends Pick<PartitionGaugeParts, "groups"> {
   readonly replicas: Pick<ReplicaRegistry, "lookup">;
 }
 
+/** Counts the partitions of clients' topics that run here and whose Raft group passes a test. */
 function countOf(
   replicas: ReplicaRegistry,
   isCounted: (

@@ -32,8 +32,9 @@ import { OlderCopies } from "../formation/older-copies.ts";
 const PEER_PROTOCOL_VERSION = 1;
 
 /**
- * A broker's connections to the other brokers, and the Raft groups that use them. Created by
- * `startBroker`.
+ * A broker's connections to the other brokers, and the Raft groups that use them. A connection
+ * begins with a "hello" from each side, which names its cluster, data directory and feature levels.
+ * Created by `startBroker`.
  */
 export class Peers {
   readonly hub: PeerHub;
@@ -41,6 +42,7 @@ export class Peers {
   /** Differs at each start. */
   readonly incarnation: string;
   readonly #config: BrokerConfig;
+  /** Detects brokers that run on an outdated copy of their directory, such as a backup. */
   readonly #olderCopies: OlderCopies;
   #identity: BrokerIdentity | undefined;
   readonly #directories = new DirectoryCheck();
@@ -87,6 +89,7 @@ export class Peers {
       link,
       timers: steadyTime.timers,
       logger: logger.child({ part: "peers" }),
+      // Random, so that a late answer to the previous process matches no call of this one.
       firstCorrelation: Number.parseInt(incarnation.slice(0, 8), 16),
       checkHello: (hello) => checkHello(hello) ?? this.#admit(hello),
       isMember: (broker) => this.#addressBook.isMember(broker),
@@ -102,7 +105,8 @@ export class Peers {
       heartbeatMs: config.raft.heartbeatMs,
       electionMs: config.raft.electionMs,
       onGroupFailed,
-      // Records of the controller and of groups are small, and some of them free space.
+      // A full disk stops only clients' records. Those of the controller and of consumer groups are
+      // small, and some of them free space.
       takesRecords: (group) =>
         logs.takesRecords || logs.group(group)?.descriptor.kind !== "partition",
     });
@@ -111,9 +115,9 @@ export class Peers {
   }
 
   /**
-   * Listens, then connects to the seeds and to the brokers of the stored metadata. In this order
-   * the hello carries an address at which brokers that do not know this one yet can answer.
-   * Resolves with the bound port.
+   * Listens, then connects to the seeds and to the brokers of the stored metadata. Listening comes
+   * first so that the hello can carry the bound port: a broker that does not know this one yet
+   * needs it to connect back. Resolves with that port.
    */
   async start(identity: BrokerIdentity, stored = emptyImage()): Promise<number> {
     this.#image = stored;
@@ -150,7 +154,7 @@ export class Peers {
     this.hub.link.setHello(hello);
   }
 
-  /** Keeps connections to the seeds and to every registered broker, and checks them again. */
+  /** Takes new metadata: updates the hello, and connects to the seeds and registered brokers. */
   follow(image: MetadataImage): void {
     this.#image = image;
     this.#olderCopies.follow(image);
@@ -159,7 +163,7 @@ export class Peers {
     this.#dial();
   }
 
-  /** Build of each broker, this one included, from its latest hello. */
+  /** The feature levels that each broker, this one included, claimed in its latest hello. */
   get claims(): ReadonlyMap<BrokerId, BuildClaim> {
     return this.#claims;
   }
@@ -181,6 +185,7 @@ export class Peers {
     this.hub.setPeers(this.#addressBook.addresses());
   }
 
+  /** Periodically turns to the next known address of each broker that is not connected. */
   #scheduleTurn(): void {
     this.#turnTimer = this.#timers.after(TURN_MS, () => {
       if (this.#addressBook.turn()) this.#dial();
@@ -188,17 +193,17 @@ export class Peers {
     });
   }
 
-  /** Returns why a broker of this cluster is refused, or takes its address. */
+  /** Returns why a broker is refused. Otherwise notes the address in its hello. */
   #admit(hello: PeerHello): string | undefined {
     const refusal = this.#checkDirectory(hello) ?? this.#checkBuild(hello);
-    // The link is in the middle of a handshake, so its connections change afterwards.
+    // Dialling is deferred, because the link calls this in the middle of a handshake.
     if (refusal === undefined && this.#addressBook.hear(hello)) {
       this.#timers.endOfTurn(() => this.#dial());
     }
     return refusal;
   }
 
-  /** Refuses a data directory that lacks what its broker id has voted for or acknowledged. */
+  /** Refuses a broker whose data directory may lack votes or records that it once had. */
   #checkDirectory(hello: PeerHello): string | undefined {
     const refusal = this.#directories.check(this.#image, hello);
     const { directoryId } = this.#image.brokers.get(hello.brokerId) ?? hello;

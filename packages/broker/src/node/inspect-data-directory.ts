@@ -71,16 +71,17 @@ export async function exportDataDirectory(
 }
 
 /**
- * Links the copy's lock to the original, so that LevelDB detects a running broker, in another
- * container as well, and no broker starts meanwhile. Without write access the lock cannot be taken.
+ * Links the copy's lock file to the original. LevelDB then detects a running broker, even in
+ * another container, and no broker can start during the inspection. Does nothing without write
+ * access to the original, since locking needs it.
  */
 async function shareLock(directory: string, copy: string): Promise<void> {
   const lock = join(directory, "kv", "LOCK");
-  const isOurs = await access(lock, constants.W_OK).then(
+  const isWritable = await access(lock, constants.W_OK).then(
     () => true,
     () => false,
   );
-  if (!isOurs) return;
+  if (!isWritable) return;
   await rm(join(copy, "LOCK"), { force: true });
   await symlink(lock, join(copy, "LOCK"));
 }
@@ -98,9 +99,9 @@ function inUse(directory: string): CodedError {
 }
 
 /**
- * Checks the system's list of locks for LevelDB's lock. On Linux it has those of this container. It
- * must be checked before locking: a process can take its own lock a second time, and releasing one
- * releases both.
+ * Refuses a directory whose LevelDB lock is in /proc/locks, which lists the locks of this
+ * container. Just trying to lock would miss a broker in this same process: a process can take its
+ * own lock a second time, and releasing one releases both.
  */
 async function refuseOpenDirectory(directory: string): Promise<void> {
   let inode: number;

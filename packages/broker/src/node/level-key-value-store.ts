@@ -35,8 +35,9 @@ export class LevelKeyValueStore implements KeyValueStore {
   #state: "open" | "closed" = "open";
   #failure: CodedError | undefined;
   /**
-   * Flaws in LevelDB's write-ahead log, whose entries LevelDB skipped at opening: an unsynced end
-   * after a power cut, or damage, which the owner of a missing value reports.
+   * Invalid places in LevelDB's write-ahead log, which LevelDB skipped at opening. Each is either
+   * an unsynced end after a power cut, or damage. Damage is reported later, by the component that
+   * misses a value.
    */
   readonly suspicions: readonly string[];
 
@@ -50,6 +51,8 @@ export class LevelKeyValueStore implements KeyValueStore {
    * STORAGE_DAMAGED with file and byte.
    */
   static async open(directory: string): Promise<LevelKeyValueStore> {
+    // The files are checked before LevelDB changes them. The result is used only after the attempt
+    // to open: if another process has the directory, its writes may look like damage.
     const checking = await settled(checkLevelFiles(directory));
     const check = checking.ok ? checking.value : undefined;
     // The directory may exist already. Other errors appear again when LevelDB opens it.
@@ -182,7 +185,7 @@ function damaged(where: string, cause: unknown): CodedError {
   });
 }
 
-/** A failed check of the files counts only when the directory is not in use. */
+/** The outcome of a promise as a value; never rejects. */
 async function settled<T>(
   work: Promise<T>,
 ): Promise<{ ok: true; value: T } | { ok: false; error: unknown }> {

@@ -9,7 +9,7 @@ const STANDARD_OUTPUT = 1;
  */
 const WAITING_BYTES_MAX = 1024 * 1024;
 const RETRY_MS = 100;
-/** How long an ending process waits until its last lines are read. */
+/** An exiting process waits this long for a slow reader, up to `EXIT_WAITS_MAX` times. */
 const EXIT_WAIT_MS = 10;
 const EXIT_WAITS_MAX = 20;
 
@@ -19,9 +19,10 @@ const EXIT_WAITS_MAX = 20;
 export type WriteSome = (bytes: Uint8Array) => number;
 
 /**
- * Output of the log. A line is written when `write` returns, so that a crash loses none. While the
- * output fails or its reader is slow, lines wait in memory, and beyond a limit they are dropped:
- * the log must neither end a broker nor block it.
+ * Writes the broker's log lines. Normally a line is written before `write` returns, so that a crash
+ * loses none. Logging must neither end nor block the broker, so while the output fails or its
+ * reader is slow, lines wait in memory. Beyond a limit they are dropped, which leaves a "gap".
+ *
  * Invariant: the output has whole lines in their order. Created by `nodeEnvironment` and
  * `createPinoLogger`.
  */
@@ -101,12 +102,13 @@ export class LogOutput {
   #writeLastLines(): void {
     const nothing = new Int32Array(new SharedArrayBuffer(4));
     for (let waits = 0; this.#writeWaiting() === "EAGAIN" && waits < EXIT_WAITS_MAX; waits++) {
+      // A synchronous sleep: timers no longer run during "exit".
       Atomics.wait(nothing, 0, 0, EXIT_WAIT_MS);
     }
   }
 }
 
-/** Writes to standard output that fail with EAGAIN instead of blocking when it is not read. */
+/** A writer for standard output. With a slow reader it fails with EAGAIN instead of blocking. */
 function standardOutput(): WriteSome {
   const descriptor = reopenTerminal() ?? STANDARD_OUTPUT;
   // The first access to `process.stdout` makes the descriptor of a pipe or socket non-blocking.
@@ -115,8 +117,8 @@ function standardOutput(): WriteSome {
 }
 
 /**
- * Opens the terminal again without blocking. A terminal stops reading at Ctrl-S or when its
- * connection fails, and its original descriptor is shared with the shell, so it cannot be changed.
+ * Opens a second, non-blocking descriptor for the terminal, which stops reading at Ctrl-S or when
+ * its connection fails. The original descriptor is shared with the shell, so its mode must stay.
  */
 function reopenTerminal(): number | undefined {
   if (process.platform !== "linux" || !isatty(STANDARD_OUTPUT)) return undefined;

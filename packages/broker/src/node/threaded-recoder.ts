@@ -25,8 +25,8 @@ const THREAD = new URL(
 );
 
 /**
- * Recodes batches in a thread of its own, which starts with the first one. Created by
- * `nodeEnvironment`.
+ * Decompresses ("recodes") record batches for clients that do not know their codec. The work runs
+ * in a worker thread, which starts with the first batch. Created by `nodeEnvironment`.
  */
 export class ThreadedRecoder implements BatchRecoder {
   readonly #logger: Logger;
@@ -48,7 +48,7 @@ export class ThreadedRecoder implements BatchRecoder {
     const id = ++this.#lastId;
     const answer = deferred<Uint8Array>();
     this.#answers.set(id, answer);
-    // Moved and not copied by the message; the caller keeps the original.
+    // The message transfers its buffer to the thread. It gets a copy, so the caller keeps `batch`.
     const copy = new Uint8Array(batch);
     const task: RecoderTask = { id, batch: copy, plainBytesMax };
     this.#thread.postMessage(task, [copy.buffer]);
@@ -60,7 +60,7 @@ export class ThreadedRecoder implements BatchRecoder {
   }
 
   #start(): Worker {
-    // Without the process's own options, which may make it load sources.
+    // Empty `execArgv`: inherited Node options could make the thread load TypeScript sources.
     const thread = new Worker(this.#module, { name: "recoder", execArgv: [], ...this.#options });
     thread.unref();
     thread.on("message", ({ id, batch }: RecoderAnswer) => {

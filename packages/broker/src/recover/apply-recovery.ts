@@ -13,9 +13,9 @@ import type { PlannedGroup, RecoveryPlan } from "./recovery-plan.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
 
 /**
- * Makes one directory what a plan says. Every step may be repeated until the broker has run. No log
- * is deleted: those that the plan does not keep are set aside (renamed). Called by
- * `recoverCluster`.
+ * Rewrites one data directory according to the plan for a cluster that has lost its majority. Every
+ * step is safe to repeat as long as the broker has not been started. No log is deleted: those that
+ * the plan does not keep are set aside (renamed). Called by `recoverCluster`.
  */
 export async function applyRecovery(stopped: StoppedDirectory, plan: RecoveryPlan): Promise<void> {
   const { directory } = stopped;
@@ -62,13 +62,15 @@ async function setOthersAside(
     else await forgetPartition(keyValue, group);
     await logs.dropGroup(group, { setAside: true });
   }
-  // A damaged log may hold the last copy of records that its partition has lost.
+  // Logs that were set aside are normally deleted later. Those of a partition that may have lost
+  // records are kept, because even a damaged log may hold the last copy of them.
   await logs.keepSetAside(({ group }) => {
     const each = planned.get(group);
     return each?.topic?.kind === "clients" && !each.remains.isComplete;
   });
 }
 
+/** Makes this directory's replica the only voter of its Raft group, in the plan's new term. */
 async function restartGroup(
   stopped: StoppedDirectory,
   planned: PlannedGroup,
@@ -81,7 +83,9 @@ async function restartGroup(
   const log = await logs.createGroup(newDescriptor(planned, replica.replicaEpoch));
   const hardState = { term, vote: 0, commit: log.hardState.commit };
   await write(logs, { group, frames: [], hardState });
+  // Consumer groups must not stay beyond the ends of partitions that have lost records.
   if (topic?.kind === "coordinator") await rewindCommitted(stopped, group, plan.endOffsets);
+  // The controller begins a new log, from a snapshot of the planned metadata.
   if (group === CONTROLLER_GROUP) {
     await saveImage(directory.keyValue, CONTROLLER_PREFIX, { ...plan, term });
     const reset = log.lastIndex < index && { reset: { index, term, nextOffset: 0 } };

@@ -16,7 +16,10 @@ import type { StoppedDirectory } from "./stopped-directory.ts";
 
 const GROUPS = { name: "groups", initialState: emptyGroups, replay: replayGroups, ...groupsFormat };
 
-/** The highest offset of each partition that a group of one coordinator has committed. */
+/**
+ * For each partition, the highest offset that any consumer group of one coordinator has committed.
+ * `group` is the coordinator's Raft group.
+ */
 export async function highestCommitted(
   stopped: StoppedDirectory,
   group: GroupNumber,
@@ -33,9 +36,11 @@ export async function highestCommitted(
 }
 
 /**
- * Sets committed offsets back to the ends of partitions that have lost records: new records take
- * those offsets, and the groups would skip them. Appends to the coordinator's log in its current
- * term, in which no other replica may have entries.
+ * Sets committed offsets back to the ends of partitions that have lost records. New records will
+ * reuse the lost offsets, and consumer groups would otherwise skip them.
+ *
+ * Appends to the log of the coordinator's Raft group (`group`) in its current term. The caller must
+ * make sure that no other replica has entries of that term.
  */
 export async function rewindCommitted(
   stopped: StoppedDirectory,
@@ -54,7 +59,8 @@ export async function rewindCommitted(
       payload: entryPayloadOf(GROUPS, [record]),
     }),
   );
-  // The broker ended after it had stored a leader's snapshot, and before that replaced its log.
+  // A snapshot ahead of the log means that the broker stopped between storing its leader's snapshot
+  // and resetting its log. The reset is made up for here.
   const reset = index > lastIndex && { reset: { index, term, nextOffset } };
   await new Promise<void>((resolve) => {
     stopped.logs.write([{ group, frames, ...reset }], resolve);

@@ -11,6 +11,7 @@ import { metadataRecordShape } from "@stratalog/metadata";
 
 const count = shape.integer(0);
 
+/** The cluster's metadata at an index of the controller's log, as the records that rebuild it. */
 const imageShape = shape.exact({ index: count, records: shape.list(metadataRecordShape) });
 
 /** An offset of one partition. */
@@ -24,15 +25,15 @@ const contentShape = shape.exact({
   /** The highest term that the replica has seen. */
   term: count,
   /**
-   * Absent while the group has its first voters. `halves` has one list of voters, or the new and
-   * the old list during Raft's joint consensus.
+   * Absent if the Raft group's members have never changed. `halves` has one list of voters, or the
+   * new and the old list during Raft's joint consensus.
    */
   membership: shape.optional(
     shape.exact({ revision: count, halves: shape.list(shape.list(count)) }),
   ),
   /** The log has a change of members that is not in force yet. */
   isChanging: shape.flag,
-  /** Of a coordinator: the highest offset that its groups have committed in each partition. */
+  /** Only in a coordinator's log: the highest offset that consumers committed, per partition. */
   committed: shape.list(partitionOffsetShape),
 });
 export type LogContent = Shaped<typeof contentShape>;
@@ -49,17 +50,20 @@ const logShape = shape.exact({
 });
 export type LogSurvey = Shaped<typeof logShape>;
 
-/** All that a recovery needs to know of one data directory. It has no records of clients. */
+/**
+ * A survey: all that `strata cluster recover` needs to know of one data directory. It contains no
+ * records of clients.
+ */
 const surveyShape = shape.exact({
   version: shape.version(1),
   clusterId: shape.text,
   brokerId: shape.converted(count, brokerId, "a broker id"),
   directoryId: shape.text,
-  /** The number of its next start. */
+  /** The directory counts the broker's starts. This is the number that the next one would get. */
   startNumber: count,
   /** The newest metadata that the directory knows to be committed. */
   committed: imageShape,
-  /** On a voter: the metadata after its whole log. */
+  /** Only on a voter of the controller: the metadata with its uncommitted entries applied too. */
   logged: shape.optional(imageShape),
   logs: shape.list(logShape),
 });
@@ -82,8 +86,9 @@ export function encodeSurveys(surveys: readonly DirectorySurvey[]): Uint8Array {
 }
 
 /**
- * Whether a plan from an earlier survey still fits a directory. A broker that was started by
- * mistake adds terms and empty entries, and other machines may have carried out that plan by then.
+ * Whether a plan from an earlier survey still fits a directory. Terms and indexes are ignored,
+ * because they grow if the broker is started by mistake. That must not invalidate the plan, which
+ * other machines may have carried out already.
  */
 export function stillDescribes(earlier: DirectorySurvey, now: DirectorySurvey): boolean {
   const essenceOf = ({ clusterId, directoryId, logs }: DirectorySurvey): string => {

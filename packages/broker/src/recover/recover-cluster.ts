@@ -18,12 +18,16 @@ export interface LocalDirectory {
 }
 
 interface Surveyed extends StoppedDirectory {
+  /** Stored in the directory when a recovery begins there; undefined before. */
   readonly note: RecoveryNote | undefined;
   /** Its own survey, or all surveys of the recovery that has begun in it. */
   readonly surveys: readonly DirectorySurvey[];
 }
 
-/** Describes directories for a recovery on other machines. Rejects as `recoverCluster` does. */
+/**
+ * Takes the survey of each directory: the description of its logs and metadata that other machines
+ * need to plan the same recovery. Rejects as `recoverCluster` does.
+ */
 export function surveyDirectories(
   directories: readonly LocalDirectory[],
 ): Promise<readonly DirectorySurvey[]> {
@@ -47,6 +51,8 @@ export function recoverCluster(options: {
   return withSurveyed(options.directories, async (local) => {
     const isMissing = (now: DirectorySurvey): boolean =>
       !options.surveys.some((earlier) => stillDescribes(earlier, now));
+    // All machines must plan from the same surveys. So a directory's fresh survey is used only if
+    // no recovery has begun in it, and none of the given surveys still describes it.
     const own = local.flatMap((each) => each.note?.surveys ?? each.surveys.filter(isMissing));
     const surveys = onePerBroker([...own, ...options.surveys]);
     for (const each of local) checkSamePlan(each, surveys);
@@ -54,6 +60,7 @@ export function recoverCluster(options: {
     const report = reportOfPlan(plan);
     if (options.isDryRun || !report.isNeeded) return report;
     const pending = local.filter(({ note }) => note?.isDone !== true);
+    // All directories store the surveys before any is changed, so a rerun makes the same plan.
     for (const { directory } of pending) await noteBegun(directory.keyValue, surveys);
     for (const stopped of pending) {
       await Promise.race([applyRecovery(stopped, plan), stopped.failure]);
@@ -99,6 +106,7 @@ function onePerBroker(surveys: readonly DirectorySurvey[]): readonly DirectorySu
   return [...byBroker.values()];
 }
 
+/** Refuses to add directories to a recovery that has begun: they would change its plan. */
 function checkSamePlan({ note, directory }: Surveyed, surveys: readonly DirectorySurvey[]): void {
   if (note === undefined || note.surveys.length === surveys.length) return;
   const brokers = note.surveys.map(({ brokerId }) => brokerId).join(", ");

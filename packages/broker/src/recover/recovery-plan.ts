@@ -28,8 +28,8 @@ import { type GroupRemains, isBehindItself, SurvivingLogs } from "./surviving-lo
 import { newestMetadata, withNewerPartitions } from "./surviving-metadata.ts";
 
 /**
- * The lost majority may have given out numbers that no survivor has seen. Each jump is far beyond
- * those, and leaves room for hundreds of recoveries.
+ * How far a recovery advances each counter. The lost brokers may have given out numbers that no
+ * survivor has seen. Each jump is far beyond those, and leaves room for hundreds of recoveries.
  */
 const JUMP = { groups: 10_000_000, epochs: 10_000_000, producerIds: 10 ** 12, terms: 1_000_000 };
 
@@ -50,6 +50,7 @@ export interface RecoveryPlan {
   /** The metadata that the cluster begins with, and its index in the controller's new log. */
   readonly image: MetadataImage;
   readonly index: number;
+  /** The revision of every restarted group's replica set, and the epoch of new replicas. */
   readonly revision: number;
   /** The controller first. */
   readonly groups: readonly PlannedGroup[];
@@ -58,9 +59,11 @@ export interface RecoveryPlan {
 }
 
 /**
- * Plans a recovery from the surveys alone, so that every machine comes to the same plan. The
- * cluster's new id is a digest of them: directories that took no part, or part in another plan, are
- * of another cluster. Throws CLUSTER_ID_MISMATCH or DIRECTORY_UNUSABLE. Called by `recoverCluster`.
+ * Plans a recovery from the surveys (descriptions of the surviving data directories) alone, so that
+ * every machine comes to the same plan. The cluster's new id is a digest of the surveys. That shuts
+ * out every directory that was not recovered by this same plan.
+ *
+ * Throws CLUSTER_ID_MISMATCH or DIRECTORY_UNUSABLE. Called by `recoverCluster`.
  */
 export function planRecovery(given: readonly DirectorySurvey[]): RecoveryPlan {
   const surveys = given.toSorted((a, b) => a.brokerId - b.brokerId);
@@ -68,6 +71,7 @@ export function planRecovery(given: readonly DirectorySurvey[]): RecoveryPlan {
   const formerClusterId = checkSurveys(surveys, former);
   const digest = new SeededRandom(crc32c(encodeSurveys(surveys))).fork(formerClusterId);
   const clusterId = randomUuid(digest) as ClusterId;
+  // Logs of partitions that were created after the newest surviving metadata.
   const newer = surveys.flatMap(({ logs }) =>
     logs.filter(({ group }) => group >= former.nextGroup),
   );
@@ -132,6 +136,7 @@ function checkSurveys(surveys: readonly DirectorySurvey[], image: MetadataImage)
   return first.clusterId as ClusterId;
 }
 
+/** Advances the counters by `JUMP`, and raises the feature level so that replicas can change. */
 function jumpRecords(image: MetadataImage): readonly MetadataRecord[] {
   const counters = {
     type: "counters-raised",
@@ -150,12 +155,15 @@ function restartOf(
 ): PlannedGroup["restart"] {
   const { survivors, revision, endOffsets } = plan;
   const term = remains.term + JUMP.terms;
-  // The controller's log is of the former cluster.
+  // The controller's log belongs to the former cluster, so the controller always gets a new one.
   const best = address.type === "controller" ? undefined : remains.best;
   if (best === undefined) {
+    // The group starts with an empty log. Its number picks the broker, which spreads the load.
     const brokerId = present(survivors[group % survivors.length], "a survivor");
     return { replica: { brokerId, replicaEpoch: revision as ReplicaEpoch }, term };
   }
+  // A coordinator must also restart if its consumers have committed offsets of lost records: those
+  // offsets can only be set back in the log of a sole voter.
   const mustRewind = best.committed.some(
     (each) => each.offset > (endOffsets.get(keyOfPartition(each)) ?? each.offset),
   );
@@ -163,7 +171,8 @@ function restartOf(
 }
 
 /**
- * Fences all brokers, and replaces those that are lost: they may come back with empty directories.
+ * Fences all brokers. Retires the data directories of the lost ones, so that those brokers can come
+ * back with empty directories.
  */
 function brokerRecords(
   image: MetadataImage,
@@ -174,8 +183,9 @@ function brokerRecords(
     const fenced = { type: "broker-registered", ...broker, isFenced: true } as const;
     const survey = surveys.find((each) => each.brokerId === brokerId);
     if (survey !== undefined) {
-      // Peers refuse an outdated copy of a directory by the start number in the registered
-      // incarnation. This copy is all that is left, so it gets an incarnation without a number.
+      // Peers refuse an outdated directory, such as a backup, by the start number in the broker's
+      // registered incarnation. Here it is all that is left, so the incarnation is overwritten with
+      // a UUID that has no start number. The directory's id serves as one.
       return [isBehindItself(survey, image) ? { ...fenced, incarnation: directoryId } : fenced];
     }
     const state = brokerStateOf(image, brokerId);

@@ -22,7 +22,10 @@ export interface GroupRemains {
   readonly term: number;
   /** A majority of its voters is left, so the best log has all that was acknowledged. */
   readonly isComplete: boolean;
-  /** It can run as it is: it is complete, and no change of its members is under way or unknown. */
+  /**
+   * The group can run as it is: it is complete, no change of its members is under way, and no log
+   * is an outdated copy or has members newer than the metadata.
+   */
   readonly canContinue: boolean;
   readonly damagedCount: number;
 }
@@ -33,8 +36,8 @@ export function compareLogs(a: LogContent, b: LogContent): number {
 }
 
 /**
- * Whether a directory is an outdated copy, such as a restored backup: the metadata has a later
- * start of it than it has counted.
+ * Whether a directory is an outdated copy, such as a restored backup. Each directory counts its
+ * broker's starts, and the metadata knows of a start that an outdated copy has not counted.
  */
 export function isBehindItself(survey: DirectorySurvey, image: MetadataImage): boolean {
   const registered = image.brokers.get(survey.brokerId);
@@ -68,7 +71,9 @@ export class SurvivingLogs {
     // Among equal logs the group's number chooses, so that the survivors share the load.
     const equals = logs.filter((log) => compareLogs(log, logs[0] ?? log) === 0);
     const best = equals[group % equals.length];
+    // An outdated copy may lack acknowledged entries, so it does not count towards a majority.
     const voting = logs.filter((log) => !log.isOlderCopy).map((log) => replicaNumber(log.replica));
+    // One list of voters, or two during Raft's joint consensus. Each needs its own majority.
     const halves = best?.membership?.halves ?? [foundersOf(set).map(replicaNumber)];
     const isComplete =
       best?.isChanging === false &&

@@ -16,9 +16,11 @@ import type { DirectorySurvey, LogSurvey } from "./directory-survey.ts";
 import { compareLogs } from "./surviving-logs.ts";
 
 /**
- * The newest metadata among the surveys. The end of a voter's log may have been acknowledged, so it
- * counts, unless it lacks what another broker knows to be committed: then a deposed leader wrote
- * it.
+ * The newest metadata among the surveys (descriptions of the surviving data directories).
+ *
+ * The last entries of a controller voter's log may have been acknowledged although no survivor
+ * knows them to be committed, so they count. The exception is a log whose counters are behind the
+ * committed metadata: a deposed leader wrote its last entries.
  */
 export function newestMetadata(surveys: readonly DirectorySurvey[]): IndexedImage {
   const [newest] = surveys.map((each) => each.committed).toSorted((a, b) => b.index - a.index);
@@ -40,8 +42,9 @@ function imageOf({ index, records }: DirectorySurvey["committed"]): IndexedImage
 }
 
 /**
- * Adds the partitions of logs that are newer than the metadata, without replicas. A topic that is
- * known only from its logs has lost its settings, so it keeps its records without limit.
+ * Adds partitions that have a surviving log but are missing from the metadata. Their replica lists
+ * stay empty. A topic that is known only from its logs has lost its settings, so it gets unlimited
+ * retention.
  */
 export function withNewerPartitions(
   image: MetadataImage,
@@ -49,7 +52,8 @@ export function withNewerPartitions(
 ): MetadataImage {
   const byTopic = new Map<string | undefined, LogSurvey[]>();
   for (const log of newer.toSorted((a, b) => a.group - b.group)) {
-    // The number of the coordinator's partitions decides where a group is, and is not known.
+    // Coordinator logs are skipped. Consumer groups are mapped to them by their topic's partition
+    // count, which the surviving logs do not reveal.
     if (log.kind !== "partition") continue;
     const logs = byTopic.get(log.topicId) ?? [];
     logs.push(log);
@@ -66,12 +70,13 @@ function withTopicOf(image: MetadataImage, logs: readonly LogSurvey[]): Metadata
   const partitions: PartitionImage[] = [];
   const last = Math.max(...groups.keys());
   for (let partition = knownCount; partition <= last; partition++) {
+    // A partition without a surviving log gets an unused group number.
     const group = groups.get(partition) ?? groupNumber(image.nextGroup + partition);
     partitions.push({ partition: partition as PartitionNumber, group, replicas: [] });
   }
   if (knownCount > 0)
     return replayMetadata(image, { type: "partitions-added", topicId, partitions });
-  // The name was free when the newer topic was created.
+  // An older topic of this name must have been deleted before this one was created.
   const deleted = image.topicIds.get(name);
   const before =
     deleted === undefined

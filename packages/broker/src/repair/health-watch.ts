@@ -25,7 +25,7 @@ export interface HealthRules {
   readonly lostAfterMs: number;
   /** How long a broker must answer before it takes part in balancing. */
   readonly steadyAfterMs: number;
-  /** How long a broker is still drained, whether it runs or was stopped meanwhile. */
+  /** Time left of a broker's planned maintenance (drain), whether or not the broker runs. */
   maintenanceLeftMs(broker: BrokerId): number;
 }
 
@@ -39,9 +39,11 @@ const BRAKED =
   "so many are away that it looks like a network fault; `strata cluster repairs --now` goes on";
 
 /**
- * Judges brokers and replicas by the brokers' reports. Outages are timed from the start of this
- * controller's term. That may delay a repair, which is cheaper than needless repairs after a
- * failover. Created by `RepairTerm`.
+ * Judges brokers and replicas by the brokers' reports. A broker that sends no report is "away".
+ * After `lostAfterMs` it is "lost", and its replicas are replaced.
+ *
+ * A new controller times all outages from zero. That may delay a repair, which is cheaper than
+ * needless repairs after a failover. Created by `RepairTerm`.
  */
 export class HealthWatch implements ClusterHealth {
   readonly #rules: HealthRules;
@@ -52,7 +54,7 @@ export class HealthWatch implements ClusterHealth {
   readonly #suspectUntilMs = new Map<BrokerId, number>();
   /** The trouble of each replica that has one in the latest reports, by `keyOf`. */
   readonly #kinds = new Map<string, "behind" | "damaged">();
-  /** The last replica of each group that was replaced for damage, for a minute. */
+  /** Per group, the epoch of a replica that was reported damaged, and when. Kept for a minute. */
   readonly #lastDamage = new Map<GroupNumber, { readonly epoch: number; readonly atMs: number }>();
   readonly #sizeBytes = new Map<GroupNumber, number>();
   readonly #copiedBytes = new Map<GroupNumber, number>();
@@ -64,6 +66,7 @@ export class HealthWatch implements ClusterHealth {
 
   constructor(rules: HealthRules) {
     this.#rules = rules;
+    // An outage ends only after this long without a failure, so a crash loop counts as one outage.
     const recoveryMs = Math.min(MINUTE_MS, rules.lostAfterMs / 4);
     this.#brokerOutages = new Outages(recoveryMs);
     this.#replicaOutages = new Outages(recoveryMs);
@@ -107,7 +110,7 @@ export class HealthWatch implements ClusterHealth {
     return { state: upMs >= this.#rules.steadyAfterMs ? "steady" : "up", roomBytes, isSuspect };
   }
 
-  /** Time until a broker that is away counts as lost; Infinity when that takes an operator. */
+  /** Time until a broker that is away counts as lost; Infinity if only an operator can decide. */
   lostInMs(broker: BrokerId): number {
     if (this.#brokerOutages.isGivenUp(broker) || awaitsDirectory(this.#image, broker)) return 0;
     if (this.#isBraked) return Number.POSITIVE_INFINITY;
@@ -129,6 +132,7 @@ export class HealthWatch implements ClusterHealth {
     if (kind === undefined || (kind === "behind" && lengthMs < BEHIND_AFTER_MS)) return undefined;
     if (this.#replicaOutages.isGivenUp(key)) return { kind, delay: undefined };
     const { lostAfterMs } = this.#rules;
+    // Damage does not heal, so it skips `lostAfterMs`, unless automatic repair is off (Infinity).
     const needsNoTimer = kind === "damaged" && Number.isFinite(lostAfterMs);
     const leftMs = needsNoTimer ? this.#damagePauseMs(group, replica) : lostAfterMs - lengthMs;
     return { kind, delay: this.#delay(`the replica on broker ${brokerId} is ${kind}`, leftMs) };
@@ -170,6 +174,7 @@ export class HealthWatch implements ClusterHealth {
     for (const { troubles } of this.#reports.values()) {
       for (const { group, replica, kind } of troubles) {
         const key = keyOf(group, replica);
+        // "Damaged", from the replica's own broker, outranks "behind", from its leader.
         if (!this.#reports.has(replica.brokerId) || this.#kinds.get(key) === "damaged") continue;
         this.#kinds.set(key, kind);
         if (kind !== "damaged" || this.#lastDamage.has(group)) continue;
@@ -212,8 +217,8 @@ export function knownBrokers(image: MetadataImage): readonly BrokerId[] {
 }
 
 /**
- * Whether a third of the brokers, and at least two, are away. A broker whose replicas were replaced
- * long ago does not count, or it would hold up the repair of the next one.
+ * Whether at least a third of the brokers, and at least two, are away. An absent broker whose
+ * replicas have all been replaced does not count: it would hold up the repair after the next loss.
  */
 function areManyAway(image: MetadataImage, away: ReadonlySet<BrokerId>): boolean {
   if (away.size < 2) return false;

@@ -38,9 +38,9 @@ interface MemberChangesOptions {
 
 /**
  * Changes the members of the Raft groups that this broker leads. The controller writes a group's
- * target into the metadata as its "wanted" replicas. This class moves the group there step by step,
- * and then reports it to the controller as "settled". It remembers nothing that another leader
- * would need. Created by `openRepairs`.
+ * "wanted" replicas into the metadata. Every `ROUND_MS` this class takes one step towards them.
+ * Once they are the members, it reports the change to the controller as "settled". It remembers
+ * nothing that another leader would need. Created by `openRepairs`.
  */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
@@ -102,6 +102,7 @@ export class MemberChanges {
       if (raftGroup.role === "leader") steps.set(placed.group, this.#step(placed, raftGroup));
     }
     this.#steps = steps;
+    // Leaders on other brokers wait to learn that a new replica runs here before they add it.
     this.#ready.report(running);
   }
 

@@ -60,7 +60,10 @@ const RETRY_MS = 100;
 /** Limit of one attempt. A controller that is cut off never answers, but its successor would. */
 const ATTEMPT_MS = 5_000;
 
-/** The controller's repairs from any broker. Every request can be repeated without harm. */
+/**
+ * Forwards operators' repair requests to the current controller, and retries until the timeout.
+ * Every request can be repeated without harm.
+ */
 export function repairsAtController(parts: {
   readonly view: ClusterView;
   readonly leaders: Pick<Leaders, "leaderOf">;
@@ -81,6 +84,7 @@ export function repairsAtController(parts: {
           if (controller) return await REPAIR_REQUEST.ask(calls, controller, request, attemptMs);
         } catch (error) {
           const { retriable, code } = CodedError.from(error);
+          // An unknown topic is retriable elsewhere, but the controller's answer is final.
           if (!retriable || code === "UNKNOWN_TOPIC_OR_PARTITION") throw error;
         }
         await sleep(timers, RETRY_MS);

@@ -41,18 +41,19 @@ const REPORT_TIMEOUT_MS = 1_500;
 const SUBMIT_TIMEOUT_MS = 3_000;
 /** Planning takes at most this share of the controller's time, however large the cluster is. */
 const PLANNING_SHARE = 0.05;
-/** An idle cluster is planned this often too, since room on disks is not in the metadata. */
+/** Even an idle cluster gets a new plan this often: free disk space changes without notice. */
 const IDLE_PLAN_MS = 60_000;
 
 /**
  * The repairs during one term of this broker as the controller. A round asks all brokers for their
  * reports, plans, and commits the "wanted" replicas (the target set) of each group that must
- * change. One call runs at a time. Created by `Repairer`.
+ * change. Calls of `round` and `handle` must not overlap. Created by `Repairer`.
  */
 export class RepairTerm {
   readonly #options: RepairTermOptions;
   readonly #health: HealthWatch;
   #reports: ReadonlyMap<BrokerId, BrokerReport> = new Map();
+  /** Changes of the last plan that cannot begin yet. */
   #pending: RepairPlan["pending"] = [];
   /** Since when each group has been changing or in need of a change. */
   #sinceMs: ReadonlyMap<GroupNumber, number> = new Map();
@@ -100,7 +101,7 @@ export class RepairTerm {
 
   async round(): Promise<void> {
     const { view } = this.#options;
-    // Sizes make a report as long as the list of replicas, so an idle cluster goes without them.
+    // Sizes add an entry per replica to each report, so they are asked for only when needed.
     const withSizes = this.isBusy;
     await this.#survey(withSizes);
     const upkeep = upkeepCommands(view.image, this.#reports);
@@ -116,7 +117,7 @@ export class RepairTerm {
 
   /** Does what an operator asks for. Rejects with the reason of a refusal. */
   async handle(request: RepairRequest): Promise<RepairsView> {
-    // Commands that watch a repair must not keep the controller of a large cluster planning.
+    // Operators poll "describe". It reuses a recent plan, as planning a large cluster is costly.
     const isFresh =
       this.#pending.length > 0 &&
       this.#plannedImage === this.#options.view.image &&
@@ -184,6 +185,7 @@ export class RepairTerm {
     return planRepairs(view.image, this.#health, { movesMax: config.movesMax, balancing });
   }
 
+  /** Warns when changes become blocked, but not again while any stays blocked. */
   #warnOfBlocked(pending: RepairPlan["pending"]): void {
     const first = pending.find(isBlocked);
     if (first === undefined || this.#pending.some(isBlocked)) return;

@@ -25,7 +25,7 @@ export class Repairer {
   #current: { readonly term: number; readonly repairs: RepairTerm } | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #queuedCount = 0;
-  /** A queued "describe" request, whose answer later callers share until it starts. */
+  /** A "describe" request that is queued and has not started. Further ones share its answer. */
   #nextDescription: Promise<RepairsView> | undefined;
   #timer: Timer | undefined;
   /** The next round comes after `EARLY_ROUND_MS` instead of `ROUND_MS`. */
@@ -42,7 +42,7 @@ export class Repairer {
     this.#schedule();
   }
 
-  /** What the last round found; undefined when that was nothing, and on other brokers. */
+  /** What the last round found; undefined when no group needs a change, or on a non-controller. */
   get facts(): RepairFacts | undefined {
     const repairs = this.#repairs();
     return repairs?.isBusy === true ? repairs.facts : undefined;
@@ -55,7 +55,7 @@ export class Repairer {
     if (this.#queuedCount >= QUEUED_MAX) {
       throw new CodedError("THROTTLED", `${QUEUED_MAX} requests for repairs wait; try again`);
     }
-    const answer = this.#inTurn(() => {
+    const answer = this.#enqueue(() => {
       if (isShared) this.#nextDescription = undefined;
       const repairs = this.#repairs();
       if (repairs !== undefined) return repairs.handle(request);
@@ -71,6 +71,10 @@ export class Repairer {
     this.#timer?.cancel();
   }
 
+  /**
+   * The repairs of the current term; undefined unless this broker is the controller and may run
+   * them. Each term starts with fresh state.
+   */
   #repairs(): RepairTerm | undefined {
     const isAllowed = this.#options.view.image.featureLevel >= LEVEL.replicaChanges;
     const term = isAllowed && !this.#isStopped ? this.#options.controllerTerm() : undefined;
@@ -81,7 +85,8 @@ export class Repairer {
     return this.#current?.repairs;
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  /** Runs `work` after everything that was queued before it. */
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     this.#queuedCount++;
     const result = this.#queue.then(work).finally(() => this.#queuedCount--);
     this.#queue = result.catch(() => {});
@@ -100,7 +105,7 @@ export class Repairer {
     this.#timer = undefined;
     this.#isEarly = false;
     try {
-      await this.#inTurn(async () => this.#repairs()?.round());
+      await this.#enqueue(async () => this.#repairs()?.round());
     } catch (error) {
       this.#options.logger.error({ error }, "a round of repairs failed");
     }

@@ -19,11 +19,12 @@ import type { HealthWatch } from "./health-watch.ts";
 const LISTED_MAX = 1_000;
 const STATES = ["moving", "blocked", "waiting"] as const;
 
-/** What the controller knows after a round. */
+/** What the controller knows after it has collected the brokers' reports and planned repairs. */
 export interface RepairFacts {
   readonly image: MetadataImage;
   readonly health: HealthWatch;
   readonly reports: ReadonlyMap<BrokerId, BrokerReport>;
+  /** Planned changes that cannot begin yet. */
   readonly pending: RepairPlan["pending"];
   /** For how long a group has been changing or in need of a change. */
   ageMsOf(group: GroupNumber): number;
@@ -41,6 +42,8 @@ export function repairsView(facts: RepairFacts): RepairsView {
   const pending = facts.pending
     .filter(({ placed }) => !moving.has(placed.group))
     .map(({ placed: { name, group }, ...change }) => {
+      // A repair without a receiving broker yet will still need one copy. A new preferred leader
+      // ("balance") or a lower replication factor ("factor") needs none.
       const totalBytes = facts.health.sizeBytesOf(group) * Math.max(1, change.to.length);
       const copiesNothing =
         change.to.length === 0 && (change.reason === "balance" || change.reason === "factor");
@@ -67,7 +70,7 @@ export function repairsView(facts: RepairFacts): RepairsView {
   };
 }
 
-/** Replicas that the groups should have and that do not vote: gone, damaged or still joining. */
+/** How many healthy replicas the groups lack in total. One that is still joining is lacking. */
 export function missingReplicaCount({ image, health }: RepairFacts): number {
   let missing = 0;
   for (const { group, topic, set } of allGroups(image)) {
@@ -77,6 +80,7 @@ export function missingReplicaCount({ image, health }: RepairFacts): number {
   return missing;
 }
 
+/** The group's change that is under way; undefined when there is none. */
 function movingView(facts: RepairFacts, placed: PlacedGroup): RepairView | undefined {
   const { group, name, set } = placed;
   if (set.wanted === undefined) return undefined;
@@ -95,6 +99,7 @@ function movingView(facts: RepairFacts, placed: PlacedGroup): RepairView | undef
   };
 }
 
+/** The state of a change: from its new replicas while they copy or fail, else from its leader. */
 function progressOf(
   { health, reports }: RepairFacts,
   { group, set }: PlacedGroup,

@@ -51,7 +51,7 @@ export class FullDisks {
     this.#timer?.cancel();
   }
 
-  /** Whether so few replicas have room that a new record could not become durable. */
+  /** Whether the full disks leave these replicas without a majority that can store a record. */
   leaveNoMajority(replicas: readonly ReplicaIdentity[]): boolean {
     if (this.#reportedMs.size === 0) return false;
     const roomy = replicas.filter(({ brokerId }) => !this.isFull(brokerId)).length;

@@ -10,7 +10,7 @@ export interface CopyProgress {
 
 /** Fills the log of a new replica from other brokers. */
 export interface LogCopier {
-  /** Resolves when Raft can bring the rest. A call after a failure resumes. */
+  /** Resolves when Raft can replicate the small rest. A call after a failure resumes the copy. */
   copy(
     replica: WantedReplica,
     options: {
@@ -27,14 +27,14 @@ interface IncomingCopy {
   readonly replica: WantedReplica;
   readonly abort: AbortController;
   progress: CopyProgress;
-  /** Why the last attempt failed, until another one gets further. */
+  /** Why the last attempt failed. Cleared when a later attempt makes progress. */
   failure: string | undefined;
   isDone: boolean;
   ended?: Promise<void>;
 }
 
 interface IncomingCopiesOptions {
-  /** Without it Raft brings a new replica all of its log. */
+  /** Without a copier, Raft replicates the whole log to a new replica. */
   readonly copier?: LogCopier;
   /** Removes what an earlier replica of the group stored outside its log. */
   forgetState(replica: GroupDescriptor): Promise<void>;
@@ -63,7 +63,7 @@ export class IncomingCopies {
     return this.#copies;
   }
 
-  /** Whether the copy for a replica is done. Starts it at the first call. */
+  /** Starts the copy for a replica unless it has started already. Returns whether it is done. */
   ensure(replica: WantedReplica): boolean {
     const { group } = replica.partition;
     const known = this.#copies.get(group);
@@ -108,7 +108,7 @@ export class IncomingCopies {
       try {
         if (copy.failure !== undefined) await sleep(timers, RETRY_MS, signal);
         await this.#options.forgetState(descriptorOf(copy.replica));
-        // The state of a coordinator travels as a snapshot.
+        // A group coordinator's replica needs no copy: Raft sends it a snapshot of the state.
         const hasRecords = copy.replica.topic.kind === "clients";
         if (hasRecords) await copier?.copy(copy.replica, { signal, onProgress });
         copy.isDone = true;

@@ -9,7 +9,7 @@ export interface GossipChannel {
 }
 
 const TOPIC = "leaders";
-/** Interval of the full list, and so the longest delay after a lost message. */
+/** Interval of the digest, the full list of led groups. It makes up for lost messages. */
 const DIGEST_MS = 1_000;
 
 /**
@@ -23,8 +23,9 @@ export class LeaderGossip implements Startable {
   readonly #table: LeaderTable;
   readonly #ledGroups: () => readonly LedGroup[];
   readonly #timers: Timers;
-  /** Terms of the groups in the last message. */
+  /** The groups that were led here at the last announcement, with their terms. */
   #announced: ReadonlyMap<GroupNumber, number> = new Map();
+  /** The timer of the next digest; undefined before `start` and after `stop`. */
   #timer: Timer | undefined;
   #isQueued = false;
 

@@ -13,7 +13,7 @@ import type { LeaderTable } from "./leader-table.ts";
  * over seconds.
  */
 const QUIET_MS = 2_000;
-/** A burst that does not end is logged after this many intervals. */
+/** A burst that does not end is logged after this many times `QUIET_MS`. */
 const INTERVALS_MAX = 5;
 
 /** Sources of the leaderships. */
@@ -28,8 +28,8 @@ export interface LeadershipLogOptions {
 }
 
 /**
- * Logs changes of leaders: one line for each new controller, and one line for a burst of partitions
- * of any size. Created by `hostReplicas`.
+ * Logs changes of leaders: one line for each new controller, and one summary line for each burst of
+ * partition leaderships that this broker gains or loses. Created by `hostReplicas`.
  */
 export class LeadershipLog {
   readonly #options: LeadershipLogOptions;

@@ -11,7 +11,7 @@ export interface PartitionOpenerOptions {
   readonly keyValue: KeyValueStore;
   readonly logger: Logger;
   readonly defaults: TopicDefaults;
-  /** State of the disks behind a partition with these replicas. */
+  /** Whether the disks of these replicas can take more records, or are busy or full. */
   readonly pressure: (replicas: readonly ReplicaIdentity[]) => StoragePressure;
   /** The cluster's feature level now. */
   readonly featureLevel: () => number;

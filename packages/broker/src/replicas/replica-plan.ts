@@ -24,9 +24,8 @@ export interface WantedReplica {
 }
 
 /**
- * All replicas of some topics that the metadata places on a broker. Those of a data directory that
- * was replaced are left out. They would otherwise start with empty logs and could vote twice in a
- * term.
+ * The replicas of `topics` that the metadata places on a broker. Replicas that were in a replaced
+ * data directory are left out: they would start with empty logs and could vote twice in a term.
  */
 export function wantedReplicas(
   image: MetadataImage,

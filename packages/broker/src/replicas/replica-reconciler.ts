@@ -17,9 +17,9 @@ import { type ReplicaParts, startReplica } from "./start-replica.ts";
 
 export interface ReconcilerOptions extends ReplicaParts {
   readonly broker: BrokerId;
-  /** Without it Raft brings a new replica all of its log. */
+  /** Without a copier, Raft replicates the whole log to a new replica. */
   readonly copier?: LogCopier;
-  /** Removes the state outside the log of a replica that does not run. */
+  /** Removes what a closed replica has stored outside its log, such as its snapshot. */
   forgetState(replica: GroupDescriptor): Promise<void>;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -68,7 +68,8 @@ export class ReplicaReconciler {
     let failures: number;
     if (changed === undefined) {
       failures = await this.#compareAll(image, isCurrent);
-      // Groups newer than the metadata may turn out to be deleted.
+      // A log newer than the metadata may belong to a topic that is deleted by the next image. Only
+      // a full comparison would notice that, so `#matchedTopics` stays unset.
       if (logs.groups().some(({ group }) => group >= image.nextGroup)) return failures;
     } else {
       const wanted = wantedReplicas(image, broker, changed);
@@ -79,12 +80,13 @@ export class ReplicaReconciler {
     return failures;
   }
 
-  /** The topics that changed; undefined when replicas may have to go, or to be copied. */
+  /** The topics that changed since `#matchedTopics`; undefined when all must be compared. */
   #changedTopics(image: MetadataImage): readonly TopicImage[] | undefined {
     if (this.#matchedTopics === undefined) return undefined;
     const changed: TopicImage[] = [];
     for (const [, topic] of image.topics.changesSince(this.#matchedTopics)) {
-      // The topic was deleted, or one of its partitions has had a change of replicas.
+      // The topic was deleted, or a partition's replicas have changed at some time (it has a
+      // revision). Replicas may have to be removed or copied, which only `#compareAll` does.
       if (topic?.partitions.every(({ revision }) => revision === undefined) !== true)
         return undefined;
       changed.push(topic);
@@ -109,6 +111,7 @@ export class ReplicaReconciler {
     const epochs = new Map(logs.groups().map((log) => [log.group, log.descriptor.replicaEpoch]));
     const mayOpen = (replica: WantedReplica): boolean => {
       const { group } = replica.partition;
+      // A log that is on disk already opens only if it is of this very replica.
       if (epochs.has(group) && !this.copies.all.has(group)) {
         return epochs.get(group) === replica.self.replicaEpoch;
       }
@@ -164,6 +167,7 @@ export class ReplicaReconciler {
     return tasks;
   }
 
+  /** Runs the tasks, `PARALLEL_MAX` at a time. Resolves with the number that failed. */
   async #runAll(tasks: readonly Task[]): Promise<number> {
     const { logger } = this.#options;
     let failures = 0;
@@ -184,6 +188,7 @@ export class ReplicaReconciler {
 
   async #open(wanted: WantedReplica): Promise<void> {
     const { group } = wanted.partition;
+    // The entry stays if `startReplica` throws.
     this.unopened.set(group, wanted);
     this.running.set(group, await startReplica(this.#options, wanted));
     this.unopened.delete(group);

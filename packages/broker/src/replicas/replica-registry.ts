@@ -50,7 +50,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   readonly #reconciler: ReplicaReconciler;
   readonly #running: Map<GroupNumber, RunningReplica>;
   readonly #damaged: Map<GroupNumber, string>;
-  /** Failed replicas that are being closed. Their files cannot go before. */
+  /** Failed replicas that are being closed. Reconciling waits for them, as it may remove files. */
   readonly #closing = new Set<Promise<void>>();
   #state: "new" | "running" | "stopped" = "new";
   #reconciling: Promise<void> | undefined;
@@ -115,7 +115,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     return this.#running.get(group);
   }
 
-  /** Whether a replica of the group is here, in any state. */
+  /** Whether this broker has a running or a damaged replica of the group. */
   isHosted(group: GroupNumber): boolean {
     return this.#running.has(group) || this.#damaged.has(group);
   }
@@ -186,9 +186,9 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   }
 
   /**
-   * Whether the metadata has this broker with another data directory. Then no replica may open: it
-   * would lack the votes and the acknowledged entries that the other directory holds. The
-   * controller will refuse this broker's registration, but the metadata may arrive long before.
+   * Whether the metadata lists another data directory for this broker, or has retired the listed
+   * one. Then no replica may open: it could lack votes and acknowledged entries. The controller
+   * checks the directory too, at registration, but the metadata may arrive long before.
    */
   get #hasOtherDirectory(): boolean {
     const { metadata, broker, directoryId } = this.#options;
@@ -224,6 +224,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     if (this.#hasOtherDirectory) {
       const message =
         "the cluster has another data directory for this broker: no replica is opened";
+      // No error for a replaced broker whose new directory is only waiting to be registered.
       if (refuseDirectory(image, broker, directoryId) !== undefined)
         logger.error({ broker }, message);
       return 0;

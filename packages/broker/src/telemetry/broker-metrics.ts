@@ -16,7 +16,7 @@ export interface GaugeSource {
   readonly read: () => number;
 }
 
-/** Numbers by label, read at each scrape. The reader limits how many there are. */
+/** Numbers by label, read at each scrape. `read` must limit how many it returns. */
 export interface LabelledSource<Label extends string> extends Omit<GaugeSource, "read"> {
   readonly labels: readonly Label[];
   readonly read: () => Iterable<{
@@ -94,7 +94,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
     this.#fetchErrors = counter("fetch_errors", "Reads of a partition that failed.", ["code"]);
   }
 
-  /** Adds a number that another component holds. */
+  /** Adds a gauge whose value is read from another component at each scrape. */
   addGauge({ name, help, read }: GaugeSource): void {
     const registers = [this.registry];
     // prom-client sets `this` to the gauge when it collects.
@@ -108,7 +108,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
     });
   }
 
-  /** Adds numbers by label that another component holds. */
+  /** Like `addGauge`, with one value for each combination of labels. */
   addLabelledGauge<Label extends string>(source: LabelledSource<Label>): void {
     const { name, help, labels, read } = source;
     const registers = [this.registry];
@@ -124,10 +124,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
     });
   }
 
-  /**
-   * Adds a count that another component holds and never decreases. Its name gets the suffix
-   * "_total".
-   */
+  /** Like `addGauge`, for a value that never decreases. Its name gets the suffix "_total". */
   addCounter({ name, help, read }: GaugeSource): void {
     const registers = [this.registry];
     new Counter({
@@ -174,7 +171,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
     this.#kafkaSeconds.observe({ api }, durationMs / 1_000);
   }
 
-  /** Sets the source of the clients that name their software. Called once. */
+  /** Adds the gauge of connected Kafka clients by software and version. Called once. */
   watchClients(read: () => Iterable<ConnectedClient>): void {
     this.addLabelledGauge({
       name: "kafka_clients",
@@ -221,6 +218,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
 
   watchConnections(read: { readonly open: () => number; readonly refused: () => number }): void {
     this.#listeners.push(read);
+    // Each client port calls this. The first call adds the metrics, which sum over all ports.
     if (this.#listeners.length > 1) return;
     const sum = (key: "open" | "refused"): number =>
       this.#listeners.reduce((total, listener) => total + listener[key](), 0);

@@ -19,7 +19,7 @@ import type { Calls } from "../controller/peer-calls.ts";
 import type { KnownBuilds } from "./known-builds.ts";
 import { exchangeNotes, type VoterNotes } from "./voter-notes.ts";
 
-/** Interval at which the view is compared with a level that was raised. */
+/** How often `raise` checks whether this broker's metadata shows the new level. */
 const VIEW_MS = 20;
 
 export interface BrokerUpgradeOptions {
@@ -29,16 +29,20 @@ export interface BrokerUpgradeOptions {
   /** Voters of the controller. */
   readonly voters: () => readonly BrokerId[];
   readonly builds: KnownBuilds;
-  /** Time of the broker's state. */
+  /** Dates an operator's decisions, and the time at which the level will rise. */
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
 }
 
 /**
- * Shows, holds or finishes the rise of the cluster's feature level, from any broker. An operator's
- * hold and the start of the waiting time must outlast a controller, so each voter stores them in a
- * note of its own (`UpgradeNote`). Created by `openUpgrade`.
+ * Shows, holds or finishes the rise of the cluster's feature level, from any broker. The level
+ * decides which formats brokers may store and send. It rises by itself after a waiting time that
+ * begins once every broker supports the next level. An operator can "hold" the rise, or "finish" it
+ * at once.
+ *
+ * The hold and the start of the waiting time must survive a change of the controller, so each of
+ * its voters stores them in a note of its own (`UpgradeNote`). Created by `openUpgrade`.
  */
 export class BrokerUpgrade implements ClusterUpgrade {
   readonly #options: BrokerUpgradeOptions;
@@ -47,7 +51,7 @@ export class BrokerUpgrade implements ClusterUpgrade {
     this.#options = options;
   }
 
-  /** Whether a broker supports a higher level, and none is known not to. */
+  /** Whether some broker supports the next level, and no broker is known to lack support. */
   get isPossible(): boolean {
     const readiness = this.#options.builds.readiness();
     return readiness.state !== "blocked" && !isLatest(readiness);
@@ -66,6 +70,7 @@ export class BrokerUpgrade implements ClusterUpgrade {
       throw new CodedError("INVALID_REQUEST", `only "finish" can go without a broker`);
     }
     const known = await exchangeNotes(this.#options);
+    // The latest decision wins, so this one must be dated after the last even if clocks differ.
     const decidedMs = Math.max(this.#options.clock.wallMs(), (known.hold?.decidedMs ?? 0) + 1);
     const level = this.#options.view.image.featureLevel + 1;
     const notes = await exchangeNotes(this.#options, {
@@ -106,7 +111,10 @@ export class BrokerUpgrade implements ClusterUpgrade {
     }
   }
 
-  /** The last start of a lost broker. If it starts once more, the controller refuses the rise. */
+  /**
+   * The last incarnation (id of a process start) of a broker that the operator declares lost, to be
+   * counted as ready. If the broker registers again meanwhile, the controller refuses the rise.
+   */
   #lostStart(id: number, brokers: readonly BrokerSupport[]): readonly string[] {
     const broker = brokers.find(({ brokerId }) => brokerId === id);
     if (broker === undefined) throw new CodedError("UNKNOWN_BROKER", `there is no broker ${id}`);

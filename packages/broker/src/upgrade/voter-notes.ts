@@ -13,9 +13,10 @@ import { type Hold, holdShape, type UpgradeNote } from "./upgrade-note.ts";
 import type { UpgradeWatch } from "./upgrade-watch.ts";
 
 /**
- * Peer call that exchanges the voters' notes: how long each still waits before the feature level
- * may rise, and an operator's latest decision to hold or release the rise. The first release does
- * not answer it.
+ * Peer call that exchanges notes with the controller's voters. A voter's note says how long it
+ * still waits before the feature level may rise, and has an operator's latest decision to hold or
+ * resume the rise (`hold`). The call also spreads which levels each broker supports (`builds`). The
+ * first release does not answer it.
  */
 const UPGRADE_NOTE = "upgrade.note";
 const TIMEOUT_MS = 1_000;
@@ -25,7 +26,7 @@ const requestShape = shape.object({
   builds: shape.list(buildShape),
 });
 const answerShape = shape.object({
-  /** Time until the next level may begin; absent while this voter knows of a broker that blocks. */
+  /** Time until the level may rise; absent until this voter knows that all brokers support it. */
   leftMs: shape.optional(shape.integer(0)),
   hold: shape.optional(holdShape),
   builds: shape.list(buildShape),
@@ -33,19 +34,19 @@ const answerShape = shape.object({
 
 /** What the controller voters know together. */
 export interface VoterNotes {
-  /** The longest time that a voter still waits; undefined when none has begun to. */
+  /** The longest time that a voter still waits; undefined when no voter has begun waiting. */
   readonly leftMs: number | undefined;
   /** The latest decision. */
   readonly hold: Hold | undefined;
   readonly answeredCount: number;
   /**
-   * Voters that did not answer, or do not wait for the next level yet. Empty once a majority waits:
-   * it overlaps every other majority, so it knows what any of them has decided or seen.
+   * Voters that did not answer, or have not begun waiting. Empty once a majority is waiting: any
+   * two majorities share a voter, so the answers then include every decision that a majority has.
    */
   readonly silent: readonly BrokerId[];
 }
 
-/** Answers with this voter's note, after it has adopted a later decision of the caller. */
+/** Answers with this voter's note. First adopts the caller's decision if that is newer. */
 export function serveNote(options: {
   readonly calls: Calls;
   readonly note: UpgradeNote;
@@ -77,9 +78,8 @@ interface ExchangeOptions {
 }
 
 /**
- * Asks all voters, this broker included when it is one. Afterwards it and those that answer know
- * each other's builds and the latest decision: the given one, or else the latest that one of them
- * had.
+ * Asks all voters for their notes, this broker included if it votes. `hold` is a new decision to
+ * pass on. If the answers differ in their decision, a second exchange gives all of them the latest.
  */
 export async function exchangeNotes(options: ExchangeOptions, hold?: Hold): Promise<VoterNotes> {
   const answers = await askVoters(options, hold);

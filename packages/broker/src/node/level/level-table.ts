@@ -2,9 +2,11 @@ import { crc32c, decodeSnappy } from "@stratalog/record-batch";
 import { ByteCursor, FormatError, uint32At } from "./byte-cursor.ts";
 import { unmaskedCrc } from "./level-log.ts";
 
-// LevelDB's table file (.ldb). It has blocks of data, each followed by its compression (1 byte) and
-// a masked CRC-32C (4), then an index of the blocks, and a footer of 48 bytes with the places of
-// the index and of an index of other blocks.
+// LevelDB's table file (.ldb), in order:
+// - data blocks, then meta blocks such as filters
+// - the metaindex block and the index block, which list the places of the meta and data blocks
+// - a footer with the places of those two blocks, and a magic number
+// Each block is followed by a trailer: its compression (1 byte) and a masked CRC-32C (4 bytes).
 const FOOTER_BYTES = 48;
 const TRAILER_BYTES = 5;
 const MAGIC = [0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb];
@@ -17,7 +19,7 @@ interface BlockPlace {
   readonly sizeBytes: number;
 }
 
-/** The first invalid place of a table, or undefined. Called by `checkLevelFiles`. */
+/** The first flaw found in a table file, or undefined. Called by `checkLevelFiles`. */
 export function findTableFlaw(
   bytes: Uint8Array,
 ): { readonly position: number; readonly reason: string } | undefined {
@@ -25,11 +27,11 @@ export function findTableFlaw(
   let position = footerPosition;
   try {
     const footer = new ByteCursor(bytes.subarray(footerPosition));
-    const others = blockPlace(footer);
+    const metaindex = blockPlace(footer);
     const index = blockPlace(footer);
     footer.position = FOOTER_BYTES - MAGIC.length;
     if (MAGIC.some((byte) => byte !== footer.byte())) throw new FormatError("no table ends here");
-    for (const list of [index, others]) {
+    for (const list of [index, metaindex]) {
       position = list.position;
       const block = readBlock(bytes, list);
       for (const place of placesIn(block)) {
@@ -70,11 +72,13 @@ function readBlock(bytes: Uint8Array, place: BlockPlace): Uint8Array {
 /** The places of blocks in an index block. */
 function placesIn(block: Uint8Array): readonly BlockPlace[] {
   if (block.length < 4) throw new FormatError("an index has no end");
+  // The entries are followed by a list of restart points and by their count, 4 bytes each.
   const restarts = uint32At(block, block.length - 4);
   const end = block.length - 4 * (restarts + 1);
   const places: BlockPlace[] = [];
   const cursor = new ByteCursor(block);
   while (cursor.position < end) {
+    // Skips the length of the prefix that this key shares with the previous one.
     cursor.varint();
     const keyBytes = cursor.varint();
     const valueBytes = cursor.varint();
