@@ -6,8 +6,11 @@ import type { OffsetFields } from "./records.ts";
 import { offsetFields } from "./snapshot.ts";
 
 /**
- * empty: no members. assigning: targets are not computed yet. reconciling: partitions are moving
- * between members. stable: all members have their targets.
+ * A member's target is the set of partitions that it should own after the rebalance.
+ * - empty: no members.
+ * - assigning: targets are not computed yet.
+ * - reconciling: partitions are moving between members.
+ * - stable: all members own their targets.
  */
 export type GroupStateName = "empty" | "assigning" | "reconciling" | "stable";
 

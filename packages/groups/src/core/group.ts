@@ -7,9 +7,10 @@ import type { TopicsView } from "./topics-view.ts";
 export type AssignorName = "uniform" | "range";
 
 /**
- * stable: the member has its whole target. revoking: the member must first give up partitions and
- * stays in its epoch until it reports that. waiting: the member is in the target's epoch, but other
- * members still own some of its partitions.
+ * How far a member is from its target, the partitions that it should own after the rebalance.
+ * - stable: it owns its whole target.
+ * - revoking: it must first give up partitions, and keeps its old epoch until it reports that.
+ * - waiting: it has the new epoch, but other members still own part of its target.
  */
 export type MemberState = "stable" | "revoking" | "waiting";
 
@@ -22,7 +23,7 @@ export type OwnedPartitions = ReadonlyMap<PartitionKey, number>;
 /** The fields of a member's request to join. */
 export interface Subscription {
   readonly memberId: MemberId;
-  /** Static name. The next member that joins with it replaces this one. */
+  /** A name that survives restarts. The next member that joins with it replaces this one. */
   readonly instanceId?: string;
   readonly clientId: string;
   readonly rack?: string;
@@ -40,10 +41,10 @@ export interface Subscription {
 }
 
 /**
- * One member.
+ * One member whose partitions the coordinator assigns.
  *
- * Invariants: memberEpoch ≤ the group's assignmentEpoch. `assigned` and `revoking` are disjoint.
- * `revoking` is empty unless the state is "revoking". Every since-epoch ≤ memberEpoch.
+ * Invariants: memberEpoch ≤ the group's assignmentEpoch. `assigned` and `revoking` are disjoint,
+ * and every epoch in them is ≤ memberEpoch. `revoking` is empty unless the state is "revoking".
  */
 export interface Member extends Subscription {
   readonly memberEpoch: number;
@@ -73,8 +74,8 @@ export interface StoredOffset {
 }
 
 /**
- * One consumer group. Its members are either all assigned by the coordinator, or all classic: then
- * they assign the partitions among themselves. An empty group takes members of both types.
+ * One consumer group. Either the coordinator assigns the partitions to its `members`, or its
+ * `classic` members assign them among themselves. An empty group accepts either type.
  *
  * Invariants: no partition is in `assigned` or `revoking` of two members. assignmentEpoch ≤
  * groupEpoch. `targets` has exactly one entry per member. `members` or `classic.members` is empty.

@@ -13,16 +13,19 @@ const NOBODY: Pick<Group, "members"> = { members: PersistentMap.empty() };
 
 /** The reason for a rebalance and the current topics. */
 export interface RebalanceCause {
+  /**
+   * members: a member joined, left or changed its subscription. topics: the cluster's topics
+   * changed, which may or may not affect this group.
+   */
   readonly reason: "members" | "topics";
   readonly topics: TopicsView;
-  /** The group before a member joined; absent when no member has a new subscription. */
+  /** Only for a join: the group before it, or an explicit undefined if the join created it. */
   readonly before?: Group | undefined;
 }
 
 /**
- * Adapts a group to its members and topics: a new epoch, new targets (the partitions that each
- * member should own), and the first steps towards them. reason "members": a member joined, left or
- * changed its subscription. reason "topics": rebalances only if the group's topics changed. Called
+ * Adapts a group to its members and topics. Adds to `draft` the records of a new epoch, of new
+ * targets (the partitions that each member should own), and of the first steps towards them. Called
  * by `handleJoin`, `handleExpireMember` and others.
  */
 export function rebalance(draft: Draft, groupId: GroupId, change: RebalanceCause): void {
@@ -47,6 +50,7 @@ function beginTopics(
   topics: readonly SubscribedTopic[],
   cause: RebalanceCause,
 ): void {
+  // Only earlier subscriptions can have waited for a topic, not the one that is joining now.
   const { members } = "before" in cause ? (cause.before ?? NOBODY) : group;
   const waiting = [...members.values()];
   const begun = topics.flatMap(({ topicId, name, partitionCount }) => {
@@ -58,7 +62,10 @@ function beginTopics(
   draft.add({ type: "topics-begun", groupId: group.groupId, topics: begun });
 }
 
-/** Moves every member as far towards its target as possible without a report from a member. */
+/**
+ * Moves every member as far towards its target as is possible now. A member gains only free
+ * partitions; the others must first be reported as given up by their owners.
+ */
 export function reconcile(draft: Draft, groupId: GroupId): void {
   const group = draft.group(groupId);
   const holders = ownersOf(group);

@@ -2,9 +2,10 @@ import { type GroupId, type MemberId, type Shaped, shape, type TopicId } from "@
 import { classicRecordShapes } from "./classic/classic-records.ts";
 
 /**
- * Records of a coordinator's log. Each one describes a change completely. The meaning of a type or
- * field never changes; a new type or field needs a feature level. A record affects only the group
- * in its `groupId`.
+ * Records of a group coordinator's log, as shapes (validating schemas). Each describes a change
+ * completely, and affects only the group in its `groupId`. The meaning of a type or field never
+ * changes. A new type or field needs a new feature level, so that it is not written until every
+ * broker can read it.
  */
 
 const epoch = shape.integer(0);
@@ -16,7 +17,7 @@ const topicId = shape.converted(shape.text, (value) => value as TopicId, "a topi
 
 const partitionsShape = shape.list(shape.exact({ topicId, partitions: shape.list(partition) }));
 
-/** Partitions, and at the same positions the epochs since which they are owned. */
+/** The member has owned `partitions[i]` since epoch `sinceEpochs[i]`. */
 const ownedShape = shape.list(
   shape.exact({ topicId, partitions: shape.list(partition), sinceEpochs: shape.list(epoch) }),
 );
@@ -38,7 +39,7 @@ export const groupRecordShape = shape.tagged({
     assignor: shape.oneOf(["uniform", "range"]),
     atMs: shape.integer(0),
   }),
-  /** The epoch grew. The new targets are computed from these topics. */
+  /** A rebalance begins: the group's new epoch, and the topics whose partitions it assigns. */
   "group-changed": shape.exact({
     groupId,
     epoch,
@@ -78,12 +79,13 @@ export const groupRecordShape = shape.tagged({
       "poll-timeout",
     ]),
   }),
-  /** The targets of the listed members; other members keep theirs. */
+  /** The partitions that the listed members should own. Other members keep their targets. */
   "target-assigned": shape.exact({
     groupId,
     epoch,
     targets: shape.list(shape.exact({ memberId, partitions: partitionsShape })),
   }),
+  /** The partitions that a member may read now, and those that it must give up. */
   "member-assigned": shape.exact({
     groupId,
     memberId,

@@ -8,11 +8,11 @@ import type { GroupRecord } from "./records.ts";
 type RecordOf<T extends GroupRecord["type"]> = Extract<GroupRecord, { readonly type: T }>;
 
 /**
- * Applies one record to the state. A record that does not match the state means that the log is
- * damaged.
+ * Applies one record to the state of the consumer groups. Throws when the record contradicts the
+ * state, which means that the log is damaged.
  *
- * Every replica replays the same log, also records of older releases. So a record must always lead
- * to the same state. Used by `groupsMachine` (broker), `Draft` and `groupsFormat`.
+ * Brokers of different releases replay the same log, so the effect of a record must never change.
+ * Used by `groupsMachine` (broker), `Draft` and `groupsFormat`.
  */
 export function replayGroups(state: GroupsState, record: GroupRecord): GroupsState {
   const { groupId } = record;
@@ -99,6 +99,7 @@ function replayOnGroup(
   }
 }
 
+/** Adds a member, or replaces the subscription of a known one, which keeps its partitions. */
 function withJoined(group: Group, record: RecordOf<"member-joined">): Group {
   const { type: _, groupId: __, ...subscription } = record;
   const known = group.members.get(record.memberId);

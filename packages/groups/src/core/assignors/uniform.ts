@@ -7,22 +7,21 @@ import {
 } from "../partition-key.ts";
 import type { AssignorInput, Targets } from "./assignor.ts";
 
+/** The partitions that one member gets, and the topics that it subscribes to. */
 interface Share {
   readonly memberId: MemberId;
   readonly topics: ReadonlySet<TopicId>;
   readonly partitions: Set<PartitionKey>;
-  /**
-   * The partitions in the order in which they move to other members, last one first; undefined
-   * after a change.
-   */
+  /** `partitions` in sorted order, cached by `giveOne`. Reset when the share gains a partition. */
   givingOrder: PartitionKey[] | undefined;
 }
 
 /**
- * Even and sticky. Each member keeps its partitions of topics that it still subscribes to.
- * Partitions without an owner go to the subscribed member with the fewest. Then single partitions
- * move from the largest share to the smallest while the difference is at least two. Each move
- * reduces the sum of squares, so this terminates.
+ * Assigns partitions evenly, and moves as few as it can:
+ * 1. Each member keeps its partitions of topics that it still subscribes to.
+ * 2. Each partition without an owner goes to the subscribed member with the fewest.
+ * 3. Single partitions move from larger shares to shares that are smaller by at least two. Each
+ *    move reduces the sum of the squared share sizes, so this terminates.
  *
  * When all members have the same topics, shares differ by at most one and the number of moves is
  * minimal: a member gives up only what exceeds an even share. Called by `assign`.
@@ -77,8 +76,7 @@ function moveOne(shares: readonly Share[]): boolean {
 function giveOne(giver: Share, shares: readonly Share[]): boolean {
   const takers = shares.filter((share) => share.partitions.size + 2 <= giver.partitions.size);
   if (takers.length === 0) return false;
-  // Takes the last one in order, so that the first partitions, which were assigned first, stay with
-  // their owners.
+  // Gives the highest partition first, so that the lowest ones stay with their owners.
   giver.givingOrder ??= [...giver.partitions].toSorted(comparePartitionKeys);
   for (let i = giver.givingOrder.length - 1; i >= 0; i--) {
     const key = present(giver.givingOrder[i], "a partition to give");

@@ -31,7 +31,7 @@ interface FirstWait {
  *                       ^─────────── join, leave, expiry, new metadata ───────────┘
  *
  * Invariants: members have parked JoinGroups only while preparing, and parked SyncGroups only while
- * completing. A wait has an end while preparing, and while a member owes its SyncGroup. Created by
+ * completing. A timeout runs while preparing, and while a member owes its SyncGroup. Created by
  * `ClassicGroup`.
  */
 export class Barrier {
@@ -53,6 +53,7 @@ export class Barrier {
     this.#initialDelayMs = options.initialDelayMs;
   }
 
+  /** Queues an effect: an answer, record or timer that the coordinator is to carry out. */
   add(effect: ClassicEffect): void {
     this.#effects.push(effect);
   }
@@ -63,7 +64,7 @@ export class Barrier {
     return effects;
   }
 
-  /** Continues a stored generation at a new coordinator. Every member gets a whole session. */
+  /** Continues a stored generation at a new coordinator. All session timeouts start over. */
   restore(stored: ClassicGeneration): void {
     this.generation = stored.generation;
     if (stored.members.size === 0) return;
@@ -82,10 +83,12 @@ export class Barrier {
     if (owesSync) this.#wait(this.roster.rebalanceTimeoutMs);
   }
 
+  /** Starts or restarts the timer that removes a silent member. */
   startSession({ memberId, sessionTimeoutMs: timeoutMs }: ClassicMember): void {
     this.add({ type: "session", memberId, timeoutMs });
   }
 
+  /** Cancels a member's session timer. This does not remove the member. */
   endSession(memberId: MemberId): void {
     this.add({ type: "session", memberId, timeoutMs: undefined });
   }
@@ -108,7 +111,7 @@ export class Barrier {
     this.#wait(isFirst ? delayMs : rebalanceTimeoutMs);
   }
 
-  /** A new member came: a group's first wait may take longer. */
+  /** Notes that a new member has joined, which extends a new group's wait for its first members. */
   grown(): void {
     if (this.#firstWait !== undefined) this.#firstWait.hasGrown = true;
   }
@@ -126,7 +129,7 @@ export class Barrier {
     else this.#endSyncs();
   }
 
-  /** Removes a member, and answers the requests that it has here. */
+  /** Removes a member, and refuses its parked requests with `code`. */
   remove(member: LiveMember, code: "UNKNOWN_MEMBER" | "FENCED_INSTANCE_ID"): void {
     const { memberId } = member.profile;
     this.roster.members.delete(memberId);
@@ -171,7 +174,7 @@ export class Barrier {
     this.startSession(profile);
   }
 
-  /** Gives every member that waits its part of the leader's assignment. */
+  /** Stores the leader's assignment, and answers each parked SyncGroup with its member's part. */
   assign(assignments: ReadonlyMap<MemberId, Base64>): void {
     this.assignments = assignments;
     this.phase = "stable";
@@ -188,7 +191,7 @@ export class Barrier {
     this.synced();
   }
 
-  /** Ends the wait for assignments when no member owes its SyncGroup. */
+  /** Cancels the timeout for SyncGroups once no member owes one. */
   synced(): void {
     if ([...this.roster.members.values()].some(({ owesSync }) => owesSync)) return;
     this.add({ type: "wait", timeoutMs: undefined });
@@ -198,6 +201,7 @@ export class Barrier {
     this.add({ type: "wait", timeoutMs });
   }
 
+  /** The time for JoinGroups is over: extends a first wait, or goes on without missing members. */
   #endJoins(): void {
     const first = this.#firstWait;
     if (first?.hasGrown === true && first.leftMs > 0) {
@@ -206,17 +210,20 @@ export class Barrier {
       this.#wait(delayMs);
       return;
     }
-    // A member with a static name may be restarting, so it stays until its session times out.
+    // A static member (one with an `instanceId`) may be restarting, so it stays until its session
+    // times out.
     const missing = [...this.roster.members.values()].filter(({ join, profile }) => {
       return join === undefined && profile.instanceId === undefined;
     });
     for (const member of missing) this.remove(member, "UNKNOWN_MEMBER");
     const { members } = this.roster;
     const isSilent = [...members.values()].every(({ join }) => join === undefined);
+    // Only absent static members are left. None of them can lead, so the wait starts over.
     if (members.size > 0 && isSilent) this.#wait(this.roster.rebalanceTimeoutMs);
     else this.#complete();
   }
 
+  /** The time for SyncGroups is over: removes the members that sent none, and rebalances. */
   #endSyncs(): void {
     const missing = [...this.roster.members.values()].filter(({ owesSync, sync }) => {
       return owesSync && sync === undefined;
@@ -226,6 +233,7 @@ export class Barrier {
     this.afterRemoval();
   }
 
+  /** Begins the next generation: picks leader and protocol, and answers the parked JoinGroups. */
   #complete(): void {
     this.#firstWait = undefined;
     const members = [...this.roster.members.values()];
@@ -282,6 +290,7 @@ export class Barrier {
     };
   }
 
+  /** Answers a parked SyncGroup, if any: with the refusal `code`, or else with the assignment. */
   #answerSync(member: LiveMember, code: Parameters<typeof refuseClassic>[0] | undefined): void {
     const { sync: ticket, profile } = member;
     if (ticket === undefined) return;

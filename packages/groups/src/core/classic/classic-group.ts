@@ -14,12 +14,12 @@ import {
 import { CLASSIC_TEXT_LENGTH_MAX, NAME_LENGTH_MAX, PROTOCOLS_PER_MEMBER_MAX } from "../limits.ts";
 import { isSameOffer, type LiveMember } from "./roster.ts";
 
-/** Time without a heartbeat after which a classic member is removed: the range that Kafka has. */
+/** The session timeouts that a member may ask for; the same range as in Kafka. */
 const CLASSIC_SESSION_MS = { min: 6_000, max: 1_800_000 } as const;
 
 const DONE: PlainAnswer = { ok: true };
 
-/** A member that commits offsets, and the generation that it knows. */
+/** The sender of a commit, heartbeat or SyncGroup, and the generation that it believes current. */
 export interface ClassicCommitter extends MemberIdentity {
   readonly generation: number;
 }
@@ -27,10 +27,12 @@ export interface ClassicCommitter extends MemberIdentity {
 /**
  * A group whose members assign the partitions among themselves, as most of Kafka's clients do. The
  * coordinator only makes them wait for each other at a rebalance (`Barrier`), and passes their
- * subscriptions and assignments on unread. A request that waits is "parked" under its ticket.
+ * subscriptions and assignments on unread. Each rebalance begins a new "generation" of members. A
+ * request that waits is "parked" under its ticket, a number that the caller gives it.
  *
- * Every method is one event. What follows from it is in `takeEffects`, which the caller carries out
- * before the next event. Created by `ClassicGroups` (broker).
+ * Every method handles one event and queues its effects: answers, records and timers. The caller
+ * must get them from `takeEffects` and carry them out before the next event. Created by
+ * `ClassicGroups` (broker).
  */
 export class ClassicGroup {
   readonly #barrier: Barrier;
@@ -110,7 +112,7 @@ export class ClassicGroup {
     return DONE;
   }
 
-  /** LeaveGroup. Without a member id the static name alone decides. One answer each. */
+  /** LeaveGroup, with one answer per identity. An empty member id selects by `instanceId`. */
   leave(identities: readonly MemberIdentity[]): readonly PlainAnswer[] {
     const { roster } = this.#barrier;
     const countBefore = this.memberCount;
@@ -162,6 +164,7 @@ export class ClassicGroup {
       else continue;
       if (member.isNew) {
         this.#barrier.remove(member, "UNKNOWN_MEMBER");
+        // `false`: the id stays valid, but no rebalance waits for it.
         roster.expected.set(profile.memberId, false);
       }
       this.#barrier.startSession(profile);
@@ -198,6 +201,8 @@ export class ClassicGroup {
     const { roster } = this.#barrier;
     if (roster.isFull) return refuseClassic("GROUP_MAX_SIZE_REACHED");
     if (!canJoinTwice || instanceId !== undefined) return this.#admit(request, memberId, ticket);
+    // The client gets its id first and joins again with it, so a lost answer leaves no orphaned
+    // member. `true`: a rebalance waits for that second join.
     roster.expected.set(memberId, true);
     this.#barrier.startSession({ ...request, memberId });
     return { ...refuseClassic("MEMBER_ID_REQUIRED"), memberId };
@@ -219,7 +224,8 @@ export class ClassicGroup {
     const isSame = isSameOffer(member.profile, request);
     const isLeader = memberId === this.#barrier.leaderId;
     this.#park(member, profileOf(request, memberId), ticket);
-    // A leader joins again for a new assignment. A follower does it when the answer was lost.
+    // An unchanged join means that the answer was lost, so it is answered again without a
+    // rebalance. The exception is the leader of a stable group, which joins to reassign.
     const isRepeated =
       isSame && (this.phase === "completing" || (this.phase === "stable" && !isLeader));
     if (isRepeated) {
@@ -231,7 +237,7 @@ export class ClassicGroup {
     this.#barrier.maybeComplete();
   }
 
-  /** A member with a static name started again, or another process took its name. */
+  /** Replaces the member with the same `instanceId`: it restarted, or another process took over. */
   #replace(old: LiveMember, request: JoinClassic, ticket: Ticket): undefined {
     const barrier = this.#barrier;
     const { members } = barrier.roster;
@@ -249,12 +255,15 @@ export class ClassicGroup {
       barrier.maybeComplete();
       return;
     }
+    // No rebalance is needed, so a returning leader must not assign. A client too old for
+    // `skipAssignment` gets its former id as the leader's, and so acts as a follower.
     barrier.replaceInGeneration(oldId, member.profile);
     if (!isLeader) barrier.answerJoin(member);
     else if (request.canSkipAssignment) barrier.answerJoin(member, { skipAssignment: true });
     else barrier.answerJoin(member, { asFollowerOf: oldId });
   }
 
+  /** Parks a JoinGroup in place of any earlier one. The session timer stops while it waits. */
   #park(member: LiveMember, profile: ClassicMember, ticket: Ticket): void {
     if (member.join !== undefined) {
       const answer = refuseClassic("REBALANCE_IN_PROGRESS");

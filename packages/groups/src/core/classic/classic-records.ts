@@ -2,7 +2,10 @@ import { type GroupId, type MemberId, type Shaped, shape } from "@stratalog/base
 import type { Group } from "../group.ts";
 import type { Base64, ClassicGeneration, ClassicMember } from "./classic-generation.ts";
 
-/** Records of classic groups. They need the feature level `kafkaClients`. */
+/**
+ * Records of classic groups, whose members assign the partitions themselves. A generation is a
+ * group's set of members after one rebalance. The records need the feature level `kafkaClients`.
+ */
 
 const groupId = shape.converted(shape.text, (value) => value as GroupId, "a group id");
 const memberId = shape.converted(shape.text, (value) => value as MemberId, "a member id");
@@ -32,7 +35,7 @@ export const classicRecordShapes = {
   }),
   /** What the leader assigned to the members of the current generation. */
   "classic-assigned": shape.exact({ groupId, assignments: assignmentsShape }),
-  /** A member with a static name started again. It has a new id and keeps its assignment. */
+  /** A member restarted with the same `instanceId`. It has a new id and keeps its assignment. */
   "classic-member-replaced": shape.exact({ groupId, memberId, by: memberShape }),
 };
 

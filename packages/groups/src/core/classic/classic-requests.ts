@@ -2,7 +2,10 @@ import type { MemberId } from "@stratalog/base";
 import type { Base64, ClassicMember } from "./classic-generation.ts";
 import type { ClassicRecord } from "./classic-records.ts";
 
-/** Why a request of a classic member is refused. Most of these only Kafka's clients can see. */
+/**
+ * Why a request is refused in a classic group: one whose members assign the partitions themselves,
+ * by Kafka's JoinGroup and SyncGroup. Only Kafka's clients ever see most of these codes.
+ */
 export type ClassicRefusalCode =
   /** The member must join again with the id in the answer. */
   | "MEMBER_ID_REQUIRED"
@@ -32,15 +35,15 @@ export interface MemberIdentity {
 /** JoinGroup. An empty member id asks for a new one. */
 export interface JoinClassic extends ClassicMember {
   readonly protocolType: string;
-  /** The id of the member if it has none. */
+  /** The id that the member gets if `memberId` is empty. */
   readonly newMemberId: MemberId;
   /** The client understands MEMBER_ID_REQUIRED, and joins again with the id in that answer. */
   readonly canJoinTwice: boolean;
-  /** The client knows that a leader may keep the assignment. */
+  /** The client understands `skipAssignment` in the answer. */
   readonly canSkipAssignment: boolean;
 }
 
-/** SyncGroup: a member asks for its assignment, and the leader brings all. */
+/** SyncGroup: a member asks for its assignment. The leader's request has those of all members. */
 export interface SyncClassic extends MemberIdentity {
   readonly generation: number;
   /** Undefined: the client does not say. */
@@ -49,7 +52,7 @@ export interface SyncClassic extends MemberIdentity {
   readonly assignments: readonly { readonly memberId: MemberId; readonly assignment: Base64 }[];
 }
 
-/** The member is in a new generation. */
+/** The answer to JoinGroup. A generation is the group's set of members after one rebalance. */
 export interface ClassicJoined {
   readonly ok: true;
   readonly memberId: MemberId;
@@ -57,7 +60,7 @@ export interface ClassicJoined {
   readonly protocolType: string;
   readonly protocol: string;
   readonly leaderId: MemberId;
-  /** The leader keeps the assignment that there is. */
+  /** The current assignment stays, so the leader must not compute a new one. */
   readonly skipAssignment: boolean;
   /** For the leader: all members with their metadata. Empty for others. */
   readonly members: readonly {
@@ -84,14 +87,14 @@ export type PlainAnswer = { readonly ok: true } | ClassicRefusal;
 export type Ticket = number;
 
 /**
- * What the coordinator carries out after an event, in this order. An answer must wait until every
- * earlier record is committed, including the records of earlier events.
+ * What the coordinator must do after a request or timeout, in the order in which the effects were
+ * queued. An answer must wait until every record that was queued before it is committed.
  */
 export type ClassicEffect =
   | { readonly type: "store"; readonly record: ClassicRecord }
   | { readonly type: "joined"; readonly ticket: Ticket; readonly answer: JoinAnswer }
   | { readonly type: "synced"; readonly ticket: Ticket; readonly answer: SyncAnswer }
-  /** The member is removed when it is silent for this long; undefined: it may be silent. */
+  /** Sets the time of silence after which the member is removed; undefined cancels the timer. */
   | {
       readonly type: "session";
       readonly memberId: MemberId;

@@ -15,13 +15,16 @@ export interface LiveMember {
   join: Ticket | undefined;
   /** Its SyncGroup, which waits for the leader's. */
   sync: Ticket | undefined;
-  /** It is in the generation and has not asked for its assignment yet. */
+  /** It has completed JoinGroup in this rebalance, and has not received its assignment yet. */
   owesSync: boolean;
-  /** It has not been in a generation. */
+  /** None of its JoinGroups has completed yet. */
   isNew: boolean;
 }
 
-/** Members of one classic group, and the ids that were given to clients that have not joined yet. */
+/**
+ * The members of one classic group (whose members assign the partitions themselves), and the ids
+ * that were given to clients that have not joined yet.
+ */
 export class Roster {
   /** In the order in which they joined. */
   readonly members = new Map<MemberId, LiveMember>();
@@ -33,7 +36,7 @@ export class Roster {
     return this.members.size + this.expected.size >= MEMBERS_PER_GROUP_MAX;
   }
 
-  /** Whether every member has a JoinGroup here, and no other is on its way. */
+  /** Whether every member has sent its JoinGroup, and no `expected` id is being waited for. */
   get isComplete(): boolean {
     return (
       [...this.members.values()].every(({ join }) => join !== undefined) &&
@@ -47,7 +50,7 @@ export class Roster {
     return Math.max(0, ...timeouts);
   }
 
-  /** The member with a static name. */
+  /** The member with this instance id, a name that a client keeps across restarts. */
   holderOf(instanceId: string | undefined): LiveMember | undefined {
     if (instanceId === undefined) return undefined;
     return [...this.members.values()].find(({ profile }) => profile.instanceId === instanceId);
@@ -90,7 +93,8 @@ export class Roster {
   }
 
   /**
-   * The protocol that all members support and most prefer. `accepts` makes sure that there is one.
+   * Chooses the assignment protocol by vote. Each member votes for the first of its protocols that
+   * all members support. `accepts` makes sure that there is one.
    */
   chooseProtocol(): string {
     const members = [...this.members.values()];

@@ -29,10 +29,10 @@ export interface OffsetToCommit {
   readonly metadata: string;
 }
 
-/** Commits all offsets or none, either as a member or with manual assignment. */
+/** Commits all offsets or none. */
 export interface CommitOffsets {
   readonly groupId: GroupId;
-  /** Absent for manual assignment, which is refused while the group has members. */
+  /** Absent with `isClassic`, and for a commit from outside, which needs an empty group. */
   readonly member?: { readonly memberId: MemberId; readonly memberEpoch: number };
   /** The committer joined by Kafka's JoinGroup, and `ClassicGroup` has checked it already. */
   readonly isClassic?: boolean;
@@ -67,7 +67,7 @@ export function handleCommitOffsets(
     const isNamed = owns(group, command, named, partition);
     const topic = isNamed ? named : (ownTopic(one.topic) ?? named);
     const isOwned = isNamed || owns(group, command, topic, partition);
-    // The topic was deleted.
+    // Taken to be of a deleted topic. That topic's name is gone, so only the number is compared.
     if (!isOwned && givenUp.has(partition)) continue;
     if (topic === undefined || partition >= topic.partitionCount) {
       const message = `there is no partition ${partition} of topic ${one.topic}`;
@@ -126,7 +126,10 @@ function ownTopicFinder(
   };
 }
 
-/** Partitions that the member must give up because their topics are no longer part of the group. */
+/**
+ * The numbers of the partitions that the member must give up because their topics are no longer
+ * part of the group.
+ */
 function partitionsOfDeleted(
   group: Group | undefined,
   { member }: CommitOffsets,
@@ -183,6 +186,8 @@ function refuseCommitter(
   if (group === undefined && state.groups.size >= GROUPS_MAX) {
     return refuse("THROTTLED", `this coordinator has ${GROUPS_MAX} groups already`);
   }
+  // A commit from outside conflicts with any member. A classic member's commit conflicts only with
+  // `group.members`, whose partitions the coordinator assigns.
   const others = isClassic ? (group?.members.size ?? 0) : group && memberCount(group);
   if (others === undefined || others === 0) return undefined;
   return refuse("UNKNOWN_MEMBER", `group ${groupId} has ${others} members; commit as one of them`);

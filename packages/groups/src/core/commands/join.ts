@@ -14,9 +14,9 @@ import { refuseSubscription } from "./subscription.ts";
 export interface Join extends Subscription {
   readonly groupId: GroupId;
   readonly memberEpoch: number;
-  /** Revision of the last completed assignment; 0 when unknown. */
+  /** Revision of the last assignment that the member has carried out; 0 when unknown. */
   readonly revision: number;
-  /** Only the first member's choice counts. */
+  /** Counts only when this join creates the group. */
   readonly assignor: AssignorName;
   readonly owned: ReadonlySet<PartitionKey>;
 }
@@ -29,9 +29,10 @@ export interface Joined {
 }
 
 /**
- * With epoch 0 the member owns nothing, and its former partitions are free at once. With another
- * epoch the member still owns its partitions. That is accepted when all of them were assigned to
- * it, and then nothing moves. Called by `handleGroupCommand`.
+ * Adds a member to its group, or takes it back. With epoch 0 the member owns nothing, and its
+ * former partitions are free at once. With another epoch it claims to still own `owned`. The claim
+ * is accepted when all those partitions were assigned to it, and it keeps them. Called by
+ * `handleGroupCommand`.
  */
 export function handleJoin(
   state: GroupsState,
@@ -74,8 +75,9 @@ export function handleJoin(
 }
 
 /**
- * Refuses a member while the members of its group assign the partitions themselves. Called by
- * `CoordinatedSession` (broker) for classic members that are not stored yet.
+ * Refuses a join while the group has "classic" members, which assign the partitions themselves. The
+ * two kinds cannot mix. Called by `CoordinatedSession` (broker) for classic members that are not
+ * stored yet.
  */
 export function refuseClassicGroup(
   groupId: GroupId,
@@ -115,6 +117,7 @@ function refuseNewMember(
   return undefined;
 }
 
+/** Refuses a known member whose epoch or claimed partitions contradict the group's state. */
 function refuseReturn(member: Member, command: Join): Refusal | undefined {
   if (command.memberEpoch === 0) return undefined;
   const wrong = refuseEpoch(member, command.memberEpoch);
