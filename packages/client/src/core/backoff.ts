@@ -4,7 +4,7 @@ import type { ErrorCode, Random } from "@stratalog/base";
 export interface BackoffLimits {
   readonly firstMs: number;
   readonly maxMs: number;
-  /** From one wait to the next. */
+  /** Each wait is this many times as long as the previous one. */
   readonly factor: number;
 }
 
@@ -14,8 +14,8 @@ export const RETRY_BACKOFF: BackoffLimits = { firstMs: 100, maxMs: 1_000, factor
 export const LEADER_BACKOFF: BackoffLimits = { firstMs: 20, maxMs: 500, factor: 1.25 };
 
 /**
- * The wait before attempt number `attempt` (1 is the first retry): it grows, with a jitter of a
- * fifth either way, so that clients that failed together do not retry together.
+ * The wait before a retry; `attempt` is 1 for the first retry. The wait varies at random by 20%
+ * either way, so that clients that failed together do not retry together.
  */
 export function backoffMs(limits: BackoffLimits, attempt: number, random: Random): number {
   const exponent = Math.min(Math.max(attempt, 1) - 1, 30);

@@ -19,7 +19,7 @@ export class BatchBuffers {
     this.#keptMax = Math.min(BUFFERS_MAX, fit);
   }
 
-  /** A buffer for a batch that is expected to take so many bytes; undefined for a small one. */
+  /** A pooled buffer; undefined for a small batch, whose caller allocates the memory itself. */
   take(expectedBytes: number): Uint8Array | undefined {
     if (expectedBytes < this.#smallBytes) return undefined;
     return this.#free.pop() ?? new Uint8Array(this.#bufferBytes);

@@ -6,6 +6,7 @@ import { toPublicOffset } from "./public-offset.ts";
 export interface ConsumedBatchSource<Key, Value> {
   readonly topic: string;
   readonly partition: number;
+  /** The batch has the offsets in [from, end). */
   readonly from: number;
   readonly end: number;
   readonly highWatermark: number;

@@ -11,6 +11,7 @@ export interface IdleReason {
 export function whyIdle(group: DescribeGroupResponse, memberId: string): IdleReason {
   const others = group.members.filter((member) => member.memberId !== memberId);
   const owners = others.filter(({ owned }) => owned.length > 0);
+  // A member without an address has no connection, but keeps its partitions until it expires.
   const gone = owners.find(({ clientAddress }) => clientAddress === "");
   if (gone !== undefined) {
     const seconds = Math.ceil(gone.expiresInMs / 1_000);
@@ -20,6 +21,7 @@ export function whyIdle(group: DescribeGroupResponse, memberId: string): IdleRea
       text: `${nameOf(gone)} ended without closing; its partitions are free ${until}`,
     };
   }
+  // `target` lists the partitions that a member should own once the rebalance is over.
   const busy = owners.find((member) => countOf(member.owned) > countOf(member.target));
   if (busy !== undefined) {
     const text = `${nameOf(busy)} has to give partitions up, and is still busy with a record`;

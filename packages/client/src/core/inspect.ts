@@ -2,8 +2,9 @@
 const INSPECT = Symbol.for("nodejs.util.inspect.custom");
 
 /**
- * Sets what `console.log` shows of a class's objects. The method is no member of the class, because
- * its type would keep two copies of the package from taking each other's objects.
+ * Sets what `console.log` shows of a class's objects. The method is added at run time. Declared in
+ * the class, its symbol would make the class's type differ between two installed copies of this
+ * package.
  */
 export function showAs<T>(type: { readonly prototype: T }, view: (value: T) => object): void {
   Object.defineProperty(type.prototype, INSPECT, {

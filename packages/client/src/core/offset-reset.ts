@@ -13,7 +13,7 @@ export interface ResetPartition extends TopicPartition {
   readonly earliest: number;
   readonly latest: number;
   readonly committed: number | undefined;
-  /** The first record at or after the time asked for; undefined for other points. */
+  /** Offset of the first record at or after the rule's `timestampMs`; undefined for other rules. */
   readonly atTime: number | undefined;
 }
 

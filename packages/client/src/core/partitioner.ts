@@ -1,7 +1,7 @@
 import { assert, type Random } from "@stratalog/base";
 import { murmur2 } from "./murmur2.ts";
 
-/** The partition of a keyed record, by Kafka's rule, so that a key has the same partition in both. */
+/** The partition of a keyed record: the same one that Kafka's Java client chooses. */
 export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
   assert(partitionCount > 0, "a topic has partitions");
   return (murmur2(key) & 0x7fff_ffff) % partitionCount;

@@ -23,18 +23,20 @@ export interface ProduceBatch {
   /** Its share of the producer's buffer memory. */
   readonly bufferedBytes: number;
   readonly createdMs: number;
-  /** Set for a conditional append. */
+  /** For a conditional append: the offset that the first record must get. */
   readonly expectedOffset: number | undefined;
-  /** The waiters of its records; records without a waiter only count in `flush`. */
+  /** One for each record whose sender wants the outcome; other records have none. */
   readonly waiters: readonly RecordWaiter[];
   /** For each waiter, the index of its record in the batch, from 0. */
   readonly waiterIndexes: readonly number[];
   /** Called once when the batch is stored or given up. */
   readonly settledListeners: (() => void)[];
+  /** Sequence number of the first record, by which the broker detects a repeated batch. */
   sequence: number;
   phase: ProducePhase;
   /** Whether a send of it ended without an answer, so that the batch may be in the log. */
   mayBeStored: boolean;
+  /** How often the batch was sent; `sentMs` is the time of the last send. */
   attempts: number;
   sentMs: number;
   lastError: CodedError | undefined;

@@ -1,6 +1,6 @@
 import { CodedError, decodeJson, encodeJson, shape } from "@stratalog/base";
 
-/** Header of a view's snapshot: its topic, the version of its fold, and its positions. */
+/** Header of a snapshot of a view: the state per key that `materialize` builds from a topic. */
 export interface ViewHeader {
   readonly topicId: string;
   /** Version of the fold: the application's function that builds the view's state from records. */
@@ -38,7 +38,10 @@ export function decodeViewHeader(bytes: Uint8Array, name: string): ViewHeader {
   return { topicId, foldVersion, positions: byPartition };
 }
 
-/** A record's key as the view's text key: UTF-8 text, or hex when the bytes are no UTF-8. */
+/**
+ * A record's key as a key of the view. `asText` is the decoded key, or undefined when the bytes are
+ * not UTF-8. Such a key becomes hex behind a NUL, which sets it apart from ordinary text.
+ */
 export function viewKeyOf(bytes: Uint8Array, asText: string | undefined): string {
   if (asText !== undefined) return asText;
   const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0"));

@@ -1,5 +1,6 @@
 interface Wait {
   sinceMs: number;
+  /** Time of the latest attempt. */
   lastMs: number;
   loggedMs: number;
 }
@@ -8,7 +9,7 @@ interface Wait {
 const LOG_AFTER_MS = 2_000;
 /** Time between two log lines about the same wait. */
 const REPEAT_MS = 300_000;
-/** Longer than any pause between two attempts. */
+/** A wait with no attempt for this long is over: retries never pause as long. */
 const PAUSE_MS_MAX = 15_000;
 const CAUSES_MAX = 1_000;
 

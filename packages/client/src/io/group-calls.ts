@@ -10,8 +10,8 @@ import { answerTimeoutMs, retryUntil } from "./retry-until.ts";
  */
 const FIND_TIMEOUT_MS = 300;
 /**
- * Methods that may be repeated while an earlier call is in flight; a late commit could undo a newer
- * one.
+ * Methods that get a short timeout and are then repeated. The others get all the remaining time,
+ * because a commit that timed out could still arrive and undo a newer one.
  */
 const READS: readonly PropertyKey[] = ["describeGroup", "fetchOffsets"];
 

@@ -7,7 +7,7 @@ import type { Cluster } from "./cluster.ts";
 /** Which offset of a partition to look up. */
 export type OffsetSpec = "earliest" | "latest" | { readonly timestampMs: number };
 
-/** Converts a place from the application. Throws INVALID_REQUEST. */
+/** Checks and converts a position that the application passed. Throws INVALID_REQUEST. */
 export function offsetSpecOf(
   place: "earliest" | "latest" | { readonly timestamp: unknown },
 ): OffsetSpec {

@@ -14,8 +14,8 @@ const INTERVAL_MS = 20;
 const TOPICS_PER_REQUEST = 1_000;
 
 /**
- * Combines metadata refreshes: at most one request is in flight, and one collects topics. Created
- * by `Cluster`.
+ * Combines metadata refreshes: at most one request is in flight, and all calls made meanwhile share
+ * the next request. Created by `Cluster`.
  */
 export class MetadataRefresher {
   readonly #options: RefresherOptions;

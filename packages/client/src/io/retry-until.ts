@@ -37,8 +37,8 @@ export async function retryUntil<T>(
 }
 
 /**
- * Timeout of a request to one broker, which may have lost its role; doubles with each attempt,
- * because the broker may only be slow.
+ * Timeout of one attempt. It starts short, so that a broker that hangs does not use up the whole
+ * deadline. It doubles with each attempt, because the broker may only be slow.
  */
 export function answerTimeoutMs(attempt: number, leftMs: number): number {
   return Math.max(1, Math.min(leftMs, ANSWER_MS * 2 ** (attempt - 1)));

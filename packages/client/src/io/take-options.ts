@@ -3,7 +3,7 @@ import { checkOptions, type OptionSet } from "../core/options/option-check.ts";
 
 /** Warnings already logged, by logger: a program may make a client for every request. */
 const logged = new WeakMap<Logger, Set<string>>();
-/** Limit for programs that generate names. */
+/** Most warnings per logger: bounds the memory when a program generates option names. */
 const LOGGED_MAX = 100;
 
 /**

@@ -13,7 +13,11 @@ export class WaitLog {
     this.#logger = environment.logger;
   }
 
-  /** Notes an attempt that waits for `cause`, since `sinceMs` or since the first call. */
+  /**
+   * Notes that an attempt has to wait, and warns once the wait has lasted a while. `cause`
+   * identifies the wait, such as "topic orders"; `what` is the text to log. The wait began at
+   * `sinceMs`, by default at the first call for this cause.
+   */
   note(cause: string, what: string, sinceMs?: number): void {
     if (!this.#notices.isDue(cause, this.#clock.monotonicMs(), sinceMs)) return;
     this.#logger.warn({ cause }, `waiting: ${what}`);

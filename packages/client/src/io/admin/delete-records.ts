@@ -9,7 +9,7 @@ import type { DeleteRecordsOptions, PartitionOffset } from "./admin-types.ts";
 
 const END = placeOf(["latest"], ["offset", "timestamp"]);
 
-/** The first records of one partition: below an offset, or all. */
+/** Deletes a partition's records below the offset `before`; "latest" deletes all of them. */
 interface Deletion extends LeaderQuestion {
   readonly before: number | "latest";
 }

@@ -3,7 +3,7 @@ import type { MethodResponse } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
 import type { AdminCallOptions, DrainDescription } from "./admin-types.ts";
 
-/** The leaderships of a broker, as it tells them itself. Called by `Admin`. */
+/** Asks a broker whether it is drained, and what it still leads. Called by `Admin`. */
 export async function describeDrain(
   cluster: Cluster,
   brokerId: number,
@@ -12,7 +12,10 @@ export async function describeDrain(
   return await callBroker(cluster, { brokerId, ...options }, "describeDrain", { brokerId });
 }
 
-/** Drains a broker for some time; 0 ends it. Called by `Admin`. */
+/**
+ * Drains a broker: keeps all leaderships away from it for `durationMs`. A duration of 0 ends the
+ * drain. Called by `Admin`.
+ */
 export async function changeDrain(
   cluster: Cluster,
   { brokerId, durationMs }: { readonly brokerId: number; readonly durationMs: number },

@@ -6,7 +6,7 @@ import type { TopicPartition } from "../../core/topic-partition.ts";
  */
 export type RevokeReason = "moved" | "lost";
 
-/** Called for partitions that are assigned or revoked. */
+/** Called for partitions that are assigned or revoked. Assigned ones have the reason "moved". */
 export type ConsumerListener = (
   partitions: readonly TopicPartition[],
   reason: RevokeReason,

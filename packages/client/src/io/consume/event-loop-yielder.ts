@@ -12,6 +12,7 @@ export class EventLoopYielder {
   readonly #caughtUp: () => Promise<void>;
   #lastMs: number;
 
+  /** `caughtUp` waits for an answer of the group's coordinator, unless one came recently. */
   constructor(environment: ClientEnvironment, caughtUp: () => Promise<void>) {
     this.#environment = environment;
     this.#caughtUp = caughtUp;
@@ -29,8 +30,8 @@ export class EventLoopYielder {
   }
 
   /**
-   * Lets due timers run and their messages leave, then waits for an answer of the group's
-   * coordinator.
+   * Lets due timers run, so that a heartbeat is sent. Then awaits `caughtUp`, because the group may
+   * have removed this member while the event loop was blocked.
    */
   async yield(): Promise<void> {
     const { timers } = this.#environment;

@@ -3,10 +3,15 @@ import { onAbort } from "../abort-watch.ts";
 import type { HandlerContext } from "./run-options.ts";
 import type { HeldBatch, RunLane } from "./run-lane.ts";
 
-/** A record in a run, until it is done. Created by `RunLane`. */
+/**
+ * A record that `Consumer.run` passes to its handler, with the state that lasts across retries.
+ * Created by `RunLane`.
+ */
 export class HandledRecord<Key, Value> {
   readonly record: ConsumedRecord<Key, Value>;
+  /** The state that `Consumer.run` keeps for the record's partition. */
   readonly lane: RunLane<Key, Value>;
+  /** The fetched batch that contains the record. */
   readonly batch: HeldBatch<Key, Value>;
   /** Number of calls of its handler. */
   attempts = 0;
@@ -30,22 +35,23 @@ export class HandledRecord<Key, Value> {
  */
 export class CallContext implements HandlerContext {
   readonly attempt: number;
-  readonly #lane: AbortSignal;
+  readonly #laneSignal: AbortSignal;
   #controller: AbortController | undefined;
   #unlink: (() => void) | undefined;
 
-  constructor(attempt: number, lane: AbortSignal) {
+  constructor(attempt: number, laneSignal: AbortSignal) {
     this.attempt = attempt;
-    this.#lane = lane;
+    this.#laneSignal = laneSignal;
   }
 
+  /** Aborts when the signal of the record's lane does, but only until `end`. */
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       const controller = new AbortController();
-      const abort = (): void => controller.abort(this.#lane.reason);
+      const abort = (): void => controller.abort(this.#laneSignal.reason);
       this.#controller = controller;
-      if (this.#lane.aborted) abort();
-      else this.#unlink = onAbort(this.#lane, abort);
+      if (this.#laneSignal.aborted) abort();
+      else this.#unlink = onAbort(this.#laneSignal, abort);
     }
     return this.#controller.signal;
   }

@@ -1,18 +1,24 @@
 /**
- * Reads a consumer's partitions: a loop, or a run of handlers. Partitions are given by their names.
+ * The part of a consumer that hands records to the application: `CurrentDelivery` for a `for await`
+ * loop, `HandlerRun` for the handler of `Consumer.run`. A record is "started" once the application
+ * has it. A `name` is "topic/partition", such as "orders/3".
  */
 export interface PartitionReader {
   /** Starts no more records of these partitions. Resolves when the started ones have finished. */
-  drain(keys: ReadonlySet<string>): Promise<void>;
-  /** Drops its records of a partition, after a seek. */
-  drop(key: string): void;
-  /** Drops its records of a partition that another member may own already. */
-  lose(key: string): void;
+  drain(names: ReadonlySet<string>): Promise<void>;
+  /** After a seek: forgets the partition's records, so that none of them counts as done. */
+  drop(name: string): void;
+  /**
+   * Reports that another member of the group may own the partition already. `HandlerRun` aborts the
+   * signals of the partition's running handlers, then does the same as `drop`. A loop cannot be
+   * interrupted, so `CurrentDelivery` does nothing.
+   */
+  lose(name: string): void;
   /** Starts no records of a partition until `resume`. */
-  pause(key: string): void;
-  resume(key: string): void;
-  /** Milliseconds for which the oldest current record has been processed; 0 without one. */
+  pause(name: string): void;
+  resume(name: string): void;
+  /** How long the application has worked on its oldest unfinished record; 0 without one. */
   busyMs(): number;
-  /** Resolves when it processes no record. */
+  /** Resolves when the application works on no record. */
   idle(): Promise<void>;
 }

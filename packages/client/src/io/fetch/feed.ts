@@ -1,6 +1,9 @@
 import type { FetchStream } from "./fetch-stream.ts";
 
-/** One partition that is being read. The fetcher changes it; others read it. */
+/**
+ * One partition that is being read. `Fetcher` subscribes to it on a stream to its leader, which
+ * then sends batches in messages called pushes. Only `Fetcher` changes a feed.
+ */
 export interface Feed {
   readonly topic: string;
   readonly partition: number;
@@ -16,10 +19,16 @@ export interface Feed {
   leaderEpoch: number;
   /** Grows with every seek, pause and removal: batches of an earlier generation are dropped. */
   generation: number;
+  /**
+   * "unrouted": waits to be subscribed at its leader. "stopped": waits for a seek, because the
+   * position is out of range or the topic was recreated.
+   */
   state: "unrouted" | "subscribed" | "paused" | "stopped" | "removed";
+  /** Number of the latest subscription, which went to the broker `brokerId`. */
   subscription: number;
   brokerId: number;
   stream: FetchStream | undefined;
+  /** Failures since the last push or seek; the backoff grows with them. */
   attempts: number;
   /** Earliest time of the next subscription, monotonic. */
   wakeAtMs: number;
@@ -35,11 +44,11 @@ export interface FetchedBatch {
   /** First offset to read. */
   readonly from: number;
   readonly stream: FetchStream;
-  /** Its share of the stream's credit. */
+  /** What the batch uses of the stream's credit: the bytes that the broker may send ahead. */
   readonly creditBytes: number;
 }
 
-/** Whether the feed has not moved since the batch was fetched. */
+/** False when the feed had a seek, pause or removal after the batch was fetched. */
 export function isCurrent(batch: FetchedBatch): boolean {
   return batch.generation === batch.feed.generation;
 }

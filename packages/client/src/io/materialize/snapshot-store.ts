@@ -1,4 +1,4 @@
-/** A saved view: its position and the state of every key. */
+/** A saved view of `materialize`: how far it has read its topic, and the state of every key. */
 export interface StoredSnapshot {
   /** The view's position, encoded by the view. */
   readonly header: Uint8Array;

@@ -4,6 +4,7 @@ import { CodedError, deferred, type Deferred } from "@stratalog/base";
 const WAITING_MAX = 100_000;
 
 interface Waiting {
+  /** Puts one record into a batch, waiting for metadata or memory if needed. */
   readonly task: () => Promise<void>;
   readonly outcome: Deferred<void>;
 }
@@ -13,14 +14,14 @@ interface Waiting {
  * queue per topic keeps the order, and topics do not wait for each other. Created by `Producer`.
  */
 export class AdmissionQueue {
-  readonly #lines = new Map<string, Waiting[]>();
+  readonly #queues = new Map<string, Waiting[]>();
   /** The outcome of the newest record of each queue. */
   readonly #newest = new Map<string, Promise<void>>();
   #waitingCount = 0;
 
   /** Whether earlier records of this topic wait. */
   hasWaiting(topic: string): boolean {
-    return this.#lines.has(topic);
+    return this.#queues.has(topic);
   }
 
   /** Throws BUFFER_FULL when too many records wait. */
@@ -37,8 +38,8 @@ export class AdmissionQueue {
     this.#waitingCount++;
     const waiting = { task, outcome: deferred<void>() };
     this.#newest.set(topic, waiting.outcome.promise);
-    const line = this.#lines.get(topic);
-    if (line !== undefined) line.push(waiting);
+    const queue = this.#queues.get(topic);
+    if (queue !== undefined) queue.push(waiting);
     else void this.#run(topic, waiting);
     return waiting.outcome.promise;
   }
@@ -50,13 +51,14 @@ export class AdmissionQueue {
 
   /** Runs the tasks of a queue; never rejects. */
   async #run(topic: string, first: Waiting): Promise<void> {
-    let line = [first];
-    this.#lines.set(topic, line);
-    while (line.length > 0) {
-      const some = line;
-      line = [];
-      this.#lines.set(topic, line);
-      for (const [index, { task, outcome }] of some.entries()) {
+    let queue = [first];
+    this.#queues.set(topic, queue);
+    while (queue.length > 0) {
+      // Records that arrive while the taken ones are processed collect in a new array.
+      const taken = queue;
+      queue = [];
+      this.#queues.set(topic, queue);
+      for (const [index, { task, outcome }] of taken.entries()) {
         const failure = await task().then(
           () => undefined,
           (error: unknown) => ({ error }),
@@ -64,9 +66,9 @@ export class AdmissionQueue {
         this.#waitingCount--;
         // The queue is removed before its last record settles, so that the caller's next record
         // need not wait.
-        const isLast = index === some.length - 1 && line.length === 0;
+        const isLast = index === taken.length - 1 && queue.length === 0;
         if (isLast) {
-          this.#lines.delete(topic);
+          this.#queues.delete(topic);
           this.#newest.delete(topic);
         }
         if (failure === undefined) outcome.resolve();

@@ -44,6 +44,7 @@ export class BatchResults {
   #settleOne(): void {
     this.#restCount--;
     if (this.#restCount > 0) return;
+    // When some records are or may be stored, the error must not claim that nothing was written.
     const hasEffect = this.#isInDoubt || this.#results.length > 0;
     if (this.#failure === undefined) this.#done.resolve(this.#results);
     else this.#done.reject(hasEffect ? this.#failure.withOutcomeUnknown() : this.#failure);

@@ -2,8 +2,9 @@ import type { ProducerIdentity } from "../../core/produce-batch.ts";
 import type { Cluster } from "../cluster.ts";
 
 /**
- * Requests producer ids. Lanes of a kind share one; a lane that has to restart its sequence gets a
- * new one. Created by `Sender`.
+ * Requests producer ids. A lane is the send queue of one partition; its kind is "plain", or
+ * "conditional" for appends with an expected offset. Lanes of the same kind share one id. A lane
+ * that has to restart its sequence numbers gets an id of its own. Created by `Sender`.
  */
 export class IdentitySource {
   readonly #cluster: Cluster;

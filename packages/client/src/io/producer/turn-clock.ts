@@ -1,7 +1,7 @@
 import type { Clock } from "@stratalog/base";
 
 /** Greatest number of records that share one reading of the clocks. */
-const READS_PER_TURN = 32;
+const RECORDS_PER_READING = 32;
 
 /**
  * The time for records, read once per turn of the event loop and at least every 32 records, because
@@ -24,12 +24,12 @@ export class TurnClock {
       this.#restCount--;
       return;
     }
-    this.#restCount = READS_PER_TURN - 1;
+    this.#restCount = RECORDS_PER_READING - 1;
     this.wallMs = this.#clock.wallMs();
     this.monotonicMs = this.#clock.monotonicMs();
   }
 
-  /** Makes the next `update` read the clocks. */
+  /** Makes the next `update` read the clocks. The producer calls it when a turn is over. */
   expire(): void {
     this.#restCount = 0;
   }

@@ -6,8 +6,9 @@ import { answerTimeoutMs, retryUntil } from "../retry-until.ts";
 
 /**
  * The current metadata of a topic. The client's cache may be a minute old, and one broker may be
- * behind, so that a new partition with acknowledged records would be missed. The leader of a
- * partition knows it, so this asks every broker and uses the newest answer.
+ * behind, so that a new partition with acknowledged records would be missed. At least the new
+ * partition's leader knows of the partition, so this function asks every broker and uses the newest
+ * answer.
  */
 export async function newestTopic(
   cluster: Cluster,
