@@ -3,14 +3,15 @@ import type { Repair } from "@stratalog/client";
 import { formatCounted, formatSpan, shareBar } from "../output/figures.ts";
 
 const BAR_COLUMNS = 16;
-/**
- * The rate is averaged over this window only, because the budget of copies changes with the load.
- */
+/** The rate is averaged over this window only, because the speed of copies varies with the load. */
 const RATE_WINDOW_MS = 30_000;
 /** Progress arrives in steps, so a shorter time gives no useful rate. */
 const RATE_MS_MIN = 3_000;
 
-/** Turns what is left of a change, poll by poll, into a progress line. Created by `awaitGoal`. */
+/**
+ * Formats the progress of replica moves from the moves that are left at each poll. The most work
+ * that any poll showed counts as the total. Created by `awaitGoal`.
+ */
 export class ChangeProgress {
   #countMax = 0;
   #bytesMax = 0;
@@ -39,7 +40,7 @@ export class ChangeProgress {
   }
 }
 
-/** Bytes that some changes have yet to copy. */
+/** Bytes that these moves have yet to copy. */
 export function bytesLeftOf(repairs: readonly Repair[]): number {
   return repairs.reduce((sum, each) => sum + Math.max(0, each.totalBytes - each.copiedBytes), 0);
 }

@@ -45,6 +45,7 @@ function loadText(
   return `broker ${broker.brokerId} holds ${holds}, leads ${formatCount(broker.leaderCount)}${votes}`;
 }
 
+/** The end to wait for: the brokers are gone. "superseded": the decommission was cancelled. */
 function removal(admin: Admin, ids: readonly number[], call: ChangeCall): Goal {
   return {
     text: `${brokerNames(ids)} left the cluster for good and may be switched off`,

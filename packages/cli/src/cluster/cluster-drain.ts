@@ -7,7 +7,10 @@ import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 
 const POLL_MS = 500;
-/** A replica may be behind for a moment; after this many polls the command stops waiting for it. */
+/**
+ * A partition is stuck when no other broker can lead it. That may pass, so the command gives up
+ * only after this many polls in a row found nothing but stuck partitions.
+ */
 const STUCK_POLLS = 10;
 
 /** Runs `strata cluster drain`. Resolves to its exit code. */

@@ -1,12 +1,13 @@
 import { CodedError, machineTimers } from "@stratalog/base";
 import type { AdminCallOptions } from "@stratalog/client";
 
-/** A little more than the controller waits for a silent broker. */
+/** A little longer than the time for which the controller waits for a silent broker. */
 const ANSWER_MS = 4_000;
 
 /**
- * Makes a call that a report can do without, and resolves to its answer or its error. A report
- * matters most when there is no controller, and must work with brokers of the first release.
+ * Makes a call that a report can do without, and resolves to its answer or its error. The report
+ * must still be printed when the cluster has no controller, or when a broker of the first release
+ * lacks the method.
  */
 export async function optionalAnswer<T>(
   ask: (options: AdminCallOptions) => Promise<T>,

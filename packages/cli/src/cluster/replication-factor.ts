@@ -17,6 +17,7 @@ export async function alterReplicationFactor(
     check: async () => {
       const now = await admin.describeTopic(topic, call);
       if (now.replicationFactor !== after) return "superseded";
+      // A partition that moves counts as done only if the move keeps its number of replicas.
       const sets = now.partitions.flatMap(({ replicas, move }) =>
         move === undefined ? [replicas] : [move.before, move.after],
       );

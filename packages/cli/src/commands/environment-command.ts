@@ -16,8 +16,8 @@ const OFF = new Set(["", "0", "false", "no"]);
 
 /**
  * A command whose flags can also be set by environment variables, as can those of its subcommands.
- * The command line wins. A variable sets a flag without a value unless it is empty, 0, false or no.
- * Created by `createProgram`.
+ * The command line wins. A switch (a flag that takes no value) is on unless its variable is empty,
+ * 0, false or no. Created by `createProgram`.
  */
 export class EnvironmentCommand extends Command {
   override createCommand(name?: string): EnvironmentCommand {
@@ -25,13 +25,13 @@ export class EnvironmentCommand extends Command {
   }
 
   override addOption(option: Option): this {
-    const variable = environmentTwin(pathOf(this), option);
+    const variable = variableOf(pathOf(this), option);
     if (variable !== undefined && !isOff(option, process.env[variable])) option.env(variable);
     return super.addOption(option);
   }
 }
 
-/** Commander takes a switch as set when its variable exists at all. */
+/** Whether to ignore a variable. Commander would turn a switch on for any value, even "0". */
 function isOff(option: Option, value: string | undefined): boolean {
   const isSwitch = !option.required && !option.optional;
   return value === "" || (isSwitch && OFF.has((value ?? "").toLowerCase()));
@@ -47,7 +47,7 @@ function pathOf(command: Command): readonly string[] {
  * create`; STRATALOG_BROKERS for `--brokers`, a flag of the connection. Undefined for a flag of the
  * root, or without a long name.
  */
-function environmentTwin(path: readonly string[], option: Option): string | undefined {
+function variableOf(path: readonly string[], option: Option): string | undefined {
   const command = path[0];
   if (command === undefined || option.long === undefined || option.long === null) return undefined;
   const flag = option.long.slice("--".length);

@@ -10,7 +10,7 @@ export async function writeBrokerConfigs(
   directory: DevDirectory,
   plan: ClusterPlan,
 ): Promise<void> {
-  // Any broker may be a voter by now, and any port may have changed since the last start.
+  // All brokers are seeds, because any of them may have become a voter of the controller.
   const seeds = plan.brokers.map(({ id, peerPort }) => `${id}@${LOOPBACK}:${peerPort}`);
   for (const broker of plan.brokers) {
     const settings = settingsYaml({

@@ -5,12 +5,12 @@ import { readEventFile } from "./event-file.ts";
 import { readGitHistory } from "./git-history.ts";
 import type { History } from "./history.ts";
 
-/** The folder of this package, from `src/history` as from `lib/strata`. */
+/** This package's folder: two levels above both `src/history` and the bundle in `lib/strata`. */
 const PACKAGE = fileURLToPath(new URL("../..", import.meta.url));
 
 /**
- * Stratalog's own history: in a clone all that git has, else the sample in the package. The user's
- * project may contain the installed package, and its history must not be read.
+ * Stratalog's own history: from git in a clone, else the sample in the package. An installed
+ * package must not ask git, which would answer with the history of the user's project.
  */
 export async function readOwnHistory(packageFolder = PACKAGE): Promise<History> {
   // Sources are not part of the installed package.

@@ -36,8 +36,8 @@ const OF_CODE: Partial<Record<ErrorCode, number>> = {
 };
 
 /**
- * The exit code for an error. Objects of the command line itself, such as profiles, have no error
- * code for a missing or an existing one: `isMissing` or `isTaken` in the details marks it.
+ * The exit code for an error. Some objects, such as profiles, have no error code for "not found" or
+ * "exists already". Their errors set `isMissing` or `isTaken` in the details instead.
  */
 export function exitCodeOf({ code, details }: Pick<CodedError, "code" | "details">): number {
   if (details["isMissing"] === true) return EXIT.notFound;

@@ -8,14 +8,11 @@ const PATIENCE_MS = 2_000;
 export interface Wait {
   /** Describes the wait, and alternatives to it. */
   readonly text: () => string;
-  /** Counts results: the wait is over while the count grows. Default: no result before the end. */
+  /** The number of results so far. Nothing is printed while it grows. Default: always 0. */
   readonly count?: () => number;
 }
 
-/**
- * Prints the description once when no result arrives for a while. Returns a function that ends the
- * wait.
- */
+/** Prints `text` once when no result arrives for a while. Returns a function that ends the wait. */
 export function noteWait(output: Output, { text, count }: Wait, timers: Timers): () => void {
   let before = 0;
   let timer: Timer;

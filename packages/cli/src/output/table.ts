@@ -43,6 +43,7 @@ export function formatTable(
   for (let from = 0; from === 0 || from < cells.length; from += ROWS_AT_ONCE) {
     const table = new CliTable(options);
     table.push(widest, ...cells.slice(from, from + ROWS_AT_ONCE));
+    // Skips the second line, which is the row `widest`.
     const [head = "", , ...body] = table.toString().split("\n");
     lines.push(...(from === 0 ? [head] : []), ...body);
   }

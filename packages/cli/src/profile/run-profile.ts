@@ -62,6 +62,7 @@ export async function addProfile(
 export async function useProfile(name: string | undefined, context: CliContext): Promise<void> {
   const path = profilePath(process.env);
   const { profiles } = await readProfiles(path);
+  // Throws for an unknown name.
   if (name !== undefined) profileNamed({ current: undefined, profiles }, name);
   await writeProfiles(path, { current: name, profiles });
   context.output.line(name === undefined ? "no profile is used" : `profile ${name} is used`);
@@ -71,6 +72,7 @@ export async function useProfile(name: string | undefined, context: CliContext):
 export async function removeProfile(name: string, context: CliContext): Promise<void> {
   const path = profilePath(process.env);
   const content = await readProfiles(path);
+  // Throws for an unknown name.
   profileNamed(content, name);
   const profiles = new Map(content.profiles);
   profiles.delete(name);

@@ -1,8 +1,9 @@
 import { CodedError, encodeUtf8, textStart } from "@stratalog/base";
 import { BINARY } from "./encoding-name.ts";
 
+/** Bytes that `textStart` needs to detect an encoding. */
 const START_BYTES = 4;
-/** Byte order marks begin with this byte or a higher one, or contain a zero. */
+/** Every byte order mark that is detected begins with this byte or a higher one. */
 const MARK_MIN = 0xef;
 
 /**
@@ -24,6 +25,7 @@ export async function* utf8Of(
       const start = textStart(chunk);
       const encoding = named === undefined ? start.encoding : new TextDecoder(named).encoding;
       decode = encoding === "utf-8" ? (same) => same ?? new Uint8Array() : decoderOf(encoding);
+      // UTF-8 bypasses the decoder, which removes the mark of other encodings.
       const isMarked = encoding === "utf-8" && start.encoding === "utf-8";
       yield decode(isMarked ? chunk.subarray(start.markBytes) : chunk);
     } else yield decode(chunk);
@@ -41,7 +43,8 @@ async function* withWholeStart(chunks: AsyncIterable<Uint8Array>): AsyncIterable
     }
     start = Buffer.concat([start, chunk]);
     const [first = 0, second = 0] = start;
-    // A short line from a terminal must not wait for the next one.
+    // Two bytes rule out a mark, and the zero bytes of UTF-16. Such input is passed on at once,
+    // because a short line from a terminal must not wait for the next one.
     const isPlain = first > 0 && first < MARK_MIN && second > 0;
     if (start.length < START_BYTES && !isPlain) continue;
     yield start;

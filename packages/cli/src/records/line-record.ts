@@ -2,7 +2,7 @@ import { encodeUtf8 } from "@stratalog/base";
 import { badLine } from "./bad-line.ts";
 import { parseJsonLine } from "./json-line.ts";
 
-/** How lines become records. At most one of the first two is set. */
+/** How lines become records. At most one of `keyField` and `keySeparator` is set. */
 export interface LineFormat {
   /**
    * Lines are JSON objects, and this field is the key. A dot selects a nested field: `customer.id`.
@@ -29,14 +29,14 @@ export interface LineRecord {
 export function parseLineRecord(line: Uint8Array, number: number, format: LineFormat): LineRecord {
   const { keyField, keySeparator, nullMarker } = format;
   if (keyField !== undefined) return { key: keyOfJson(line, number, keyField), value: line };
-  const marked = (bytes: Uint8Array): Uint8Array | null =>
+  const nullIfMarker = (bytes: Uint8Array): Uint8Array | null =>
     nullMarker !== undefined && Buffer.from(nullMarker).equals(bytes) ? null : bytes;
-  if (keySeparator === undefined) return { key: null, value: marked(line) };
+  if (keySeparator === undefined) return { key: null, value: nullIfMarker(line) };
   const separator = Buffer.from(keySeparator);
   const split = Buffer.from(line.buffer, line.byteOffset, line.length).indexOf(separator);
   if (split === -1) throw badLine(number, `has no "${keySeparator}" between key and value`);
   const value = line.subarray(split + separator.length);
-  return { key: marked(line.subarray(0, split)), value: marked(value) };
+  return { key: nullIfMarker(line.subarray(0, split)), value: nullIfMarker(value) };
 }
 
 function keyOfJson(line: Uint8Array, number: number, field: string): Uint8Array {

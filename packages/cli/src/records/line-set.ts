@@ -36,7 +36,7 @@ export class LineSet {
     return this.#ranges.some(({ from, to }) => from <= line && line <= to);
   }
 
-  /** The given lines and, of this set, every line from `next` on. */
+  /** The lines that are left to do: all of `lines`, and this set's lines from `next` on. */
   rest(lines: readonly number[], next: number): LineSet {
     const ranges: LineRange[] = [];
     const add = ({ from, to }: LineRange): void => {

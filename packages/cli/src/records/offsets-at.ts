@@ -2,8 +2,8 @@ import type { Admin, OffsetLookup, PartitionOffset } from "@stratalog/client";
 import type { TopicPosition } from "./topic-position.ts";
 
 /**
- * Where a position lies in each partition of a topic, at this moment. What lies outside of a
- * partition becomes its nearest end: one offset for all of them is seldom in each.
+ * Where a position lies in each partition of a topic, at this moment. An offset outside of a
+ * partition is clamped to its start or end, because partitions have different ranges.
  */
 export async function offsetsAt(
   admin: Pick<Admin, "listOffsets">,

@@ -36,6 +36,7 @@ export function recordReader(
   const check = format.encoding === undefined ? foreignTextCheck(note) : (): void => {};
   return (line, number) => {
     check(line, number);
+    // With a separator, blank lines are skipped, unless they contain it (it may be a tab).
     const isNone = keySeparator !== undefined && isBlank(line) && !has(line, keySeparator);
     return isNone ? undefined : parseLineRecord(line, number, format);
   };

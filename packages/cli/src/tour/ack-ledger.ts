@@ -13,13 +13,14 @@ export interface AckGap {
 }
 
 /**
- * Every acknowledged record of the tour by its sequence and, after `watch`, the longest time
- * without an acknowledgement in a partition. Invariant: a sequence is acknowledged at most once.
- * Created by `runTour`.
+ * Remembers where each record of the tour was stored, by its sequence: its number among all
+ * generated events. After `watch` it also measures gaps: times in which a partition acknowledged
+ * nothing. Invariant: a sequence is acknowledged at most once. Created by `runTour`.
  */
 export class AckLedger {
   readonly #entries: (LedgerEntry | undefined)[] = [];
   #count = 0;
+  /** Time of the last acknowledgement by partition; undefined before `watch`. */
   #lastAckMs: number[] | undefined;
   #gap: AckGap = { durationMs: 0, partition: 0 };
 

@@ -4,13 +4,15 @@ import { OrderLoad } from "./order-load.ts";
 import { leadersByBroker } from "./step-cluster.ts";
 import { tourGroup, type TourContext, until } from "./tour-context.ts";
 
+/** How long the load runs before the kill. */
 const BEFORE_MS = 1000;
+/** How long the load goes on once every partition takes writes again. */
 const AFTER_MS = 1500;
 const RECOVERY_MS_MAX = 40_000;
 
 /**
- * Step 4: `kill -9` of the broker that leads most partitions, and among equals of the group's
- * coordinator, while writes go to every partition. Resolves to the broker killed. Called by
+ * Step 4: `kill -9` of the broker that leads most partitions, while writes go to every partition.
+ * In a tie the consumer group's coordinator is preferred. Resolves to the broker killed. Called by
  * `runSteps`.
  */
 export async function stepKill(context: TourContext): Promise<number> {

@@ -7,7 +7,8 @@ import { type TourMember, untilGroupHasAll } from "./tour-member.ts";
 const CATCH_UP_MS_MAX = 60_000;
 
 /**
- * Step 5: the killed broker starts over its data and catches up; the group has read on meanwhile.
+ * Step 5: the killed broker restarts with its old data and catches up; the group has read on
+ * meanwhile.
  */
 export async function stepRestart(
   context: TourContext,

@@ -8,7 +8,7 @@ import { tourGroup, type TourContext, until } from "./tour-context.ts";
  */
 export class TourMember {
   readonly name: string;
-  /** Its own client, whose name the group's description has. */
+  /** A client for this member alone, so that the group's description shows `name` as client id. */
   readonly #client: Stratalog;
   readonly #finished: Promise<void>;
   #failure: unknown;
