@@ -43,7 +43,7 @@ export class OpenCalls {
 
 /** A call that the listener can end. */
 export interface OpenCall {
-  /** Set for streams, which can outlive their connection's maximum age; other calls end before. */
+  /** Set for streams only, so that they can be ended when the connection is at its maximum age. */
   readonly connection?: object | undefined;
   /** Ends the call with this reason once started work is answered. */
   readonly end: (reason: CodedError) => void;

@@ -1,6 +1,6 @@
 /**
- * One part of a request for each key. A short request that repeats a name would otherwise get an
- * answer of gigabytes.
+ * Removes duplicates from a list in a request, keeping the last item for each key. A short request
+ * that repeats a name would otherwise get an answer of gigabytes.
  */
 export function distinct<Part>(
   parts: readonly Part[],

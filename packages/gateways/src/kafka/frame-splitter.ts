@@ -2,12 +2,12 @@
 export type FrameProblem = "HTTP" | "TLS" | "a request that is too large";
 
 const LENGTH_BYTES = 4;
-/** Up to this size requests share memory, which costs less than memory of their own. */
+/** Requests up to this size use Node's shared buffer pool, which is cheaper than allocating. */
 const SHARED_BYTES_MAX = 2_048;
 
 /**
- * Cuts a client's bytes into requests. Each request gets memory of its own, because its records stay
- * in memory after it is answered.
+ * Cuts a client's bytes into frames: requests, each behind a length of four bytes. A frame is
+ * copied out of the socket's chunks, because its records stay in memory after it is answered.
  */
 export class FrameSplitter {
   readonly #maxBytes: number;
@@ -31,7 +31,7 @@ export class FrameSplitter {
     return this.#lengthBytes + this.#frameBytes;
   }
 
-  /** Returns a problem after which nothing of the connection can be read. */
+  /** Calls `onFrame` for each completed request. If it returns a problem, reading must stop. */
   push(chunk: Buffer): FrameProblem | undefined {
     let position = 0;
     while (position < chunk.length) {
@@ -58,7 +58,7 @@ export class FrameSplitter {
   }
 }
 
-/** What a client speaks whose first bytes are no plausible length. */
+/** Guesses the client's protocol from an invalid length. A TLS handshake begins with 0x16 0x03. */
 function problemOf(start: Buffer): FrameProblem {
   if (start[0] === 0x16 && start[1] === 0x03) return "TLS";
   return /^[A-Z]{2,4} ?$/.test(start.toString("latin1")) ? "HTTP" : "a request that is too large";

@@ -8,7 +8,7 @@ import {
 } from "@stratalog/protocol";
 import { CodedError } from "@stratalog/base";
 
-/** Encodes and decodes the messages of a method. */
+/** Passes a method's messages through the wire format: encodes each, then decodes it again. */
 export interface MethodCodec {
   requestThrough(message: unknown): unknown;
   responseThrough(message: unknown): unknown;

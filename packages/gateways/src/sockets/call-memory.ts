@@ -7,15 +7,12 @@ export interface CallMemoryLimits {
   readonly connectionBytes: number;
   /** For all connections together. */
   readonly totalBytes: number;
-  /**
-   * Time in which a client must receive one message or send one; per MiB for larger messages, which
-   * take long on a slow line.
-   */
+  /** Time that a client has to send or receive one message; above 1 MiB, the time per MiB. */
   readonly stalledMs: number;
 }
 
 const MIB = 1024 * 1024;
-/** Patience with a slow client while its connection or the broker has no room. */
+/** Replaces `stalledMs` for a "crowded" call: its connection or the broker is at its byte limit. */
 const CROWDED_STALLED_MS = 1_000;
 
 /**

@@ -5,6 +5,7 @@
  */
 export class ReadGate {
   #isOpen = true;
+  /** The read that waits for the gate to open. */
   #held: (() => void) | undefined;
 
   /** Allows or pauses reading. */

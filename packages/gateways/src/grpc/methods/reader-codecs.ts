@@ -11,14 +11,15 @@ const CODECS: Readonly<Record<Codec, Compression>> = {
 };
 
 /**
- * Records above this size stay compressed. Clients take messages of 16 MiB, and one may have the
- * batches of several reads.
+ * A recoded batch is sent uncompressed up to this size, and in gzip above it. Clients accept
+ * messages of 16 MiB, and one message may hold the batches of several reads.
  */
 const PLAIN_BYTES_MAX = 2 * 1024 * 1024;
 
 /**
- * Reads partitions as the client of a consume stream can take them; undefined when it knows every
- * codec. `signal` aborts at the end of the stream. Called by `ConsumeCall`.
+ * Returns a read function that recodes the batches whose codec the client lacks; undefined when the
+ * client knows every codec. `codecs` is the client's list; an empty one stands for the codecs of
+ * the first release. `signal` aborts at the end of the stream. Called by `ConsumeCall`.
  */
 export function readerFor(
   services: Services,

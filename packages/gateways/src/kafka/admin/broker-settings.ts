@@ -16,8 +16,8 @@ const KAFKA_NAMES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * What always holds here, under the names that consoles look for. They conclude from the version of
- * the protocol between brokers which requests are served.
+ * Kafka settings that have only one possible value here. Admin consoles read them, and infer from
+ * `inter.broker.protocol.version` which requests the broker serves.
  */
 const FIXED: Readonly<Record<string, string>> = {
   "compression.type": "producer",

@@ -33,13 +33,13 @@ async function deleteTopic({ name, topicId }: Wanted, call: KafkaCall): Promise<
     const knownId = metadata.image.topicIds.get(name) ?? NO_UUID;
     return { name, topicId: knownId, ...(await outcomeOf(topics.delete({ name }, call), call)) };
   }
-  // An id that no topic has is not in the map.
+  // The cast is safe: a malformed id finds no topic.
   const knownName = metadata.image.topics.get(topicId as TopicId)?.name ?? null;
   const outcome = await outcomeOf(topics.delete({ topicId }, call), call);
   return { name: knownName, topicId, ...aboutId(outcome) };
 }
 
-/** A topic that was asked for by id has an error of its own when there is none. */
+/** Kafka reports a missing topic as UNKNOWN_TOPIC_ID when the request named it by id. */
 function aboutId(outcome: PartOutcome): PartOutcome {
   if (outcome.errorCode !== KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION) return outcome;
   return { ...outcome, errorCode: KAFKA_ERRORS.UNKNOWN_TOPIC_ID };

@@ -3,7 +3,7 @@ import { KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { administrationErrorOf } from "../error-codes.ts";
 import type { KafkaCall } from "../handler.ts";
 
-/** How one part of a request ended. */
+/** How one part of a request ended, such as one of the topics in CreateTopics. */
 export interface PartOutcome {
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -32,8 +32,8 @@ export async function outcomeOf(change: Promise<unknown>, call: KafkaCall): Prom
 }
 
 /**
- * Answers the parts of a request in their order. Parts with the same key get one refusal, because
- * the order in which they would be made is not defined.
+ * Answers the parts of a request in their order. Parts run concurrently, so parts with the same key
+ * would race: none of them runs, and they get one refusal together.
  */
 export async function answerEach<Part, Answer>(
   parts: readonly Part[],
@@ -51,6 +51,7 @@ export async function answerEach<Part, Answer>(
     else byKey.set(key, part);
   }
   const answers: Answer[] = [];
+  // All workers share this iterator, so each part is taken once.
   const pending = [...byKey].entries();
   const work = async (): Promise<void> => {
     for (const [at, [key, part]] of pending) {

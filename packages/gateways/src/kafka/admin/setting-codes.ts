@@ -1,13 +1,13 @@
 import type { TopicSettingType } from "@stratalog/metadata";
 import type { SettingSource, TopicSettingDetails } from "@stratalog/services";
 
-/** Types of resources that have settings. */
+/** Kafka's numbers for the types of resources that have settings. */
 export const RESOURCE = { topic: 2, broker: 4 } as const;
 
-/** Where a setting was made. */
+/** Kafka's numbers for where a value was set. */
 export const SOURCE: Readonly<Record<SettingSource, number>> = { topic: 1, broker: 4, default: 5 };
 
-/** Types of values. */
+/** Kafka's numbers for the types of values. */
 export const TYPE: Readonly<Record<TopicSettingType, number>> = {
   boolean: 1,
   text: 2,
@@ -17,14 +17,14 @@ export const TYPE: Readonly<Record<TopicSettingType, number>> = {
   list: 7,
 };
 
-/** One value of a setting, with the name that it has where it was made. */
+/** A setting's value at one source (topic, broker or default), under that source's name for it. */
 interface Synonym {
   readonly name: string;
   readonly value: string;
   readonly source: number;
 }
 
-/** Kafka's brokers name the defaults of topics differently. */
+/** For a topic setting, the name of the Kafka broker setting that gives its default. */
 const BROKER_NAMES: Readonly<Record<string, string>> = {
   "cleanup.policy": "log.cleanup.policy",
   "delete.retention.ms": "log.cleaner.delete.retention.ms",

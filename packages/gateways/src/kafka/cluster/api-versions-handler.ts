@@ -17,6 +17,7 @@ export function apiVersionsHandler(others: readonly KafkaHandler[]): KafkaHandle
       }
       const request = apiVersionsApi.readRequest(reader, version);
       const { clientSoftwareName: name, clientSoftwareVersion: software } = request;
+      // Requests name the client's software from version 3 on.
       const isValid = version < 3 || (SOFTWARE.test(name) && SOFTWARE.test(software));
       if (isValid && version >= 3) client.software = { name, version: software };
       const response = isValid

@@ -13,7 +13,10 @@ const SKIP_ASSIGNMENT_SINCE = 9;
 /** First version in which a failed answer names no protocol. */
 const NO_PROTOCOL_SINCE = 7;
 
-/** Enters a classic group, and waits for its next generation. Used by `groupHandlers`. */
+/**
+ * Adds a member to a classic group (one whose leading member assigns the partitions), and waits for
+ * the group's next generation. Used by `groupHandlers`.
+ */
 export const joinGroupHandler = kafkaHandler(joinGroupApi, async (request, call) => {
   const { version, client, clientId } = call;
   const { groupId, protocolType, sessionTimeoutMs, rebalanceTimeoutMs } = request;

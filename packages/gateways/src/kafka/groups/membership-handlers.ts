@@ -4,10 +4,13 @@ import { coordinatorErrorOf, groupErrorOf } from "../error-codes.ts";
 import { kafkaHandler } from "../handler.ts";
 import { memberIdentity } from "./member-fields.ts";
 
-/** First version with a list of members, and an error for each. */
+/** First version of LeaveGroup with a list of members, and an error for each. */
 const LIST_SINCE = 3;
 
-/** Keeps a member in a classic group, and tells it to join again. Used by `groupHandlers`. */
+/**
+ * Keeps a member in a classic group. During a rebalance the error code tells the member to join
+ * again. Used by `groupHandlers`.
+ */
 export const heartbeatHandler = kafkaHandler(heartbeatApi, async (request, call) => {
   const member = { ...memberIdentity(request), generation: request.generationId };
   try {

@@ -14,9 +14,10 @@ export const initProducerIdHandler = kafkaHandler(initProducerIdApi, async (requ
     const producerId = await call.services.cluster.nextProducerId(call);
     return { errorCode: KAFKA_ERRORS.NONE, producerId, producerEpoch: 0 };
   } catch (error) {
-    // Kafka's answer while it has no ids. Several clients give up after other retriable errors.
-    const mayPass = CodedError.is(error) && (error.retriable || error.code === "ABORTED");
-    if (mayPass) return { ...failed, errorCode: KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS };
+    // Every temporary failure gets the code that Kafka sends while it has no ids, because several
+    // clients give up after any other retriable code.
+    const isTemporary = CodedError.is(error) && (error.retriable || error.code === "ABORTED");
+    if (isTemporary) return { ...failed, errorCode: KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS };
     return { ...failed, errorCode: kafkaErrorOf(error, call) };
   }
 });

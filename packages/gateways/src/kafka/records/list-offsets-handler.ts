@@ -12,7 +12,7 @@ const TARGETS: Readonly<Record<number, OffsetTarget>> = {
   [-2]: "earliest",
   [-3]: "newest",
 };
-/** First version that may ask for the newest record. */
+/** First version that may ask for "newest": the record with the largest timestamp. */
 const NEWEST_SINCE = 7;
 /** First version that knows OFFSET_NOT_AVAILABLE. */
 const NOT_AVAILABLE_SINCE = 5;
@@ -43,7 +43,8 @@ function answerToWire(
   if (answer?.ok !== true) return { errorCode: errorOf(answer?.error, call) };
   const { offset, timestampMs = -1, recordEpoch: leaderEpoch } = answer.listed;
   const errorCode = KAFKA_ERRORS.NONE;
-  // There is no such record.
+  // A search for a record that finds none has no timestamp. The answer then leaves out the offset,
+  // which is sent as -1.
   const isRecord = at !== "latest" && at !== "earliest";
   if (isRecord && timestampMs === -1) return { errorCode };
   return { errorCode, timestamp: timestampMs, offset, leaderEpoch };
