@@ -9,5 +9,5 @@ export interface Call {
   readonly signal: AbortSignal;
 }
 
-/** Share of a call's time after which it is answered; the rest is for the answer's way back. */
+/** Share of `timeoutMs` that a service may spend waiting; the rest is for sending the answer. */
 export const ANSWER_SHARE = 0.8;

@@ -10,8 +10,8 @@ export interface ConnectedClient {
 }
 
 /**
- * The clients that are connected to this broker now. Gateways whose protocol names the software of
- * its clients add them. Created by `createServices`.
+ * The clients that are connected to this broker now. A gateway adds its clients only if its
+ * protocol tells their software, as Kafka's does. Created by `createServices`.
  */
 export class ConnectedClients {
   readonly #clients = new Set<ConnectedClient>();

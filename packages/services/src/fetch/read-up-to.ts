@@ -4,30 +4,34 @@ type Reader = Pick<PartitionService, "read">;
 type Read = Parameters<Reader["read"]>[0];
 
 /**
- * Reads about `maxBytes` of a partition. A read from the disk returns one block, which may be much
- * less, and a client that polls pays a round trip for each answer. Called by `PollSession`.
+ * Reads about `request.maxBytes` of a partition. A read from the disk returns one block, which may
+ * be much less. Further reads top it up, because a client that polls pays a round trip for each
+ * answer. Called by `PollSession`.
  */
 export function readUpTo(replica: Reader, request: Read): FetchResult | Promise<FetchResult> {
   const first = replica.read(request);
-  return first instanceof Promise ? first.then((block) => readOn(replica, request, block)) : first;
+  // A synchronous result came from memory, which is not read in blocks, so it needs no top-up.
+  return first instanceof Promise ? first.then((block) => topUp(replica, request, block)) : first;
 }
 
-async function readOn(replica: Reader, request: Read, first: FetchResult): Promise<FetchResult> {
+async function topUp(replica: Reader, request: Read, first: FetchResult): Promise<FetchResult> {
   let result = first;
   for (;;) {
-    const maxBytes = request.maxBytes - result.bytes;
-    // A small rest is not worth a read: the next batch may not fit into it.
-    if (first.bytes === 0 || maxBytes < first.bytes || result.nextOffset >= result.highWatermark) {
+    const leftBytes = request.maxBytes - result.bytes;
+    // Stops when the first read found nothing, when another block of the first one's size would not
+    // fit, or when all committed records are read.
+    if (first.bytes === 0 || leftBytes < first.bytes || result.nextOffset >= result.highWatermark) {
       return result;
     }
     let next: FetchResult;
     try {
-      next = await replica.read({ ...request, offset: result.nextOffset, maxBytes });
+      next = await replica.read({ ...request, offset: result.nextOffset, maxBytes: leftBytes });
     } catch {
       // The client gets the error when it asks for that offset.
       return result;
     }
-    if (next.bytes === 0 || next.bytes > maxBytes) {
+    // A read returns its first batch whole, even when that exceeds the limit.
+    if (next.bytes === 0 || next.bytes > leftBytes) {
       next.release?.();
       return result;
     }

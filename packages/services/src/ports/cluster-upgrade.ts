@@ -1,7 +1,10 @@
 import type { BrokerId } from "@stratalog/base";
 import type { BrokerSupport } from "@stratalog/metadata";
 
-/** The cluster's feature level, and what the next one waits for. */
+/**
+ * The cluster's feature level, which determines what brokers may store and send, and what keeps the
+ * level from rising.
+ */
 export interface UpgradeView {
   readonly featureLevel: number;
   /** Every registered broker and controller voter, by id. */
@@ -15,7 +18,7 @@ export interface UpgradeView {
   readonly risesAtMs: number | undefined;
   /**
    * Controller voters that have not confirmed that every broker supports the next level. Empty once
-   * a majority has, and while a broker does not support it.
+   * a majority has confirmed. Also empty while some broker lacks support for that level.
    */
   readonly silentVoters: readonly BrokerId[];
 }
@@ -28,7 +31,7 @@ export type UpgradeCommand = "finish" | "hold" | "resume";
 /** Limit and exceptions of an `UpgradeCommand`. */
 export interface UpgradeChange {
   readonly timeoutMs: number;
-  /** For "finish": fenced brokers whose release does not count. Default none. */
+  /** For "finish": ids of fenced brokers that need not support the next level. Default none. */
   readonly without?: readonly number[];
 }
 

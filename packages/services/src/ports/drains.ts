@@ -1,8 +1,8 @@
 import type { BrokerId } from "@stratalog/base";
 
-/** Leaderships of a broker that is, or is not, drained. */
+/** Whether a broker is drained (gives all its leaderships away), and what it still leads. */
 export interface DrainView {
-  /** Until when it is drained, in milliseconds since 1970. */
+  /** End of the drain, in milliseconds since 1970; undefined when the broker is not drained. */
   readonly untilMs: number | undefined;
   /** Raft groups that it leads, the controller's included. */
   readonly leaderCount: number;

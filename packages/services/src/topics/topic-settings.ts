@@ -36,6 +36,7 @@ export function topicSettings(
     const rule = topicSettingRule(name);
     if (rule === undefined) return [];
     const { type, meaning } = rule;
+    // Raft commits on a majority, so that is the default of `min.insync.replicas`.
     const builtIn =
       name === "min.insync.replicas" ? majorityOf(topic.replicationFactor) : rule.default;
     const last: SettingValue = { value: String(builtIn), source: "default" };
@@ -46,6 +47,7 @@ export function topicSettings(
     if (onBroker !== undefined && onBroker !== last.value) {
       others.push({ value: onBroker, source: "broker" });
     }
+    // The same as `[...others, last]`, in a form whose type shows that the list is not empty.
     const [first = last, ...rest] = others;
     const values = first === last ? ([last] as const) : ([first, ...rest, last] as const);
     return [{ name, type, meaning, values }];
