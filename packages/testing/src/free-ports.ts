@@ -4,12 +4,12 @@ import { createServer } from "node:net";
 export const LOOPBACK = "127.0.0.1";
 
 /**
- * Ports below those that operating systems give to outgoing connections: such a connection could
- * take a port between this search and the start of its broker.
+ * The search stays below the ports that operating systems give to outgoing connections. Such a
+ * connection could otherwise take a port before the broker binds it.
  */
 const FIRST_PORT = 10_000;
 const PORT_COUNT = 22_000;
-/** Keeps processes that search at the same time apart. */
+/** Processes with consecutive ids start this many ports apart, so that they seldom collide. */
 const PORTS_PER_PROCESS = 211;
 
 let nextIndex = (process.pid * PORTS_PER_PROCESS) % PORT_COUNT;
