@@ -36,7 +36,7 @@ const CLIENT_CHANNEL_OPTIONS: ChannelOptions = {
   "grpc.max_receive_message_length": MESSAGE_BYTES_MAX,
   "grpc.max_send_message_length": MESSAGE_BYTES_MAX,
   "grpc.keepalive_time_ms": KEEPALIVE_MS,
-  // WatchedCredentials close silent connections.
+  // In effect no timeout: `WatchedCredentials` closes silent connections instead.
   "grpc.keepalive_timeout_ms": 2 ** 31 - 1,
   "grpc.keepalive_permit_without_calls": 1,
   "grpc.initial_reconnect_backoff_ms": 50,

@@ -7,14 +7,14 @@ export interface ByteCounts {
   readonly bytesWritten: number;
 }
 
-/** The part of an HTTP/2 session that the watch uses. */
+/** The part of an HTTP/2 session that `keepAlive` uses. */
 export interface AskedSession {
   readonly destroyed: boolean;
   ping(onAnswer: () => void): boolean;
   destroy(error: Error): void;
 }
 
-/** Timing of the watch. */
+/** Timing of `keepAlive`. */
 export interface KeepaliveOptions {
   readonly timers: Timers;
   /** Time without incoming bytes after which a ping is sent. */
@@ -60,7 +60,7 @@ export function keepAlive(
     });
   };
   const ask = (): void => {
-    // The ping follows the data written before it.
+    // The ping queues behind the data written before it, so the timeout allows for sending that.
     const waitingBytes = Math.min(SYSTEM_BYTES_MAX, socket.bytesWritten - bytesWritten);
     const timeoutMs = answerMs + transferMs(waitingBytes);
     session.ping(() => {});

@@ -8,7 +8,7 @@ const appendCodec = messageCodec<BatchAppend>("BatchAppend");
 const APPENDS_TAG = (1 << 3) | 2;
 const BATCH_TAG = (4 << 3) | 2;
 const VARINT_CONTINUES = 0x80;
-/** Tag and length before an append and before its batch. */
+/** An append and its batch each begin with a tag (1 byte) and a length (up to 5 bytes). */
 const PREFIX_BYTES_MAX = 2 * (1 + 5);
 
 /**
@@ -18,6 +18,7 @@ const PREFIX_BYTES_MAX = 2 * (1 + 5);
 export function encodeProduceParts(request: Input<ProduceStreamRequest>): readonly Uint8Array[] {
   const parts: Uint8Array[] = [];
   for (const { batch, ...place } of request.appends ?? []) {
+    // `place` is all fields of the append other than its batch.
     const placeBytes = appendCodec.encode(place);
     const prefix = Buffer.allocUnsafe(placeBytes.length + PREFIX_BYTES_MAX);
     const batchBytes = batch?.length ?? 0;

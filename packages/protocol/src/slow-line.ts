@@ -2,8 +2,8 @@
 const SLOWEST_LINE_BYTES_PER_MS = 64;
 
 /**
- * Transfer time on the slowest supported line. An answer to the last message cannot arrive before
- * everything ahead of it was transferred.
+ * Time to send `sizeBytes` over the slowest supported network link. Timeouts add it, because a
+ * message cannot be answered before all bytes queued ahead of it have arrived.
  */
 export function transferMs(sizeBytes: number): number {
   return sizeBytes / SLOWEST_LINE_BYTES_PER_MS;

@@ -49,7 +49,7 @@ export class WatchedCredentials extends ChannelCredentials {
       get destroyed() {
         return socket.destroyed;
       },
-      // grpc-js has sent its ping by then.
+      // Nothing to send: grpc-js pings by itself every `silentMs`.
       ping: () => true,
       destroy: (error: Error) => void socket.destroy(error),
     };

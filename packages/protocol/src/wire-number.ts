@@ -23,7 +23,7 @@ export function epochFromWire(value: number | undefined, name: string): number |
   throw invalidRequest(`${name} is ${value}; an epoch is 0 to 2^53 - 1`);
 }
 
-/** Range of a number in a request; `absent` is the value for 0. */
+/** Range of a number in a request; `absent` replaces 0, which protobuf gives an unset field. */
 interface NumberRule {
   readonly name: string;
   readonly absent: number;

@@ -22,7 +22,7 @@ interface RecordToSend extends RecordToAppend {
   readonly offset: number;
 }
 
-/** Up to here the difference of two timestamps is exact in a batch. */
+/** A batch stores differences between timestamps, which stay exact up to this limit. */
 const TIMESTAMP_MS_MAX = 2 ** 51;
 const KEY_BYTES_MAX = 64 * 1024;
 const HEADER_COUNT_MAX = 64;
