@@ -14,13 +14,15 @@ export interface RequestHeader {
   readonly clientId: string | null;
 }
 
-// The client id keeps its short length in every version.
+// "Flexible" versions have varint lengths and tagged fields. The client id is an exception: its
+// length is an int16 in every version.
 const clientIdCodec = string.nullable().codec({ version: 0, isFlexible: false });
 const taggedFieldsCodec = structCodec({}, { version: 0, isFlexible: true });
 
 /**
- * Reads a request's header. `findApi` tells the API, on which the end of the header depends; the
- * header of an unknown API or version ends with the client id. Throws `MalformedMessage`.
+ * Reads a request's header. Whether tagged fields follow the client id depends on the API, which
+ * `findApi` looks up. For an unknown API or version, reading stops after the client id. Throws
+ * `MalformedMessage`.
  */
 export function readRequestHeader(
   reader: MessageReader,
@@ -62,6 +64,7 @@ export function encodeResponse(
   write: (writer: MessageWriter) => void,
 ): readonly Uint8Array[] {
   const writer = new MessageWriter();
+  // A placeholder for the length, which is filled in below.
   writer.int32(0);
   writer.int32(correlationId);
   if (hasFlexibleResponseHeader(api, apiVersion)) writer.varint(0);

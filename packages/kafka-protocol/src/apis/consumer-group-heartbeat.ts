@@ -4,8 +4,8 @@ import { array, arrayOf, int16, int32, string, struct, uuid } from "../schema/ki
 const topicPartitions = array({ topicId: uuid, partitions: arrayOf(int32) });
 
 /**
- * Keeps a member in a group that is assigned on the server: the member tells what changed, the
- * answer what it shall read. Null stands for unchanged in both.
+ * Keeps a member in a group whose partitions the server assigns. The request tells what changed at
+ * the member; the response tells which partitions to read. In both, null means unchanged.
  */
 export const consumerGroupHeartbeatApi = api({
   name: "ConsumerGroupHeartbeat",

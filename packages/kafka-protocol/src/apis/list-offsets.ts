@@ -1,7 +1,7 @@
 import { api } from "../api.ts";
 import { array, int16, int32, int64, int8, string } from "../schema/kinds.ts";
 
-/** Finds offsets by time, and the ends of partitions by negative times. */
+/** Finds offsets by time. The timestamp -1 asks for a partition's end, -2 for its start. */
 export const listOffsetsApi = api({
   name: "ListOffsets",
   key: 2,

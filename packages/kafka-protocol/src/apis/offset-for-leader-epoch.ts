@@ -15,7 +15,7 @@ const epochEnd = {
   endOffset: int64.default(-1),
 };
 
-/** Where leader epochs end: a consumer that read beyond such an end has read what was cut off. */
+/** Where leader epochs end. A consumer uses it to detect that records it read were truncated. */
 export const offsetForLeaderEpochApi = api({
   name: "OffsetForLeaderEpoch",
   key: 23,

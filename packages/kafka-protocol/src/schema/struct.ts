@@ -6,13 +6,15 @@ import { MessageWriter } from "./message-writer.ts";
 interface StructField {
   readonly name: string;
   readonly codec: ValueCodec<unknown>;
+  /** The value that the field has when a message leaves it out. */
   readonly absent: unknown;
+  /** Set for a tagged field: an optional one, sent behind the others with its tag and size. */
   readonly tag: number | undefined;
 }
 
 type Struct = Record<string, unknown>;
 
-/** The codec of a row of fields in one version. */
+/** The codec of a struct in one version: its untagged fields in order, then its tagged fields. */
 export function structCodec(fields: Fields, encoding: Encoding): ValueCodec<unknown> {
   const all = Object.entries(fields);
   const blank: Struct = Object.fromEntries(all.map(([name, { absent }]) => [name, absent]));
@@ -21,21 +23,21 @@ export function structCodec(fields: Fields, encoding: Encoding): ValueCodec<unkn
     .map(([name, field]): StructField => {
       return { name, codec: field.codec(encoding), absent: field.absent, tag: field.rules.tag };
     });
-  const row = present.filter(({ tag }) => tag === undefined);
+  const untagged = present.filter(({ tag }) => tag === undefined);
   const tagged = present
     .filter(({ tag }) => tag !== undefined)
     .toSorted((a, b) => Number(a.tag) - Number(b.tag));
   return {
     read: (reader) => {
       const struct = { ...blank };
-      for (const { name, codec } of row) struct[name] = codec.read(reader);
+      for (const { name, codec } of untagged) struct[name] = codec.read(reader);
       if (encoding.isFlexible) readTagged(reader, tagged, struct);
       return struct;
     },
     write: (writer, value) => {
-      // The types of the table allow nothing but a struct.
+      // The cast is safe: the message's type is derived from `fields`.
       const struct = value as Struct;
-      for (const { name, codec, absent } of row) {
+      for (const { name, codec, absent } of untagged) {
         const given = struct[name];
         codec.write(writer, given === undefined ? absent : given);
       }
