@@ -42,8 +42,8 @@ export class ByteBudget {
   }
 
   /**
-   * Calls back once, asynchronously, when the budget is no longer exhausted. Returns a function
-   * that unsubscribes.
+   * Calls back once, from within a later `release` that leaves the budget below its limit. Returns
+   * a function that unsubscribes.
    */
   onRoom(callback: () => void): () => void {
     this.#waiters.add(callback);

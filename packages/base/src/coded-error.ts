@@ -7,7 +7,7 @@ export type ErrorDetails = Readonly<Record<string, string | number | boolean>>;
 export interface CodedErrorOptions {
   readonly details?: ErrorDetails;
   readonly cause?: unknown;
-  /** Default: the outcome of the code in the catalogue. */
+  /** Whether the call may have taken effect. Default: what `ERROR_CODES` says for the code. */
   readonly outcomeUnknown?: boolean;
 }
 
@@ -38,9 +38,7 @@ export class CodedError extends Error {
     return this.#outcomeUnknown;
   }
 
-  /**
-   * The same error for a call that may have taken effect, although its code alone excludes that.
-   */
+  /** The same error with `outcomeUnknown` set, whatever the default of its code is. */
   withOutcomeUnknown(): CodedError {
     if (this.outcomeUnknown) return this;
     const { code, message, details, cause } = this;

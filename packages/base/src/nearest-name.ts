@@ -14,12 +14,12 @@ function editDistance(a: string, b: string): number {
   return previous[b.length] ?? 0;
 }
 
-/** Longer names are not typing mistakes. The limit also bounds the table. */
+/** Longer names are not typing mistakes. The limit also bounds the work of `editDistance`. */
 const NAME_LENGTH_MAX = 100;
 
 /**
  * The known name closest to `name`, ignoring case; undefined when none is within `editsMax` edits.
- * Default: a third of the name's length.
+ * By default `editsMax` is a third of the name's length, and at least 2.
  */
 export function nearestName(
   name: string,

@@ -1,4 +1,4 @@
-/** One change of a batch. Keys are text, ordered by their UTF-16 code units within ASCII. */
+/** One change of a batch. Keys are text; ASCII keys are ordered by their character codes. */
 export type KeyValueChange =
   | { readonly type: "put"; readonly key: string; readonly value: Uint8Array }
   | { readonly type: "delete"; readonly key: string };
