@@ -29,7 +29,11 @@ type OptionalListenerSettings<Name extends string> = {
     | `listeners.${Name}.tls.${"cert" | "key" | "ca"}.file`]: OptionalText;
 } & { readonly [Key in `listeners.${Name}.tls.client.auth`]: ReturnType<typeof noClientAuth> };
 
-/** Settings of a listener that is closed unless its port is set. Used by `brokerSettings`. */
+/**
+ * The schemas of `listeners.<name>.*`, for a listener that is closed unless its port is set.
+ * `meaning` has the words for the reference: the descriptions of the port and of the bound host,
+ * and a name for the clients, such as "Kafka's clients". Used by `brokerSettings`.
+ */
 export function optionalListener<Name extends string>(
   name: Name,
   meaning: { readonly port: string; readonly bind: string; readonly clients: string },

@@ -3,7 +3,7 @@ import { ALL_TOPIC_SETTINGS, TOPIC_CONFIG, topicSettingRule } from "@stratalog/m
 /** Reference of the settings of topics as Markdown. Called by `configurationPage`. */
 export function topicSettingsReference(): string {
   const names = Object.keys(TOPIC_CONFIG);
-  const kept = ALL_TOPIC_SETTINGS.filter((name) => !names.includes(name));
+  const withoutEffect = ALL_TOPIC_SETTINGS.filter((name) => !names.includes(name));
   return `## Settings of topics
 
 \`strata topic create --config\`, \`strata topic alter --set\` and Kafka's tools set them.
@@ -13,7 +13,7 @@ ${table(names)}
 Kafka's tools also set and read the following ones. They are checked and stored, and change nothing.
 A value that would promise something else is refused.
 
-${table(kept)}`;
+${table(withoutEffect)}`;
 }
 
 function table(names: readonly string[]): string {

@@ -19,7 +19,10 @@ export const CONTROLLER_RELAY = "controller.relay";
 
 const RELAY_TIMEOUT_MS = 3_000;
 
-/** Accepts commands from other brokers. */
+/**
+ * Accepts commands from other brokers. `current` returns this broker's replica of the controller,
+ * or undefined while it has none.
+ */
 export function serveController(calls: Calls, current: () => ControllerReplica | undefined): void {
   calls.handle(CONTROLLER_SUBMIT, (_from, body) => {
     const replica = current();
@@ -29,6 +32,7 @@ export function serveController(calls: Calls, current: () => ControllerReplica |
     const replica = current();
     if (replica === undefined) return Promise.reject(notVoter());
     const leader = controllerOf(replica);
+    // With no known leader, the local replica rejects the command with NOT_CONTROLLER.
     if (replica.isLeader || leader === undefined) return submit(replica, body);
     return calls.call(leader, CONTROLLER_SUBMIT, body, { timeoutMs: RELAY_TIMEOUT_MS });
   });

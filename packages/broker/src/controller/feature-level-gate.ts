@@ -13,6 +13,7 @@ export interface FeatureLevelMark {
 export interface FeatureLevelGateOptions {
   readonly self: BrokerId;
   readonly view: MetadataView;
+  /** The range of levels that this release supports. */
   readonly build: FeatureLevels;
   readonly mark: FeatureLevelMark;
   /** This build cannot continue in its cluster, or its directory cannot be written. */
@@ -35,8 +36,9 @@ export class FeatureLevelGate {
   }
 
   /**
-   * Publishes an image immediately if its level is marked already; otherwise the returned promise
-   * resolves once it is published.
+   * Publishes an image: the metadata as of `index` in the controller's log. If the directory is
+   * marked with its level already, it does so at once and returns undefined. Otherwise the returned
+   * promise resolves once this image or a newer one is published.
    */
   show(image: MetadataImage, index: number): Promise<void> | undefined {
     const { self, view, build, mark } = this.#options;
@@ -61,6 +63,7 @@ export class FeatureLevelGate {
     try {
       while (this.#waiting !== undefined) {
         await mark.raiseFeatureLevel(this.#waiting.image.featureLevel);
+        // A newer image may have arrived during the write, and may need a higher mark still.
         const { image, index } = this.#waiting;
         if (image.featureLevel > mark.featureLevel) continue;
         this.#waiting = undefined;

@@ -8,11 +8,11 @@ export const FOUNDING_EPOCH = 0 as ReplicaEpoch;
 export interface VoterFacts {
   readonly self: BrokerId;
   /**
-   * The newest metadata that the directory has seen. It is never older than the metadata that
-   * caused the controller's log here to be created.
+   * The newest metadata that the data directory has seen. If the directory has a log of the
+   * controller, this is at least as new as the metadata that created the log.
    */
   readonly image: MetadataImage;
-  /** The image has the registration of this start, and so of this directory. */
+  /** Whether `image` is recent enough to contain the registration of this start of the broker. */
   readonly isCurrent: boolean;
   /** This directory formed the cluster. */
   readonly isFounder: boolean;
@@ -53,5 +53,6 @@ export function nextVoterStep(facts: VoterFacts): VoterStep {
   }
   // Outdated metadata may list a replica that was deleted since, so it never creates a log.
   if (replica === undefined || !isCurrent) return { type: "follow" };
+  // `controller.replicas` lists the established voters, not a replica that is still being added.
   return { type: hasReplica(image.controller.replicas, replica) ? "missing" : "join", replica };
 }

@@ -4,7 +4,7 @@ import type { Base64, NamedPartitions } from "@stratalog/groups";
 // further fields that are not read here. Only describing a group and deleting offsets parse these
 // bytes. Malformed bytes count as an empty list.
 
-/** Reads 16- and 32-bit lengths and texts from the front. Throws a RangeError at the end. */
+/** Reads 16- and 32-bit lengths and texts from the front. A read past the end throws RangeError. */
 class ClientBytes {
   readonly #bytes: Buffer;
   #at = 0;
@@ -41,6 +41,7 @@ class ClientBytes {
 function read<T>(bytes: Base64, fields: (source: ClientBytes) => readonly T[]): readonly T[] {
   const source = new ClientBytes(bytes);
   try {
+    // Skips the version.
     source.int16();
     return fields(source);
   } catch (error) {

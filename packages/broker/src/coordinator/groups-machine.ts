@@ -45,6 +45,7 @@ export function groupsMachine(name: string, topics: TopicsView): GroupsDefinitio
 
 /** Topics that groups may read, from the broker's copy of the metadata. */
 export function topicsView(metadata: { readonly image: MetadataImage }): TopicsView {
+  // Caches the sorted names until the metadata has another map of topics.
   let named:
     | { readonly topics: MetadataImage["topics"]; readonly names: readonly string[] }
     | undefined;

@@ -2,8 +2,9 @@ import { type Group, type PartitionKey, toPartitionKey, type TopicsView } from "
 import type { NamedPartitions } from "@stratalog/services";
 
 /**
- * The keys of partitions that a member names by topic. A name refers to the topic that the group
- * has under it, or else to the existing topic. Names of deleted topics are ignored.
+ * Turns topic names with partition numbers into keys, `<topic id>:<partition>`. A topic that is
+ * deleted and created again gets a new id, so the id that the group knows for a name takes
+ * precedence over the one in `topics`. A name that neither knows is left out.
  */
 export function keysByName(
   named: readonly NamedPartitions[],

@@ -17,6 +17,7 @@ export const PIECE_BYTES_MAX = 4 * 1024 * 1024;
 
 const count = shape.integer(0);
 const group = shape.converted(count, groupNumber, "a group");
+/** Bytes [position, endPosition) of the segment file whose first entry has `baseIndex`. */
 const range = { baseIndex: count, position: count, endPosition: count };
 const membership: Shape<StoredMembership> = shape.converted(
   { read: parseMembership },
@@ -31,7 +32,11 @@ export interface CopyCall<Request, Answer> {
   readonly answer: Shape<Answer>;
 }
 
-/** Which committed bytes the source has from an index on. */
+/**
+ * Asks for the source's committed entries from `fromIndex` on. The answer lists them as extents:
+ * byte ranges of segment files. `origin` is where the source's log begins. `leftBytes` counts all
+ * that remains to copy, which may be more than the listed extents.
+ */
 export const OFFER = {
   method: "copy.offer",
   request: shape.object({ group, fromIndex: count }),
@@ -44,17 +49,17 @@ export const OFFER = {
   }),
 };
 
-/** A piece of an extent. */
+/** Reads a piece of an offered extent. */
 export const READ = { method: "copy.read", request: shape.object({ group, ...range }) };
 
-/** How the source's producers fare, and how large the partition is by now. */
+/** Asks how busy the source broker is, and for the partition's current size. */
 export const LOAD = {
   method: "copy.load",
   request: shape.object({ group }),
   answer: shape.object({ load: shape.oneOf(LOADS), sizeBytes: count }),
 };
 
-/** What a replica whose log ends at an index must know beside its frames. */
+/** Asks for the state that a replica needs besides its copied entries, which end at `index`. */
 export const STATE = {
   method: "copy.state",
   request: shape.object({ group, index: count, nextOffset: count }),

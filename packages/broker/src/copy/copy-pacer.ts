@@ -2,20 +2,24 @@ import { sleep, type Time, type Timer } from "@stratalog/base";
 import { CopyBudget } from "./copy-budget.ts";
 import { type Load, LOAD_INTERVAL_MS, worstLoad } from "./load-watch.ts";
 
-/** Pieces that all incoming copies together have asked for and not yet written. */
+/**
+ * A copy fetches a log in pieces, one per request. All incoming copies share a window of this many
+ * pieces that are requested and not yet written.
+ */
 const WINDOW_PIECES = 4;
 
-/** What one copy knows of its source. */
+/** What one copy knows of its source: the broker that it reads from. */
 export interface SourceLoad {
   readonly load: Load;
+  /** How fast the copied partition grows. */
   readonly growthBytesPerSecond: number;
   /** Asks the source again, without waiting for the answer. */
   refresh(): void;
 }
 
 /**
- * Runs the budget of a broker's incoming copies: feeds it the loads, and lets copies wait for it.
- * Created by `ReplicaCopies`.
+ * Paces the copies of logs to this broker. They share one rate limit, the budget, which is adjusted
+ * at intervals to the worst load among this broker and the sources. Created by `ReplicaCopies`.
  */
 export class CopyPacer {
   readonly budget: CopyBudget;
@@ -39,9 +43,11 @@ export class CopyPacer {
     return Math.ceil(WINDOW_PIECES / this.#sources.size);
   }
 
-  /** Counts a copy's source until the returned function is called. */
+  /** Includes a source's load in the adjustments until the returned function is called. */
   follow(source: SourceLoad): () => void {
     this.#sources.add(source);
+    // The first source starts the periodic adjustment. A busy source cannot wait for the next one
+    // while the budget still has the high rate of an idle cluster.
     if (this.#sources.size === 1 || (this.budget.isIdle && source.load !== "idle")) this.#adjust();
     return () => {
       this.#sources.delete(source);

@@ -6,7 +6,10 @@ import { descriptorOf, type WantedReplica } from "../replicas/replica-plan.ts";
 import { ReplicaCopies } from "./replica-copies.ts";
 import type { CopySources } from "./serve-copies.ts";
 
-/** Creates a broker's copies with their metrics, and serves the copies of other brokers. */
+/**
+ * Sets up the copying of logs for new replicas, with its metrics. The result fetches logs from
+ * other brokers; their requests for this broker's logs are served from now on too.
+ */
 export function openCopies(
   parts: JoinedParts,
   replicas: Pick<CopySources, "runningReplica">,

@@ -19,6 +19,7 @@ export interface KeyValueGuard {
 export class GuardedKeyValueStore implements KeyValueStore {
   readonly #inner: KeyValueStore;
   readonly #guard: KeyValueGuard;
+  /** Requests for room of the writes that have not reached the inner store yet. */
   readonly #waiting = new Set<Promise<unknown>>();
 
   constructor(inner: KeyValueStore, guard: KeyValueGuard) {

@@ -1,10 +1,10 @@
 import { type Random, randomUuid } from "@stratalog/base";
 
 /**
- * Creates the id of one start of a broker: a UUID of version 8 (RFC 9562, section 5.8). Its last 48
- * bits are the number of the start, counted in the data directory; the other bits are random. The
- * cluster's metadata has the latest registered one, which shows when a directory is an older copy
- * of itself. The first release uses random UUIDs of version 4.
+ * Creates an incarnation, the id of one start of a broker: a UUID of version 8 (RFC 9562, section
+ * 5.8). Its last 48 bits are the number of the start, counted in the data directory; the other bits
+ * are random. The cluster's metadata has the latest registered incarnation, which exposes a
+ * directory that was restored from an older copy. The first release uses random UUIDs of version 4.
  */
 export function createIncarnation(startNumber: number, random: Random): string {
   const uuid = randomUuid(random);
@@ -21,9 +21,9 @@ export function startNumberOf(incarnation: string): number | undefined {
 }
 
 /**
- * Whether a directory that is at `own` is an older copy of the one that registered `registered`: it
- * has not counted that start, or has counted another one under its number. False when one of them
- * has no number.
+ * Whether the data directory was restored from an older copy. `own` is the incarnation of this
+ * start, and `registered` the one in the metadata. An intact directory gives every new start a
+ * higher number than the registered one. False when either has no number.
  */
 export function isOlderCopy(own: string, registered: string): boolean {
   if (own === registered) return false;

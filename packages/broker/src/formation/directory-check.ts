@@ -41,7 +41,7 @@ export function refuseForGood(
  * So a hello with a higher `firstEpoch` overrides the metadata. Created by `Peers`.
  */
 export class DirectoryCheck {
-  /** The hello with the latest `firstEpoch` of each registered broker. */
+  /** For each registered broker, the hello with the highest `firstEpoch`: its newest directory. */
   readonly #successors = new Map<BrokerId, PeerHello>();
 
   /** Why a hello is refused; undefined when it is accepted. */
@@ -51,6 +51,7 @@ export class DirectoryCheck {
     if (!image.brokers.has(id)) return undefined;
     if (firstEpoch > (this.#successors.get(id)?.firstEpoch ?? 0)) this.#successors.set(id, hello);
     const successor = this.#successors.get(id);
+    // The metadata decides, unless a hello has shown a replacement that the metadata lacks.
     if ((successor?.firstEpoch ?? 0) <= brokerStateOf(image, id).firstEpoch) {
       return refuseDirectory(image, id, directoryId as DirectoryId);
     }

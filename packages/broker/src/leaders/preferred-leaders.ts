@@ -27,8 +27,11 @@ export interface PreferredLeadersOptions {
  */
 export class PreferredLeaders {
   readonly #options: PreferredLeadersOptions;
+  /** Tracks which brokers have been ready for long enough to lead again. */
   readonly #settled: SettledBrokers;
+  /** Chooses the next group to give back. */
   readonly #returns: LeaderReturns;
+  /** Monotonic time of the earliest transfer. */
   readonly #firstMs: number;
   #timer: Timer | undefined;
   #isStopped = false;

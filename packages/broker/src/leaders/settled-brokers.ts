@@ -15,7 +15,7 @@ interface Watched {
   readonly incarnation: string;
   /** Undefined while the broker may not lead. */
   readonly readySinceMs: number | undefined;
-  /** How often it was lost shortly after it had come back. */
+  /** How often it went from ready to lost; see `FORGET_TIMES`. */
   readonly lossCount: number;
 }
 
@@ -59,8 +59,8 @@ export class SettledBrokers {
     const wasReady = before?.readySinceMs !== undefined;
     const lossCount = (before?.lossCount ?? 0) + (wasReady && state === "lost" ? 1 : 0);
     if (state !== "ready") return { incarnation, readySinceMs: undefined, lossCount };
-    const isSame = before?.incarnation === incarnation;
-    const readySinceMs = (isSame ? before.readySinceMs : undefined) ?? nowMs;
+    const isSameStart = before?.incarnation === incarnation;
+    const readySinceMs = (isSameStart ? before.readySinceMs : undefined) ?? nowMs;
     const isLongReady = nowMs - readySinceMs >= FORGET_TIMES * this.#settleMs;
     return { incarnation, readySinceMs, lossCount: isLongReady ? 0 : lossCount };
   }

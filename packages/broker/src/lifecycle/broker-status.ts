@@ -22,14 +22,14 @@ export class BrokerStatus implements BrokerHealth {
     if (this.#phase !== "stopping") this.#phase = phase;
   }
 
-  /** Adds reasons besides the phase why the broker is not ready. */
+  /** Sets the source of further reasons, besides the phase, why the broker is not ready. */
   watch(moreReasons: () => readonly string[]): void {
     this.#moreReasons = moreReasons;
   }
 
   /**
-   * Adds the reasons why other brokers refuse this one. While the broker waits for them, these are
-   * reported instead of the phase, which only follows from them.
+   * Sets the source of the reasons why other brokers refuse this one. While forming or registering,
+   * these are reported instead of the phase, because they are why the broker is stuck in it.
    */
   watchRefusals(refusals: () => readonly string[]): void {
     this.#refusals = refusals;

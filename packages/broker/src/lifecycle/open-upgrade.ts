@@ -17,15 +17,17 @@ export interface UpgradeParts {
   readonly storage: { readonly directory: { readonly keyValue: KeyValueStore } };
   readonly peers: {
     readonly hub: { readonly calls: Calls };
+    /** The feature levels that each broker reported in its latest handshake. */
     readonly claims: ReadonlyMap<BrokerId, BuildClaim>;
   };
   readonly stops: { add(step: "upgrade", stop: () => void): void };
 }
 
 /**
- * Creates what shows and directs the rise of the feature level. Every broker keeps a note of it,
- * since it may become a voter, and raises the level while it is the controller. Called by
- * `startBroker`.
+ * Starts the parts that raise the cluster's feature level after a rolling upgrade, and returns the
+ * operator's interface to them. Every broker stores the upgrade's progress in an `UpgradeNote`,
+ * since it may become a voter of the controller. Only the controller raises the level by itself.
+ * Called by `startBroker`.
  */
 export async function openUpgrade(
   { environment, storage, peers, stops }: UpgradeParts,

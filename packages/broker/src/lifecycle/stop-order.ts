@@ -17,7 +17,8 @@ export const STOP_ORDER = [
   "full disks",
   "controller changes",
   "raft host",
-  // Before the parts that save state when they close: they would wait for space on a full disk.
+  // The ballast is a file that reserves disk space. Its step precedes the parts that save state
+  // when they close: they would wait for space on a full disk.
   "ballast",
   "copies",
   "replicas",

@@ -5,9 +5,9 @@ const SURVEYS_KEY = "recovery/surveys";
 const DONE_KEY = "recovery/done";
 
 /**
- * A recovery that has begun to change a directory. The directory no longer is what it was surveyed
- * as, so a repeated command plans from these surveys. The next start of the broker deletes the
- * note.
+ * Marks a data directory that an offline recovery has begun to change. `surveys` describe the
+ * surviving directories as they were before the recovery, so a repeated command arrives at the same
+ * plan. Once the recovery is done, the next start of the broker deletes the note.
  */
 export interface RecoveryNote {
   readonly surveys: readonly DirectorySurvey[];

@@ -8,15 +8,17 @@ export interface RecoveredLog {
   readonly name: string;
   readonly kind: "controller" | "coordinator" | "clients";
   /**
-   * majority: nothing acknowledged is missing. minority: the newest entries may be. none: a
-   * partition begins again at offset 0.
+   * How many of the replicas survive.
+   * - majority: nothing acknowledged is missing.
+   * - minority: the newest entries may be missing.
+   * - none: a partition begins again at offset 0.
    */
   readonly left: "majority" | "minority" | "none";
   /** The broker with the most recent copy. */
   readonly brokerId: number | undefined;
   /** The offset after the last record that is left. */
   readonly endOffset: number;
-  /** The highest offset that a group has committed, where it is above the end: proof of a loss. */
+  /** The highest offset that consumers committed, if it is above `endOffset`: proof of a loss. */
   readonly committedOffset: number | undefined;
   /** Copies that are not used because they are damaged. */
   readonly damagedCount: number;
@@ -26,7 +28,7 @@ export interface RecoveredLog {
 export interface RecoveryReport {
   readonly formerClusterId: string;
   readonly clusterId: string;
-  /** False when every group has its majority, so that the brokers only need to be started. */
+  /** False when every Raft group has its majority, so that the brokers only need to be started. */
   readonly isNeeded: boolean;
   readonly survivingBrokers: readonly number[];
   readonly lostBrokers: readonly number[];

@@ -22,8 +22,9 @@ export interface StoppedDirectory {
 const WAL_FILE_BYTES = 1_048_576;
 
 /**
- * Replays the write-ahead log as a start does, which changes the content of no log. Rejects with
- * DIRECTORY_IN_USE, DIRECTORY_UNUSABLE, STORAGE_DAMAGED or UNSUPPORTED_VERSION.
+ * Opens a directory for an offline recovery. Like a start, it replays the write-ahead log, which
+ * leaves the entries of every log as they are. Rejects with DIRECTORY_IN_USE, DIRECTORY_UNUSABLE,
+ * STORAGE_DAMAGED or UNSUPPORTED_VERSION.
  */
 export async function openStoppedDirectory(
   environment: DiskEnvironment,
@@ -38,7 +39,7 @@ export async function openStoppedDirectory(
     openKeyValueStore: (at) => environment.openKeyValueStore(at),
   });
   const failure = deferred<never>();
-  // Only callers that write wait for it.
+  // Prevents an unhandled rejection: only callers that write await `failure`.
   failure.promise.catch(() => {});
   try {
     if (directory.identity.clusterId === undefined) {

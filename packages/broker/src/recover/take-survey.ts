@@ -10,14 +10,20 @@ import { highestCommitted } from "./committed-offsets.ts";
 import type { DirectorySurvey, LogContent, LogSurvey } from "./directory-survey.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
 
-/** Describes a directory. The result stays the same until its broker runs again. */
+/**
+ * Describes the metadata and the logs in a data directory, as input for an offline recovery. The
+ * result stays the same until the directory's broker runs again.
+ */
 export async function takeSurvey(stopped: StoppedDirectory): Promise<DirectorySurvey> {
   const { keyValue, identity } = stopped.directory;
   const snapshots = new StateSnapshotStore(keyValue, CONTROLLER_PREFIX);
+  // Committed metadata may be in two places: the snapshot of a controller replica, and the copy
+  // that every broker stores. The newer one counts.
   const applied = await loadImage(snapshots);
   const stored = await loadImage(new StateSnapshotStore(keyValue, STORED_METADATA_PREFIX));
   const { image, index } = stored.index >= applied.index ? stored : applied;
   const logs: LogSurvey[] = [];
+  // Only with a log of the controller: the metadata with its uncommitted entries applied too.
   let logged: DirectorySurvey["logged"];
   for (const found of stopped.logs.groups().toSorted((a, b) => a.group - b.group)) {
     const content = await unlessDamaged(found, async () => {
@@ -64,6 +70,7 @@ async function contentOf(
   const log = stopped.logs.view(group);
   const { lastIndex, nextOffset, membership } = log;
   const { voters = [], votersOutgoing = [] } = membership?.confState ?? {};
+  // One list of voters, or the new and the old list during Raft's joint consensus.
   const halves = [voters, votersOutgoing].filter((half) => half.length > 0);
   return {
     lastTerm: Number(log.term(lastIndex)),

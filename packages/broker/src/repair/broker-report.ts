@@ -11,7 +11,7 @@ const reportShape = shape.object({
   isFull: shape.flag,
   /** Logs in its data directory, the controller's included. */
   logCount: count,
-  /** Replicas here that cannot run, and followers of its leaders that get no records. */
+  /** damaged: a replica here cannot run. behind: a follower of a group led here gets no records. */
   troubles: shape.list(
     shape.object({
       group: groupShape,
@@ -26,6 +26,7 @@ const reportShape = shape.object({
     shape.object({
       group: groupShape,
       copiedBytes: count,
+      /** False while the replica's log is still being copied. */
       isOpen: shape.flag,
       failure: shape.optional(shape.text),
     }),

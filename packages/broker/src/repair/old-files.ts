@@ -59,6 +59,7 @@ export class OldFiles {
       // An unknown group below `nextGroup` was deleted. Any other is newer than this metadata.
       if (placed === undefined) return group < view.image.nextGroup;
       const isOld = wallClock.wallMs() - setAsideMs >= keepMs;
+      // `wanted` is present while the group's replicas are changing.
       return placed.set.wanted === undefined && (isOld || this.#options.needsRoom());
     });
     for (const { group } of purged) {

@@ -7,7 +7,7 @@ const TOPIC = "ready-replicas";
 const KEPT_MS = 2_000;
 
 interface Report {
-  /** The number of the replica that runs, by group. */
+  /** The Raft id of the replica that runs, by group. */
   readonly replicas: ReadonlyMap<GroupNumber, number>;
   readonly reportedMs: number;
 }
@@ -33,12 +33,13 @@ export class ReadyReplicas {
     });
   }
 
-  /** Reports the replicas of changing groups that run on this broker. */
+  /** Broadcasts which replicas of changing groups run here. `self` is the replica's id in Raft. */
   report(running: readonly { readonly group: GroupNumber; readonly self: number }[]): void {
     const values = running.map(({ group, self }) => ({ group, value: self }));
     if (values.length > 0) this.#channel.broadcast(TOPIC, encodeGroupValues(values));
   }
 
+  /** Whether the broker of a replica, given by its id in Raft, has lately reported that it runs. */
   has(group: GroupNumber, replica: number): boolean {
     const report = this.#reports.get(replicaIdentity(replica).brokerId);
     if (report?.replicas.get(group) !== replica) return false;

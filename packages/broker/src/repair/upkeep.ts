@@ -34,6 +34,8 @@ function brokerCommand(
   report: BrokerReport | undefined,
 ): ControllerCommand | undefined {
   const { status, isFull } = brokerStateOf(image, brokerId);
+  // A leaving broker is removed once it has deleted its logs and the metadata places no replica on
+  // it. A broker without a report may be gone for good, so its logs are not waited for.
   const isEmptied =
     status === "leaving" &&
     (report?.logCount ?? 0) === 0 &&

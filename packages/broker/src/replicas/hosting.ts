@@ -11,7 +11,7 @@ import type { WantedReplica } from "./replica-plan.ts";
 export interface HostedLog extends ReplicaLog {
   /** Drops entries at or below the index: a snapshot contains their effect. */
   dropPrefix(index: number): void;
-  /** When the next segment begins, from the topic's configuration. */
+  /** Size and age at which the next segment begins, from the topic's configuration. */
   segmentBytes: number;
   segmentMs: number | undefined;
 }
@@ -25,8 +25,8 @@ export interface LogHost {
 }
 
 /**
- * A replica between its log and its Raft group. It is opened, passed to the group as listener,
- * attached to the group, and closed.
+ * What applies a Raft group's entries on this broker: a partition or a state machine. After it is
+ * opened, the group is created with its `listener` and then passed to `attach`.
  */
 export interface HostedReplica {
   readonly listener: GroupListener;
@@ -37,14 +37,17 @@ export interface HostedReplica {
   attach(group: RaftGroup): void;
   /** Applies a changed configuration of the topic. */
   updateTopic?(topic: TopicImage): void;
-  /** Called about once a second. */
+  /** Does periodic work, such as retention. Called about once a second. */
   maintain?(): void;
   /**
    * Drops records below an offset. A leader has applied their removal, so it holds for every
    * replica.
    */
   forgetBelow?(offset: number): void;
-  /** The stored state for a copy of the log that ends here; undefined until that is applied. */
+  /**
+   * The encoded state for a new replica whose copied log ends at `end`; undefined until this
+   * replica has applied `end.index`.
+   */
   snapshotAt?(end: { readonly index: number; readonly nextOffset: number }): Uint8Array | undefined;
   close(reason: "stop" | "deleted"): Promise<void>;
 }
@@ -58,6 +61,7 @@ export type ReplicaOpener = (place: {
 
 /** A replica that runs on this broker. */
 export interface RunningReplica {
+  /** The replica's topic, partition and identity, from the metadata. */
   readonly wanted: WantedReplica;
   readonly replica: HostedReplica;
   readonly group: RaftGroup;

@@ -33,18 +33,21 @@ export class LeaderTable implements Leaders {
     return this.#changeCount;
   }
 
+  /** The last known leader, however old its report is. */
   leaderOf(group: GroupNumber): GroupLeader | undefined {
     return this.#leaders.get(group)?.known;
   }
 
-  /** The current leader; undefined when it has not been reported for seconds. */
+  /** Like `leaderOf`, but undefined when the leader has not been reported for `SILENT_MS`. */
   currentLeaderOf(group: GroupNumber): GroupLeader | undefined {
     const entry = this.#leaders.get(group);
     if (entry === undefined) return undefined;
     return this.#clock.monotonicMs() - entry.reportedMs < SILENT_MS ? entry.known : undefined;
   }
 
-  /** Records a report. Returns whether it changed the entry. */
+  /**
+   * Records a report. True for a new group or a later term; the same term only renews the entry.
+   */
   learn(group: GroupNumber, leader: GroupLeader): boolean {
     const entry = this.#leaders.get(group);
     const reportedMs = this.#clock.monotonicMs();

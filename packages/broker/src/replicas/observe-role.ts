@@ -2,7 +2,7 @@ import { replicaIdentity } from "@stratalog/base";
 import type { GroupListener, GroupRole } from "@stratalog/raft-host";
 import type { GroupLeader } from "@stratalog/services";
 
-/** The leader that a role names, if any. */
+/** The leader that a replica knows of, if any. Raft uses the id 0 for "none". */
 export function leaderOfRole(role: GroupRole): GroupLeader | undefined {
   if (role.leader === undefined || role.leader === 0) return undefined;
   return { leader: replicaIdentity(role.leader).brokerId, term: role.term };

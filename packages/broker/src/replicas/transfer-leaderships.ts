@@ -11,6 +11,7 @@ import {
 interface LedGroupHandle {
   readonly replicas: readonly ReplicaIdentity[];
   readonly group: {
+    /** Raft id of this broker's replica. */
     readonly self: number;
     readonly role: string;
     transferLeadership(to: number): void;
@@ -29,14 +30,16 @@ export interface TransferOptions {
 
 /** Result for the leaderships of this broker. */
 export interface TransferOutcome {
+  /** Number of groups that this broker still leads. */
   readonly stillLed: number;
   /**
-   * Groups among them that another broker was asked to take over but did not: it is behind, or its
-   * disk does not answer either.
+   * How many of those have another reachable replica that did not take over, for example because it
+   * is behind or its disk hangs.
    */
   readonly notTaken: number;
 }
 
+/** Pause between two rounds. Each round checks which groups are still led here. */
 const ROUND_MS = 50;
 /** After this many rounds without a transfer the next replica is asked. */
 const ROUNDS_PER_TARGET = 10;

@@ -30,6 +30,7 @@ export class EventLoopDelay {
 
   get maxMs(): number {
     const longest = Math.max(this.#histogram.max, ...this.#slots) / NANOSECONDS_PER_MILLISECOND;
+    // The histogram has the time between samples, of which the sampling interval is no delay.
     return Math.max(0, longest - RESOLUTION_MS);
   }
 

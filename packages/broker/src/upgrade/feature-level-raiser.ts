@@ -4,10 +4,10 @@ import type { UpgradeWatch } from "./upgrade-watch.ts";
 
 export interface FeatureLevelRaiserOptions {
   readonly upgrade: BrokerUpgrade;
-  /** This voter's own note. */
+  /** Keeps this broker's note of when the day of waiting began. */
   readonly watch: UpgradeWatch;
   readonly isController: () => boolean;
-  /** Time of the broker's state. */
+  /** The clock by which the notes are dated. */
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -16,7 +16,7 @@ export interface FeatureLevelRaiserOptions {
 const CHECK_MS = 1_000;
 const RAISE_TIMEOUT_MS = 5_000;
 
-/** While the waiting time runs, the controller asks the voters only at every this many checks. */
+/** Until its own day of waiting is over, the controller collects notes once in this many checks. */
 const EXCHANGE_CHECKS = 10;
 
 /**
@@ -55,6 +55,7 @@ export class FeatureLevelRaiser {
     this.#checkCount += 1;
     if (watch.leftMs() !== 0 && this.#checkCount % EXCHANGE_CHECKS !== 0) return;
     try {
+      // `describe` collects the voters' notes.
       const { risesAtMs } = await upgrade.describe();
       if (risesAtMs === undefined || risesAtMs > clock.wallMs()) return;
       await upgrade.raise({ timeoutMs: RAISE_TIMEOUT_MS });

@@ -6,19 +6,21 @@ import { startNumberOf } from "../directory/incarnation.ts";
 /** What one run of a broker's process supports, as brokers tell it to each other. */
 export const buildShape = shape.object({
   brokerId: shape.converted(shape.integer(), brokerId, "a broker id"),
+  /** Id of the run; it differs at each start. */
   incarnation: shape.text,
   featureLevels: shape.object({ min: shape.integer(1), max: shape.integer(1) }),
 });
 export type Build = Shaped<typeof buildShape>;
 
 /**
- * What the registered process of each broker supports. This broker may have started after another
- * one went away, so hellos alone do not tell it. Created by `openUpgrade`.
+ * The feature levels that the registered process of each broker supports. A broker states them in
+ * its hello (the peer handshake). Brokers also pass on what they know, because there is no hello
+ * from a broker that went away before this one started. Created by `openUpgrade`.
  */
 export class KnownBuilds {
   readonly #view: ClusterView;
   readonly #claims: () => ReadonlyMap<BrokerId, BuildClaim>;
-  /** From other brokers; at most one for each registered broker. */
+  /** Builds that other brokers passed on; at most one for each registered broker. */
   readonly #heard = new Map<BrokerId, BuildClaim>();
 
   /** `claims`: the build of each broker, from its latest hello. */

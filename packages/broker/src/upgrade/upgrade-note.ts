@@ -7,7 +7,10 @@ import {
   shape,
 } from "@stratalog/base";
 
-/** A decision of an operator whether a level may begin by itself. The latest one counts. */
+/**
+ * An operator's decision to hold back the automatic rise to a feature level, or to allow it again.
+ * The latest decision counts.
+ */
 export const holdShape = shape.object({
   level: shape.integer(1),
   isHeld: shape.flag,
@@ -27,8 +30,8 @@ const KEY = "upgrade/note";
 
 /**
  * What a controller voter remembers of an upgrade. It is no part of the cluster's metadata, because
- * a voter of the release before would lose it there. The first release does not read the key.
- * Created by `openUpgrade`.
+ * a voter that runs the previous release would drop it from the metadata. The first release does
+ * not read the key. Created by `openUpgrade`.
  */
 export class UpgradeNote {
   readonly #store: KeyValueStore;
@@ -58,7 +61,7 @@ export class UpgradeNote {
     return ready?.level === level ? ready.sinceMs : undefined;
   }
 
-  /** Resolves when the change is durable. */
+  /** Stores since when all brokers support a level, or clears that. Resolves when it is durable. */
   setReady(ready: Content["ready"]): Promise<void> {
     const { hold } = this.#content;
     return this.#write({ ...(ready && { ready }), ...(hold && { hold }) });

@@ -2,12 +2,12 @@ import type { Clock, Logger } from "@stratalog/base";
 import type { KnownBuilds } from "./known-builds.ts";
 import type { UpgradeNote } from "./upgrade-note.ts";
 
-/** How long the release before can still be started after the last broker was upgraded. */
+/** How long a rollback to the previous release stays possible after the last broker's upgrade. */
 export const WAY_BACK_MS = 24 * 60 * 60 * 1_000;
 
 export interface UpgradeWatchOptions {
   readonly note: UpgradeNote;
-  /** Time of the broker's state. */
+  /** The clock by which the note is dated. */
   readonly clock: Clock;
   readonly logger: Logger;
   readonly builds: KnownBuilds;
@@ -36,7 +36,8 @@ export class UpgradeWatch {
       logger.info({ level }, "a broker runs the release before again: the feature level stays");
       this.#set(undefined);
     }
-    // A note from the future would last longer than a day: the machine's clock was set back.
+    // The day begins when all brokers are ready and no start is noted yet. A start in the future is
+    // replaced too: the clock was set back, and the wait would last longer than a day.
     if (state !== "ready" || (sinceMs !== undefined && sinceMs <= nowMs)) return;
     this.#set({ level, sinceMs: nowMs });
     logger.warn(
@@ -46,7 +47,7 @@ export class UpgradeWatch {
     );
   }
 
-  /** Time until the next level may begin, from 0; undefined while a broker does not support it. */
+  /** Time left of the day, 0 once it is over; undefined when it has not begun. */
   leftMs(): number | undefined {
     const { note, clock, builds } = this.#options;
     const sinceMs = note.readySinceMs(builds.readiness().nextLevel);

@@ -42,7 +42,7 @@ export class ByteCursor {
     return taken;
   }
 
-  /** Bytes after their length. */
+  /** Reads a varint length, then that many bytes. */
   text(): Uint8Array {
     return this.take(this.varint());
   }

@@ -6,6 +6,7 @@ import { uint32At } from "./byte-cursor.ts";
 // for a header is zero.
 const BLOCK_BYTES = 32 * 1024;
 const HEADER_BYTES = 7;
+/** A record is stored in full, or split over blocks into a first, middle and last pieces. */
 const TYPES = { full: 1, first: 2, middle: 3, last: 4 } as const;
 
 /** An invalid place in a file. */
@@ -59,6 +60,8 @@ export function readLevelLog(bytes: Uint8Array): LevelLog {
     const type = bytes[position + 6] ?? 0;
     const data = bytes.subarray(position + HEADER_BYTES, end);
     const isFirst = type === TYPES.full || type === TYPES.first;
+    // The type must be known. A record may begin only when none is open, and continue only when one
+    // is.
     if (type < TYPES.full || type > TYPES.last || isFirst !== (pieces.length === 0)) {
       return flawed(`a record of type ${type} where none may be`);
     }

@@ -2,12 +2,19 @@ import { ByteCursor, FormatError } from "./byte-cursor.ts";
 
 /** Files that a manifest lists. */
 export interface LevelFiles {
+  /** File numbers of the tables in use. */
   readonly tables: ReadonlySet<number>;
   /** Write-ahead logs below this number are no longer read, except `previousLog`. */
   readonly log: number;
   readonly previousLog: number;
 }
 
+/**
+ * An edit is a series of fields, each after its tag. Those with several values:
+ * - compactPointer: level, key.
+ * - deletedFile: level, file number.
+ * - newFile: level, file number, size, smallest key, largest key.
+ */
 const TAGS = {
   comparator: 1,
   logNumber: 2,
