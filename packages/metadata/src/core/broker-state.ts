@@ -15,8 +15,8 @@ export function stayingBrokers(image: MetadataImage): readonly BrokerRegistratio
 }
 
 /**
- * Number of brokers that stay, including voters that are not registered yet, as after the first
- * start.
+ * Number of `stayingBrokers`, plus the controller's voters that have not registered yet, as in a
+ * cluster that has just formed.
  */
 export function expectedBrokerCount(image: MetadataImage): number {
   const missing = image.controller.replicas.filter(({ brokerId }) => !image.brokers.has(brokerId));

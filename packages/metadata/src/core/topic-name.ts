@@ -32,7 +32,8 @@ export function checkTopicName(name: string): string | undefined {
 /**
  * Why a client cannot create a topic of this name, or undefined when it can. Programs for Kafka
  * have topics of their own that begin with two underscores. Brokers of the first release take all
- * of these for internal ones and refuse their records.
+ * such topics for internal ones and refuse their records, so the whole prefix stays reserved until
+ * the feature level rules those brokers out.
  */
 export function checkClientTopicName(name: string, featureLevel: number): string | undefined {
   const isReserved =

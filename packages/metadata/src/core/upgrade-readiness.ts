@@ -31,8 +31,8 @@ export interface UpgradeReadiness {
 }
 
 /**
- * Compares the next level with the last report of each broker, which counts for an unreachable one
- * too. Called by `KnownBuilds` (broker).
+ * Compares the next level with the last report of each broker, reachable or not. A report counts
+ * only if it is from the broker's registered incarnation. Called by `KnownBuilds` (broker).
  */
 export function upgradeReadiness(
   image: MetadataImage,

@@ -4,6 +4,7 @@ import { topicByName } from "../image.ts";
 
 /** Finds a topic, internal or not. */
 export function namedTopic(image: MetadataImage, name: string): TopicImage | Refusal {
+  // No valid name is longer than 249 characters.
   const shown = JSON.stringify(name.slice(0, 249));
   return (
     topicByName(image, name) ?? refuse("UNKNOWN_TOPIC_OR_PARTITION", `there is no topic ${shown}`)

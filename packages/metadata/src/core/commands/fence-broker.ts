@@ -4,7 +4,10 @@ import { brokerIdShape, counterShape } from "../fields.ts";
 import type { BrokerRegistration, MetadataImage } from "../image.ts";
 import type { CommandResult } from "./command-result.ts";
 
-/** Fences a broker whose session expired or that is stopping, or unfences it. */
+/**
+ * The fields of both commands, fence and unfence. A broker is fenced (marked as unavailable) when
+ * its session has expired or it is stopping.
+ */
 export const fenceBrokerShape = shape.object({
   brokerId: brokerIdShape,
   /** Restricts the command to this registration, so that a newer one is not affected. */
@@ -36,6 +39,7 @@ function currentRegistration(
   command: FenceBroker,
 ): BrokerRegistration | Refusal {
   const registration = image.brokers.get(command.brokerId);
+  // A registration is void once its data directory has been replaced.
   const isRetired = awaitsDirectory(image, command.brokerId);
   if (registration?.brokerEpoch === command.brokerEpoch && !isRetired) return registration;
   return refuse(

@@ -25,7 +25,7 @@ export function handleFormCluster(
     return refuse("CLUSTER_ID_MISMATCH", `this cluster is ${image.clusterId}, not ${clusterId}`);
   }
   const records: MetadataRecord[] = [{ type: "cluster-formed", clusterId, voters }];
-  // The level comes first, so that no image with the cluster is below it.
+  // The level comes first, so that no image shows the formed cluster at a lower level.
   if (level > image.featureLevel) records.unshift({ type: "feature-level-raised", level });
   return accept(records, { clusterId });
 }

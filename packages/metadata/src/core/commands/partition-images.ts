@@ -7,11 +7,13 @@ import {
 import type { MetadataImage, PartitionImage } from "../image.ts";
 
 /**
- * Assigns numbers to new partitions. Each gets a new Raft group, and all their replicas the next
- * epoch. The counters are raised when the record is replayed.
+ * Builds the metadata of new partitions, numbered from `firstPartition`. Each gets a new Raft
+ * group, and all replicas get the same new epoch. `image.nextGroup` and `image.nextEpoch` rise only
+ * when the record with these partitions is replayed.
  */
 export function partitionImages(request: {
   readonly image: MetadataImage;
+  /** For each new partition, the brokers of its replicas. */
   readonly placed: readonly (readonly BrokerId[])[];
   readonly firstPartition: number;
 }): readonly PartitionImage[] {

@@ -9,14 +9,15 @@ import { defaultReplicationFactor } from "./create-topic.ts";
 /** Allows every broker to store and send what a feature level adds. */
 export const raiseFeatureLevelShape = shape.object({
   level: shape.integer(1),
-  /** Incarnations of the brokers that support this level. */
+  /** The brokers that support this level, each by its incarnation: the id of its current start. */
   ready: shape.list(uuidShape),
 });
 export type RaiseFeatureLevel = Shaped<typeof raiseFeatureLevelShape>;
 
 /**
- * Raises the level by one. A broker that registered after the others were asked may run an older
- * release; then the command is refused and retried later. Repeating it changes nothing.
+ * Raises the level by one. The command is refused when a registered incarnation is missing from
+ * `ready`: that broker may have restarted with an older release since the list was made. Repeating
+ * it changes nothing.
  */
 export function handleRaiseFeatureLevel(
   image: MetadataImage,

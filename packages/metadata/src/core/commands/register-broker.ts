@@ -51,11 +51,12 @@ export function handleRegisterBroker(
         `this is cluster ${image.clusterId}`,
     );
   }
-  const misfit = refuseBuild(command.brokerId, featureLevels, image.featureLevel);
-  if (misfit !== undefined) return refuse("UNSUPPORTED_VERSION", misfit);
+  const buildProblem = refuseBuild(command.brokerId, featureLevels, image.featureLevel);
+  if (buildProblem !== undefined) return refuse("UNSUPPORTED_VERSION", buildProblem);
   const stranger = refuseDirectory(image, command.brokerId, command.directoryId);
   if (stranger !== undefined) return refuse("INVALID_CONFIG", stranger);
   const known = image.brokers.get(command.brokerId);
+  // The incarnation differs at each start, so the same one means a repeated request.
   if (known?.incarnation === command.incarnation) {
     return accept([], { brokerEpoch: known.brokerEpoch });
   }

@@ -14,20 +14,23 @@ export interface ReplicaTrouble {
 /** A broker as the controller sees it. */
 export interface BrokerCondition {
   /**
-   * steady: up for long enough to take part in balancing. drained: up, and about to be stopped.
-   * lost: away for so long that the cluster does not wait for it.
+   * - steady: running for long enough to take part in balancing.
+   * - up: running, but not steady yet.
+   * - drained: running, and about to be stopped.
+   * - away: not answering.
+   * - lost: away for so long that the cluster does not wait for it.
    */
   readonly state: "steady" | "up" | "drained" | "away" | "lost";
   /** Bytes that new replicas may take on its disk. */
   readonly roomBytes: number;
-  /** A replica has failed on it lately. Balance would only bring it the next one to fail. */
+  /** A replica has failed on it lately, so one that balancing moved there would likely fail too. */
   readonly isSuspect?: boolean;
 }
 
 /** What the controller knows besides the metadata. Nothing of it is stored. */
 export interface ClusterHealth {
   brokerOf(broker: BrokerId): BrokerCondition;
-  /** Undefined for a replica that keeps up, or is on its way to. */
+  /** Undefined for a replica that keeps up, or is catching up. */
   troubleOf(group: GroupNumber, replica: ReplicaIdentity): ReplicaTrouble | undefined;
   /** Size of the group's largest replica; 0 when unknown. */
   sizeBytesOf(group: GroupNumber): number;

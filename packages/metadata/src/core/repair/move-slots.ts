@@ -8,12 +8,13 @@ import { receiversOf, type ReplicaChange } from "./replica-change.ts";
 
 /** A change that copies less than this costs round trips, not bandwidth. */
 const SMALL_BYTES = 1024 * 1024;
+/** The part of a slot that such a small change takes. */
 const SMALL_SLOT_SHARE = 1 / 8;
 
 /**
- * Limits the copies into and out of each broker. A repair (of a lost or damaged replica) competes
- * only with other repairs, so that a long copy for balancing does not hold it up. Created by
- * `planRepairs`.
+ * Limits concurrent copies of logs. Each broker has `movesMax` slots for incoming copies, and as
+ * many for outgoing ones. A repair (of a lost or damaged replica) competes only with other repairs,
+ * so that a long copy for balancing does not hold it up. Created by `planRepairs`.
  */
 export class MoveSlots {
   readonly #health: ClusterHealth;
@@ -61,7 +62,9 @@ export class MoveSlots {
     }
   }
 
-  /** The broker that new replicas copy from, if any: the first that has the records. */
+  /**
+   * The broker that new replicas copy from, as a list of at most one: the first without trouble.
+   */
   #source({ group, set }: PlacedGroup): readonly BrokerId[] {
     const good = set.replicas.filter((each) => this.#health.troubleOf(group, each) === undefined);
     return brokersOf(good.slice(0, 1));

@@ -49,14 +49,17 @@ export function planRepairs(
   const findings = findFaults(image, health, groups);
   for (const finding of findings) {
     const outcome = remedy(loads, finding);
+    // Only a deferred change has a `state`.
     if ("state" in outcome) {
       pending.push(outcome);
       continue;
     }
+    // Later choices of brokers must count this change, even if it waits for a slot.
     loads.apply(outcome);
     schedule(outcome);
   }
 
+  // Balancing yields to repairs, but not to blocked ones, which need an operator.
   const isMending = changes.length > 0 || pending.some(({ state }) => state === "waiting");
   if (balancing === "off" || isMending) return { changes, pending };
   const faulty = new Set(findings.map(({ placed }) => placed));

@@ -3,7 +3,7 @@ import type { ControllerCommand } from "../controller-command.ts";
 import type { PlacedGroup } from "../placed-group.ts";
 import type { ChangeReason } from "../replica-set.ts";
 
-/** The brokers that a group should have. */
+/** A change of the brokers that hold the replicas of the Raft group `placed`. */
 export interface ReplicaChange {
   readonly placed: PlacedGroup;
   readonly reason: ChangeReason;
@@ -35,9 +35,9 @@ export function wantCommand({ placed, ...change }: ReplicaChange): ControllerCom
 
 /** Brokers that get a new replica by a change. */
 export function receiversOf({ placed, brokers, renewed }: ReplicaChange): readonly BrokerId[] {
-  const isSettled = (id: BrokerId): boolean =>
+  const hasReplica = (id: BrokerId): boolean =>
     placed.set.replicas.some(({ brokerId }) => brokerId === id);
-  return brokers.filter((id) => renewed.includes(id) || !isSettled(id));
+  return brokers.filter((id) => renewed.includes(id) || !hasReplica(id));
 }
 
 /** A change that has its brokers and waits to begin. */

@@ -29,6 +29,8 @@ export function requestedMove(
     return refuse("UNKNOWN_TOPIC_OR_PARTITION", message);
   }
   const placed = partitionGroup(topic, set);
+  // During a change `set.replicas` still has the old replicas, and `set.wanted` the new ones. So
+  // cancelling is a move back to `set.replicas`, which needs none of the checks below.
   const { brokers = brokersOf(set.replicas) } = request;
   if (brokers.join() === brokersOf(targetReplicas(set)).join()) return undefined;
   const change = { placed, reason: "moved", brokers, renewed: [] } as const;
