@@ -5,8 +5,8 @@ export const GROUP_ID_LENGTH_MAX = 249;
 /** Maximum members per group. */
 export const MEMBERS_PER_GROUP_MAX = 1_000;
 /**
- * Maximum Base64 characters of what all members of a classic group send to its leader, and of what
- * the leader assigns: each is one entry of the log.
+ * In a classic group (Kafka's classic protocol) all subscriptions together are one log entry, and
+ * all assignments another. This is the maximum of each, in Base64 characters.
  */
 export const CLASSIC_TEXT_LENGTH_MAX = 16_777_216;
 /** Maximum protocols that a member of a classic group offers. */

@@ -8,7 +8,10 @@ import {
 } from "./partition-key.ts";
 import type { OwnedList } from "./records.ts";
 
-/** The stored form of owned partitions. */
+/**
+ * The stored form of a member's partitions, grouped by topic. Each partition has a since-epoch: the
+ * member epoch in which the member got it.
+ */
 export function ownedList(owned: OwnedPartitions): OwnedList {
   return partitionsByTopic(owned.keys()).map(({ topicId, partitions }) => ({
     topicId,
@@ -31,7 +34,7 @@ export function ownedFromList(list: OwnedList): OwnedPartitions {
   return owned;
 }
 
-/** All partitions that the member may be reading. */
+/** All partitions that the member may be reading, including those that it has yet to give up. */
 export function ownedPartitionsOf(member: Member): OwnedPartitions {
   return new Map([...member.assigned, ...member.revoking]);
 }

@@ -38,6 +38,7 @@ export function reconcileMember(
   };
 }
 
+/** The member with a new assignment. `revision` numbers a member's assignments. */
 function changed(
   member: Member,
   change: {

@@ -15,6 +15,7 @@ export const groupsFormat = stateFormat({
   recordsOf: (state: GroupsState) => groupsByName(state).flatMap(recordsOfGroup),
 });
 
+/** A group's part of a snapshot: the records whose replay rebuilds the group. */
 function recordsOfGroup(group: Group): readonly GroupRecord[] {
   const { groupId, assignor, groupEpoch, assignmentEpoch, emptySinceMs } = group;
   const members = membersById(group);

@@ -9,7 +9,7 @@ export interface AssignorMember {
   readonly memberId: MemberId;
   /** The member's subscribed topics that exist. */
   readonly topics: ReadonlySet<TopicId>;
-  /** The member's target before this assignment. */
+  /** The partitions that the previous assignment meant this member to own. */
   readonly previous: ReadonlySet<PartitionKey>;
 }
 

@@ -6,14 +6,17 @@ import type { Brand, MemberId } from "@stratalog/base";
  */
 export type Base64 = Brand<string, "Base64">;
 
-/** One way to share out the partitions that a member supports. */
+/** An assignment strategy that a member supports, such as "range". */
 export interface OfferedProtocol {
   readonly name: string;
-  /** For the leader, such as the member's topics. */
+  /** Input for the group's leader, such as the member's topics. */
   readonly metadata: Base64;
 }
 
-/** A member of a classic group, by its last JoinGroup. */
+/**
+ * A member of a classic group, as of its last JoinGroup. Such a group uses Kafka's classic
+ * protocol, in which one member, the leader, assigns the partitions.
+ */
 export interface ClassicMember {
   readonly memberId: MemberId;
   /** Static name. The next member that joins with it replaces this one. */

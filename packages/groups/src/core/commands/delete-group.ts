@@ -12,6 +12,7 @@ export function handleDeleteGroup(state: GroupsState, command: DeleteGroup): Gro
   const { groupId } = command;
   const group = state.groups.get(groupId);
   if (group === undefined) {
+    // No valid name is longer than 249 characters.
     return refuse("GROUP_NOT_FOUND", `there is no group ${JSON.stringify(groupId.slice(0, 249))}`);
   }
   const count = memberCount(group);

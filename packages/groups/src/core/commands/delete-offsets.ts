@@ -11,7 +11,10 @@ export interface DeleteOffsets {
     readonly topic: string;
     readonly partitions: readonly number[];
   }[];
-  /** Topics that classic members read. */
+  /**
+   * Topics read by members that use Kafka's classic protocol. The caller supplies them, because the
+   * state holds those subscriptions only as opaque bytes.
+   */
   readonly readByClassic: readonly string[];
 }
 
@@ -48,7 +51,10 @@ export function handleDeleteOffsets(
   return accept([deleted], { subscribed });
 }
 
-/** The committed ones among these partitions, also those of a deleted topic of the same name. */
+/**
+ * Those of the partitions that have a committed offset. Topics match by name, so the offsets of a
+ * deleted topic of the same name are included.
+ */
 function committedKeys(group: Group, wanted: DeleteOffsets["partitions"]): readonly PartitionKey[] {
   const names = new Map(wanted.map(({ topic, partitions }) => [topic, new Set(partitions)]));
   return [...group.offsets].flatMap(([key, { topic }]) => {

@@ -34,7 +34,7 @@ export function handleExpireGroups(
   const beforeMs = context.nowMs - command.retentionMs;
   for (const group of state.groups.values()) {
     if (records.length >= EXPIRED_PER_RUN_MAX) break;
-    forgetUnwanted(records, group, beforeMs);
+    expireUnsubscribed(records, group, beforeMs);
     if (!isUnusedSince(group, beforeMs)) continue;
     records.push({ type: "group-deleted", groupId: group.groupId });
   }
@@ -42,7 +42,11 @@ export function handleExpireGroups(
   return accept(records, { deletedCount, isComplete: records.length < EXPIRED_PER_RUN_MAX });
 }
 
-function forgetUnwanted(records: GroupRecord[], group: Group, beforeMs: number): void {
+/**
+ * For a group with members, adds the records that delete the offsets of each topic with no
+ * subscriber and no commit after `beforeMs`.
+ */
+function expireUnsubscribed(records: GroupRecord[], group: Group, beforeMs: number): void {
   const { groupId, members, topics, offsets } = group;
   if (members.size === 0) return;
   const lastCommits = new Map<TopicId, number>();

@@ -21,7 +21,8 @@ export function findMember(
 }
 
 /**
- * Refuses an epoch that the member never had: a former coordinator lost it, or the client is wrong.
+ * Refuses an epoch above the member's stored one. Either the epoch was lost with a former
+ * coordinator, or the client is wrong.
  */
 export function refuseEpoch(member: Member, memberEpoch: number): Refusal | undefined {
   if (memberEpoch <= member.memberEpoch) return undefined;

@@ -18,8 +18,8 @@ export interface Leave {
 export interface ExpireMember extends Leave {
   readonly reason: "session-timeout" | "rebalance-timeout" | "poll-timeout";
   /**
-   * For "rebalance-timeout": the assignment that was not completed. A later assignment has its own
-   * timeout.
+   * For "rebalance-timeout": the number of the assignment that asked the member to give up
+   * partitions. A later assignment has its own timeout.
    */
   readonly revision: number;
 }
@@ -35,7 +35,10 @@ export function handleLeave(
   return removeMember(state, { ...command, reason: "left" }, context);
 }
 
-/** Changes nothing when the member has left or has completed the assignment in the meantime. */
+/**
+ * Changes nothing when the member has left in the meantime. A rebalance timeout is also void when
+ * the member has nothing left to give up, or has a later assignment.
+ */
 export function handleExpireMember(
   state: GroupsState,
   command: ExpireMember,
@@ -44,8 +47,8 @@ export function handleExpireMember(
   const found = findMember(state, command.groupId, command.memberId);
   if ("code" in found) return accept([], {});
   const { member } = found;
-  const isDone = member.revoking.size === 0 || member.revision !== command.revision;
-  if (command.reason === "rebalance-timeout" && isDone) return accept([], {});
+  const isVoid = member.revoking.size === 0 || member.revision !== command.revision;
+  if (command.reason === "rebalance-timeout" && isVoid) return accept([], {});
   return removeMember(state, command, context);
 }
 

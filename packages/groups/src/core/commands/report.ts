@@ -12,7 +12,7 @@ export interface Report {
   readonly groupId: GroupId;
   readonly memberId: MemberId;
   readonly memberEpoch: number;
-  /** Revision of the last completed assignment. */
+  /** Number of the last assignment that the member has carried out. */
   readonly revision: number;
   readonly owned: ReadonlySet<PartitionKey>;
 }
@@ -35,7 +35,7 @@ export function handleReport(state: GroupsState, command: Report): GroupResult<D
   return accept(draft.records, {});
 }
 
-/** Refuses an invalid report. */
+/** Refuses a report with an epoch, an assignment or partitions that the member was never given. */
 export function refuseReport(
   member: Member,
   report: Pick<Report, "memberEpoch" | "revision" | "owned">,
@@ -45,6 +45,7 @@ export function refuseReport(
   if (report.revision > member.revision) {
     return refuseFenced(member, `assignment ${report.revision} was never made`);
   }
+  // An older report may list partitions that have moved since. `acknowledge` ignores it.
   if (report.revision < member.revision) return undefined;
   const held = ownedPartitionsOf(member);
   const unassigned = [...report.owned].filter((key) => !held.has(key));
@@ -52,7 +53,10 @@ export function refuseReport(
   return refuseFenced(member, `it claims ${unassigned.length} partitions that it was not given`);
 }
 
-/** Applies a valid report. */
+/**
+ * Applies a valid report. `member.revoking` has the partitions that the member must give up; those
+ * that the report no longer lists become free for other members.
+ */
 export function acknowledge(
   draft: Draft,
   member: Member,

@@ -5,7 +5,10 @@ import { GROUPS_MAX } from "../limits.ts";
 import type { GroupRecord } from "../records.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
 
-/** Stores what `ClassicGroup` decided. */
+/**
+ * Stores a change of a classic group: one that uses Kafka's classic protocol, in which a member
+ * assigns the partitions. `ClassicGroup` runs that protocol and makes the record.
+ */
 export interface StoreClassic {
   readonly record: ClassicRecord;
 }
@@ -21,6 +24,7 @@ export function handleStoreClassic(
 ): GroupResult<Done> {
   const { groupId } = record;
   const group = state.groups.get(groupId);
+  // `group.members` has no classic members, and the two kinds cannot share a group.
   if (group !== undefined && group.members.size > 0) {
     const message = `group ${groupId} has members to which the coordinator assigns partitions`;
     return refuse("GROUP_NOT_EMPTY", message);

@@ -7,7 +7,7 @@ import type { GroupContext, GroupResult } from "./command-result.ts";
 
 /** Topics were created, deleted or got more partitions. The context has the current topics. */
 export interface TopicsChanged {
-  /** Deleted topics. Topic ids are never reused, so a missing one only leaves unused offsets. */
+  /** Deleted topics. Omitting one only leaves unused offsets behind, as ids are never reused. */
   readonly deleted: readonly TopicId[];
   /** First group of this run, by name. Absent: the first of all. */
   readonly from?: GroupId;
@@ -25,10 +25,10 @@ export interface TopicsFollowed {
  */
 const CHANGED_PER_RUN_MAX = 1_000;
 /**
- * Cost of checking the offsets of one group, in the same unit. For 100,000 groups it takes a
- * second.
+ * What scanning the offsets of one group counts towards that limit, even if nothing changes.
+ * Scanning 100,000 groups takes a second.
  */
-const LOOKED_THROUGH = 0.1;
+const GROUP_SCAN_COST = 0.1;
 
 /**
  * Updates groups for changed topics and deletes the offsets of deleted ones. Called by
@@ -49,12 +49,12 @@ export function handleTopicsChanged(
     if (group.members.size > 0) {
       rebalance(draft, groupId, { reason: "topics", topics: context.topics });
       const { topics } = draft.group(groupId);
-      // Members are also notified of partitions that they lose.
+      // Lost partitions cost as much as gained ones, since members are notified of both.
       if (topics !== group.topics) {
         changedCount += Math.max(partitionCount(group.topics), partitionCount(topics));
       }
     }
-    if (deleted.size > 0) changedCount += LOOKED_THROUGH + forgetDeleted(draft, group, deleted);
+    if (deleted.size > 0) changedCount += GROUP_SCAN_COST + forgetDeleted(draft, group, deleted);
   }
   return accept(draft.records, {});
 }
@@ -65,7 +65,10 @@ function partitionCount(topics: Group["topics"]): number {
   return count;
 }
 
-/** Returns the number of deleted offsets. */
+/**
+ * Removes deleted topics from the group's offsets and from `begun`, the topics that it has started
+ * to read. Returns the number of deleted offsets.
+ */
 function forgetDeleted(draft: Draft, group: Group, deleted: ReadonlySet<TopicId>): number {
   const { groupId, offsets, begun } = group;
   const topicIds = [...begun.keys()].filter((topicId) => deleted.has(topicId));
