@@ -29,6 +29,7 @@ export interface PartitionLimits {
   readonly producersMax: number;
   /** A producer that has sent nothing for this time is forgotten. */
   readonly producerExpiryMs: number;
+  /** Fetches that may wait for new records at one time. */
   readonly fetchWaitersMax: number;
   /** Maximum size of one read's result, except that it always contains one batch. */
   readonly readBytesMax: number;

@@ -65,8 +65,8 @@ export function decodePartitionSnapshot(
 }
 
 /**
- * Whether the log continues at or before the end of the snapshot. Missing entries in between are
- * allowed if they have no records, because then they have no producers either.
+ * Whether a replay can continue from the snapshot: the log must have every entry after it. A gap is
+ * allowed if it held no records, because only records change the state of producers.
  */
 export function reachesLog(
   { index, nextOffset }: PartitionSnapshot,

@@ -49,6 +49,7 @@ export class ProposedBatches implements KnownBatches {
       this.#head = at + 1;
       this.#byFirstSequence.delete(batch.firstSequence);
     }
+    // Compacts the array only once half of it is dropped, which keeps the cost per batch constant.
     if (this.#head * 2 < this.#batches.length) return;
     this.#batches = this.#batches.slice(this.#head);
     this.#head = 0;

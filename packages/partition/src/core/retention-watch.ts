@@ -50,6 +50,7 @@ export class RetentionWatch {
     policy: RetentionPolicy,
     now: RetentionNow,
   ): RetentionFinding {
+    // Both are offsets below which records may go: `bySize` ignores age, and `old` includes it.
     const bySize = retentionStart(segments, { ...policy, retentionMs: -1 }, now);
     const old = retentionStart(segments, policy, now);
     const skewMs = now.wallMs - now.monotonicMs;

@@ -18,7 +18,10 @@ export interface PartitionReplicaOptions {
   readonly limits?: Partial<PartitionLimits>;
   /** Stores snapshots of the producer state. Without it a restart replays the whole log. */
   readonly snapshots?: SnapshotPlace;
-  /** Called before each append. Producers are refused unless it returns "none". Default: "none". */
+  /**
+   * Whether the storage is too full or too slow for more records. Called before each append;
+   * producers are refused unless it returns "none", the default.
+   */
   readonly pressure?: () => StoragePressure;
   /** Codecs in which producers may send now. Called before each append. Default: all. */
   readonly compressions?: () => readonly Compression[];
