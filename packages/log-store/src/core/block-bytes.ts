@@ -1,5 +1,6 @@
 /** FUSE_SUPER_MAGIC, which virtiofs has too (statfs(2)). */
 const FUSE = 0x65735546;
+/** From this size on, FUSE's `f_bsize` is taken for a transfer size, not a block size. */
 const TRANSFER_BYTES_MIN = 1024 * 1024;
 const USUAL_BLOCK_BYTES = 4096;
 

@@ -47,6 +47,8 @@ export function netChange(changes: readonly PendingChange[]): NetChange {
         break;
       case "truncate": {
         const first = frames[0]?.index ?? Number.POSITIVE_INFINITY;
+        // A truncation removes the frames from index `from` on. If some collected frames stay, it
+        // only shortens that list. Otherwise it may cut the segments too; the lowest cut wins.
         if (change.from <= first) {
           frames = [];
           // After a reset the segments hold no older frames, so there is nothing to cut.

@@ -29,6 +29,7 @@ export interface NextFrameFacts {
 
 export type RollReason = "size" | "age" | "index-full" | "range";
 
+/** An index row stores indexes and offsets in 32 bits, relative to the segment's base. */
 const RELATIVE_MAX = 0xffff_ffff;
 
 /**

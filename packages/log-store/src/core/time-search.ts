@@ -13,7 +13,7 @@ export interface TimeQuery {
  */
 export class TimeSearch<Batch> {
   readonly #query: TimeQuery;
-  /** The first batch ahead of the clock since the last older batch. */
+  /** The first batch ahead of the clock. It is the result, unless `passOlder` discards it. */
   #ahead: Batch | undefined;
   #found: Batch | undefined;
 
@@ -26,7 +26,10 @@ export class TimeSearch<Batch> {
     return this.#found ?? this.#ahead;
   }
 
-  /** Visits the next batch, by its newest record timestamp; true when the search is complete. */
+  /**
+   * Visits the next batch, by its newest record timestamp; true when the search is complete. `copy`
+   * returns the batch in a form that may be kept, and is called only for a possible result.
+   */
   visit(maxTimestampMs: number, copy: () => Batch): boolean {
     const { timestampMs, nowMs } = this.#query;
     if (maxTimestampMs < timestampMs) {
@@ -41,7 +44,7 @@ export class TimeSearch<Batch> {
     return true;
   }
 
-  /** The search skipped batches that are all older than the searched timestamp. */
+  /** Notes that one or more batches older than the searched timestamp came next in the log. */
   passOlder(): void {
     this.#ahead = undefined;
   }

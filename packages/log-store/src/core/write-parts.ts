@@ -18,6 +18,7 @@ export class WriteParts {
    */
   readonly memory: Uint8Array;
   readonly #parts: Uint8Array[] = [];
+  /** `memory[#runStart, #filled)` is the current run: small parts that are not in `#parts` yet. */
   #runStart = 0;
   #filled = 0;
 

@@ -4,8 +4,8 @@ const BUFFER_BYTES_MIN = 64 * 1024;
 const BUFFER_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Reuses memory for large reads and writes. A new megabyte costs more in page faults than reading
- * it from the page cache, and every 64 of them make V8 collect the whole heap.
+ * Reuses memory for large reads and writes. The page faults of a new buffer cost more than filling
+ * it from the page cache, and V8 collects the whole heap for every 64 MiB of new buffers.
  *
  * Buffers keep their old content. Callers must not use any view of a buffer after giving it back. A
  * buffer that is never given back is garbage-collected. Created by `createStoreParts`.

@@ -18,9 +18,9 @@ export async function makeDurableDirectory(
 }
 
 /**
- * Makes the names of directories durable; a child comes before its parent. After a failed sync the
- * empty ones are removed, so that the next start creates them again: a later sync would succeed
- * without writing their names.
+ * Makes new directories durable by syncing their parents. A failed sync cannot be retried: the
+ * retry would succeed without writing anything. So after a failure the empty directories are
+ * removed, and the next start creates them again. For that, list each child before its parent.
  */
 export async function syncNewDirectories(
   fileSystem: FileSystem,

@@ -19,42 +19,44 @@ export async function largestTimestamp(
 ): Promise<number> {
   const { flushedIndex, shape, tail, logStartOffset } = log.state;
   let largestMs = -1;
-  let firstBatch: Uint8Array | undefined;
+  let splitBatch: Uint8Array | undefined;
   const visit = (frame: Frame): void => {
     const frameEnd = frame.baseOffset + frame.span;
     if (frame.span === 0 || frameEnd <= logStartOffset || frameEnd > endOffset) return;
     // The log start is inside this batch, so its header may describe a deleted record. The scan
     // reuses its memory, so the payload must be copied.
-    if (frame.baseOffset < logStartOffset) firstBatch = new Uint8Array(frame.payload);
+    if (frame.baseOffset < logStartOffset) splitBatch = new Uint8Array(frame.payload);
     else largestMs = Math.max(largestMs, frameTimestamp(frame));
   };
-  const cut: Segment[] = [];
+  const partial: Segment[] = [];
   for (const segment of log.segments.list) {
     const { baseOffset, nextOffset, lastIndex, maxTimestampMs } = segment.facts;
     if (segment.isEmpty || nextOffset <= logStartOffset || baseOffset >= endOffset) continue;
-    // Frames above `flushedIndex` were truncated, and the file has not been cut yet.
+    // A segment's own maximum is usable only if all its frames count. They must lie within both
+    // bounds, and not above `flushedIndex`: a file's frames there are left over from a truncation.
     const isWhole =
       baseOffset >= logStartOffset && nextOffset <= endOffset && lastIndex <= flushedIndex;
     if (isWhole) largestMs = Math.max(largestMs, maxTimestampMs);
-    else cut.push(segment);
+    else partial.push(segment);
   }
-  // All frames above `flushedIndex` are in memory.
+  // The log's valid frames above `flushedIndex` are all in `tail`, in memory.
   const firstInMemory = Math.max(tail.firstIndex, flushedIndex + 1);
   for (let index = firstInMemory; index <= shape.lastIndex; index++) {
     const frame = tail.at(index);
     if (frame !== undefined) visit(frame);
   }
-  for (const segment of cut) {
+  for (const segment of partial) {
     const { maxTimestampMs } = segment.facts;
     if (maxTimestampMs <= largestMs) continue;
     const key = { by: "offset", offset: logStartOffset } as const;
     await segment.scanFrom(key, { blockBytes: SCAN_BLOCK_BYTES }, (frame) => {
       if (frame.index <= flushedIndex) visit(frame);
+      // The scan goes on while valid frames remain and the segment's maximum is not reached.
       return frame.index < flushedIndex && largestMs < maxTimestampMs;
     });
   }
-  if (firstBatch === undefined) return largestMs;
-  return Math.max(largestMs, await timestampFrom(firstBatch, logStartOffset));
+  if (splitBatch === undefined) return largestMs;
+  return Math.max(largestMs, await timestampFrom(splitBatch, logStartOffset));
 }
 
 /** The largest timestamp of a batch's records at or after an offset. */

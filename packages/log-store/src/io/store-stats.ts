@@ -6,14 +6,18 @@ export interface LogStoreStats {
   readonly recordWrites: number;
   readonly walQueuedBytes: number;
   readonly walFiles: number;
-  /** Number of the batch that is being synced; undefined when there is none. */
+  /** Number of the WAL batch that is being synced; undefined when there is none. */
   readonly walBatchUnderWay: number | undefined;
+  /** Duration of the WAL's syncs: the last, the longest, and the sum of all. */
   readonly lastSyncMs: number;
   readonly maxSyncMs: number;
   readonly sumSyncMs: number;
+  /** The part of `tailCacheBytes` that cannot be evicted, as it is not in segments yet. */
   readonly pinnedBytes: number;
+  /** Memory in use for the newest entries of all logs. */
   readonly tailCacheBytes: number;
   readonly openFiles: number;
+  /** Whether producers should be slowed down. */
   readonly isOverloaded: boolean;
   readonly isDiskFull: boolean;
 }

@@ -12,9 +12,10 @@ export interface FoundWal {
 }
 
 /**
- * Reads all files of the WAL. An unreadable file is renamed when recovery does not need it,
- * according to `replayFrom` of the checkpoint and of the batches. Otherwise this rejects with
- * STORAGE_DAMAGED. Called by `Recovery`.
+ * Reads all files of the WAL. Recovery needs the batches from number `replayFrom` on; the
+ * checkpoint and each batch header record that number, and the highest counts. An unreadable file
+ * with only older batches is renamed. Any other unreadable file rejects with STORAGE_DAMAGED.
+ * Called by `Recovery`.
  */
 export async function searchWal(
   place: { readonly fileSystem: FileSystem; readonly directory: string; readonly logger: Logger },
@@ -44,7 +45,8 @@ export async function searchWal(
   for (const { header } of batches) replayFrom = Math.max(replayFrom, header.replayFrom);
   for (const fileNumber of unreadable) {
     const path = `${directory}/${walFileName(fileNumber)}`;
-    // Batch numbers ascend from file to file, so all batches in this file are older.
+    // Batch numbers ascend from file to file. If a later file has a batch at or below `replayFrom`,
+    // all batches of this file are below it.
     const isOld = batches.some(
       ({ header }) => header.fileNumber > fileNumber && header.batch <= replayFrom,
     );

@@ -20,10 +20,10 @@ export interface TailCopyPlace {
 }
 
 /**
- * Copies batches that may not be synced to a new file and syncs it. Batches that a killed process
- * wrote can be read from the page cache, but a power cut would lose them, and after a failed sync a
- * second sync does not help. Recovery cuts segments because of these batches, so they must be
- * durable before it does.
+ * Makes the last batches of the write-ahead log durable, before recovery cuts segments because of
+ * them. A killed process may have left them only in the page cache, where a power cut would lose
+ * them. They are copied to a new file, because syncing the old file does not help if an earlier
+ * sync of it failed.
  */
 export async function copyTail(
   place: TailCopyPlace,
