@@ -52,6 +52,7 @@ export class LzOutput {
     return isExact ? this.#bytes : this.#bytes.slice(0, this.#sizeBytes);
   }
 
+  /** Extends the output by `length` bytes, which the caller then fills. False at the limit. */
   #makeRoom(length: number): boolean {
     const neededBytes = this.#sizeBytes + length;
     if (neededBytes > this.#bytes.length) {

@@ -7,6 +7,10 @@ const MATCH_BYTES_MIN = 4;
 /**
  * Decodes the LZ4 block in `input[start, end)`. False when it is damaged or the output is at its
  * limit.
+ *
+ * A block is a series of sequences. Each has a token byte, literal bytes, and a match: a repetition
+ * of earlier output, given by a 2-byte distance. The token's high 4 bits are the length of the
+ * literals, and its low 4 bits the length of the match minus `MATCH_BYTES_MIN`.
  */
 export function decodeLz4Block(
   input: Uint8Array,

@@ -27,7 +27,7 @@ export function writeVarint(bytes: Uint8Array, position: number, value: number):
   return next;
 }
 
-/** A safe integer for magnitudes up to 2^52 - 1. */
+/** Zigzag encoding beyond 32 bits. The result is exact for magnitudes up to 2^52 - 1. */
 function zigzagOf(value: number): number {
   return value >= 0 ? value * 2 : -value * 2 - 1;
 }

@@ -13,7 +13,9 @@ export type ZstdContentSize =
 const FRAME_MAGIC = [0x28, 0xb5, 0x2f, 0xfd];
 /** A skippable frame begins with a byte from 50 to 5F, then these. */
 const SKIPPABLE_MAGIC = [0x2a, 0x4d, 0x18];
+/** The magic number, then the size of the frame's data: 4 bytes each, little-endian. */
 const SKIPPABLE_HEADER_BYTES = 8;
+/** Size of the dictionary id, by the low two bits of the header's descriptor byte. */
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4];
 const SINGLE_SEGMENT_BIT = 0x20;
 
@@ -43,6 +45,8 @@ export function zstdContentSize(bytes: Uint8Array): ZstdContentSize {
   }
   const isSingleSegment = (descriptor & SINGLE_SEGMENT_BIT) !== 0;
   const dictionaryBytes = DICTIONARY_ID_BYTES[descriptor & 3] ?? 0;
+  // Before the content size come the magic number (4 bytes), the descriptor (1), the window size
+  // (1, absent in a single segment) and the dictionary id.
   const position = 5 + (isSingleSegment ? 0 : 1) + dictionaryBytes;
   const sizeFlag = descriptor >>> 6;
   const fieldBytes = sizeFlag === 0 ? (isSingleSegment ? 1 : 0) : 2 ** sizeFlag;
@@ -52,5 +56,6 @@ export function zstdContentSize(bytes: Uint8Array): ZstdContentSize {
   for (let index = fieldBytes - 1; index >= 0; index--) {
     size = size * 256 + (bytes[position + index] ?? 0);
   }
+  // A field of two bytes holds the size minus 256.
   return { kind: "known", bytes: fieldBytes === 2 ? size + 256 : size };
 }
