@@ -2,7 +2,7 @@ import { assert, type BrokerId, decodeUtf8Strict, encodeUtf8 } from "@stratalog/
 import { ByteReader, ByteWriter, MalformedMessageError } from "../core/bytes.ts";
 import { PEER_MESSAGE, type PeerLink } from "../ports/peer-link.ts";
 
-/** Handles one gossip message of a topic. */
+/** Handles one gossip message. A topic here is a kind of message, such as "drained". */
 export type GossipHandler = (from: BrokerId, body: Uint8Array) => void;
 
 /**

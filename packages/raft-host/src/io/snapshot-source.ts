@@ -9,7 +9,9 @@ import type { Delivery } from "./applier.ts";
 export interface SnapshotSource {
   readonly view: LogView;
   readonly log: LogStorage;
+  /** Applies the group's entries: a state machine, or a partition (a plain log). */
   readonly listener: GroupListener;
+  /** How far committed frames (stored entries) have been delivered to the listener. */
   readonly delivery: Delivery;
   /** The newest membership that this replica has applied. */
   readonly membership: Membership;
@@ -21,7 +23,8 @@ export interface SnapshotSource {
  * A snapshot for a follower whose next entries are no longer in the log. For a state machine it
  * holds the state as of the last delivered frame. For a plain log it marks this log's start, where
  * the follower begins. Both carry the newest membership: the follower may have joined after the
- * snapshot's index, and the core sends no snapshot to a replica that is no member in it.
+ * snapshot's index, and the core sends no snapshot to a replica that is no member in it. "pending":
+ * a needed frame is not in memory yet; ask again later.
  */
 export function createSnapshot(source: SnapshotSource): Snapshot | "pending" {
   const { view, listener, delivery } = source;

@@ -3,7 +3,10 @@ import type { Logger, Random, Timers } from "@stratalog/base";
 
 /** Limits and intervals of a TCP peer link. */
 export interface TcpLimits {
-  /** Bytes of one lane that the kernel has not taken yet. Beyond it `send` returns `full`. */
+  /**
+   * A link has three lanes (connections) to each peer: control, bulk and copy. These limit the
+   * bytes of each that the kernel has not taken yet. Beyond the limit `send` returns `full`.
+   */
   readonly controlBytesMax: number;
   readonly bulkBytesMax: number;
   readonly copyBytesMax: number;
@@ -25,7 +28,8 @@ export interface TcpLimits {
   /** Accepted connections that may be in their handshake at one time. */
   readonly greetingCountMax: number;
   /**
-   * Connected brokers that are not in `setPeers`. They are dialled at the address in their hello.
+   * Most connected brokers that the link's `setPeers` has not listed, such as joining ones. They
+   * are dialled at the address from their handshake.
    */
   readonly unlistedCountMax: number;
 }

@@ -7,10 +7,10 @@ interface UnlistedPeer {
 }
 
 /**
- * Connected brokers that are not in `setPeers`: they want to join the cluster, or the metadata that
- * lists them has not arrived yet. Their calls can only be answered over a connection that this
- * broker dials, so each hello contains an address. A broker is unlisted while it is connected,
- * until `setPeers` lists it.
+ * Connected brokers that `TcpPeerLink.setPeers` has not listed: they want to join the cluster, or
+ * the metadata that lists them has not arrived yet. Their calls can only be answered over a
+ * connection that this broker dials, so each hello (the peer handshake) contains an address. A
+ * broker is unlisted while it is connected, until `setPeers` lists it.
  *
  * Invariants: at most `countMax` of them; one data directory per broker id, so that two brokers
  * with the same id do not disconnect each other without end.

@@ -31,13 +31,17 @@ export type MemberStep =
   /** An entry is not applied yet, or a transfer of the leadership delays the next entry. */
   | { readonly type: "applying" }
   | { readonly type: "awaiting-replica"; readonly replica: ReplicaId }
+  /** Proposed to add a new replica as a learner. */
   | { readonly type: "adding" }
   | { readonly type: "catching-up"; readonly replica: ReplicaId; readonly lagEntries: number }
   /** The next step would leave the old or the new voters without a majority that is in sync. */
   | { readonly type: "awaiting-majority" }
+  /** Proposed a joint configuration of the old and the wanted voters. */
   | { readonly type: "promoting" }
+  /** The leader is not among the new voters, and transfers its leadership to one of them. */
   | { readonly type: "handing-over" }
   | { readonly type: "leaving-joint" }
+  /** Proposed to remove a learner that is not wanted. */
   | { readonly type: "removing" }
   /** The change is complete and survives any crash: the removed replicas may be deleted. */
   | { readonly type: "settled" };

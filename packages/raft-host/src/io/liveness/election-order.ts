@@ -7,8 +7,9 @@ export interface ElectionPlace {
   readonly random: (bound: number) => number;
 }
 
-/** Fractions of an election timeout: the extra wait of every replica, then the slot of each one. */
+/** The extra wait of every replica, as a fraction of the election timeout. */
 const HEAD_START_SHARE = 1 / 15;
+/** The width of the slot in which one replica campaigns, as a fraction of the election timeout. */
 const PLACE_SHARE = 1 / 6;
 
 /**

@@ -10,7 +10,7 @@ export interface TickSourceOptions {
   readonly onTick: () => void;
 }
 
-/** Ticks that were late by less than a stall are repeated, at most this many at a time. */
+/** Most ticks delivered at once, to catch up after a delay shorter than `stallMs`. */
 const CATCH_UP_TICKS_MAX = 2;
 
 /**
