@@ -31,8 +31,9 @@ function appliedTo(state: ReplicaState, index: number, bytes: number): void {
   state.log.appliedTo(applied, bytes);
   const leader = state.role;
   if (leader.name !== "leader" || !state.confState.autoLeave) return;
-  // The proposal is refused during a leadership transfer. If the transfer succeeds, the next leader
-  // leaves the joint configuration. Otherwise this one tries again with the next applied entry.
+  // With `autoLeave`, the leader proposes to leave a joint configuration once the last
+  // configuration entry is applied. The proposal is refused during a leadership transfer. Then the
+  // next leader proposes it, or this one does with the next applied entry if the transfer fails.
   if (applied >= leader.pendingConfIndex) {
     proposeAsLeader(state, leader, [{ type: "conf-change", change: LEAVE_JOINT }]);
   }

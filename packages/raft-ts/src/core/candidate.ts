@@ -5,7 +5,10 @@ import type { ReplicaState } from "./replica-state.ts";
 import type { CandidateRole } from "./role.ts";
 import { becomeFollower } from "./transitions.ts";
 
-/** Handles a message of this term, as candidate or pre-candidate. */
+/**
+ * Handles a message of this term, as candidate or pre-candidate. An ignored message counts as
+ * "taken" too; only a proposal is refused, since there is no leader.
+ */
 export function stepCandidate(
   state: ReplicaState,
   candidate: CandidateRole,

@@ -32,5 +32,6 @@ export function totalEntryBytes(entries: readonly Entry[]): number {
 function confChangeBytes(change: ConfChange): number {
   const context = change.context === undefined ? 0 : change.context.byteLength;
   if (change.changes.length === 0 && context === 0) return 0;
+  // A nominal size: 2 bytes of header, and for each change a type byte and an 8-byte replica id.
   return 2 + 9 * change.changes.length + context;
 }

@@ -30,10 +30,10 @@ export interface LogStorage {
   /** Term at an index in [firstIndex - 1, lastIndex]. Must answer from memory. */
   term(index: number): number | "compacted" | "unavailable";
   /**
-   * Entries [from, to): at least one, and more up to `maxBytes` in total. The result may stop short
-   * where memory ends. `compacted`: `from` is below `firstIndex`. `pending`: not in memory; the
-   * core asks for them in `Ready.wants`. The core keeps the array, so it must not change
-   * afterwards.
+   * Entries [from, to): at least one, and more up to `maxBytes` in total. The result may end early,
+   * before an entry that is not in memory. `compacted`: `from` is below `firstIndex`. `pending`:
+   * not in memory; the core asks for them in `Ready.wants`. The core keeps the array, so it must
+   * not change afterwards.
    */
   entries(from: number, to: number, maxBytes: number): readonly Entry[] | "compacted" | "pending";
   /**

@@ -27,6 +27,7 @@ export class ReadQueue implements AckedIndexes {
   readonly #progress: ProgressList;
   /** Reads from before an entry of this term was committed: their index is not known yet. */
   #deferred: ReadRequest[] = [];
+  /** Reads that have their index and wait for a quorum, oldest first. */
   #waiting: PendingRead[] = [];
   /** How many reads were confirmed and left `#waiting`. */
   #confirmedCount = 0;
@@ -44,6 +45,7 @@ export class ReadQueue implements AckedIndexes {
     return this.#waiting.length === 0 ? 0 : this.#confirmedCount + this.#waiting.length;
   }
 
+  /** The newest read number that a replica has confirmed; `jointCommitted` takes it as an index. */
   ackedIndex(id: ReplicaId): number | undefined {
     return this.#progress.find(id)?.ackedReads;
   }

@@ -18,6 +18,7 @@ export interface CandidateRole {
 export interface LeaderRole {
   readonly name: "leader";
   readonly progress: ProgressList;
+  /** Ticks since the last heartbeat. */
   heartbeatElapsed: number;
   /** The target of a leadership transfer; `NO_REPLICA` for none. */
   transferee: ReplicaId;

@@ -3,9 +3,12 @@ import { NO_REPLICA, type ReplicaId } from "./types.ts";
 
 /**
  * Whether a replica is settled: idle, so that it only exchanges heartbeats. Everything in its log
- * is durable, committed and applied. On a leader the same is true for every member that is not
- * absent, and no read, transfer or membership change is pending. An integrator may then omit ticks
- * and heartbeats while it knows by other means that the other replicas are alive.
+ * is durable, committed and applied. A leader also requires that every member has all its entries,
+ * and that no read, transfer or membership change is pending. `isAbsent` exempts members that the
+ * caller knows to be down.
+ *
+ * The caller may omit the ticks and heartbeats of a settled replica while it knows by other means
+ * that the other replicas are alive.
  */
 export function isSettled(state: ReplicaState, isAbsent: (peer: ReplicaId) => boolean): boolean {
   const { log, role, confState, leader } = state;

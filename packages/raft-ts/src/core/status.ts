@@ -1,6 +1,11 @@
 import type { ConfState, HardState, ReplicaId, RoleName } from "./types.ts";
 
-/** How a leader sends entries to a follower. */
+/**
+ * How a leader sends entries to a follower.
+ * - probe: one append at a time, to find where the two logs match.
+ * - replicate: a stream of appends, without waiting for each response.
+ * - snapshot: none, while a snapshot is in transfer.
+ */
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
 /** A leader's state of one replica. */
@@ -14,7 +19,9 @@ export interface ProgressStatus {
   readonly isLearner: boolean;
   /** Active since the last quorum check. */
   readonly recentActive: boolean;
+  /** Whether the leader holds back further appends to this replica for now. */
   readonly isPaused: boolean;
+  /** Append messages that are sent and not acknowledged yet. */
   readonly inflightCount: number;
   /** No more messages fit before one is acknowledged. */
   readonly isInflightFull: boolean;
