@@ -1,7 +1,7 @@
 import { decodeJson, encodeUtf8, type JsonDecoding, type Shape, shape } from "@stratalog/base";
 
 /**
- * One Raft entry of a state machine: the records of one drain of its queue, all or none of them.
+ * One Raft entry of a state machine: the records of a batch of commands, which commit together.
  *
  *   {"version":1,"records":[…]}      UTF-8 JSON; each record contains its type and version
  */

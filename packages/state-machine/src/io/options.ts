@@ -14,8 +14,8 @@ export interface StateMachineLimits {
   /** Entries since the last snapshot after which the next one is due. Default 10,000. */
   readonly snapshotEntries: number;
   /**
-   * Payload bytes since the last snapshot after which the next one is due, but at least twice its
-   * size. Default 4 MiB.
+   * Payload bytes since the last snapshot after which the next one is due. Twice the size of the
+   * last snapshot applies instead when that is more. Default 4 MiB.
    */
   readonly snapshotBytes: number;
   /**
