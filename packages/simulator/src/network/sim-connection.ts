@@ -7,11 +7,12 @@ export interface SimMessage {
   readonly payload: Uint8Array;
 }
 
-/** One lane of a connection. */
+/** One of a connection's three independent, ordered streams: control, bulk or copy. */
 export interface SimLane {
   bytesInFlight: number;
   /** No message arrives before this time, so that messages keep their order. */
   lastArrivalMs: number;
+  /** A send was refused because the lane was full, and the sender waits for it to drain. */
   isBlocked: boolean;
 }
 

@@ -1,6 +1,7 @@
 import type { Random } from "@stratalog/base";
 import type { PartitionCluster } from "./partition-cluster.ts";
 
+/** Longest pause between two deletions. */
 const PAUSE_MS = 500;
 
 /**
@@ -38,7 +39,8 @@ export class SimRetention {
     const goneCount = this.#random.below(Math.max(1, highWatermark - logStartOffset));
     const offset = isAll ? highWatermark : logStartOffset + goneCount;
     if (replica.proposeLogStart(offset)) kernel.note(`log start ${offset}`);
-    // Brokers exchange the starts of their logs; some get them late.
+    // Imitates the gossip of log starts: each running follower may learn the start that the leader
+    // has applied, not the one just proposed.
     for (const member of members) {
       if (member === leader || member.node.state !== "running" || member.isStopping) continue;
       if (this.#random.below(2) === 0) member.process?.replica?.forgetBelow(logStartOffset);

@@ -1,7 +1,9 @@
 import type { Random } from "@stratalog/base";
 import type { PartitionCluster } from "./partition-cluster.ts";
 
+/** Longest pause between two changes of the disks. */
 const PAUSE_MS = 500;
+/** Most space that a filled disk has left. */
 const FREE_BYTES_MAX = 40_000;
 
 /**

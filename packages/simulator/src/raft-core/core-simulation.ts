@@ -42,6 +42,7 @@ export function runCoreSimulation(options: CoreSimulationOptions): CoreSimulatio
 }
 
 function simulate(kernel: SimKernel, options: CoreSimulationOptions): CoreSimulationReport {
+  // `shape` has the run's random parameters. `work` makes requests, and `trouble` injects faults.
   const shape = drawShape(kernel.random.fork("shape"));
   const group = new CoreGroup(kernel, shape, options);
   const work = new CoreWork(group);

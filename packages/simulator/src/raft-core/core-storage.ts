@@ -4,14 +4,15 @@ import { must } from "../raft/violation.ts";
 import type { CoreDisk } from "./core-disk.ts";
 
 /**
- * The log as a core reads it. Only its end and fetched ranges are in memory. Created by
+ * The log as a Raft core reads it. Only its end and fetched ranges are in memory. Created by
  * `CoreReplica`.
  */
 export class CoreStorage implements LogStorage {
   readonly #disk: CoreDisk;
   readonly #random: Random;
+  /** How many of the newest entries count as in memory. */
   readonly #residentCount: number;
-  /** Fetched ranges, one per reader. */
+  /** The last range fetched for each follower, and for applying committed entries. */
   readonly #fetched = new Map<
     ReplicaId | "apply",
     { readonly from: number; readonly to: number }
@@ -54,8 +55,8 @@ export class CoreStorage implements LogStorage {
     const { written } = this.#disk;
     if (from < written.firstIndex) return "compacted";
     must(to <= written.lastIndex + 1, "only what was written is read");
-    const resident = written.lastIndex + 1 - this.#residentCount;
-    if (from >= resident) return written.slice(from, to, maxBytes);
+    const firstResident = written.lastIndex + 1 - this.#residentCount;
+    if (from >= firstResident) return written.slice(from, to, maxBytes);
     for (const fetched of this.#fetched.values()) {
       if (from < fetched.from || from >= fetched.to) continue;
       return written.slice(from, Math.min(to, fetched.to), maxBytes);

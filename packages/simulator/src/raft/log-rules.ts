@@ -15,6 +15,7 @@ export function checkLogsMatch(group: number, logs: readonly LogFacts[]): void {
 function checkLogMatching(group: number, a: LogFacts, b: LogFacts): void {
   const from = Math.max(a.firstIndex, b.firstIndex);
   let index = Math.min(a.lastIndex, b.lastIndex);
+  // Finds the last index at which the terms agree. Above it the logs may differ.
   while (index >= from && a.term(index) !== b.term(index)) index--;
   for (; index >= from; index--) {
     must(

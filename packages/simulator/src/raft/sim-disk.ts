@@ -9,27 +9,30 @@ export type LogFacts = Pick<LogView, "hardState" | "firstIndex" | "lastIndex" | 
 export interface ReplicaLogs {
   /** The state that its process sees. */
   readonly visible: LogFacts;
-  /** The state that a crash would leave now; undefined where only a crash reveals it. */
+  /** The state that a crash would leave now; undefined if this kind of disk cannot predict it. */
   readonly durable: LogFacts | undefined;
 }
 
-/** A machine's replica of each group; undefined for none. */
+/** The Raft id of a machine's replica in each group; undefined where it has none. */
 export type PlacedReplicas = ReadonlyMap<GroupNumber, number | undefined>;
 
 /** One machine's disk. Synced data survives a crash of the process. */
 export interface SimDisk {
   readonly codec: FrameCodec;
   readonly snapshots: SnapshotShelf;
-  /** The storage of a new process on the existing disk, after `place` for each group. */
+  /** Opens the storage for a new process, and applies `place` to each of `replicas`. */
   boot(replicas: PlacedReplicas): Promise<GroupLogStorage>;
-  /** Deletes what any other replica of the group stored, and gives this one a log. */
+  /**
+   * Gives `replica` a log on this disk, and deletes what an earlier replica of the group stored
+   * here. With undefined it only deletes.
+   */
   place(group: GroupNumber, replica: number | undefined): Promise<void>;
   /** The process ends. Some of the unsynced writes may survive. */
   crash(): void;
-  /** The logs of a group; undefined while no process has them open and only one could read them. */
+  /** The logs of a group; undefined while they cannot be read because no process has them open. */
   logs(group: GroupNumber): ReplicaLogs | undefined;
   /** Drops a group's log up to `index`, as far as possible now. */
   dropPrefix(group: GroupNumber, index: number): void;
-  /** Whether the entry would survive a crash; undefined where only a crash reveals it. */
+  /** Whether the entry would survive a crash; undefined if this kind of disk cannot predict it. */
   hasDurable(group: GroupNumber, index: number, term: number): boolean | undefined;
 }

@@ -16,9 +16,10 @@ export interface MachineWorld {
   onRestored(state: MachineState): void;
 }
 
-const BYTES = 12;
+/** The index as a 64-bit float, then the 32-bit digest. */
+const SNAPSHOT_BYTES = 12;
 
-/** Extends a digest by one frame. Called by `CommitLedger`. */
+/** Extends a digest by one frame, with FNV-1a. Called by `CommitLedger`. */
 export function digestFrame(digest: number, frame: Frame): number {
   let hash = Math.imul(digest ^ frame.index, 0x01000193) >>> 0;
   hash = Math.imul(hash ^ frame.term, 0x01000193) >>> 0;
@@ -64,7 +65,7 @@ export function createMachine(
 }
 
 function encodeState({ index, digest }: MachineState): Uint8Array {
-  const bytes = new Uint8Array(BYTES);
+  const bytes = new Uint8Array(SNAPSHOT_BYTES);
   const view = new DataView(bytes.buffer);
   view.setFloat64(0, index);
   view.setUint32(8, digest);

@@ -32,7 +32,10 @@ export class SnapshotShelf {
     return this.#stored.get(group);
   }
 
-  /** Stores a snapshot unless there is a later one; `done` runs once it is durable. */
+  /**
+   * Stores a snapshot unless there is a later one; `done` runs once it is durable. If the owner
+   * changes meanwhile, the snapshot is dropped and `done` never runs.
+   */
   put(group: GroupNumber, state: MachineState, done: () => void): void {
     const owner = this.#owners.get(group);
     this.#node.schedule(this.#latencyMs(), () => {
