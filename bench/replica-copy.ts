@@ -36,7 +36,7 @@ const MOVE_MS_MAX = 30 * 60_000;
 const CALM_SECONDS = 2;
 const BARS = { rateShare: 0.7, p99Factor: 1.5, memoryFactor: 1.2 };
 
-const options = toolOptions({ mib: 8192, rounds: 7, seconds: 4, "records-per-second": 1000 });
+const options = toolOptions({ mib: 8192, rounds: 15, seconds: 3, "records-per-second": 1000 });
 const sizeBytes = options.mib * MIB;
 
 function judge(holds: boolean, figure: string): void {
@@ -95,6 +95,8 @@ async function measureAlone(cluster: ProcessCluster, client: Stratalog): Promise
   const diskBefore = await diskRate(cluster.directory, sizeBytes);
   // After the disk's measurement, whose file would push the partition out of the page cache.
   await fill(client);
+  // For a second after the last record the budget is still that for a cluster with producers.
+  await delay(CALM_SECONDS * 1_000);
   const memory: number[][] = [];
   const meter = new CpuMeter(ends);
   const cpuBefore = await meter.read();

@@ -247,10 +247,10 @@ export const brokerSettings = z.object({
         "below 1 MiB count an eighth.",
     ),
   "repair.bytes.per.second": whole(KIB, TIB)
-    .default(1536 * MIB)
+    .default(GIB)
     .describe(
       "Upper bound of all copies of replicas into this broker together. Beside producers they take " +
-        "a 128th of it or 12 MiB/s, whichever is more, and less while producers suffer. A copy ends " +
+        "a 128th of it or 8 MiB/s, whichever is more, and less while producers suffer. A copy ends " +
         "only if this is above what its partition grows by.",
     ),
   "repair.keep.files.ms": whole(0, 365 * DAY_MS)

@@ -9,12 +9,12 @@ const FLOOR_BYTES_PER_SECOND = MIB;
 const FLOOR_GROWTH_FACTOR = 2;
 /** While producers write, copies get this share of the limit, but at least the minimum below. */
 const BUSY_SHARE = 1 / 128;
-const BUSY_BYTES_PER_SECOND_MIN = 12 * MIB;
+const BUSY_BYTES_PER_SECOND_MIN = 8 * MIB;
 /** Calls of `adjust` over which the rate grows back from zero while producers write. */
 const RECOVERY_INTERVALS = 20;
 /** While producers write, pieces are small, so that syncing one barely delays their syncs. */
 const BUSY_PIECE_BYTES = 256 * KIB;
-const IDLE_SYNC_BYTES = 16 * MIB;
+const IDLE_SYNC_BYTES = 32 * MIB;
 /** At a low rate pieces shrink, so that a change of the rate takes effect soon. */
 const PIECES_PER_SECOND_MIN = 10;
 /** How much unused time a copy may make up for in a burst. This compensates for late timers. */
