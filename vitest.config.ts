@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { defineConfig } from "vitest/config";
+import { defaultExclude, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** Tests run from source: the `@stratalog/source` export condition points at `src`, so no build is needed. */
@@ -69,7 +69,7 @@ export default defineConfig({
           ...withProcesses,
           name: "system",
           include: ["test/**/*.test.ts", "lab/**/*.test.ts", "examples/**/*.test.ts"],
-          exclude: [...measuring, "**/node_modules/**"],
+          exclude: [...measuring, ...defaultExclude],
         },
       },
       {

@@ -18,7 +18,7 @@ const HOST: readonly Row[] = [
   [
     "term and vote are not stored when there are no entries",
     "io/group-storage.ts",
-    " && !this.#changesVote(hardState)) {",
+    " && !this.#changesTermOrVote(hardState)) {",
     ") {",
   ],
   [
@@ -134,7 +134,7 @@ const HOST: readonly Row[] = [
   [
     "a replica that stops tells nobody",
     "io/liveness/stopped-replicas.ts",
-    "    for (const other of others) this.#tell(group, self, other);\n",
+    "    for (const other of others) this.#notify(group, self, other);\n",
     "",
   ],
   [
@@ -158,7 +158,7 @@ const HOST: readonly Row[] = [
   [
     "followers rest for ever under a leader that fell silent",
     "io/liveness/hibernation.ts",
-    "      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeLate(link.followed);\n",
+    "      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeSilent(link.followed);\n",
     "",
   ],
   [
