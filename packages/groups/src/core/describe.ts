@@ -25,6 +25,7 @@ export interface MemberView {
   readonly memberId: MemberId;
   readonly instanceId: string;
   readonly clientId: string;
+  /** The version of the group (its epoch) that the member has caught up with. */
   readonly memberEpoch: number;
   readonly topics: readonly string[];
   readonly prefixes: readonly string[];
@@ -38,7 +39,9 @@ export interface MemberView {
 export interface GroupView {
   readonly groupId: GroupId;
   readonly state: GroupStateName;
+  /** Grows with every change of members, subscriptions or partition counts. */
   readonly groupEpoch: number;
+  /** The group epoch that the targets were computed for. */
   readonly assignmentEpoch: number;
   readonly assignor: AssignorName;
   readonly members: readonly MemberView[];

@@ -47,6 +47,7 @@ export interface Subscription {
  * and every epoch in them is ≤ memberEpoch. `revoking` is empty unless the state is "revoking".
  */
 export interface Member extends Subscription {
+  /** The version of the group (its epoch) that the member has caught up with. */
   readonly memberEpoch: number;
   /** Grows with every change that the coordinator sends to the member. */
   readonly revision: number;

@@ -90,6 +90,7 @@ export const groupRecordShape = shape.tagged({
     groupId,
     memberId,
     memberEpoch: epoch,
+    /** Numbers the assignments sent to the member; one member epoch can have several. */
     revision: epoch,
     state: shape.oneOf(["stable", "revoking", "waiting"]),
     assigned: ownedShape,

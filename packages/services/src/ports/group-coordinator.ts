@@ -1,3 +1,9 @@
+// The port between the services and the broker's group coordinator. Its counters:
+// - group epoch: grows with every change of members, subscriptions or partition counts.
+// - assignment epoch: the group epoch for which the members' targets were computed.
+// - member epoch: the assignment epoch that one member has caught up with.
+// - revision: numbers the assignments sent to one member; a member epoch can have several.
+// - coordinator epoch: the Raft term of the coordinator.
 import type { BrokerId, CodedError } from "@stratalog/base";
 import type { ClassicPhase, NamedPartitions } from "@stratalog/groups";
 import type { PolledGroups } from "./polled-groups.ts";
@@ -105,7 +111,7 @@ export interface GroupListing {
   readonly memberCount: number;
   /**
    * Present when the group's last members were "classic" (they used Kafka's JoinGroup and
-   * SyncGroup), or when it never had a member.
+   * SyncGroup). Kafka also lists a group that never had a member as classic, and so do we.
    */
   readonly classic?: { readonly phase: ClassicPhase; readonly protocolType: string };
 }
@@ -148,8 +154,9 @@ export interface CommitRequest {
 }
 
 /**
- * Consumer groups as services use them. All methods but `findCoordinator` reject with
- * NOT_COORDINATOR when another broker coordinates the group, with its id in `leaderId` if known.
+ * Consumer groups as services use them. A call about a group that another broker coordinates fails
+ * with NOT_COORDINATOR, with that broker's id in `leaderId` if known. A session gets this error as
+ * the message `moved`. `findCoordinator` works on every broker.
  */
 export interface GroupCoordinator {
   /**
@@ -158,8 +165,8 @@ export interface GroupCoordinator {
    */
   findCoordinator(groupId: string, options: { readonly timeoutMs: number }): Promise<BrokerId>;
   /**
-   * Opens a session; its first message must be a join. `send` is called in order, and never during
-   * `handle` of another session.
+   * Opens a session; its first message must be a join. `send` is called in order, possibly during
+   * this session's `handle`. It is never called during that of another session.
    */
   openSession(send: (message: CoordinatorMessage) => void): MemberSession;
   /** Resolves when all offsets are committed; after an error none is. */
@@ -175,6 +182,9 @@ export interface GroupCoordinator {
   describeGroup(groupId: string): Promise<GroupDetails>;
   /** Rejects with GROUP_NOT_FOUND or GROUP_NOT_EMPTY. */
   deleteGroup(groupId: string): Promise<void>;
-  /** Groups for Kafka's clients, which poll. Throws COORDINATOR_NOT_AVAILABLE. */
+  /**
+   * Groups for Kafka's clients, which poll. Reading this property throws COORDINATOR_NOT_AVAILABLE
+   * until the broker has entered its cluster.
+   */
   readonly polled: PolledGroups;
 }

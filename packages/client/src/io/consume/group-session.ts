@@ -18,6 +18,7 @@ import type { ConsumerSettings } from "./consumer-options.ts";
 
 /** The partitions that the coordinator assigns to the member. */
 export interface Assignment {
+  /** Numbers the assignments of this member. Its report names the last one that it carried out. */
   readonly revision: number;
   readonly partitions: readonly TopicPartition[];
 }

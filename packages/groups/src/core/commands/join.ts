@@ -13,6 +13,7 @@ import { refuseSubscription } from "./subscription.ts";
 /** Joins a group as a new member (memberEpoch 0), or returns to it after a broken stream. */
 export interface Join extends Subscription {
   readonly groupId: GroupId;
+  /** 0: the member is new. Otherwise the epoch that it had before it reconnected. */
   readonly memberEpoch: number;
   /** Revision of the last assignment that the member has carried out; 0 when unknown. */
   readonly revision: number;

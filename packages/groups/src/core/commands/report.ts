@@ -11,8 +11,9 @@ import { findMember, refuseEpoch, refuseFenced } from "./find-member.ts";
 export interface Report {
   readonly groupId: GroupId;
   readonly memberId: MemberId;
+  /** The version of the group (its epoch) that the member has caught up with. */
   readonly memberEpoch: number;
-  /** Number of the last assignment that the member has carried out. */
+  /** Number of the last assignment that the member has carried out; an epoch can have several. */
   readonly revision: number;
   readonly owned: ReadonlySet<PartitionKey>;
 }
@@ -40,8 +41,8 @@ export function refuseReport(
   member: Member,
   report: Pick<Report, "memberEpoch" | "revision" | "owned">,
 ): Refusal | undefined {
-  const newer = refuseEpoch(member, report.memberEpoch);
-  if (newer !== undefined) return newer;
+  const refusal = refuseEpoch(member, report.memberEpoch);
+  if (refusal !== undefined) return refusal;
   if (report.revision > member.revision) {
     return refuseFenced(member, `assignment ${report.revision} was never made`);
   }
@@ -66,8 +67,8 @@ export function acknowledge(
   if (revision < member.revision || member.revoking.size === 0) return;
   const revoking = new Map([...member.revoking].filter(([key]) => owned.has(key)));
   if (revoking.size === member.revoking.size) return;
-  // A temporary state when nothing is left to give up; `reconcile` replaces it at once.
   const state = revoking.size > 0 ? "revoking" : "stable";
   draft.add(memberAssigned(groupId, { ...member, state, revoking }));
+  // Hands the freed partitions to their next owners, and computes the next state of each member.
   reconcile(draft, groupId);
 }
