@@ -15,8 +15,8 @@ export interface SnapshotPlace {
 /**
  * Periodically stores a snapshot of what a replica derives from its log: its offsets and its
  * producers' sequences. A restart then replays only the end of the log. Most snapshots are not
- * synced: losing one costs time at the next start, not state. Snapshots with state that the log
- * does not contain are synced. Created by `PartitionReplica`.
+ * synced: losing one costs time at the next start, not state. A snapshot from the leader is
+ * synced, because it has the producers of records that this log never held. Created by `PartitionReplica`.
  */
 export class SnapshotKeeper {
   readonly #place: SnapshotPlace | undefined;
@@ -27,9 +27,13 @@ export class SnapshotKeeper {
   #frames = 0;
   #nextOffset: number;
   #isRemoved = false;
-  /** The last requested write. It writes the newest waiting snapshot. */
-  #writing: Promise<void> | undefined;
-  #waiting: { readonly snapshot: PartitionSnapshot; readonly isSynced: boolean } | undefined;
+  /** A snapshot that must be synced is not stored yet, so the next write syncs. */
+  #needsSync = false;
+  /** The snapshot for the write that is queued and has not begun. */
+  #queued: PartitionSnapshot | undefined;
+  /** Writes that are running or queued: at most two. */
+  #writeCount = 0;
+  #lastWrite = Promise.resolve();
 
   constructor(options: {
     readonly place: SnapshotPlace | undefined;
@@ -69,8 +73,8 @@ export class SnapshotKeeper {
   }
 
   get isDue(): boolean {
-    if (this.#place === undefined || this.#writing !== undefined) return false;
-    return this.#bytes >= this.#everyBytes || this.#frames >= this.#everyFrames;
+    if (this.#place === undefined || this.#writeCount > 0) return false;
+    return this.#needsSync || this.#bytes >= this.#everyBytes || this.#frames >= this.#everyFrames;
   }
 
   /**
@@ -83,23 +87,22 @@ export class SnapshotKeeper {
     if (place === undefined) return Promise.resolve();
     this.#bytes = 0;
     this.#frames = 0;
-    const waiting = this.#waiting;
-    this.#waiting = { snapshot, isSynced: isSynced || waiting?.isSynced === true };
-    // A write is already queued, and will take the new snapshot.
-    if (waiting !== undefined && this.#writing !== undefined) return this.#writing;
-    const before = this.#writing ?? Promise.resolve();
-    const writing = before
-      .then(() => this.#write(place))
-      .finally(() => {
-        if (this.#writing === writing) this.#writing = undefined;
-      });
-    this.#writing = writing;
-    return writing;
+    this.#needsSync ||= isSynced;
+    if (this.#queued === undefined) {
+      this.#writeCount++;
+      this.#lastWrite = this.#lastWrite
+        .then(() => this.#write(place))
+        .finally(() => this.#writeCount--);
+    }
+    this.#queued = snapshot;
+    return this.#lastWrite;
   }
 
   async #write({ store, key }: SnapshotPlace): Promise<void> {
-    const { snapshot, isSynced } = present(this.#waiting, "snapshot to write");
-    this.#waiting = undefined;
+    const snapshot = present(this.#queued, "snapshot to write");
+    const isSynced = this.#needsSync;
+    this.#queued = undefined;
+    this.#needsSync = false;
     if (this.#isRemoved) return;
     const value = encodePartitionSnapshot(snapshot);
     try {
@@ -108,8 +111,7 @@ export class SnapshotKeeper {
       if (this.#isRemoved) await this.remove();
     } catch (error) {
       this.#logger.warn({ key, error }, "a partition snapshot could not be written");
-      // Retries with the next frame, because the log does not contain all state of this snapshot.
-      if (isSynced) this.#frames = this.#everyFrames;
+      this.#needsSync ||= isSynced;
     }
   }
 
