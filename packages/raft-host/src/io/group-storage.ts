@@ -12,7 +12,7 @@ export interface GroupWork {
   readonly write: GroupWrite | undefined;
   /** Messages to deliver once everything that the group has written so far is durable. */
   readonly responses: readonly Message[];
-  /** Entries at this index and above are replaced. */
+  /** For the group's listener: entries from this index on are replaced by other entries. */
   readonly truncatedFrom: number | undefined;
 }
 
@@ -20,8 +20,10 @@ const NO_WORK: GroupWork = { write: undefined, responses: [], truncatedFrom: und
 
 export interface GroupStorageOptions {
   readonly group: GroupNumber;
+  /** The log as written so far, also what is not durable yet. */
   readonly view: LogView;
   readonly codec: FrameCodec;
+  /** The core's reader of that log. It caches entries, so it must learn of truncations. */
   readonly adapter: LogAdapter;
 }
 
@@ -66,8 +68,11 @@ export class GroupStorage {
     return this.#framer.framesOf(entries);
   }
 
-  /** The write for a message of the core. The caller hands it to the storage in the same turn. */
-  work(append: StorageAppendMessage | undefined): GroupWork {
+  /**
+   * Makes the write for a message of the core, and counts it as pending. The caller hands it to the
+   * storage in the same turn.
+   */
+  beginWrite(append: StorageAppendMessage | undefined): GroupWork {
     if (append === undefined) return NO_WORK;
     const { hardState, snapshot, responses } = append;
     const { frames, truncateFrom } = this.#framer.append(append);
@@ -87,11 +92,8 @@ export class GroupStorage {
       membership: snapshot === undefined ? undefined : changedMembership(snapshot),
     };
     // A snapshot replaces the whole log, whose indexes begin at 1.
-    const goneFrom = snapshot === undefined ? truncateFrom : 1;
-    if (goneFrom !== undefined) {
-      this.#writes.truncate(goneFrom);
-      this.#options.adapter.truncate(goneFrom);
-    }
+    if (snapshot !== undefined) this.#forgetEntries(1);
+    else if (truncateFrom !== undefined) this.#forgetEntries(truncateFrom);
     const last = frames[frames.length - 1];
     this.#writes.begin(last?.index ?? snapshot?.index ?? this.#options.view.lastIndex);
     return { write, responses, truncatedFrom: truncateFrom };
@@ -113,6 +115,11 @@ export class GroupStorage {
   /** Called when the oldest write is durable. Returns whether that moved the durable index. */
   complete(): boolean {
     return this.#writes.complete();
+  }
+
+  #forgetEntries(fromIndex: number): void {
+    this.#writes.truncate(fromIndex);
+    this.#options.adapter.truncate(fromIndex);
   }
 
   #changesTermOrVote(hardState: StoredHardState | undefined): boolean {

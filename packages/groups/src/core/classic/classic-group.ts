@@ -182,7 +182,7 @@ export class ClassicGroup {
     if (!isWithinLimits(request)) return refuseClassic("INVALID_REQUEST");
     const { roster } = this.#barrier;
     const holder = memberId === "" ? roster.holderOf(instanceId) : undefined;
-    const misfit = roster.accepts(
+    const misfit = roster.refuseProtocols(
       request,
       request.protocolType,
       holder?.profile.memberId ?? memberId,

@@ -71,7 +71,7 @@ export class Roster {
    * Why a member with this profile does not fit the others; undefined when it does. `replaces` is
    * its own earlier entry, which is left out of the check.
    */
-  accepts(
+  refuseProtocols(
     profile: ClassicMember,
     protocolType: string,
     replaces: MemberId | undefined,

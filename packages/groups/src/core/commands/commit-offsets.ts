@@ -198,8 +198,8 @@ function refuseMember(
   memberEpoch: number,
   offsets: readonly OffsetFields[],
 ): Refusal | undefined {
-  const newer = refuseEpoch(member, memberEpoch);
-  if (newer !== undefined) return newer;
+  const refusal = refuseEpoch(member, memberEpoch);
+  if (refusal !== undefined) return refusal;
   for (const { topicId, topic, partition } of offsets) {
     const key = toPartitionKey(topicId, partition);
     const sinceEpoch = member.assigned.get(key) ?? member.revoking.get(key);
