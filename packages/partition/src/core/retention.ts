@@ -35,6 +35,7 @@ export function retentionStart(
   for (const [at, segment] of segments.entries()) {
     const next = segments[at + 1];
     if (next === undefined) break;
+    // A segment was written until the next one began, unless the clock was set back meanwhile.
     const writtenMs = Math.max(segment.createdMs, next.createdMs);
     const isFuture = segment.maxTimestampMs > now.wallMs;
     const bornMs = isFuture ? writtenMs : Math.max(segment.maxTimestampMs, writtenMs);

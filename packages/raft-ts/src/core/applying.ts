@@ -15,6 +15,7 @@ export function handleApplied(state: ReplicaState, entries: readonly Entry[]): v
   if (last === undefined) return;
   appliedTo(state, last.index, totalEntryBytes(entries));
   if (state.role.name === "leader") {
+    // The leader limits the payloads that it has accepted and not yet applied.
     const bytes = totalPayloadBytes(entries);
     state.role.uncommittedBytes = Math.max(0, state.role.uncommittedBytes - bytes);
   }
@@ -22,10 +23,11 @@ export function handleApplied(state: ReplicaState, entries: readonly Entry[]): v
 
 /** The snapshot at `index` is installed: it is durable and applied. */
 export function handleSnapshotInstalled(state: ReplicaState, index: number): void {
-  state.log.unstable.stableSnapshotTo(index);
+  state.log.unstable.dropInstalledSnapshot(index);
   appliedTo(state, index, 0);
 }
 
+/** `bytes` is the whole size of the entries: the log limits how much it hands out to be applied. */
 function appliedTo(state: ReplicaState, index: number, bytes: number): void {
   const applied = Math.max(index, state.log.applied);
   state.log.appliedTo(applied, bytes);

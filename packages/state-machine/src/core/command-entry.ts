@@ -13,11 +13,11 @@ export function encodeEntry(records: readonly string[]): Uint8Array {
 }
 
 /** The records of an entry, or why it cannot be read. */
-export function decodeEntry<Record>(
+export function decodeEntry<StateRecord>(
   payload: Uint8Array,
-  recordFromJson: (value: unknown) => Record,
-): JsonDecoding<readonly Record[]> {
-  const record: Shape<Record> = { read: (value) => recordFromJson(value) };
+  recordFromJson: (value: unknown) => StateRecord,
+): JsonDecoding<readonly StateRecord[]> {
+  const record: Shape<StateRecord> = { read: (value) => recordFromJson(value) };
   const entry = shape.exact({
     version: shape.version(ENTRY_VERSION),
     records: shape.list(record),

@@ -15,11 +15,11 @@ export interface DecisionContext {
  * returns a new state. `replay` is deterministic: the same records give the same state on every
  * replica and after every restart.
  */
-export interface StateMachineDefinition<State, Command, Record, Response>
-  extends StateFormat<State, Record> {
+export interface StateMachineDefinition<State, Command, StateRecord, Response>
+  extends StateFormat<State, StateRecord> {
   /** Short name for logs and errors. */
   readonly name: string;
   initialState(): State;
-  handle(state: State, command: Command, context: DecisionContext): Decision<Record, Response>;
-  replay(state: State, record: Record): State;
+  handle(state: State, command: Command, context: DecisionContext): Decision<StateRecord, Response>;
+  replay(state: State, record: StateRecord): State;
 }

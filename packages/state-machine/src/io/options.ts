@@ -35,8 +35,8 @@ export const DEFAULT_LIMITS: StateMachineLimits = {
   logMarginEntries: 1_000,
 };
 
-export interface StateMachineOptions<State, Command, Record, Response> {
-  readonly definition: StateMachineDefinition<State, Command, Record, Response>;
+export interface StateMachineOptions<State, Command, StateRecord, Response> {
+  readonly definition: StateMachineDefinition<State, Command, StateRecord, Response>;
   /** The store of the snapshots; their keys begin with `keyPrefix`. */
   readonly store: KeyValueStore;
   readonly keyPrefix: string;

@@ -13,8 +13,8 @@ const READY_RETRY_MS = 5;
  * state), and the records of several commands form one Raft entry. The answers are parked (held
  * back) until that entry is applied. Created by `ReplicatedStateMachine`.
  */
-export class Proposer<State, Command, Record, Response> {
-  readonly #options: StateMachineOptions<State, Command, Record, Response>;
+export class Proposer<State, Command, StateRecord, Response> {
+  readonly #options: StateMachineOptions<State, Command, StateRecord, Response>;
   readonly #limits: StateMachineLimits;
   readonly #queue: SubmissionQueue<Command, Response>;
   readonly #parked = new ParkedAnswers();
@@ -26,7 +26,7 @@ export class Proposer<State, Command, Record, Response> {
   #isClosed = false;
 
   constructor(
-    options: StateMachineOptions<State, Command, Record, Response>,
+    options: StateMachineOptions<State, Command, StateRecord, Response>,
     appliedState: () => State,
   ) {
     this.#options = options;
@@ -134,7 +134,7 @@ export class Proposer<State, Command, Record, Response> {
   #handle(
     submission: Submission<Command, Response>,
   ):
-    | { readonly decision: Decision<Record, Response>; readonly texts: readonly string[] }
+    | { readonly decision: Decision<StateRecord, Response>; readonly texts: readonly string[] }
     | undefined {
     const { definition, clock, random, logger } = this.#options;
     try {
@@ -150,7 +150,7 @@ export class Proposer<State, Command, Record, Response> {
   }
 
   /** Replays a decision's records on the speculative state; returns them as texts. */
-  #speculate(decision: Decision<Record, Response>): readonly string[] {
+  #speculate(decision: Decision<StateRecord, Response>): readonly string[] {
     if (!decision.ok || decision.records.length === 0) return [];
     const { definition } = this.#options;
     const texts = decision.records.map((record) => JSON.stringify(definition.recordToJson(record)));
@@ -176,7 +176,7 @@ export class Proposer<State, Command, Record, Response> {
     }
   }
 
-  #answerOf(answer: Deferred<Response>, decision: Decision<Record, Response>): ParkedAnswer {
+  #answerOf(answer: Deferred<Response>, decision: Decision<StateRecord, Response>): ParkedAnswer {
     const addsNothing = decision.ok && decision.records.length === 0;
     return {
       release: () => {

@@ -13,13 +13,13 @@ import { Proposer } from "./proposer.ts";
 import { StateSnapshotStore, type StateSnapshot } from "./snapshot-store.ts";
 
 /** A change of the applied state, reported after it took effect. */
-export interface AppliedChange<State, Record> {
+export interface AppliedChange<State, StateRecord> {
   readonly state: State;
   readonly index: number;
   /** Index before the change. The number of entries in one change differs between replicas. */
   readonly afterIndex: number;
   /** The replayed records; undefined when a snapshot replaced the state. */
-  readonly records: readonly Record[] | undefined;
+  readonly records: readonly StateRecord[] | undefined;
 }
 
 /**
@@ -30,12 +30,14 @@ export interface AppliedChange<State, Record> {
  * forget what is in them. Invariant: `state` is the replay of exactly the entries up to
  * `appliedIndex`. Created by `ControllerNode` (broker) and `CoordinatorReplica` (broker).
  */
-export class ReplicatedStateMachine<State, Command, Record, Response> implements GroupListener {
-  readonly #options: StateMachineOptions<State, Command, Record, Response>;
+export class ReplicatedStateMachine<State, Command, StateRecord, Response>
+  implements GroupListener
+{
+  readonly #options: StateMachineOptions<State, Command, StateRecord, Response>;
   readonly #limits: StateMachineLimits;
   readonly #snapshots: StateSnapshotStore;
-  readonly #proposer: Proposer<State, Command, Record, Response>;
-  readonly #changeListeners = new Set<(change: AppliedChange<State, Record>) => void>();
+  readonly #proposer: Proposer<State, Command, StateRecord, Response>;
+  readonly #changeListeners = new Set<(change: AppliedChange<State, StateRecord>) => void>();
   readonly #roleListeners = new Set<(role: GroupRole) => void>();
   readonly #waiters: { readonly index: number; readonly reached: Deferred<void> }[] = [];
   #group: Replication | undefined;
@@ -54,7 +56,7 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
   #snapshotSizeBytes: number;
 
   private constructor(
-    options: StateMachineOptions<State, Command, Record, Response>,
+    options: StateMachineOptions<State, Command, StateRecord, Response>,
     snapshots: StateSnapshotStore,
     start: { state: State; index: number; term: number; sizeBytes: number },
   ) {
@@ -72,9 +74,9 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
    * Loads the newest snapshot. Rejects with STORAGE_DAMAGED when it cannot be trusted, and with
    * UNSUPPORTED_VERSION when a later release wrote it.
    */
-  static async open<State, Command, Record, Response>(
-    options: StateMachineOptions<State, Command, Record, Response>,
-  ): Promise<ReplicatedStateMachine<State, Command, Record, Response>> {
+  static async open<State, Command, StateRecord, Response>(
+    options: StateMachineOptions<State, Command, StateRecord, Response>,
+  ): Promise<ReplicatedStateMachine<State, Command, StateRecord, Response>> {
     const { definition, store, keyPrefix } = options;
     const snapshots = new StateSnapshotStore(store, keyPrefix);
     const stored = await snapshots.load();
@@ -141,7 +143,7 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
   }
 
   /** Calls back after every change of the applied state. Returns a function that stops this. */
-  onChange(listener: (change: AppliedChange<State, Record>) => void): () => void {
+  onChange(listener: (change: AppliedChange<State, StateRecord>) => void): () => void {
     this.#changeListeners.add(listener);
     return () => this.#changeListeners.delete(listener);
   }
@@ -153,7 +155,7 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
   }
 
   onCommitted(frames: readonly Frame[]): void {
-    const applied: Record[] = [];
+    const applied: StateRecord[] = [];
     const afterIndex = this.#appliedIndex;
     for (const frame of frames) {
       if (!this.#apply(frame, applied)) return;
@@ -231,7 +233,7 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
   }
 
   /** False when the entry cannot be applied: the replica stops there. */
-  #apply(frame: Frame, applied: Record[]): boolean {
+  #apply(frame: Frame, applied: StateRecord[]): boolean {
     const { definition } = this.#options;
     assert(
       frame.index === this.#appliedIndex + 1,
@@ -255,7 +257,7 @@ export class ReplicatedStateMachine<State, Command, Record, Response> implements
     return true;
   }
 
-  #notify(records: readonly Record[] | undefined, afterIndex: number): void {
+  #notify(records: readonly StateRecord[] | undefined, afterIndex: number): void {
     const change = { state: this.#state, index: this.#appliedIndex, afterIndex, records };
     for (const listener of this.#changeListeners) listener(change);
   }

@@ -5,8 +5,8 @@ import type { StateMachineDefinition } from "../core/definition.ts";
 import type { StateSnapshotStore } from "./snapshot-store.ts";
 
 /** The part of a state machine that reads and writes its log. */
-type StoredForms<State, Record> = Omit<
-  StateMachineDefinition<State, never, Record, never>,
+type StoredForms<State, StateRecord> = Omit<
+  StateMachineDefinition<State, never, StateRecord, never>,
   "handle"
 >;
 
@@ -22,8 +22,8 @@ const READ_BYTES = 1_048_576;
  * later entries, committed or not. Rejects with STORAGE_DAMAGED or UNSUPPORTED_VERSION. Called by
  * `take-survey.ts` (broker) and `committed-offsets.ts` (broker).
  */
-export async function replayWholeLog<State, Record>(
-  definition: StoredForms<State, Record>,
+export async function replayWholeLog<State, StateRecord>(
+  definition: StoredForms<State, StateRecord>,
   snapshots: StateSnapshotStore,
   log: ReadableLog,
 ): Promise<{ readonly state: State; readonly index: number; readonly term: number }> {
@@ -55,9 +55,9 @@ export async function replayWholeLog<State, Record>(
 /**
  * The payload of an entry with these records, to append to the log of a replica that does not run.
  */
-export function entryPayloadOf<State, Record>(
-  definition: StoredForms<State, Record>,
-  records: readonly Record[],
+export function entryPayloadOf<State, StateRecord>(
+  definition: StoredForms<State, StateRecord>,
+  records: readonly StateRecord[],
 ): Uint8Array {
   return encodeEntry(records.map((record) => JSON.stringify(definition.recordToJson(record))));
 }

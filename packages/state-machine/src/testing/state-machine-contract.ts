@@ -5,8 +5,8 @@ import { decodeEntry, encodeEntry } from "../core/command-entry.ts";
 import type { StateMachineDefinition } from "../core/definition.ts";
 
 /** The inputs of the contract suite for one state machine. */
-export interface StateMachineContract<State, Command, Record, Response> {
-  readonly definition: StateMachineDefinition<State, Command, Record, Response>;
+export interface StateMachineContract<State, Command, StateRecord, Response> {
+  readonly definition: StateMachineDefinition<State, Command, StateRecord, Response>;
   /** Histories of commands; time passes between them. */
   readonly commands: fc.Arbitrary<readonly Command[]>;
   /** The state as plain data: equal states give equal data. */
@@ -17,8 +17,8 @@ export interface StateMachineContract<State, Command, Record, Response> {
  * The contract of every state machine. Replay of a handler's records gives the live state. Records
  * survive encoding. A snapshot restores the same state. Handling alone changes nothing.
  */
-export function stateMachineContract<State, Command, Record, Response>(
-  contract: StateMachineContract<State, Command, Record, Response>,
+export function stateMachineContract<State, Command, StateRecord, Response>(
+  contract: StateMachineContract<State, Command, StateRecord, Response>,
 ): void {
   const { definition, commands, plain } = contract;
 

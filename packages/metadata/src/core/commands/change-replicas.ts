@@ -72,17 +72,19 @@ export function handleWantReplicas(
     const kept = renewed.includes(brokerId) ? undefined : replicaOn(set, brokerId);
     return kept ?? { brokerId, replicaEpoch: revision as ReplicaEpoch };
   });
-  for (const { brokerId, replicaEpoch } of replicas) {
+  // A leaving broker may keep a replica, but gets no new one.
+  const created = replicas.filter(({ replicaEpoch }) => replicaEpoch === revision);
+  for (const { brokerId } of created) {
     const isIn = image.brokers.has(brokerId) && brokerStateOf(image, brokerId).status === "in";
-    // A leaving broker may keep a replica (it has an older epoch), but gets no new one.
-    if (isIn || replicaEpoch < revision) continue;
+    if (isIn) continue;
     return refuse("INVALID_REQUEST", `broker ${brokerId} is not in the cluster, or is leaving it`);
   }
   // Replicas that only an earlier, unfinished change wanted. They may be Raft members by now.
-  const superseded = placedReplicas(set).filter(
-    (replica) => !hasReplica(set.replicas, replica) && !hasReplica(replicas, replica),
-  );
+  const unsettled = placedReplicas(set).filter((replica) => !hasReplica(set.replicas, replica));
+  const superseded = unsettled.filter((replica) => !hasReplica(replicas, replica));
   const wanted = { replicas, reason, superseded };
+  // The founders are the group's first voters, to which a new replica applies the log's membership
+  // changes. A pin is dropped, because it was for the replicas that this change replaces.
   const changed = { replicas: set.replicas, wanted, revision, founders: foundersOf(set) };
   return accept([{ type: "replicas-changed", address, set: changed }], {});
 }

@@ -85,9 +85,9 @@ describe("the unstable end of the log", () => {
     expect(log.nextSnapshot()).toBe(snapshot);
     log.acceptInProgress();
     expect(log.nextSnapshot()).toBeUndefined();
-    log.stableSnapshotTo(8);
+    log.dropInstalledSnapshot(8);
     expect(log.snapshot).toBe(snapshot);
-    log.stableSnapshotTo(9);
+    log.dropInstalledSnapshot(9);
     expect(log.snapshot).toBeUndefined();
   });
 

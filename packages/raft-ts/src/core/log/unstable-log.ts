@@ -85,7 +85,7 @@ export class UnstableLog {
   }
 
   /** Drops the snapshot at `index`, which the storage confirmed as installed. */
-  stableSnapshotTo(index: number): void {
+  dropInstalledSnapshot(index: number): void {
     if (this.#snapshot?.index !== index) return;
     this.#snapshot = undefined;
     this.#snapshotInProgress = false;
