@@ -25,15 +25,17 @@ export interface ReplicaLog {
    */
   setLogStart(offset: number): void;
   /**
-   * Whole batches below `endOffset`, beginning with the one that contains `fromOffset`: at least
-   * one if there is one, then at most `maxBytes`. Synchronous when all of them are in memory.
+   * Whole batches below `endOffset`, beginning with the one that contains `fromOffset`. Together
+   * they have at most `maxBytes`, but a larger first batch is returned alone. Synchronous when all
+   * of them are in memory.
    */
   readBatches(range: BatchRange): BatchRead | Promise<BatchRead>;
   /**
    * The first record below `endOffset` whose timestamp is at or after `timestampMs`.
    *
-   * A batch dated after `nowMs`, the broker's clock, would match every search for a past time. Such
-   * a search skips it when the next batch that is not future-dated is older than `timestampMs`.
+   * A batch dated after `nowMs`, the broker's clock, has a wrong date. It was written before the
+   * next batch with a plausible date, so it is skipped when that one is too old. With batches dated
+   * 10, 999, 20 and 30 and the clock at 40, a search for 25 finds 30, and one for 15 finds 999.
    */
   findByTimestamp(
     timestampMs: number,

@@ -66,7 +66,7 @@ export interface SnapshotContent {
   readonly membership: Membership;
 }
 
-/** The content of a snapshot while the core holds it. */
+/** The content of a snapshot while the Raft core holds it. */
 class SnapshotData implements EntryData {
   readonly content: SnapshotContent;
 

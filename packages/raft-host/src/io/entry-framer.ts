@@ -37,7 +37,7 @@ export class EntryFramer {
     this.#view = view;
   }
 
-  /** The frames to write for a message of the core. Throws DivergenceError. */
+  /** The frames to write for a message of the Raft core. Throws DivergenceError. */
   append(message: StorageAppendMessage): FramedAppend {
     const first = message.entries[0];
     if (first === undefined) return { frames: [], truncateFrom: undefined };

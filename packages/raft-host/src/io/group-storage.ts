@@ -12,7 +12,10 @@ export interface GroupWork {
   readonly write: GroupWrite | undefined;
   /** Messages to deliver once everything that the group has written so far is durable. */
   readonly responses: readonly Message[];
-  /** For the group's listener: entries from this index on are replaced by other entries. */
+  /**
+   * For the group's listener: entries from this index on are replaced by other entries. Of a
+   * snapshot the listener learns by another call.
+   */
   readonly truncatedFrom: number | undefined;
 }
 
@@ -28,14 +31,14 @@ export interface GroupStorageOptions {
 }
 
 /**
- * Turns the storage requests of one group's core into writes, and tracks how far they are durable.
- * Created by `HostedGroup`.
+ * Turns the storage requests of one group's Raft core (`raft-ts`) into writes, and tracks how far
+ * they are durable. Every write that a method returns is pending until `complete`. Created by `HostedGroup`.
  */
 export class GroupStorage {
   readonly #options: GroupStorageOptions;
   readonly #framer: EntryFramer;
   readonly #writes: PendingWrites;
-  /** A commit index that was not worth a sync of its own. */
+  /** A hard state in which only the commit index is new, which is not worth a sync. */
   #unstoredCommit: StoredHardState | undefined;
 
   constructor(options: GroupStorageOptions) {
@@ -69,7 +72,7 @@ export class GroupStorage {
   }
 
   /**
-   * Makes the write for a message of the core, and counts it as pending. The caller hands it to the
+   * Makes the write for a message of the core, if the message needs one. The caller hands it to the
    * storage in the same turn.
    */
   beginWrite(append: StorageAppendMessage | undefined): GroupWork {
@@ -94,8 +97,8 @@ export class GroupStorage {
     // A snapshot replaces the whole log, whose indexes begin at 1.
     if (snapshot !== undefined) this.#forgetEntries(1);
     else if (truncateFrom !== undefined) this.#forgetEntries(truncateFrom);
-    const last = frames[frames.length - 1];
-    this.#writes.begin(last?.index ?? snapshot?.index ?? this.#options.view.lastIndex);
+    const lastIndexAfter = frames.at(-1)?.index ?? snapshot?.index ?? this.#options.view.lastIndex;
+    this.#writes.begin(lastIndexAfter);
     return { write, responses, truncatedFrom: truncateFrom };
   }
 
@@ -130,14 +133,14 @@ export class GroupStorage {
 
 /**
  * The membership of a snapshot; undefined while the group has its initial members. Those are never
- * stored, so that a release without membership changes can still read the log.
+ * stored, so that the first release, which knows no such record, can still read the log.
  */
 function changedMembership({ data }: Snapshot): Membership | undefined {
   const { membership } = snapshotData(data);
   return membership.index === 0 ? undefined : membership;
 }
 
-function resetTo({ index, term, data }: Snapshot): GroupWrite["reset"] & object {
+function resetTo({ index, term, data }: Snapshot): NonNullable<GroupWrite["reset"]> {
   return { index, term, nextOffset: snapshotData(data).nextOffset };
 }
 

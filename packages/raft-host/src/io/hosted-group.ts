@@ -250,7 +250,7 @@ export class HostedGroup implements RaftGroup {
     if (this.#storage.complete()) this.listener.onDurable?.(this.#storage.durableIndex);
   }
 
-  /** Delivers a message of the core to another replica, or back to this one. */
+  /** Delivers a message of the Raft core to another replica, or back to this one. */
   deliver(message: Message): void {
     if (this.#failure !== undefined) return;
     const { host } = this.#options;

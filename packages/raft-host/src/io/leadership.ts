@@ -32,7 +32,7 @@ export class Leadership {
     return this.#term;
   }
 
-  /** Whether the core still leads in this term. */
+  /** Whether the Raft core still leads in this term. */
   get isHeld(): boolean {
     const { node } = this.#options;
     return this.#term !== 0 && node.term === this.#term && node.role === "leader";

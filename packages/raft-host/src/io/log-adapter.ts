@@ -63,7 +63,7 @@ export class LogAdapter implements LogStorage {
     for (const [reader, run] of this.#fetched) {
       const found = cut(run, from, { to, maxBytes });
       if (found.length === 0) continue;
-      // Fully read: drop the cached run. The core fetches again when it needs it.
+      // Fully read: drop the cached run. The Raft core fetches again when it needs it.
       if (found[found.length - 1] === run[run.length - 1]) this.#fetched.delete(reader);
       return found.map(entryOf);
     }

@@ -171,7 +171,7 @@ export class Elections {
     this.#schedule.stop();
   }
 
-  /** Gives the core a vote request again that it had refused in favour of a leader. */
+  /** Gives the Raft core a vote request again that it had refused in favour of a leader. */
   #answerEarly(hosted: HostedGroup): void {
     const { group } = hosted;
     const early = this.#earlyRequests.get(group);
