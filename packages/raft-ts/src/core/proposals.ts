@@ -1,11 +1,16 @@
-import { isJoint, isMember } from "./membership/configuration.ts";
+import { changeConfiguration } from "./membership/changer.ts";
+import { changeMode, isJoint, isMember } from "./membership/configuration.ts";
 import { announceAppend, appendOwn } from "./replication.ts";
 import type { ReplicaState } from "./replica-state.ts";
 import type { LeaderRole } from "./role.ts";
 import { type ConfChange, type Entry, type EntryData, NO_REPLICA } from "./types.ts";
 
 /** Why a configuration change may not start now. */
-export type ConfChangeRefusal = "unapplied-change" | "must-leave-joint" | "not-joint";
+export type ConfChangeRefusal =
+  | "unapplied-change"
+  | "must-leave-joint"
+  | "not-joint"
+  | "no-voters-left";
 
 /** Why a proposal was refused. */
 export type ProposeRefusal =
@@ -73,16 +78,20 @@ export function proposeAsLeader(
     : { accepted: true, index, term, refusedChange };
 }
 
-/** Allows one change at a time, each based on a known configuration. */
+/**
+ * Allows one change at a time, and only one that fits the configuration. A committed change that
+ * cannot be applied would stop every replica.
+ */
 function findConfChangeRefusal(
   state: ReplicaState,
   leader: LeaderRole,
   change: ConfChange,
 ): ConfChangeRefusal | undefined {
   if (leader.pendingConfIndex > state.log.applied) return "unapplied-change";
-  // A change without steps leaves a joint configuration (old and new voters decide together).
-  const leaves = change.changes.length === 0;
-  if (isJoint(state.confState) && !leaves) return "must-leave-joint";
-  if (!isJoint(state.confState) && leaves) return "not-joint";
-  return undefined;
+  if (isJoint(state.confState)) {
+    return changeMode(change) === "leave-joint" ? undefined : "must-leave-joint";
+  }
+  if (change.changes.length === 0) return "not-joint";
+  // Outside a joint configuration, steps fail only by removing or demoting every voter.
+  return changeConfiguration(state.confState, change).ok ? undefined : "no-voters-left";
 }

@@ -76,6 +76,33 @@ describe("proposals", () => {
 });
 
 describe("a configuration change that may not start", () => {
+  it.each(["joint-explicit", "joint-implicit"] as const)(
+    "is an empty %s one in a joint configuration",
+    (transition) => {
+      const group = new TestGroup(3);
+      const leader = group.elect(1);
+      const changes = [{ kind: "remove", replica: 3 }] as const;
+      leader.proposeConfChange({ transition: "joint-explicit", changes });
+      group.settle();
+      const result = leader.proposeConfChange({ transition, changes: [] });
+      group.settle();
+      expect(result).toMatchObject({ refusedChange: "must-leave-joint" });
+    },
+  );
+
+  it.each([
+    ["remove", 1],
+    ["remove", 3],
+    ["add-learner", 1],
+    ["add-learner", 3],
+  ] as const)("is one that leaves no voter (%s, %i voters)", (kind, size) => {
+    const group = new TestGroup(size);
+    const changes = [...group.replicas.keys()].map((replica) => ({ kind, replica }));
+    const result = group.elect(1).proposeConfChange({ transition: "auto", changes });
+    group.settle();
+    expect(result).toMatchObject({ refusedChange: "no-voters-left" });
+  });
+
   it("is replaced by an empty entry, with the reason", () => {
     const group = new TestGroup(3);
     const leader = group.elect(1);

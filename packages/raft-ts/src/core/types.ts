@@ -63,7 +63,7 @@ export interface ConfChangeStep {
 /**
  * How a change is carried out. `auto`: in one step where that is safe, else through a joint
  * configuration that is left automatically. `joint-implicit`: always joint, left automatically.
- * `joint-explicit`: always joint, left by a proposal of an empty change.
+ * `joint-explicit`: always joint, left by a proposal of an empty `auto` change.
  */
 export type ConfChangeTransition = "auto" | "joint-implicit" | "joint-explicit";
 

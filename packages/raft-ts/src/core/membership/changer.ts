@@ -17,7 +17,7 @@ export type ChangeOutcome =
 
 /**
  * The configuration after `change`: in one step, or into or out of a joint configuration. Called by
- * `applyConfChange`.
+ * `applyConfChange` and `proposeAsLeader`.
  */
 export function changeConfiguration(confState: ConfState, change: ConfChange): ChangeOutcome {
   switch (changeMode(change)) {
