@@ -48,6 +48,31 @@ describe("reads", () => {
     expect(group.at(1).readies.flatMap((ready) => ready.readStates)).toEqual([]);
   });
 
+  it.each(["remove", "add-learner"] as const)(
+    "are not answered by a deposed leader that left one voter (%s)",
+    (kind) => {
+      const group = new TestGroup(2, { stepDownOnRemoval: false });
+      const old = group.elect(1);
+      old.proposeConfChange({ transition: "auto", changes: [{ kind, replica: 1 }] });
+      group.settle();
+      group.loses = () => true;
+      expect([old.role, group.elect(2).role]).toEqual(["leader", "leader"]);
+      old.readIndex(1);
+      group.settle();
+      expect(group.at(1).readies.flatMap((ready) => ready.readStates)).toEqual([]);
+    },
+  );
+
+  it("are answered by the only voter of a joint configuration", () => {
+    const group = new TestGroup(1);
+    const leader = group.elect(1);
+    const changes = [{ kind: "add-learner", replica: 2 }] as const;
+    leader.proposeConfChange({ transition: "joint-explicit", changes });
+    group.settle();
+    leader.readIndex(1);
+    expect(leader.ready().readStates).toEqual([{ index: 2, context: 1 }]);
+  });
+
   it("stop at their limit, and without a leader", () => {
     const group = new TestGroup(3, { maxPendingReads: 1 });
     expect(group.node(1).readIndex(1)).toEqual({ accepted: false, reason: "no-leader" });

@@ -1,4 +1,4 @@
-import { isSingleton } from "./membership/configuration.ts";
+import { isSoleVoter } from "./membership/configuration.ts";
 import type { HeartbeatResponse } from "./messages.ts";
 import { type ReadRequest, ReadQueue } from "./read-queue.ts";
 import { broadcastHeartbeat } from "./replication.ts";
@@ -66,8 +66,8 @@ export function answerConfirmedReads(state: ReplicaState, leader: LeaderRole): v
 
 function startRead(state: ReplicaState, leader: LeaderRole, request: ReadRequest): void {
   const index = state.log.committed;
-  // With a lease or a single voter, no heartbeats are needed to confirm the leader.
-  if (state.options.readMode === "lease" || isSingleton(state.confState)) {
+  // A leader that has a lease or is the only voter needs no heartbeats to confirm it.
+  if (state.options.readMode === "lease" || isSoleVoter(state.confState, state.id)) {
     answer(state, request, index);
     return;
   }

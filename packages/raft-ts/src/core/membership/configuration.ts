@@ -33,9 +33,10 @@ export function isMember(confState: ConfState, id: ReplicaId): boolean {
   return isVoter(confState, id) || isLearner(confState, id);
 }
 
-/** Whether one voter decides alone. */
-export function isSingleton(confState: ConfState): boolean {
-  return confState.voters.length === 1 && confState.votersOutgoing.length === 0;
+/** Whether the replica decides alone: neither half has another voter. */
+export function isSoleVoter(confState: ConfState, id: ReplicaId): boolean {
+  const voters = voterIds(confState);
+  return voters.length === 1 && voters[0] === id;
 }
 
 /** Voters of both halves, ascending. */
