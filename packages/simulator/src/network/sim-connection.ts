@@ -9,8 +9,10 @@ export interface SimMessage {
 
 /** One of a connection's three independent, ordered streams: control, bulk or copy. */
 export interface SimLane {
+  /** Messages in flight, oldest first. Each arrival takes the oldest, which keeps their order. */
+  readonly messages: SimMessage[];
   bytesInFlight: number;
-  /** No message arrives before this time, so that messages keep their order. */
+  /** Time of the latest scheduled arrival. */
   lastArrivalMs: number;
   /** A send was refused because the lane was full, and the sender waits for it to drain. */
   isBlocked: boolean;
@@ -32,10 +34,10 @@ export class SimConnection {
   readonly bulk: SimLane = createLane();
   readonly copy: SimLane = createLane();
   /**
-   * Messages sent while the path was cut. They arrive once it is open again, unless the connection
-   * breaks.
+   * The lane of each arrival that a cut has held back. The arrivals happen once the path is open
+   * again, unless the connection breaks.
    */
-  held: SimMessage[] = [];
+  held: SimLane[] = [];
 
   constructor(from: number, to: number) {
     this.from = from;
@@ -68,5 +70,5 @@ export class SimConnection {
 }
 
 function createLane(): SimLane {
-  return { bytesInFlight: 0, lastArrivalMs: 0, isBlocked: false };
+  return { messages: [], bytesInFlight: 0, lastArrivalMs: 0, isBlocked: false };
 }

@@ -1,7 +1,7 @@
 import { type BrokerId, present, type Random } from "@stratalog/base";
 import type { PeerDownReason, PeerMessageKind, LaneResult } from "@stratalog/raft-host";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
-import { SimConnection, type SimMessage } from "./sim-connection.ts";
+import { SimConnection, type SimLane, type SimMessage } from "./sim-connection.ts";
 import type { SimPeerLink } from "./sim-peer-link.ts";
 
 export interface SimNetworkOptions {
@@ -84,7 +84,7 @@ export class SimNetwork {
     for (const connection of this.#connections.values()) {
       const held = connection.held;
       connection.held = [];
-      for (const message of held) this.#arriveLater(connection, message);
+      for (const lane of held) this.#arriveLater(connection, lane);
     }
   }
 
@@ -118,9 +118,10 @@ export class SimNetwork {
       return "full";
     }
     lane.bytesInFlight += bytes;
+    lane.messages.push(message);
     this.tap?.(from.broker, to, message.kind, message.payload);
-    if (this.#isCut(connection)) connection.held.push(message);
-    else this.#arriveLater(connection, message);
+    if (this.#isCut(connection)) connection.held.push(lane);
+    else this.#arriveLater(connection, lane);
     return "sent";
   }
 
@@ -195,16 +196,15 @@ export class SimNetwork {
     });
   }
 
-  #arriveLater(connection: SimConnection, message: SimMessage): void {
-    const lane = connection.lane(message.lane);
+  #arriveLater(connection: SimConnection, lane: SimLane): void {
     const nowMs = this.kernel.monotonicMs();
     // A message arrives strictly after the previous one of its lane, whatever latency it draws.
     lane.lastArrivalMs = Math.max(lane.lastArrivalMs + 0.000_1, nowMs + this.#latency());
     const { epoch } = connection;
     this.kernel.schedule(lane.lastArrivalMs - nowMs, () => {
       if (connection.epoch !== epoch) return;
-      if (this.#isCut(connection)) connection.held.push(message);
-      else this.#arrive(connection, message);
+      if (this.#isCut(connection)) connection.held.push(lane);
+      else this.#arrive(connection, present(lane.messages.shift(), "a message in flight"));
     });
   }
 

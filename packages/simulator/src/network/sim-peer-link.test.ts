@@ -62,6 +62,25 @@ describe("SimPeerLink fits the contract of a peer link:", () => {
 });
 
 describe("SimNetwork", () => {
+  it.each([1, 2, 100])("keeps the order of messages in flight at cuts of %i ms", async (cutMs) => {
+    const rig = new SimRig(4);
+    const receiver = new RecordingPeerHandler();
+    const [one, two] = [brokerId(1), brokerId(2)];
+    await rig.start(one, new RecordingPeerHandler());
+    await rig.start(two, receiver);
+    await rig.until(() => rig.link(one).isUp(two));
+    const sent = Array.from({ length: 40 }, (_, number) => Uint8Array.of(number));
+    for (const [number, payload] of sent.entries()) {
+      rig.link(one).send(two, "bulk", 1, [payload]);
+      if (number % 4 === 2) rig.network.cut(1, 2);
+      if (number % 4 !== 3) continue;
+      await rig.kernel.run(cutMs);
+      rig.network.heal();
+    }
+    await rig.kernel.run(100);
+    expect(receiver.messages("bulk")).toEqual(sent);
+  });
+
   it("holds messages of a cut path back until it heals, and gives up after silence", async () => {
     const rig = new SimRig(4);
     const [first, second] = [new RecordingPeerHandler(), new RecordingPeerHandler()];
