@@ -2,6 +2,7 @@
 // read sees a mixture or a missing file. That is not damage, and the read is repeated.
 import { expect, test } from "vitest";
 import type { Frame } from "../core/frame.ts";
+import { SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
 import { dataFrame } from "../testing/frames.ts";
 import { StoreFixture } from "../testing/store-fixture.ts";
 import type { GroupLog } from "./group-log.ts";
@@ -85,4 +86,23 @@ test("a read is repeated when its file was being cut", async () => {
   await fixture.time.advanceAsync(2000);
   expect(await reading).toMatchObject([{ index: 7 }, { index: 8 }]);
   expect(cold.damaged).toEqual([]);
+});
+
+test("a segment that recovery must cut and that has lost kept frames damages only its group", async () => {
+  const { fixture, replace } = await coldStore();
+  const other = await fixture.group(2);
+  await fixture.appendData(other, 1);
+  await replace(9);
+  const path = [...fixture.fileSystem.files().keys()].find((each) => each.endsWith("07.seg"))!;
+  const frameBytes = frames(1, 7, 8)[0]!.byteLength;
+  for (const leftBytes of [-1, 0, 1, frameBytes, 2 * frameBytes - 1, 2 * frameBytes]) {
+    const disk = fixture.disk();
+    const file = await disk.fileSystem.open(path, "write");
+    await file.truncate(SEGMENT_HEADER_BYTES + leftBytes);
+    await file.close();
+    const { store } = await StoreFixture.open({}, disk);
+    const damaged = store.groups().filter(({ state }) => state === "damaged");
+    expect(damaged.map(({ group }) => group)).toEqual(leftBytes < 2 * frameBytes ? [1] : []);
+    expect(store.view(other).lastIndex).toBe(1);
+  }
 });

@@ -168,7 +168,8 @@ export class Segment {
     );
     const index = await this.index(fileBytes);
     const floor = index.floorByIndex(from - 1);
-    assert(floor !== undefined, () => `no index row at ${from - 1}`);
+    // A file that has lost all of its frames has no index row.
+    if (floor === undefined) throw this.#damaged(`frame ${from - 1} is missing`);
     let maxTimestampMs = floor.maxTimestampBefore;
     let sizeBytes = 0;
     let nextOffset = -1;
