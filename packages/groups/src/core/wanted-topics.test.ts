@@ -275,6 +275,24 @@ describe("a topic that is deleted", () => {
     ).toBe(true);
   });
 
+  it("does not hide that a commit names another member's partition of the same number", () => {
+    change("payments", 1);
+    join(A, { topics: ["payments"] });
+    join(B, { topics: ["orders"] });
+    topics.delete("payments");
+    attempt({ type: "topics-changed", deleted: [id("payments")] });
+    expect(commit("orders")).toBe("FENCED_MEMBER_EPOCH");
+  });
+
+  it("does not hide that a commit names a partition that the member's other topic lacks", () => {
+    topics = new Map([["payments", 3]]);
+    join(A, { topics: ["orders", "payments"] });
+    change("orders", 2);
+    topics.delete("payments");
+    attempt({ type: "topics-changed", deleted: [id("payments")] });
+    expect(commitAll(3)).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+  });
+
   it("is looked for once in a commit, however many of its partitions that names", () => {
     topics.set("orders", 100);
     join(A, { topics: ["orders"] });

@@ -59,7 +59,7 @@ export function handleCommitOffsets(
   if (wrong !== undefined) return wrong;
   const group = state.groups.get(groupId);
   const ownTopic = ownTopicFinder(group, command);
-  const givenUp = partitionsOfDeleted(group, command);
+  const mayBeDeleted = deletedPartitionMatcher(group, command);
   const resolved: OffsetFields[] = [];
   for (const { partition, ...one } of offsets) {
     const named = context.topics.byName(one.topic);
@@ -67,8 +67,7 @@ export function handleCommitOffsets(
     const isNamed = owns(group, command, named, partition);
     const topic = isNamed ? named : (ownTopic(one.topic) ?? named);
     const isOwned = isNamed || owns(group, command, topic, partition);
-    // Taken to be of a deleted topic. That topic's name is gone, so only the number is compared.
-    if (!isOwned && givenUp.has(partition)) continue;
+    if (!isOwned && mayBeDeleted(topic, partition)) continue;
     if (topic === undefined || partition >= topic.partitionCount) {
       const message = `there is no partition ${partition} of topic ${one.topic}`;
       const place = { topic: one.topic, partition };
@@ -127,17 +126,26 @@ function ownTopicFinder(
 }
 
 /**
- * The numbers of the partitions that the member must give up because their topics are no longer
- * part of the group.
+ * Tells whether an offset may be for a deleted topic's partition that the member must give up. The
+ * group does not keep that topic's name. So the partition's number must match, and the name must
+ * belong to no topic, or to one that may have been created in its place.
  */
-function partitionsOfDeleted(
+function deletedPartitionMatcher(
   group: Group | undefined,
   { member }: CommitOffsets,
-): ReadonlySet<number> {
-  if (member === undefined || group === undefined) return new Set();
-  const revoking = [...(group.members.get(member.memberId)?.revoking.keys() ?? [])];
-  const held = revoking.map(parsePartitionKey).filter(({ topicId }) => !group.topics.has(topicId));
-  return new Set(held.map(({ partition }) => partition));
+): (topic: TopicShape | undefined, partition: number) => boolean {
+  const known = member && group?.members.get(member.memberId);
+  if (group === undefined || known === undefined || known.revoking.size === 0) return () => false;
+  const held = [...known.assigned.keys(), ...known.revoking.keys()].map(parsePartitionKey);
+  const heldTopics = new Set(held.map(({ topicId }) => topicId));
+  const deleted = held.filter(({ topicId }) => !group.topics.has(topicId));
+  const numbers = new Set<number>(deleted.map(({ partition }) => partition));
+  // A member gains nothing while it gives partitions up, so it has none of a successor. A successor
+  // had a subscriber before it existed, so the group begins it with 0 partitions.
+  const mayBeSuccessor = ({ topicId }: TopicShape): boolean =>
+    !heldTopics.has(topicId) && (group.begun.get(topicId) ?? 0) === 0;
+  return (topic, partition) =>
+    numbers.has(partition) && (topic === undefined || mayBeSuccessor(topic));
 }
 
 function refuseOffsets(offsets: readonly OffsetToCommit[]): Refusal | undefined {
