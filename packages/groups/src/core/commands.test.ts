@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { describeGroup } from "./describe.ts";
 import { emptyGroups, type GroupsState } from "./group.ts";
 import { type GroupCommand, handleGroupCommand } from "./group-command.ts";
+import { MEMBERS_PER_GROUP_MAX } from "./limits.ts";
 import { type PartitionKey, toPartitionKey } from "./partition-key.ts";
 import { replayGroups } from "./replay.ts";
 
@@ -316,5 +317,18 @@ describe("groups", () => {
       ],
       offsets: [{ topic: "orders", partition: 1, offset: 5 }],
     });
+  });
+});
+
+describe("a full group", () => {
+  it("takes a restarted static member back, and no new one", () => {
+    run(join(A, { instanceId: "first" }));
+    for (let number = 1; number < MEMBERS_PER_GROUP_MAX; number++) {
+      const memberId = `member-${number}` as MemberId;
+      state = replayGroups(state, { ...join(memberId), type: "member-joined" });
+    }
+    expect(codeOf(join(B, { instanceId: "other" }))).toBe("THROTTLED");
+    expect(codeOf(join(B, { instanceId: "first" }))).toBe("accepted");
+    expect(state.groups.get(GROUP)?.members.size).toBe(MEMBERS_PER_GROUP_MAX);
   });
 });

@@ -97,10 +97,11 @@ function refuseNewMember(
   command: Join,
 ): Refusal | undefined {
   const { groupId, memberId } = command;
+  const isReplacing = group !== undefined && replacedMember(group, command) !== undefined;
   if (command.memberEpoch !== 0) {
     // Another consumer has taken over this instance id, so this one is fenced. It would otherwise
     // join again, and the two would replace each other for ever.
-    if (group !== undefined && replacedMember(group, command) !== undefined) {
+    if (isReplacing) {
       const message = `another consumer is in group ${groupId} as ${command.instanceId}`;
       return refuse("FENCED_INSTANCE_ID", message);
     }
@@ -112,7 +113,7 @@ function refuseNewMember(
   if (group === undefined && state.groups.size >= GROUPS_MAX) {
     return refuse("THROTTLED", `this coordinator has ${GROUPS_MAX} groups already`);
   }
-  if (group !== undefined && group.members.size >= MEMBERS_PER_GROUP_MAX) {
+  if (group !== undefined && group.members.size >= MEMBERS_PER_GROUP_MAX && !isReplacing) {
     return refuse("THROTTLED", `group ${groupId} has ${MEMBERS_PER_GROUP_MAX} members already`);
   }
   return undefined;
