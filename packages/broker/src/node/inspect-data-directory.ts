@@ -1,4 +1,4 @@
-import { access, constants, cp, mkdtemp, readFile, rm, stat, symlink } from "node:fs/promises";
+import { access, constants, cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { CodedError } from "@stratalog/base";
@@ -11,6 +11,7 @@ import {
 } from "@stratalog/log-store";
 import { decodeBatch, loadCodec } from "@stratalog/record-batch";
 import { LevelKeyValueStore } from "./level-key-value-store.ts";
+import { hasListedLock } from "./listed-lock.ts";
 
 /** A record as stored in a data directory. */
 export interface StoredRecord {
@@ -104,24 +105,10 @@ function inUse(directory: string): CodedError {
  * own lock a second time, and releasing one releases both.
  */
 async function refuseOpenDirectory(directory: string): Promise<void> {
-  let inode: number;
-  try {
-    inode = (await stat(join(directory, "kv", "LOCK"))).ino;
-  } catch (error) {
+  const isLocked = await hasListedLock(join(directory, "kv", "LOCK")).catch((cause: unknown) => {
     throw new CodedError("DIRECTORY_UNUSABLE", `${directory} is no broker's data directory`, {
-      cause: error,
+      cause,
     });
-  }
-  const locks = await systemLocks();
-  if (!locks.some((line) => line.includes(`:${inode} `))) return;
-  throw inUse(directory);
-}
-
-async function systemLocks(): Promise<readonly string[]> {
-  try {
-    return (await readFile("/proc/locks", "utf8")).split("\n");
-  } catch {
-    // Only Linux lists locks.
-    return [];
-  }
+  });
+  if (isLocked) throw inUse(directory);
 }
