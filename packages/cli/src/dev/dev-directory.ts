@@ -1,4 +1,4 @@
-import { link, mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { link, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { CodedError, decodeJson, type Shape, type Shaped, shape } from "@stratalog/base";
 
@@ -111,6 +111,27 @@ export class DevDirectory {
 
   async removeRun(): Promise<void> {
     await rm(this.runPath, { force: true });
+  }
+
+  /** The file by which a process announces that it is about to remove a stale run file. */
+  takeoverPath(pid: number): string {
+    return join(this.path, `takeover-${pid}`);
+  }
+
+  /** Announces this process's takeover; resolves to the other processes that have announced one. */
+  async announceTakeover(): Promise<readonly number[]> {
+    try {
+      await writeFile(this.takeoverPath(process.pid), "");
+      const names = await readdir(this.path);
+      const pids = names.flatMap((name) => /^takeover-(\d+)$/.exec(name)?.[1] ?? []).map(Number);
+      return pids.filter((pid) => pid !== process.pid);
+    } catch (error) {
+      throw this.#unusable(error);
+    }
+  }
+
+  async endTakeover(): Promise<void> {
+    await rm(this.takeoverPath(process.pid), { force: true });
   }
 
   async #read<T>(path: string, of: Shape<T>): Promise<T | undefined> {

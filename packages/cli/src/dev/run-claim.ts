@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { CodedError, machineClock, machineTimers, sleep } from "@stratalog/base";
 import { type ClusterPlan, type ClusterRun, type DevDirectory, hasErrno } from "./dev-directory.ts";
 import { httpGet } from "./http-probe.ts";
@@ -53,16 +54,44 @@ export async function claimDirectory(directory: DevDirectory): Promise<void> {
   for (let attempt = 0; attempt < 2; attempt++) {
     if (await directory.createRun(own)) return;
     const oldRun = await directory.readRun();
+    if (oldRun === undefined) continue;
     // In a container, this process often has the same id as the dead supervisor.
-    const hasOurPid = oldRun?.supervisorPid === process.pid;
-    if (oldRun !== undefined && !hasOurPid && isAlive(oldRun.supervisorPid)) {
+    const hasOurPid = oldRun.supervisorPid === process.pid;
+    if (!hasOurPid && isAlive(oldRun.supervisorPid)) {
       const running = await findRunning(directory);
       if (running !== undefined || oldRun.brokers.length === 0) throw inUse(directory, oldRun);
     }
-    for (const { id, pid } of oldRun?.brokers ?? []) await waitUntilGone(id, pid);
-    await directory.removeRun();
+    for (const { id, pid } of oldRun.brokers) await waitUntilGone(id, pid);
+    await removeStaleRun(directory, oldRun);
   }
   throw new CodedError("DIRECTORY_IN_USE", `${directory.path} was taken by another start just now`);
+}
+
+/**
+ * Removes the run file unless another start has replaced it. One process at a time compares and
+ * removes: each announces itself before it looks for others, so of two at least one sees the other.
+ * The higher process id then gives up, and the lower one waits for that.
+ */
+async function removeStaleRun(directory: DevDirectory, stale: ClusterRun): Promise<void> {
+  const deadlineMs = machineClock.monotonicMs() + LEFTOVER_MS_MAX;
+  try {
+    for (;;) {
+      const rivals = (await directory.announceTakeover()).filter(isAlive);
+      if (rivals.length === 0) break;
+      const rival = Math.min(...rivals);
+      if (rival < process.pid || machineClock.monotonicMs() > deadlineMs) {
+        throw new CodedError(
+          "DIRECTORY_IN_USE",
+          `another start is taking ${directory.path} (process ${rival}); ` +
+            `if that process is no \`strata dev\`, remove ${directory.takeoverPath(rival)}`,
+        );
+      }
+      await sleep(machineTimers, LEFTOVER_POLL_MS);
+    }
+    if (isDeepStrictEqual(await directory.readRun(), stale)) await directory.removeRun();
+  } finally {
+    await directory.endTakeover();
+  }
 }
 
 function inUse(directory: DevDirectory, run: ClusterRun): CodedError {
