@@ -46,9 +46,10 @@ export class MemorySnapshotStore implements SnapshotStore {
 
   save(name: string, change: SnapshotChange): Promise<void> {
     const kept = this.#views.get(name) ?? { header: change.header, states: new Map() };
-    for (const [key, state] of change.put) kept.states.set(key, state.slice());
+    // `slice` would not copy a Buffer.
+    for (const [key, state] of change.put) kept.states.set(key, new Uint8Array(state));
     for (const key of change.delete) kept.states.delete(key);
-    kept.header = change.header.slice();
+    kept.header = new Uint8Array(change.header);
     this.#views.set(name, kept);
     return Promise.resolve();
   }
