@@ -9,13 +9,13 @@ export interface RefresherOptions {
   readonly fetch: (topics: readonly string[]) => Promise<void>;
 }
 
-/** Requests for metadata are at least this far apart. */
+/** Refreshes start at least this far apart. */
 const INTERVAL_MS = 20;
 const TOPICS_PER_REQUEST = 1_000;
 
 /**
  * Combines metadata refreshes: at most one request is in flight, and all calls made meanwhile share
- * the next request. Created by `Cluster`.
+ * the next refresh. Created by `Cluster`.
  */
 export class MetadataRefresher {
   readonly #options: RefresherOptions;
@@ -28,7 +28,7 @@ export class MetadataRefresher {
     this.#options = options;
   }
 
-  /** Resolves when a request that was sent after this call is answered. */
+  /** Resolves when requests that were sent after this call have answered for all of `topics`. */
   refresh(topics: readonly string[]): Promise<void> {
     for (const topic of topics) this.#wanted.add(topic);
     this.#next ??= this.#runNext();
@@ -47,11 +47,18 @@ export class MetadataRefresher {
       await scope.sleep(waitMs).catch(() => {});
     }
     this.#lastStartMs = clock.monotonicMs();
-    const topics = [...this.#wanted].slice(0, TOPICS_PER_REQUEST);
-    for (const topic of topics) this.#wanted.delete(topic);
-    const running = this.#options.fetch(topics);
+    const topics = [...this.#wanted];
+    this.#wanted.clear();
+    const running = this.#fetchAll(topics);
     this.#running = running;
     this.#next = undefined;
     await running;
+  }
+
+  async #fetchAll(topics: string[]): Promise<void> {
+    // A request without topics still refreshes the brokers.
+    do {
+      await this.#options.fetch(topics.splice(0, TOPICS_PER_REQUEST));
+    } while (topics.length > 0);
   }
 }
