@@ -16,8 +16,8 @@ export type PartitionNumber = Brand<number, "PartitionNumber">;
  */
 export type TopicId = Brand<string, "TopicId">;
 /**
- * The index in the controller's log at which a replica was created. A replica that is created again
- * gets a new one.
+ * The value of the controller's epoch counter when a replica was created. A replica that is created
+ * again gets a higher one.
  */
 export type ReplicaEpoch = Brand<number, "ReplicaEpoch">;
 /** Identity of a cluster: a UUID in text form, generated when the cluster is formed. */

@@ -13,7 +13,7 @@ export interface GroupDescriptor {
   readonly topicId?: string;
   readonly topic?: string;
   readonly partition?: number;
-  /** The controller index at which the replica was created. */
+  /** Tells this replica from earlier ones of its group on this broker, whose epochs are lower. */
   readonly replicaEpoch: number;
 }
 
