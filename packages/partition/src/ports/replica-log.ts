@@ -33,9 +33,8 @@ export interface ReplicaLog {
   /**
    * The first record below `endOffset` whose timestamp is at or after `timestampMs`.
    *
-   * A batch dated after `nowMs`, the broker's clock, has a wrong date. It was written before the
-   * next batch with a plausible date, so it is skipped when that one is too old. With batches dated
-   * 10, 999, 20 and 30 and the clock at 40, a search for 25 finds 30, and one for 15 finds 999.
+   * One batch dated after `nowMs`, the broker's clock, would match every search for a past time.
+   * So such a batch does not match when a batch older than `timestampMs` comes before the next match.
    */
   findByTimestamp(
     timestampMs: number,

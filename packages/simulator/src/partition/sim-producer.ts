@@ -12,7 +12,7 @@ const WAITING_BATCHES_MAX = 8;
 const RECORDS_MAX = 3;
 const VALUE_BYTES_MAX = 150;
 const RETRY_MS = 100;
-const BREAK_MS = 700;
+const BETWEEN_BREAKS_MS_MAX = 700;
 /** Long enough for retention and restarts between a batch and its retry. */
 const CUT_OFF_MS = 4000;
 /** Size of each simulated producer's range of producer ids. A new identity takes the next id. */
@@ -77,7 +77,7 @@ export class SimProducer {
   }
 
   #breakSometimes(): void {
-    this.#cluster.kernel.schedule(this.#random.fraction() * BREAK_MS, () => {
+    this.#cluster.kernel.schedule(this.#random.fraction() * BETWEEN_BREAKS_MS_MAX, () => {
       if (this.#isFinishing) return;
       if (this.#random.below(6) === 0) this.#cutOff();
       else this.#connections.get(this.#anyMember())?.break();
