@@ -13,7 +13,10 @@ export interface KnownTopic {
   readonly topicId: string;
   /** By partition number; undefined while the partition has no known leader. */
   readonly leaders: (KnownLeader | undefined)[];
-  /** By partition number: the leader that failed last, until another one is known. */
+  /**
+   * By partition number: the leader that failed last, until a newer one is known. When an answer
+   * names the failed leader again, it is in `leaders` too, but the listeners are not called.
+   */
   readonly lost: (KnownLeader | undefined)[];
   /** When the client last asked for its metadata, on the monotonic clock. */
   askedMs: number;
@@ -47,8 +50,9 @@ export type NewLeaderListener = (topic: string, partition: number) => void;
 const TOPICS_MAX = 10_000;
 
 /**
- * What the client knows of brokers, topics and leaders. An older view or leader epoch never
- * replaces a newer one. Created by `Cluster`.
+ * What the client knows of brokers, topics and leaders. Older metadata never replaces a known
+ * address or topic, and a lower leader epoch never replaces an entry of `leaders`.
+ * Created by `Cluster`.
  */
 export class MetadataCache {
   readonly #brokers = new Map<number, string>();
@@ -57,6 +61,7 @@ export class MetadataCache {
   readonly #listeners = new Set<NewLeaderListener>();
   #version = -1;
   clusterId: string | undefined;
+  /** From the last answer, even a stale one. */
   controllerId: number | undefined;
 
   /** Applies a broker's answer. Throws CLUSTER_ID_MISMATCH when it comes from another cluster. */
@@ -170,20 +175,24 @@ export class MetadataCache {
     }
     this.#errors.delete(topic.name);
     const before = this.#topics.get(topic.name);
+    // A recreated topic has a new id, and inherits no leaders from `before`.
     const isSameId = before !== undefined && before.topicId === topic.topicId;
     if (isStale && before !== undefined) return;
+    // The reported leader wins unless the cached one has a higher epoch. Failed leaders are not
+    // compared here, so any reported leader takes the place of a failed one.
     const leaders: (KnownLeader | undefined)[] = topic.partitions.map((partition) => {
-      const known = isSameId ? before.leaders[partition.partition] : undefined;
+      const cached = isSameId ? before.leaders[partition.partition] : undefined;
       if (partition.leaderId === undefined) return undefined;
       const reported = { brokerId: partition.leaderId, leaderEpoch: partition.leaderEpoch };
-      return known !== undefined && known.leaderEpoch > reported.leaderEpoch ? known : reported;
+      return cached !== undefined && cached.leaderEpoch > reported.leaderEpoch ? cached : reported;
     });
     if (this.#topics.size >= TOPICS_MAX && before === undefined) this.#topics.clear();
     const changed: number[] = [];
-    // A failed leader is remembered until a newer one is reported, which counts as a change.
+    // This pass fills both `changed` and `lost`. A partition with a newer leader than the last one,
+    // cached or failed, has changed and drops its failed leader. Other partitions keep theirs.
     const lost = leaders.map((leader, partition) => {
-      const old = isSameId ? (before.leaders[partition] ?? before.lost[partition]) : undefined;
-      if (leader === undefined || !isNewer(leader, old)) {
+      const last = isSameId ? (before.leaders[partition] ?? before.lost[partition]) : undefined;
+      if (leader === undefined || !isNewer(leader, last)) {
         return isSameId ? before.lost[partition] : undefined;
       }
       changed.push(partition);
@@ -204,7 +213,10 @@ export class MetadataCache {
   }
 }
 
-/** Whether the reported leader is newer than the last known one. */
+/**
+ * Whether the reported leader is newer than the last known one. Two brokers can have equal epochs,
+ * because a hint without an epoch counts as epoch 0. The later report then wins.
+ */
 function isNewer(reported: KnownLeader, before: KnownLeader | undefined): boolean {
   if (before === undefined || reported.leaderEpoch > before.leaderEpoch) return true;
   return reported.leaderEpoch === before.leaderEpoch && reported.brokerId !== before.brokerId;
