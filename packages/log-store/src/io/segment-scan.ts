@@ -27,11 +27,14 @@ export interface ScanRange {
 
 type ScannedFile = Pick<ScanRange, "path">;
 
-/** Memory for blocks whose frames are used after the scan. */
+/** Provides the memory for frames that are used after the scan, and can end the scan early. */
 export interface KeptBlocks {
   /** The memory need not be zeroed. */
   allocate(sizeBytes: number): Uint8Array;
-  /** Whether the caller has frames to return. If so, the scan ends after the current block. */
+  /**
+   * A getter that turns true once the visitor has collected a frame to return. The scan checks it
+   * after each block, and then ends instead of allocating another block.
+   */
   readonly isAnswer: boolean;
 }
 
@@ -62,33 +65,37 @@ export class SegmentScanner {
   }
 
   /**
-   * Visits frames until the visitor returns false or the range ends. Rejects with STORAGE_DAMAGED,
-   * with file and position, when a checksum is wrong or the file is shorter than the range.
+   * Visits frames until the visitor returns false, the range ends, or `kept.isAnswer` is true after
+   * a block. Rejects with STORAGE_DAMAGED, with file and position, when a checksum is wrong or the
+   * file is shorter than the range.
    */
   async scan(range: ScanRange, visit: FrameVisitor): Promise<void> {
     let position = range.position;
-    let wanted = range.blockBytes;
+    let wantedBytes = range.blockBytes;
     while (position < range.endPosition) {
-      const asked = Math.max(wanted, FRAME_HEADER_BYTES);
-      const sizeBytes = Math.min(asked, range.endPosition - position);
+      const atLeastHeaderBytes = Math.max(wantedBytes, FRAME_HEADER_BYTES);
+      const sizeBytes = Math.min(atLeastHeaderBytes, range.endPosition - position);
       const start = position;
       const { kept } = range;
-      const look = (block: Uint8Array): BlockEnd => visitBlock(range, { start, block }, visit);
+      const visitFrames = (block: Uint8Array): BlockEnd =>
+        visitBlock(range, { start, block }, visit);
+      // Both branches read one block and visit its frames. A pooled buffer is borrowed before the
+      // read waits for the semaphore, and given back after the visit. Kept memory is the caller's.
       const end =
         kept === undefined
           ? await this.#buffers.lend(sizeBytes, async (buffer) =>
-              look(await this.read(range, start, () => buffer)),
+              visitFrames(await this.read(range, start, () => buffer)),
             )
-          : look(await this.read(range, start, () => kept.allocate(sizeBytes)));
+          : visitFrames(await this.read(range, start, () => kept.allocate(sizeBytes)));
       if (end.isDone || kept?.isAnswer === true) return;
       position = end.position;
-      wanted = end.wantedBytes ?? range.blockBytes;
+      wantedBytes = end.wantedBytes ?? range.blockBytes;
     }
   }
 
   /**
-   * Reads bytes without verifying them. Allocates memory only when the read may start, so that
-   * waiting reads use none.
+   * Reads bytes without verifying them. Calls `allocate` only once the semaphore admits the read,
+   * so that a caller need not hold memory while it waits.
    */
   async read(
     range: ScannedFile,
