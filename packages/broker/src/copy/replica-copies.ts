@@ -21,7 +21,7 @@ export interface ReplicaCopiesOptions extends CopySources {
   readonly limitBytesPerSecond: number;
 }
 
-/** A replica of a clients' topic that has no log on this broker yet. */
+/** A replica that has no log on this broker yet. Its topic is not an internal one. */
 export interface CopyRequest {
   readonly descriptor: GroupDescriptor;
   /** The brokers to copy from, best first. Called repeatedly during the copy. */
@@ -30,7 +30,7 @@ export interface CopyRequest {
   readonly onProgress: (progress: CopyProgress) => void;
 }
 
-interface Attempt {
+interface RunningCopy {
   readonly descriptor: GroupDescriptor;
   readonly abort: () => void;
   readonly ended: Promise<unknown>;
@@ -43,7 +43,7 @@ export class ReplicaCopies {
   readonly #options: ReplicaCopiesOptions;
   readonly #watch: LoadWatch;
   readonly #pacer: CopyPacer;
-  readonly #attempts = new Set<Attempt>();
+  readonly #attempts = new Set<RunningCopy>();
   #isStopped = false;
 
   constructor(options: ReplicaCopiesOptions) {
@@ -137,6 +137,7 @@ export class ReplicaCopies {
       logger: logger.child({ topic, partition }),
       onWritten: (piece: Uint8Array) => {
         this.bytes.in += piece.length;
+        // The peer link took this buffer from `memory` to receive the piece.
         this.#options.memory?.giveBack(piece);
       },
     };

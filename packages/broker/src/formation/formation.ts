@@ -173,8 +173,8 @@ export class Formation {
   }
 
   /**
-   * Stops the broker, or only logs if it has clients' topics: the other cluster may be looking at
-   * the wrong address.
+   * Stops the broker, or only logs if it has non-internal topics: the other cluster may be looking
+   * at the wrong address.
    */
   #reportSecondCluster(text: string): void {
     const { identity, metadata, logger } = this.#options;

@@ -80,7 +80,7 @@ export interface GroupLagParts extends Pick<PartitionGaugeParts, "groups"> {
   readonly replicas: Pick<ReplicaRegistry, "lookup">;
 }
 
-/** Counts the partitions of clients' topics that run here and whose Raft group passes a test. */
+/** Counts the non-internal partitions that run here and whose Raft group passes a test. */
 function countOf(
   replicas: ReplicaRegistry,
   isCounted: (
