@@ -33,6 +33,7 @@ export function requestedMove(
   // cancelling is a move back to `set.replicas`, which needs none of the checks below.
   const { brokers = brokersOf(set.replicas) } = request;
   if (brokers.join() === brokersOf(targetReplicas(set)).join()) return undefined;
+  // `renewed` lists brokers whose broken replica is replaced by an empty one; a move has none.
   const change = { placed, reason: "moved", brokers, renewed: [] } as const;
   if (request.brokers === undefined) return change;
   if (set.wanted !== undefined) {
