@@ -1,5 +1,6 @@
 import type { TLSSocket } from "node:tls";
 
+/** Either the root CA is not trusted, or the certificate's file lacks an intermediate CA. */
 const UNKNOWN_AUTHORITY =
   "its authority is not in the tls.ca.file of the broker that checks it, or its own file lacks an " +
   "authority between the two";
