@@ -97,6 +97,7 @@ export class RepairService {
       { type: "decommission-brokers", brokerIds, isLeaving },
       change,
       call,
+      // A marked broker is "leaving" or already "removed"; an unmarked one is "in".
       (image) => brokerIds.every((id) => (brokerStateOf(image, id).status !== "in") === isLeaving),
     );
   }
@@ -111,6 +112,8 @@ export class RepairService {
     const { firstEpoch } = brokerStateOf(this.#options.metadata.image, brokerId);
     const command = { type: "replace-broker", brokerId, acceptsLoss: change.acceptsLoss } as const;
     await this.#submit(command, change, call, (image) => {
+      // The broker may have joined with its new directory already. The replacement then shows only
+      // in a higher `firstEpoch`, the lowest replica epoch that is valid on the broker.
       return (
         awaitsDirectory(image, brokerId) || brokerStateOf(image, brokerId).firstEpoch > firstEpoch
       );
