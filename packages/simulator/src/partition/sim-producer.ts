@@ -98,6 +98,7 @@ export class SimProducer {
     const { kernel, leader } = this.#cluster;
     if (kernel.monotonicMs() < this.#cutOffUntilMs) return;
     const lane = this.#lane;
+    // Once no batch is in flight, makes the failed batches ready to be sent again.
     lane.settle();
     if (lane.needsIdentity) {
       const producerId = this.#number * IDENTITIES_MAX + this.#identityCount++;
@@ -105,6 +106,8 @@ export class SimProducer {
       kernel.note(`identity ${producerId}`);
     }
     while (!this.#isSparse && this.#hasRoom) this.#addBatch();
+    // Sparse load is meant to leave the group idle at times, which constant retries would prevent.
+    // A steady producer keeps sending, and so also tests members that do not lead.
     if (this.#isSparse && leader === undefined) return;
     // A client's knowledge of the leader may be old.
     const isMistaken = leader === undefined || this.#random.below(20) === 0;
@@ -114,6 +117,7 @@ export class SimProducer {
   }
 
   #addBatch(): void {
+    // The timestamp is the batch's id, not a time: it encodes the producer and the batch number.
     const timestampMs = timestampOf({ producer: this.#number, number: this.#batchCount++ });
     const builder = new BatchBuilder({ producerId: 0, producerEpoch: 0, baseSequence: 0 });
     const recordCount = 1 + this.#random.below(RECORDS_MAX);
@@ -164,6 +168,7 @@ export class SimProducer {
       const { error } = answer;
       kernel.note(`failed ${timestampMs} ${error.code}`);
       const verdict = this.#lane.onRefused(batch, error);
+      // Both verdicts send the batch again. "follow": it was refused because an earlier one failed.
       must(
         verdict === "retry" || verdict === "follow",
         `no good batch is refused: ${timestampMs}: ${error.message}`,

@@ -37,6 +37,7 @@ export class CoreTrouble {
   }
 
   #cause(kind: TroubleKind): void {
+    // `bag` is the simulated network. Its `heal` opens all paths, also those that other faults cut.
     const { replicas, bag, shape, leader } = this.#group;
     const replica = this.#pick(replicas);
     const other = this.#pick(replicas);
