@@ -5,27 +5,31 @@ import { namedTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 import { refuseConfig, refuseReplicationFactor } from "./create-topic.ts";
 
-/**
- * Sets the replication factor of a topic, internal or not. The repair planner then adds or removes
- * the replicas of each partition.
- */
+/** Fields of the command. `name` is the name of a topic, internal or not. */
 export const alterReplicationFactorShape = shape.object({
   name: shape.text,
   replicationFactor: shape.integer(),
 });
 
-/** Refuses a factor that the brokers or the topic's settings do not allow. */
+/**
+ * Sets a topic's replication factor. The repair planner then adds or removes replicas to match.
+ *
+ * Refuses until the cluster has finished its upgrade from the first release, whose brokers cannot
+ * change replicas. Also refuses a factor that the broker count or the topic's settings rule out.
+ */
 export function handleAlterReplicationFactor(
   image: MetadataImage,
   { name, replicationFactor }: Shaped<typeof alterReplicationFactorShape>,
 ): CommandResult<Done> {
   const topic = namedTopic(image, name);
   if ("code" in topic) return topic;
-  const wrong =
+  const refusal =
     refuseBeforeUpgrade(image) ??
     refuseReplicationFactor(image, replicationFactor) ??
     refuseConfig(topic.config, replicationFactor);
-  if (wrong !== undefined) return wrong;
+  if (refusal !== undefined) return refusal;
+  // `growsWithCluster` marks a default factor of 1, which rises to 3 when a third broker joins.
+  // Clearing the mark keeps that automatic rise from overriding the factor set here.
   const change = { topicIds: [topic.topicId], replicationFactor, growsWithCluster: false };
   return accept([{ type: "replication-factor-changed", ...change }], {});
 }
