@@ -7,6 +7,7 @@ declare const TextDecoder: new (
 ) => { decode(bytes: Uint8Array): string };
 
 const encoder = new TextEncoder();
+// `ignoreBOM: true` keeps a leading byte order mark in the text; the default would strip it.
 const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
 const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
@@ -20,7 +21,7 @@ export function decodeUtf8(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
-/** Decodes any encoding that the platform supports; malformed sequences become U+FFFD. */
+/** Decodes a text; malformed sequences become U+FFFD. Throws if the platform lacks `encoding`. */
 export function decodeText(bytes: Uint8Array, encoding: string): string {
   return new TextDecoder(encoding, { fatal: false, ignoreBOM: true }).decode(bytes);
 }
