@@ -23,6 +23,7 @@ export function groupMethods(
   environment: MethodEnvironment,
 ): ServiceMethods<Contract["GroupService"]> {
   const { services, listener } = environment;
+  // A broker lists and describes only the groups that it coordinates, so it reports its own id.
   const { groups, brokerId: coordinatorId } = services;
   return {
     groupSession: stream(
