@@ -11,8 +11,8 @@ import {
 } from "../core/types.ts";
 
 /**
- * A log in memory: the reference `LogStorage`, for examples and tests. It also stores the work of a
- * Ready, in the order `applySnapshot`, `append`, `setHardState`.
+ * A log in memory: the reference `LogStorage`, for examples and tests. To store a `Ready` (a batch
+ * of a Raft node's output), call `applySnapshot`, `append` and `setHardState` in that order.
  */
 export class MemoryStorage implements LogStorage {
   #hardState: HardState = EMPTY_HARD_STATE;
@@ -62,6 +62,7 @@ export class MemoryStorage implements LogStorage {
     for (; end < to - first; end++) {
       const entry = this.#entries[end];
       if (entry !== undefined) bytes += entryBytes(entry);
+      // The first entry is returned even if it alone exceeds `maxBytes`.
       if (end > from - first && bytes > maxBytes) break;
     }
     return this.#entries.slice(from - first, end);
