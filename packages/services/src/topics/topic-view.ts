@@ -14,7 +14,7 @@ import type { GroupLeader, Leaders } from "../ports/cluster.ts";
 /** A partition as clients see it. */
 export interface PartitionView {
   readonly partition: number;
-  /** Undefined while this broker knows no leader. */
+  /** Leader of the partition's Raft group. Undefined while this broker knows none. */
   readonly leader: GroupLeader | undefined;
   /**
    * The brokers that hold a replica, the preferred leader first. During a move it lists both the
