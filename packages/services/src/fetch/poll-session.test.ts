@@ -139,6 +139,11 @@ describe("a poll of several partitions", () => {
     expect(shown(await session.poll({ ...patient, minBytes: 100 }, "all"))).toEqual([[0, 1]]);
   });
 
+  it("does not wait when it has no partitions", async () => {
+    const { session } = await setUp();
+    expect(await session.poll({ ...limits, maxWaitMs: LONG_MS }, "all")).toEqual([]);
+  });
+
   it("tells the end of a partition for which the answer had no room", async () => {
     const { session, append, want } = await setUp();
     for (const partition of [0, 1]) {

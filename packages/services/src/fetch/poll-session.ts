@@ -109,6 +109,8 @@ export class PollSession {
    * With `all` the other partitions are returned too.
    */
   async poll(limits: PollLimits, answer: "all" | "changed"): Promise<readonly PolledResult[]> {
+    // Kafka's Java consumer closes with a poll of no partitions, and waits for the answer.
+    if (this.#entries.size === 0) return [];
     let isOver = limits.maxWaitMs <= 0 || limits.signal.aborted;
     const end = (): void => {
       isOver = true;
