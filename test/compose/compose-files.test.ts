@@ -50,6 +50,18 @@ describe.each([
     expect(job?.scheme).toBe(certFile === undefined ? undefined : "https");
   });
 
+  it("publishes the addresses that it names to Kafka's clients, the first on port 9092", () => {
+    const addresses = BROKERS.map((name) => {
+      const environment = { STRATALOG_DATA_DIR: "/data", ...services[name]?.environment };
+      const listener = loadBrokerConfig({ environment }).listeners["kafka.external"];
+      const address = `${listener?.advertisedHost}:${listener?.advertisedPort}`;
+      expect(listener?.host).toBe("0.0.0.0");
+      expect(services[name]?.ports).toContain(`${address}:${listener?.port}`);
+      return address;
+    });
+    expect(addresses).toEqual(["127.0.0.1:9092", "127.0.0.1:9102", "127.0.0.1:9112"]);
+  });
+
   it("builds its image once, and takes it from nowhere else", () => {
     const brokers = BROKERS.map((name) => services[name]);
     expect(new Set(brokers.map((broker) => broker?.image)).size).toBe(1);
