@@ -1,3 +1,4 @@
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -8,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -48,7 +50,7 @@ public record JavaLoad(String bootstrap, String topic, int valueBytes, int recor
   }
 
   private double[] replay() {
-    return new double[] {read((value, at) -> {})};
+    return read((value, at) -> {});
   }
 
   private double[] latency() {
@@ -83,19 +85,25 @@ public record JavaLoad(String bootstrap, String topic, int valueBytes, int recor
     });
   }
 
-  /** Reads every record of the topic, and returns how many milliseconds that took. */
-  private double read(ObjIntConsumer<byte[]> onValue) {
+  /** Reads every record of the topic. Returns the elapsed time and this thread's CPU time, in ms. */
+  private double[] read(ObjIntConsumer<byte[]> onValue) {
     var settings =
         Map.<String, Object>of("bootstrap.servers", bootstrap, "auto.offset.reset", "earliest");
     var bytes = new ByteArrayDeserializer();
     try (var consumer = new KafkaConsumer<>(settings, bytes, bytes)) {
       var numbers = IntStream.range(0, consumer.partitionsFor(topic).size());
       consumer.assign(numbers.mapToObj(number -> new TopicPartition(topic, number)).toList());
+      var threads = ManagementFactory.getThreadMXBean();
+      long startCpuNs = threads.getCurrentThreadCpuTime();
       long startNs = System.nanoTime();
       for (int at = 0; at < recordCount; ) {
         for (var found : consumer.poll(Duration.ofSeconds(1))) onValue.accept(found.value(), at++);
       }
-      return msSince(startNs);
+      double cpuMs = (double) (threads.getCurrentThreadCpuTime() - startCpuNs) / NS_PER_MS;
+      var timesMs = new double[] {msSince(startNs), cpuMs};
+      // A plain close waits half a second for the last fetch.
+      consumer.close(CloseOptions.timeout(Duration.ZERO));
+      return timesMs;
     }
   }
 

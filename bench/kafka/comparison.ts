@@ -8,26 +8,22 @@ export interface Sample {
   readonly measured: Measured;
 }
 
-/** Markdown: a table for each client, a column for each target, medians with their spread. */
+/** A Markdown table of one client's samples: a column for each target, medians with their spread. */
 export function comparison(samples: readonly Sample[]): string {
-  const clients = [...new Set(samples.map(({ client }) => client))];
   const targets = [...new Set(samples.map(({ target }) => target))];
   const figures = [...new Set(samples.flatMap(({ measured }) => Object.keys(measured)))];
-  const tables = clients.map((client) => {
-    const cellsOf = (figure: string): string[] => {
-      return targets.map((target) => {
-        const own = samples.filter((one) => one.client === client && one.target === target);
-        return cell(own.flatMap(({ measured }) => measured[figure] ?? []));
-      });
-    };
-    const head = [
-      [client, ...targets],
-      ["---", ...targets.map(() => "---:")],
-    ];
-    const rows = [...head, ...figures.map((figure) => [figure].concat(cellsOf(figure)))];
-    return rows.map((cells) => `| ${cells.join(" | ")} |\n`).join("");
-  });
-  return tables.join("\n");
+  const cellsOf = (figure: string): string[] => {
+    return targets.map((target) => {
+      const own = samples.filter((one) => one.target === target);
+      return cell(own.flatMap(({ measured }) => measured[figure] ?? []));
+    });
+  };
+  const head = [
+    ["figure", ...targets],
+    ["---", ...targets.map(() => "---:")],
+  ];
+  const rows = [...head, ...figures.map((figure) => [figure].concat(cellsOf(figure)))];
+  return rows.map((cells) => `| ${cells.join(" | ")} |\n`).join("");
 }
 
 function cell(values: readonly number[]): string {

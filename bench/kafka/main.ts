@@ -4,10 +4,11 @@
  *
  * The clients are java, kafkajs and platformatic. The first one and Apache Kafka need Java 17 and
  * Maven, and are left out without them; `--alone` leaves out Apache Kafka. Progress goes to standard
- * error and the tables to standard output, those of a full comparison also to bench/results/kafka.md.
+ * error and the tables to standard output. A comparison with Apache Kafka also replaces its
+ * client's section of bench/results/kafka.md.
  */
 import { spawnSync } from "node:child_process";
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { toolOptions } from "../../scripts/tool-options.ts";
@@ -17,6 +18,7 @@ import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
 import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
 import { CpuMeter } from "../process-cpu.ts";
 import { describeMachine, machine } from "../report/machine.ts";
+import { bareReplaySeconds } from "./bare-replay.ts";
 import { comparison, type Sample } from "./comparison.ts";
 import { LoadClient } from "./load-client.ts";
 import type { Target } from "./target.ts";
@@ -71,6 +73,15 @@ function startClient(name: string, jars = ""): LoadClient {
     : new LoadClient(process.execPath, ["--import", "tsx", join(here, "node-load.ts"), name]);
 }
 
+/** Replaces the section with the same heading, so that other clients keep their figures. */
+async function saveSection(heading: string, body: string): Promise<void> {
+  const path = join(import.meta.dirname, "../results/kafka.md");
+  const sections = (await readFile(path, "utf8")).split(/\n(?=## )/);
+  const at = sections.findIndex((section) => section.startsWith(heading));
+  sections[at === -1 ? sections.length : at] = heading + body;
+  await writeFile(path, sections.join("\n"));
+}
+
 const options = toolOptions({
   runs: 5,
   "warm-runs": 3,
@@ -118,10 +129,12 @@ for (const [at, { name, largeCount, smallCount }] of clients.entries()) {
     const measured = await measureLatency(client, target, paced);
     note(1, { client: name, target: target.name, measured });
   }
-}
-
-const text = `${describeMachine(where)}, ${options.runs} runs\n\n${comparison(samples)}`;
-process.stdout.write(text);
-if (kafka !== undefined && clients.length === CLIENTS.length) {
-  await writeFile(join(import.meta.dirname, "../results/kafka.md"), `# Kafka's clients\n\n${text}`);
+  const heading = `## ${name}\n\n`;
+  const body = [
+    `${describeMachine(where)}, ${options.runs} runs\n`,
+    comparison(samples.filter((sample) => sample.client === name)),
+    `Bare replay: ${(await bareReplaySeconds()).toFixed(2)} CPU s/100 MB.\n`,
+  ].join("\n");
+  console.log(heading + body);
+  if (kafka !== undefined) await saveSection(heading, body);
 }

@@ -1,6 +1,7 @@
 import { percentilesOf } from "../canonical/task.ts";
 import { CpuMeter } from "../process-cpu.ts";
-import type { LoadClient } from "./load-client.ts";
+import { median } from "../report/figure.ts";
+import type { LoadClient, Step } from "./load-client.ts";
 import { type Target, temporaryTopic } from "./target.ts";
 
 /** Values by the name of their figure. */
@@ -12,8 +13,11 @@ export interface Volume {
   readonly recordCount: number;
 }
 
-/** A replay can take a fraction of a second, so it is repeated until this time has passed. */
-const REPLAY_MS_MIN = 800;
+/**
+ * Replays after the first one; their median counts. A replay takes a fraction of a second, which
+ * one compilation in any JVM on the machine can double.
+ */
+const REPLAY_COUNT = 5;
 
 /** Fills a new topic and replays it. */
 export async function measureRates(
@@ -21,25 +25,45 @@ export async function measureRates(
   target: Target,
   volume: Volume,
 ): Promise<Measured> {
-  const { bootstrap, meter } = target;
-  const { valueBytes } = volume;
   await using topic = await temporaryTopic(target);
-  const measured: Measured = {};
-  for (const phase of ["produce", "replay"] as const) {
-    const before = await meter.read();
-    let [elapsedMs, recordCount] = [0, 0];
-    do {
-      const [stepMs = 0] = await client.run({ phase, bootstrap, topic: topic.name, ...volume });
-      elapsedMs += stepMs;
-      recordCount += volume.recordCount;
-    } while (phase === "replay" && elapsedMs < REPLAY_MS_MIN);
-    const { brokersSeconds } = CpuMeter.between(before, await meter.read());
-    const name = `${phase} ${valueBytes} B`;
-    measured[`${name}, records/s`] = (recordCount * 1000) / elapsedMs;
-    measured[`${name}, brokers' CPU s/100 MB`] =
-      (brokersSeconds * 1e8) / (recordCount * valueBytes);
-  }
-  return measured;
+  const load = { bootstrap: target.bootstrap, topic: topic.name, ...volume };
+  const run = (phase: Step["phase"]) => measureStep(client, target.meter, { phase, ...load });
+  const produce = await run("produce");
+  // The first replay competes with the writes that producing left behind.
+  const first = await run("replay");
+  const replays: StepFigures[] = [];
+  while (replays.length < REPLAY_COUNT) replays.push(await run("replay"));
+  const limits = replays.flatMap(({ clientLimit }) => clientLimit ?? []);
+  const size = `${volume.valueBytes} B`;
+  return {
+    [`produce ${size}, records/s`]: produce.rate,
+    [`produce ${size}, brokers' CPU s/100 MB`]: produce.cpuSeconds,
+    [`first replay ${size}, records/s`]: first.rate,
+    [`replay ${size}, records/s`]: median(replays.map(({ rate }) => rate)),
+    ...(limits.length > 0 && { [`replay ${size}, client's limit, records/s`]: median(limits) }),
+    [`replay ${size}, brokers' CPU s/100 MB`]: median(replays.map(({ cpuSeconds }) => cpuSeconds)),
+  };
+}
+
+interface StepFigures {
+  /** Records per second. */
+  readonly rate: number;
+  /** The rate if the client's thread never waited, for a broker or for a core. */
+  readonly clientLimit: number | undefined;
+  /** The brokers' processor time per 100 MB. */
+  readonly cpuSeconds: number;
+}
+
+async function measureStep(client: LoadClient, meter: CpuMeter, step: Step): Promise<StepFigures> {
+  const { recordCount, valueBytes } = step;
+  const before = await meter.read();
+  const [elapsedMs = 0, threadMs] = await client.run(step);
+  const { brokersSeconds } = CpuMeter.between(before, await meter.read());
+  return {
+    rate: (recordCount * 1000) / elapsedMs,
+    clientLimit: threadMs === undefined ? undefined : (recordCount * 1000) / threadMs,
+    cpuSeconds: (brokersSeconds * 1e8) / (recordCount * valueBytes),
+  };
 }
 
 /** Sends 1,000 records a second to a consumer. The first half warms up and does not count. */
