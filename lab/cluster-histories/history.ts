@@ -56,10 +56,6 @@ class History {
   /** Also a member that does not serve is a problem. */
   #problems(): readonly string[] {
     const cluster = this.#cluster;
-    for (const machine of cluster.machines) {
-      // A broker that was down at its removal is refused at its next start.
-      if (machine.failure?.includes("decommissioned") === true) machine.failure = undefined;
-    }
     const members = cluster.serving.length === 0 ? [] : this.#members();
     const absent = members.filter((id) => !cluster.machine(id).isReady);
     return [...absent.map((id) => `broker ${id} does not serve`), ...leftovers(cluster)];

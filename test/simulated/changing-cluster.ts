@@ -176,8 +176,11 @@ export class ChangingCluster extends SimulatedCluster {
   /** Lets time pass until there are no problems; throws those that stay. */
   async reach(problems: () => readonly string[]): Promise<void> {
     for (let waitedMs = 0; problems().length > 0; waitedMs += LOOK_MS) {
+      // A removed broker is rightly refused at its next start, which may end during any wait.
       const failures = this.machines.flatMap(({ id, failure }) =>
-        failure === undefined ? [] : `broker ${id} ended: ${failure}`,
+        failure === undefined || failure.includes(`broker ${id} was decommissioned`)
+          ? []
+          : `broker ${id} ended: ${failure}`,
       );
       if (waitedMs >= PATIENCE_MS || failures.length > 0)
         throw new Error([...failures, ...problems()].join("; "));
