@@ -50,8 +50,9 @@ export class MemoryDisk implements TestDisk {
 export class DirectoryDisk implements TestDisk {
   readonly fileSystem: Environment["fileSystem"];
   readonly #real: Pick<Environment, "fileSystem" | "openKeyValueStore">;
-  readonly #stores: KeyValueStore[] = [];
-  readonly #handles = new Set<{ close(): Promise<void> }>();
+  /** Files and stores, for `cutOff` to close. */
+  readonly #opened = new Set<{ close(): Promise<void> }>();
+  readonly #runningCalls = new Set<Promise<unknown>>();
   #isCutOff = false;
 
   constructor(real: Pick<Environment, "fileSystem" | "openKeyValueStore">) {
@@ -59,17 +60,17 @@ export class DirectoryDisk implements TestDisk {
     this.fileSystem = this.#untilCutOff(real.fileSystem);
   }
 
-  async openKeyValueStore(directory: string): Promise<KeyValueStore> {
-    const store = await this.#real.openKeyValueStore(directory);
-    this.#stores.push(store);
-    return this.#untilCutOff(store);
+  openKeyValueStore(directory: string): Promise<KeyValueStore> {
+    if (this.#isCutOff) return new Promise(() => {});
+    return this.#track(this.#real.openKeyValueStore(directory).then((store) => this.#keep(store)));
   }
 
   async cutOff(): Promise<TestDisk> {
     this.#isCutOff = true;
-    const closable = [...this.#stores, ...this.#handles];
+    // A running call may still open a file, or take the lock that the next run needs.
+    await Promise.allSettled(this.#runningCalls);
     // A handle that is closed already rejects.
-    await Promise.allSettled(closable.map((each) => each.close()));
+    await Promise.allSettled([...this.#opened].map((each) => each.close()));
     return new DirectoryDisk(this.#real);
   }
 
@@ -82,7 +83,8 @@ export class DirectoryDisk implements TestDisk {
         return (...args: readonly unknown[]): unknown => {
           if (this.#isCutOff) return new Promise(() => {});
           const result: unknown = Reflect.apply(value, real, args);
-          return result instanceof Promise ? result.then((each) => this.#wrapFile(each)) : result;
+          if (!(result instanceof Promise)) return result;
+          return this.#track(result.then((each) => this.#wrapFile(each)));
         };
       },
     });
@@ -90,10 +92,20 @@ export class DirectoryDisk implements TestDisk {
 
   /** If a call's result is an open file, wraps it too and keeps it for `cutOff` to close. */
   #wrapFile(value: unknown): unknown {
-    if (this.#isCutOff) return new Promise(() => {});
     if (typeof value !== "object" || value === null || !("dataSync" in value)) return value;
     // Only a file handle has `dataSync`.
-    this.#handles.add(value as unknown as { close(): Promise<void> });
-    return this.#untilCutOff(value);
+    return this.#keep(value as unknown as { close(): Promise<void> });
+  }
+
+  #keep<T extends { close(): Promise<void> }>(opened: T): T {
+    this.#opened.add(opened);
+    return this.#untilCutOff(opened);
+  }
+
+  /** Makes `cutOff` wait for a call, and withholds a result that comes after the cut. */
+  async #track<T>(call: Promise<T>): Promise<T> {
+    this.#runningCalls.add(call);
+    const result = await call.finally(() => this.#runningCalls.delete(call));
+    return this.#isCutOff ? new Promise(() => {}) : result;
   }
 }
