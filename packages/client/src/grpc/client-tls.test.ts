@@ -4,6 +4,9 @@ import { channelSecurity } from "./client-tls.ts";
 describe("channelSecurity", () => {
   it("refuses what is not PEM, and a certificate without its key", () => {
     const refused = expect.objectContaining({ code: "INVALID_CONFIG" });
+    for (const ca of ["certs/ca.crt", "", Uint8Array.of(0x30, 0x82)]) {
+      expect(() => channelSecurity({ ca })).toThrow(refused);
+    }
     expect(() => channelSecurity({ cert: "c" })).toThrow(refused);
     expect(() => channelSecurity({ cert: "no certificate", key: "no key" })).toThrow(refused);
   });

@@ -41,6 +41,13 @@ export function channelSecurity(tls: true | ClientTls): SecurityOf {
   if ((cert === undefined) !== (key === undefined)) {
     throw new CodedError("INVALID_CONFIG", "tls.cert and tls.key belong together: set both");
   }
+  // Node skips what is no certificate, and the client would then trust no broker.
+  if (ca !== undefined && !Buffer.from(ca).includes("CERTIFICATE-----")) {
+    throw new CodedError(
+      "INVALID_CONFIG",
+      "tls.ca has no certificate: give the contents of a PEM file",
+    );
+  }
   let secureContext: SecureContext;
   try {
     secureContext = createSecureContext({
