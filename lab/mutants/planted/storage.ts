@@ -190,7 +190,7 @@ const ROWS: readonly Row[] = [
   [
     "retention removes the segment that is written",
     "partition/src/core/retention.ts",
-    "    if (next === undefined) break;\n    const writtenMs = Math.max(segment.createdMs, next.createdMs);\n",
+    "    if (next === undefined) break;\n    // A segment was written until the next one began, unless the clock was set back meanwhile.\n    const writtenMs = Math.max(segment.createdMs, next.createdMs);\n",
     "    const writtenMs = Math.max(segment.createdMs, next?.createdMs ?? 0);\n",
   ],
   [
