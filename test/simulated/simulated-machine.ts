@@ -161,6 +161,7 @@ export class SimulatedMachine {
       },
       openKafkaPort: () => listener,
       openHttpPort: () => ({ start: () => Promise.resolve(0), stop: () => Promise.resolve() }),
+      readConsoleFile: () => Promise.reject(new Error("a simulation has no browser")),
       openBatchRecoder: () => ({ recode: recodeBatch, stop: () => Promise.resolve() }),
       measureProcess: () => () => {},
       onFatal: (reason, error) => this.#end(`${reason}: ${messageOf(error)}`),

@@ -16,7 +16,7 @@ import { countStart } from "./directory/start-count.ts";
 import type { Environment } from "./environment.ts";
 import { refuseForGood } from "./formation/directory-check.ts";
 import { Formation } from "./formation/formation.ts";
-import { brokerPages } from "./http/broker-pages.ts";
+import { BrokerConsole } from "./http/broker-console.ts";
 import type { BrokerParts } from "./lifecycle/broker-parts.ts";
 import { BrokerStatus } from "./lifecycle/broker-status.ts";
 import { ClientPorts, type OpenClientPorts } from "./lifecycle/client-port.ts";
@@ -25,6 +25,7 @@ import type { ControllerNode } from "./controller/controller-node.ts";
 import { ControllerGroup } from "./lifecycle/controller-group.ts";
 import { warnOfExposure } from "./lifecycle/exposure-warning.ts";
 import { hostReplicas } from "./lifecycle/host-replicas.ts";
+import { openHttpPort } from "./lifecycle/open-http-port.ts";
 import { openStorage, type Storage } from "./lifecycle/open-storage.ts";
 import { openUpgrade } from "./lifecycle/open-upgrade.ts";
 import { Peers } from "./lifecycle/peers.ts";
@@ -89,6 +90,7 @@ class RunningBroker implements Broker {
   readonly #status = new BrokerStatus();
   readonly #metrics = new BrokerMetrics();
   readonly #leaders: LeaderTable;
+  readonly #webConsole: BrokerConsole;
   readonly #gate = new ClusterGate();
   readonly #ready: Deferred<void> = deferred();
   readonly #decommissioned: Deferred<void> = deferred();
@@ -108,6 +110,7 @@ class RunningBroker implements Broker {
     this.brokerId = brokerId(config.nodeId);
     this.#config = config;
     this.#leaders = new LeaderTable(environment.steadyTime.clock);
+    this.#webConsole = new BrokerConsole(environment, config);
     this.#stops = new StopSequence(STOP_ORDER, environment.logger);
     this.#environment = {
       ...environment,
@@ -140,26 +143,29 @@ class RunningBroker implements Broker {
       this.#handleGroupFailure(...failure),
     );
     const storedMetadata = await this.#openStoredMetadata(storage);
-    const http = await this.#openHttpPort();
+    const early = {
+      environment: this.#environment,
+      config: this.#config,
+      metrics: this.#metrics,
+      stops: this.#stops,
+    };
+    const http = await openHttpPort(early, this.#status, this.#webConsole);
     this.#stops.add("exposure warning", warnOfExposure({ listeners, ...steadyTime, logger }));
     const peers = this.#createPeers(storage);
     const formation = this.#createFormation(storage, peers, storedMetadata);
     this.#formation = formation;
     const peer = await this.#startPeers(storage, peers, storedMetadata);
     // Until the cluster has formed, `#gate` answers the clients.
-    const clientPorts = await this.#openClientPorts();
+    const clientPorts = await this.#openClientPorts(peers, http);
     this.#ports = { ...clientPorts, peer, http };
     logger.info({ ...this.#ports, dataDir }, "the broker is up");
     this.#join(formation, {
+      ...early,
       brokerId: this.brokerId,
-      environment: this.#environment,
-      config: this.#config,
       storage,
       storedMetadata,
       peers,
       leaders: this.#leaders,
-      metrics: this.#metrics,
-      stops: this.#stops,
     });
   }
 
@@ -287,24 +293,6 @@ class RunningBroker implements Broker {
     this.#decommissioned.resolve();
   }
 
-  async #openHttpPort(): Promise<number> {
-    const { host, port, tls } = this.#config.listeners.http;
-    const logger = this.#environment.logger.child({ part: "http" });
-    this.#stops.add("metrics", this.#environment.measureProcess(this.#metrics));
-    const pages = brokerPages(this.#status, this.#metrics);
-    const listener = this.#environment.openHttpPort({
-      host,
-      port,
-      tls,
-      pages,
-      logger,
-      connectionsMax: this.#config.limits.httpConnections,
-    });
-    const bound = await listener.start();
-    this.#stops.add("http port", () => listener.stop());
-    return bound;
-  }
-
   #createPeers(storage: Storage): Peers {
     const { logs, directory } = storage;
     const peers = new Peers({
@@ -357,15 +345,17 @@ class RunningBroker implements Broker {
     });
   }
 
-  async #openClientPorts(): Promise<OpenClientPorts> {
+  async #openClientPorts(peers: Peers, httpPort: number): Promise<OpenClientPorts> {
     const listener = new ClientPorts({
       environment: this.#environment,
       config: this.#config,
       cluster: this.#gate,
       leaders: this.#leaders,
       metrics: this.#metrics,
+      httpPort,
     });
     this.#clientPorts = listener;
+    this.#webConsole.open(listener.services, peers);
     const graceMs = this.#config.limits.shutdownTimeoutMs * CALL_GRACE_SHARE;
     // Added before the start: the second port may fail to bind after the first was bound.
     this.#stops.add("client port", () => listener.stop(graceMs));

@@ -25,6 +25,7 @@ import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host
 import type { BatchRecoder } from "@stratalog/services";
 import type { BrokerConfig, TlsConfig } from "./config/broker-config.ts";
 import type { CertificatePurpose } from "./node/certificate-problems.ts";
+import { readConsoleFile } from "./node/console-files.ts";
 import { LevelKeyValueStore } from "./node/level-key-value-store.ts";
 import { LogOutput } from "./node/log-output.ts";
 import { createPinoLogger } from "./node/pino-logger.ts";
@@ -77,6 +78,8 @@ export interface Environment {
   openKafkaPort(options: KafkaClientPortOptions): ClientPort;
   /** Creates the port for operators, not listening yet. */
   openHttpPort(options: HttpPortOptions): HttpPort;
+  /** Reads a built file of the web console. */
+  readConsoleFile(name: string): Promise<Uint8Array>;
   /** Creates what decompresses batches for clients that do not know their codec. */
   openBatchRecoder(): BatchRecoder & { stop(): Promise<void> };
   /** Adds metrics of the process. Returns a function that stops measuring. */
@@ -176,6 +179,7 @@ export function nodeEnvironment(
     openClientPort: ({ tls, ...parts }) => createGrpcPort({ ...parts, tls: openTls(tls) }),
     openKafkaPort: ({ tls, ...parts }) => new KafkaPort({ ...parts, tls: openTls(tls) }),
     openHttpPort: ({ tls, ...parts }) => new HttpListener({ ...parts, tls: openTls(tls) }),
+    readConsoleFile,
     openBatchRecoder: () => new ThreadedRecoder(logger.child({ part: "recoder" })),
     measureProcess: (metrics) => addProcessMetrics(metrics, () => output?.droppedLineCount ?? 0),
     onFatal: options.onFatal ?? endProcess,

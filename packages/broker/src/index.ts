@@ -9,6 +9,7 @@ export {
   nodeEnvironment,
 } from "./environment.ts";
 export { exportDataDirectory, inspectDataDirectory } from "./node/inspect-data-directory.ts";
+export { readConsoleFile } from "./node/console-files.ts";
 export { TlsFiles } from "./node/tls-files.ts";
 export { localDirectory } from "./node/local-directory.ts";
 export { decodeSurveys, encodeSurveys } from "./recover/directory-survey.ts";

@@ -1,4 +1,7 @@
 export type { ClientPort } from "./client-port.ts";
+export type { CallTarget } from "./console/call-target.ts";
+export { ConsoleRelay } from "./console/console-relay.ts";
+export { ConsoleSite } from "./console/console-site.ts";
 export type { CallMetrics } from "./grpc/call-environment.ts";
 export { CallMemory } from "./sockets/call-memory.ts";
 export { LISTENER_LIMITS, type ListenerLimits } from "./grpc/grpc-listener.ts";

@@ -61,7 +61,7 @@ export class TestCluster implements AsyncDisposable {
   readonly #disks = new Map<number, TestDisk>();
   /** Pending stops and kills, which a start of the same broker awaits. */
   readonly #stopping = new Map<number, Promise<void>>();
-  readonly #ports = new Map<number, number>();
+  readonly #ports = new Map<number, Broker["ports"]>();
   readonly #time: Time | VirtualTime;
 
   /** @internal Use {@link startTestCluster}. */
@@ -79,7 +79,12 @@ export class TestCluster implements AsyncDisposable {
 
   /** Client addresses of the running brokers, "host:port". */
   get addresses(): string[] {
-    return this.brokerIds.map((id) => `${LOOPBACK}:${this.#ports.get(id)}`);
+    return this.brokerIds.map((id) => `${LOOPBACK}:${this.#ports.get(id)?.client}`);
+  }
+
+  /** Addresses of the web consoles of the running brokers. */
+  get consoleUrls(): string[] {
+    return this.brokerIds.map((id) => `http://${LOOPBACK}:${this.#ports.get(id)?.http}/`);
   }
 
   /** Ids of the running brokers, from 1. */
@@ -178,9 +183,12 @@ export class TestCluster implements AsyncDisposable {
     if (this.#running.has(id)) throw new RangeError(`broker ${id} runs already`);
     await this.#stopping.get(id);
     const usual = this.#ports.get(id);
-    // A broker keeps its port, which clients know.
-    const port = usual === undefined ? [] : [`listeners.client.port=${usual}`];
-    const config = loadBrokerConfig({ flags: [...flags, ...port] });
+    // A broker keeps its ports, which clients and browsers know.
+    const ports =
+      usual === undefined
+        ? []
+        : [`listeners.client.port=${usual.client}`, `listeners.http.port=${usual.http}`];
+    const config = loadBrokerConfig({ flags: [...flags, ...ports] });
     const real = nodeEnvironment(config, {
       logger: silentLogger,
       onFatal: (reason, error) => {
@@ -190,7 +198,7 @@ export class TestCluster implements AsyncDisposable {
     const run = new BrokerRun(real, this.#diskOf(id, real), this.#time);
     const broker = await startBroker(run.environment, config);
     this.#running.set(id, { broker, run });
-    this.#ports.set(id, broker.ports.client);
+    this.#ports.set(id, broker.ports);
   }
 
   #diskOf(id: number, real: ConstructorParameters<typeof DirectoryDisk>[0]): TestDisk {

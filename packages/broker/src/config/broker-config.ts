@@ -1,3 +1,5 @@
+import type { ExplainedSetting } from "@stratalog/services";
+
 /** TLS files and rules of a listener. */
 export interface TlsConfig {
   /** Certificate chain of the listener, PEM. */
@@ -150,6 +152,14 @@ export interface LimitsConfig {
   readonly shutdownTimeoutMs: number;
 }
 
+/** A web console that is on. */
+export interface ConsoleConfig {
+  readonly isReadOnly: boolean;
+  readonly url: string | undefined;
+  /** Host names besides those of loopback, in lower case. */
+  readonly hosts: readonly string[];
+}
+
 /** The checked configuration of a broker. */
 export interface BrokerConfig {
   readonly nodeId: number;
@@ -178,6 +188,10 @@ export interface BrokerConfig {
   readonly repair: RepairConfig;
   readonly groups: GroupsConfig;
   readonly limits: LimitsConfig;
+  /** Undefined when the console is off. */
+  readonly webConsole: ConsoleConfig | undefined;
+  /** Every setting as operators see it. */
+  readonly explained: readonly ExplainedSetting[];
   /** Whether a topic is created when a Kafka client asks for it by name. */
   readonly autoCreateTopics: boolean;
 }

@@ -28,10 +28,11 @@ const OTHER_VARIABLES = new Set(
     // The command line
     ["BROKERS", "PROFILE", "TLS", "TLS_CA", "TLS_CERT", "TLS_KEY", "TLS_SERVER_NAME"],
     // The repository's tests
-    ["SKIPS", "REQUIRE", "SOAK_SECONDS", "SOAK_SEED", "RAFT_VECTORS"],
+    ["SKIPS", "REQUIRE", "SOAK_SECONDS", "SOAK_SEED", "RAFT_VECTORS", "CHROMIUM"],
     // docker-compose.yml and its companion files
     ["IMAGE", "BUILD_NETWORK", "REGISTRY", "BASE_IMAGE", "NPM_REGISTRY", "CERTS"],
     ["PORT_1", "PORT_2", "PORT_3", "KAFKA_PORT_1", "KAFKA_PORT_2", "KAFKA_PORT_3"],
+    ["HTTP_PORT_1", "HTTP_PORT_2", "HTTP_PORT_3"],
     ["PROMETHEUS_IMAGE", "PROMETHEUS_PORT", "GRAFANA_IMAGE", "GRAFANA_PORT"],
   ]
     .flat()

@@ -132,11 +132,13 @@ export function advertised(
   };
 }
 
-function isWildcard(host: string): boolean {
+/** Whether a host stands for every address of the machine. */
+export function isWildcard(host: string): boolean {
   return /^(?:\[?[0:.]+\]?|\*)$/.test(host);
 }
 
-function isLoopback(host: string): boolean {
+/** Whether only this machine reaches a host. */
+export function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
 }
 

@@ -65,7 +65,7 @@ describe("loadBrokerConfig", () => {
     const fromFlags = loadBrokerConfig({
       flags: ["node.id=1", "data.dir=a", "listeners.client.port=0", `seeds=${seeds.join(", ")}`],
     });
-    expect(fromYaml).toEqual(fromFlags);
+    expect(fromYaml).toEqual({ ...fromFlags, explained: expect.any(Array) });
     expect(fromYaml.seeds[2]).toEqual({ brokerId: 3, host: "::1", port: 9123 });
     expect(fromYaml.listeners.client.port).toBe(0);
   });
@@ -100,7 +100,7 @@ describe("loadBrokerConfig", () => {
     ])("says the same %s", async (_how, saved) => {
       await writeFile(path, saved);
       const config = loadBrokerConfig({ file: await readConfigFile(path) });
-      expect(config).toEqual(loadBrokerConfig({ file: file(text) }));
+      expect(config).toEqual(loadBrokerConfig({ file: { path, text } }));
     });
 
     it("is refused, with the line, when a setting is in a code page", async () => {

@@ -7,6 +7,7 @@ import {
   valuesOfFile,
   valuesOfFlags,
 } from "./config-sources.ts";
+import { consoleConfigOf, consoleProblems } from "./console-config.ts";
 import { defaultPort, listenerProblems, listenersOf } from "./listener-config.ts";
 import { parseSeed } from "./seed.ts";
 import { settingRule } from "./setting-rules.ts";
@@ -54,7 +55,14 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
   refuse(problems);
   const values = brokerSettings.parse(raw);
   refuse(contradictions(values));
-  return toBrokerConfig(values);
+  // Clients may read these. A secret must be the content of a file, never the value of a setting.
+  const explained = SETTING_NAMES.map((name) => ({
+    name,
+    value: String(values[name] ?? ""),
+    origin: winners.get(name)?.origin ?? "",
+    meaning: brokerSettings.shape[name].description ?? "",
+  }));
+  return { ...toBrokerConfig(values), explained };
 }
 
 function refuse(problems: readonly string[]): void {
@@ -113,11 +121,11 @@ function contradictions(values: SettingValues): string[] {
   }
   const ids = values.seeds.map((text) => parseSeed(text)?.brokerId);
   if (new Set(ids).size !== ids.length) problems.push("seeds names a broker twice");
-  problems.push(...listenerProblems(values));
+  problems.push(...listenerProblems(values), ...consoleProblems(values));
   return problems;
 }
 
-function toBrokerConfig(values: SettingValues): BrokerConfig {
+function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained"> {
   return {
     nodeId: values["node.id"],
     dataDir: values["data.dir"],
@@ -126,6 +134,7 @@ function toBrokerConfig(values: SettingValues): BrokerConfig {
     insecure: values.insecure,
     logLevel: values["log.level"],
     listeners: listenersOf(values),
+    webConsole: consoleConfigOf(values),
     raft: { heartbeatMs: values["raft.heartbeat.ms"], electionMs: values["raft.election.ms"] },
     storage: {
       walFileBytes: values["wal.file.bytes"],

@@ -1,5 +1,6 @@
 import { PARTITIONS_PER_TOPIC_MAX, TOPIC_CONFIG } from "@stratalog/metadata";
 import { z } from "zod";
+import { consoleSettings } from "./console-settings.ts";
 import { limitSettings } from "./limit-settings.ts";
 import { clientAuth, optionalListener, port } from "./listener-settings.ts";
 import { parseSeed } from "./seed.ts";
@@ -127,7 +128,7 @@ export const brokerSettings = z.object({
   "listeners.peer.tls.client.auth": clientAuth("required"),
   "listeners.http.host": nonEmptyText()
     .default("127.0.0.1")
-    .describe("Address to bind for /healthz, /readyz and /metrics."),
+    .describe("Address to bind for the console, /healthz, /readyz and /metrics."),
   "listeners.http.port": port()
     .optional()
     .describe("Unset: 9644 + 10 * node.id; 0: any free port."),
@@ -141,6 +142,7 @@ export const brokerSettings = z.object({
     .optional()
     .describe("Authorities that sign clients' certificates, PEM."),
   "listeners.http.tls.client.auth": clientAuth("none"),
+  ...consoleSettings,
 
   "raft.heartbeat.ms": whole(10, 60_000)
     .default(150)

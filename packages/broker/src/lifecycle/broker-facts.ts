@@ -1,11 +1,16 @@
 import type { FileSystem } from "@stratalog/log-store";
 import type { BrokerFacts, BrokerSetting } from "@stratalog/services";
 import type { BrokerConfig } from "../config/broker-config.ts";
+import { consoleUrlOf } from "../config/console-config.ts";
 import { settingRule } from "../config/setting-rules.ts";
 import type { SettingName } from "../config/settings.ts";
 
 /** What this broker tells clients about its configuration and disk. Called by `ClientPorts`. */
-export function brokerFacts(config: BrokerConfig, fileSystem: FileSystem): BrokerFacts {
+export function brokerFacts(
+  config: BrokerConfig,
+  fileSystem: FileSystem,
+  httpPort: number,
+): BrokerFacts {
   const { dataDir, topicDefaults } = config;
   const setting = (name: SettingName, value: number | string | undefined): BrokerSetting => ({
     name,
@@ -16,6 +21,8 @@ export function brokerFacts(config: BrokerConfig, fileSystem: FileSystem): Broke
   return {
     directory: dataDir,
     space: () => fileSystem.space(dataDir),
+    consoleUrl: consoleUrlOf(config, httpPort),
+    allSettings: config.explained,
     settings: [
       setting("node.id", config.nodeId),
       setting("data.dir", dataDir),

@@ -39,6 +39,7 @@ export interface ClientPortParts {
   readonly cluster: ClusterGate;
   readonly leaders: Leaders;
   readonly metrics: BrokerMetrics;
+  readonly httpPort: number;
 }
 
 /**
@@ -59,6 +60,7 @@ export type OpenClientPorts = { readonly client: number } & {
  * `startBroker`.
  */
 export class ClientPorts {
+  readonly services: Services;
   readonly #ports = new Map<ClientListenerName, ClientPort>();
   readonly #recoder: ReturnType<Environment["openBatchRecoder"]>;
 
@@ -66,6 +68,7 @@ export class ClientPorts {
     const { environment, config, metrics } = parts;
     this.#recoder = environment.openBatchRecoder();
     const services = servicesOf(parts, this.#recoder);
+    this.services = services;
     const callMemory = callMemoryOf(config.limits);
     metrics.watchCallMemory({
       bytes: () => callMemory.total.usedBytes,
@@ -150,7 +153,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     leaders,
     controller,
     coordinator,
-    brokerFacts: brokerFacts(config, environment.fileSystem),
+    brokerFacts: brokerFacts(config, environment.fileSystem, parts.httpPort),
     upgrade,
     drains,
     repairs,

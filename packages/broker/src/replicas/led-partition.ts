@@ -13,6 +13,14 @@ export function ledPartition(
 ): LedPartition | undefined {
   const { topic, partition } = wanted;
   if (group.role !== "leader" || topic.kind !== "clients") return undefined;
-  const followers = followerProgress(group, isUp);
-  return { topic: topic.name, partition: partition.partition, term: group.term, followers };
+  const status = group.status();
+  const followers = followerProgress({ self: group.self, status: () => status }, isUp);
+  return {
+    topic: topic.name,
+    partition: partition.partition,
+    term: group.term,
+    commitIndex: status.commit,
+    lastIndex: status.lastIndex,
+    followers,
+  };
 }

@@ -15,7 +15,13 @@ import { followCertificates, type ListenerTls, tlsServerOptions } from "../socke
 export interface Page {
   readonly status: number;
   readonly contentType: string;
-  readonly body: string;
+  readonly body: string | Uint8Array;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** Answers the requests for all paths that have no page. The listener sends the answer. */
+export interface Site {
+  answer(path: string, request: IncomingMessage, response: ServerResponse): Promise<Page>;
 }
 
 /** Pages by path, for example "/healthz". An exception is logged and answered with status 500. */
@@ -27,6 +33,8 @@ export interface HttpListenerOptions {
   /** 0: any free port. */
   readonly port: number;
   readonly pages: Pages;
+  /** Default: other paths are not found. */
+  readonly site?: Site | undefined;
   readonly logger: Logger;
   /** Default: no encryption. */
   readonly tls?: ListenerTls | undefined;
@@ -41,6 +49,8 @@ const CONNECTIONS_MAX_DEFAULT = 256;
 export const HEADER_BYTES_MAX = 8 * 1024;
 const REQUEST_MS_DEFAULT = 5_000;
 const KEEP_ALIVE_MS = 10_000;
+/** A client that takes nothing of its answer for this long loses its connection. */
+const STALLED_MS = 30_000;
 
 function boundsOf(requestMs: number): ServerOptions {
   return {
@@ -53,7 +63,7 @@ function boundsOf(requestMs: number): ServerOptions {
   };
 }
 
-/** The port for operators: GET and HEAD of a few pages. Created by `nodeEnvironment` (broker). */
+/** The port for operators: a few pages, and the console. Created by `nodeEnvironment` (broker). */
 export class HttpListener {
   readonly #options: HttpListenerOptions;
   readonly #pages: ReadonlyMap<string, Pages[string]>;
@@ -72,6 +82,7 @@ export class HttpListener {
     };
     this.#server = this.#createServer(answer);
     this.#server.maxConnections = options.connectionsMax ?? CONNECTIONS_MAX_DEFAULT;
+    this.#server.timeout = STALLED_MS;
     this.#server.on("clientError", (_error, socket) => {
       // The client does not speak HTTP, so it gets no response.
       socket.destroy();
@@ -104,14 +115,19 @@ export class HttpListener {
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     // Discards the body, which no page reads.
+    const path = request.url?.split("?", 1)[0] ?? "/";
+    const page = this.#pages.get(path);
+    const { site } = this.#options;
+    if (page === undefined && site !== undefined) {
+      respond(response, await site.answer(path, request, response));
+      return;
+    }
     request.resume();
     if (request.method !== "GET" && request.method !== "HEAD") {
       response.setHeader("allow", "GET, HEAD");
       respond(response, plain(405, "only GET"));
       return;
     }
-    const path = request.url?.split("?", 1)[0] ?? "/";
-    const page = this.#pages.get(path);
     respond(response, page === undefined ? plain(404, "no such page") : await page());
   }
 }
@@ -127,6 +143,7 @@ function respond(response: ServerResponse, page: Page): void {
     "content-length": Buffer.byteLength(page.body),
     "cache-control": "no-store",
     "x-content-type-options": "nosniff",
+    ...page.headers,
   });
   // Node omits the body of a response to HEAD.
   response.end(page.body);

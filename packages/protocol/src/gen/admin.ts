@@ -36,6 +36,11 @@ export interface AdminService {
   /** Describes the cluster and its brokers. */
   readonly describeCluster: UnaryMethod<DescribeClusterRequest, DescribeClusterResponse>;
   /**
+   * Describes the answering broker: its disk, its console and its settings. The first release does not
+   * have this method.
+   */
+  readonly describeBroker: UnaryMethod<DescribeBrokerRequest, DescribeBrokerResponse>;
+  /**
    * Progress of the replicas of the partitions that the answering broker leads. For all partitions,
    * ask every broker.
    */
@@ -372,6 +377,38 @@ export interface BrokerListener {
   readonly port: number;
 }
 
+/** Asks one broker about itself. */
+export interface DescribeBrokerRequest {
+  /** Includes its settings. Default false. */
+  readonly includeSettings: boolean;
+}
+
+/** The answering broker. */
+export interface DescribeBrokerResponse {
+  /** Number of the broker. */
+  readonly brokerId: number;
+  /** Size of the file system of its data directory, in bytes. */
+  readonly diskTotalBytes: number;
+  /** Free bytes of that file system. */
+  readonly diskFreeBytes: number;
+  /** Address of its web console; empty when that is off or its address is not known. */
+  readonly consoleUrl: string;
+  /** With include_settings: every setting. */
+  readonly settings: readonly BrokerConfigEntry[];
+}
+
+/** One setting of a broker. */
+export interface BrokerConfigEntry {
+  /** Name, for example "raft.election.ms". */
+  readonly name: string;
+  /** Value as text; empty when it is not set. */
+  readonly value: string;
+  /** The file, variable or flag that sets it; empty for the default. */
+  readonly origin: string;
+  /** What it means, for people. */
+  readonly meaning: string;
+}
+
 /** Asks one broker about the partitions that it leads. */
 export interface DescribeReplicationRequest {
 }
@@ -396,6 +433,18 @@ export interface LedPartition {
   readonly leaderEpoch: number;
   /** Its replicas without the leader's own. */
   readonly followers: readonly ReplicaProgress[];
+  /**
+   * Index of the last committed Raft entry. This field and the next four are 0 in the first release.
+   */
+  readonly commitIndex: number;
+  /** Index of the last entry in the leader's Raft log. */
+  readonly lastIndex: number;
+  /** Offset of the earliest remaining record. */
+  readonly logStartOffset: number;
+  /** End of the committed records, without the confirmation of a quorum that ListOffsets has. */
+  readonly highWatermark: number;
+  /** Size of the leader's replica, in bytes. */
+  readonly sizeBytes: number;
 }
 
 /** Progress of one replica. */

@@ -220,6 +220,11 @@ export interface FetchRequest {
   readonly maxWaitMs: number;
   /** Leader epoch that the client knows; absent: not checked. */
   readonly leaderEpoch?: number;
+  /**
+   * Answers with the stored batches, in any codec, instead of records; max_records does not apply.
+   * Default false. The first release ignores it.
+   */
+  readonly wholeBatches: boolean;
 }
 
 /** Some records. */
@@ -234,6 +239,8 @@ export interface FetchResponse {
   readonly logStartOffset: number;
   /** Leader epoch of the serving leader. */
   readonly leaderEpoch: number;
+  /** With whole_batches: RecordBatch v2 batches in order. The first may begin below the offset. */
+  readonly batches: readonly Uint8Array[];
 }
 
 /** Offsets to find. */

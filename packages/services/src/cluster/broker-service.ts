@@ -2,7 +2,7 @@ import { type BrokerId, CodedError } from "@stratalog/base";
 import { defaultReplicationFactor, topicsByName } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
-import type { BrokerFacts, BrokerSetting } from "../ports/broker-facts.ts";
+import type { BrokerFacts, BrokerSetting, ExplainedSetting } from "../ports/broker-facts.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ReplicaLookup } from "../ports/replica-lookup.ts";
 import { checkFormed } from "./metadata-wait.ts";
@@ -27,6 +27,15 @@ export interface StoredData {
   }[];
 }
 
+/** This broker, for operators. */
+export interface BrokerOverview {
+  readonly brokerId: BrokerId;
+  readonly diskTotalBytes: number;
+  readonly diskFreeBytes: number;
+  readonly consoleUrl: string | undefined;
+  readonly settings: readonly ExplainedSetting[];
+}
+
 export interface BrokerServiceOptions {
   readonly brokerId: BrokerId;
   readonly access: Access;
@@ -44,6 +53,23 @@ export class BrokerService {
 
   constructor(options: BrokerServiceOptions) {
     this.#options = options;
+  }
+
+  /** The disk and console of this broker, and on request all of its settings. */
+  async describe(
+    { includeSettings }: { readonly includeSettings: boolean },
+    { principal }: Pick<Call, "principal">,
+  ): Promise<BrokerOverview> {
+    const { access, brokerId, facts } = this.#options;
+    access.demand(principal, "describe", "cluster", "");
+    const { totalBytes, freeBytes } = await facts.space();
+    return {
+      brokerId,
+      diskTotalBytes: totalBytes,
+      diskFreeBytes: freeBytes,
+      consoleUrl: facts.consoleUrl,
+      settings: includeSettings ? facts.allSettings : [],
+    };
   }
 
   /** The settings of this broker. Throws INVALID_REQUEST when `id` names another broker. */

@@ -6,7 +6,9 @@ import { FakeCluster } from "../testing/fake-cluster.ts";
 function sources(followers: readonly { lagEntries: number; isReplicating: boolean }[]) {
   const cluster = new FakeCluster();
   const led = followers.map((follower, index) => ({ brokerId: brokerId(index + 2), ...follower }));
-  cluster.led = [{ topic: "orders", partition: 4, term: 9, followers: led }];
+  cluster.led = [
+    { topic: "orders", partition: 4, term: 9, commitIndex: 7, lastIndex: 8, followers: led },
+  ];
   return { metadata: cluster, replicas: cluster };
 }
 
@@ -15,7 +17,7 @@ describe("the view of replication", () => {
     const answer = replicationView(sources([{ lagEntries: 3, isReplicating: true }]));
     expect(answer).toMatchObject({
       damagedReplicaCount: 0,
-      partitions: [{ topic: "orders", partition: 4, leaderEpoch: 9 }],
+      partitions: [{ topic: "orders", partition: 4, leaderEpoch: 9, commitIndex: 7, lastIndex: 8 }],
     });
     expect(answer.partitions[0]?.followers).toMatchObject([{ brokerId: 2, lagBatches: 3 }]);
   });

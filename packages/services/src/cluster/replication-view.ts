@@ -1,4 +1,5 @@
 import type { BrokerId } from "@stratalog/base";
+import type { PartitionStatus } from "@stratalog/partition";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { FollowerProgress, LedPartition, ReplicaLookup } from "../ports/replica-lookup.ts";
 
@@ -10,11 +11,15 @@ interface FollowerView {
   readonly isInSync: boolean;
 }
 
+type LogExtent = Pick<PartitionStatus, "logStartOffset" | "highWatermark" | "sizeBytes">;
+
 /** A partition that this broker leads. */
-export interface LedPartitionView {
+export interface LedPartitionView extends LogExtent {
   readonly topic: string;
   readonly partition: number;
   readonly leaderEpoch: number;
+  readonly commitIndex: number;
+  readonly lastIndex: number;
   readonly followers: readonly FollowerView[];
 }
 
@@ -27,7 +32,7 @@ export interface ReplicationView {
 
 interface ReplicationSources {
   readonly metadata: Pick<ClusterMetadata, "image">;
-  readonly replicas: Pick<ReplicaLookup, "ledPartitions" | "damagedCount">;
+  readonly replicas: Pick<ReplicaLookup, "lookup" | "ledPartitions" | "damagedCount">;
 }
 
 /**
@@ -37,17 +42,27 @@ export function replicationView(sources: ReplicationSources): ReplicationView {
   const { replicas } = sources;
   return {
     damagedReplicaCount: replicas.damagedCount,
-    partitions: replicas.ledPartitions().map(({ topic, partition, term, followers }) => ({
-      topic,
-      partition,
-      leaderEpoch: term,
-      followers: followers.map((follower) => ({
+    partitions: replicas.ledPartitions().map((led) => ({
+      topic: led.topic,
+      partition: led.partition,
+      leaderEpoch: led.term,
+      commitIndex: led.commitIndex,
+      lastIndex: led.lastIndex,
+      ...extentOf(sources, led),
+      followers: led.followers.map((follower) => ({
         brokerId: follower.brokerId,
         lagBatches: follower.lagEntries,
         isInSync: isInSync(sources, follower),
       })),
     })),
   };
+}
+
+function extentOf({ replicas }: ReplicationSources, { topic, partition }: LedPartition): LogExtent {
+  const place = replicas.lookup(topic, partition);
+  if (place.kind !== "local") return { logStartOffset: 0, highWatermark: 0, sizeBytes: 0 };
+  const { logStartOffset, highWatermark, sizeBytes } = place.replica.describe();
+  return { logStartOffset, highWatermark, sizeBytes };
 }
 
 /** Number of partitions led here with a replica that is unreachable or behind. */

@@ -65,6 +65,18 @@ export class FetchService {
     return new PollSession({ ...this.#options, principal });
   }
 
+  /** Waits for batches and returns them as they are stored. Rejects with a CodedError. */
+  async fetchBatches(request: RecordsFetch, principal: Principal): Promise<FetchResult> {
+    try {
+      const result = await this.#finder.find(request, "read", principal).fetch(request);
+      this.#metrics.fetched(result.batches.length, result.bytes);
+      return result;
+    } catch (error) {
+      this.#metrics.fetchFailed(CodedError.from(error).code);
+      throw error;
+    }
+  }
+
   /** Waits for records up to the limits of the request. Rejects with a CodedError. */
   async fetchRecords(request: RecordsFetch, principal: Principal): Promise<FetchedRecords> {
     try {

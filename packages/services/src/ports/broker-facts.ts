@@ -7,9 +7,23 @@ export interface BrokerSetting {
   readonly isChanged: boolean;
 }
 
+/** A setting of a broker, for operators. */
+export interface ExplainedSetting {
+  readonly name: string;
+  /** Empty when it is not set. */
+  readonly value: string;
+  /** The file, variable or flag that sets it; empty for the default. */
+  readonly origin: string;
+  readonly meaning: string;
+}
+
 /** What only the answering broker knows: its configuration and its disk. */
 export interface BrokerFacts {
+  /** The settings that concern clients. */
   readonly settings: readonly BrokerSetting[];
+  readonly allSettings: readonly ExplainedSetting[];
+  /** Undefined when the web console is off or its address is not known. */
+  readonly consoleUrl: string | undefined;
   /** The data directory. */
   readonly directory: string;
   /** Size of the directory's file system. */

@@ -21,6 +21,8 @@ export interface LedPartition {
   readonly topic: string;
   readonly partition: number;
   readonly term: number;
+  readonly commitIndex: number;
+  readonly lastIndex: number;
   readonly followers: readonly FollowerProgress[];
 }
 

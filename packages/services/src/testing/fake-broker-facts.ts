@@ -6,6 +6,8 @@ export const fakeBrokerFacts: BrokerFacts = {
     { name: "num.partitions", value: "4", isChanged: true },
     { name: "default.replication.factor", value: null, isChanged: false },
   ],
+  allSettings: [],
+  consoleUrl: undefined,
   directory: "/data",
   space: () => Promise.resolve({ totalBytes: 1_000, freeBytes: 600 }),
 };

@@ -74,6 +74,7 @@ export function adminMethods(
         answeringBrokerId,
       };
     }),
+    describeBroker: unary((request, call) => services.broker.describe(request, call)),
     describeReplication: unary((_request, call) => {
       const { partitions, damagedReplicaCount } = cluster.replication(call);
       return { answeringBrokerId, damagedReplicaCount, partitions: partitions.map(progressToWire) };

@@ -42,6 +42,9 @@ export function fetchMethods(
   return {
     consume: stream((open: OpenStream<ConsumeResponse>) => new ConsumeCall(environment, open)),
     fetch: unary(async (request, call) => {
+      if (request.wholeBatches) {
+        return await fetch.fetchBatches(recordsFetch(request, call), call.principal);
+      }
       const fetched = await fetch.fetchRecords(recordsFetch(request, call), call.principal);
       return { ...fetched, records: fetched.records.map(recordToWire) };
     }),

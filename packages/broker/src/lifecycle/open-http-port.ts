@@ -1,0 +1,26 @@
+import type { BrokerConsole } from "../http/broker-console.ts";
+import { type BrokerHealth, brokerPages } from "../http/broker-pages.ts";
+import type { BrokerParts } from "./broker-parts.ts";
+
+/** Opens the port for operators, and resolves with its number. Called by `startBroker`. */
+export async function openHttpPort(
+  parts: Pick<BrokerParts, "environment" | "config" | "metrics" | "stops">,
+  health: BrokerHealth,
+  webConsole: BrokerConsole,
+): Promise<number> {
+  const { environment, config, metrics, stops } = parts;
+  const { host, port, tls } = config.listeners.http;
+  stops.add("metrics", environment.measureProcess(metrics));
+  const listener = environment.openHttpPort({
+    host,
+    port,
+    tls,
+    pages: { ...brokerPages(health, metrics), ...webConsole.pages },
+    site: webConsole.site,
+    logger: environment.logger.child({ part: "http" }),
+    connectionsMax: config.limits.httpConnections,
+  });
+  const bound = await listener.start();
+  stops.add("http port", () => listener.stop());
+  return bound;
+}

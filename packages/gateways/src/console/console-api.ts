@@ -1,0 +1,116 @@
+import { CodedError, decodeJson, type Shape, type Shaped, shape } from "@stratalog/base";
+import { type FetchResponse, invalidRequest } from "@stratalog/protocol";
+import { type CallTarget, callLeader, type HttpCredentials } from "./call-target.ts";
+import { type ConsoleMethod, consoleMethod } from "./console-methods.ts";
+import { joinEnvelope } from "./envelope.ts";
+
+/** Calls in one request. */
+export const CONSOLE_CALLS_MAX = 100;
+const READ_BYTES_MAX = 1024 * 1024;
+const TIMEOUT_MS = 10_000;
+
+/** The method's codec checks a request. */
+const unchecked: Shape<unknown> = { read: (value) => value ?? {} };
+const CALL = shape.object({
+  method: shape.text,
+  request: unchecked,
+  broker: shape.optional(shape.integer(1, 65_535)),
+  timeoutMs: shape.optional(shape.integer(1, TIMEOUT_MS)),
+});
+const CALLS = shape.object({ calls: shape.list(CALL), inOrder: shape.optional(shape.flag) });
+const READ = shape.object({
+  topic: shape.text,
+  partition: shape.integer(0, 2 ** 31 - 1),
+  offset: shape.integer(0),
+  maxBytes: shape.integer(1, READ_BYTES_MAX),
+});
+
+type Failure = { readonly error: Pick<CodedError, "code" | "message" | "details"> };
+type Outcome = { readonly response: unknown } | Failure;
+
+/** The two requests of the pages, from body to body. Created by `ConsoleSite`. */
+export class ConsoleApi {
+  readonly #target: CallTarget;
+  readonly #isReadOnly: boolean;
+
+  constructor(options: { readonly target: CallTarget; readonly isReadOnly: boolean }) {
+    this.#target = options.target;
+    this.#isReadOnly = options.isReadOnly;
+  }
+
+  /**
+   * Makes calls of the contract and answers with the outcome of each. With `inOrder` they run one
+   * by one up to the first failure, even if the page closes meanwhile: a redrive relies on that to
+   * commit what it has sent.
+   */
+  async calls(body: Uint8Array, credentials: HttpCredentials): Promise<string> {
+    const { calls, inOrder } = decoded(body, CALLS);
+    if (calls.length > CONSOLE_CALLS_MAX) {
+      throw invalidRequest(`a request may have ${CONSOLE_CALLS_MAX} calls`);
+    }
+    if (calls.some(({ method }) => method === "fetch")) {
+      throw invalidRequest("records are read from api/v1/batches");
+    }
+    const settle = (call: Shaped<typeof CALL>): Promise<Outcome> =>
+      this.#call(call, credentials).then((response) => ({ response }), failureAsJson);
+    const outcomes = await (inOrder === true
+      ? oneByOne(calls, settle)
+      : Promise.all(calls.map(settle)));
+    return JSON.stringify({ outcomes, readOnly: this.#isReadOnly });
+  }
+
+  /** Reads one partition: a line with its offsets, then the batches as they are stored. */
+  async batches(body: Uint8Array, credentials: HttpCredentials): Promise<Buffer> {
+    const request = { ...decoded(body, READ), wholeBatches: true };
+    // The method's codec has decoded the response.
+    const response = (await this.#call({ method: "fetch", request }, credentials)) as FetchResponse;
+    const { records, batches, nextOffset, highWatermark, logStartOffset } = response;
+    if (records.length > 0) {
+      throw new CodedError("UNSUPPORTED_VERSION", "the partition's leader runs an earlier release");
+    }
+    return joinEnvelope({ nextOffset, highWatermark, logStartOffset }, batches);
+  }
+
+  async #call(call: Shaped<typeof CALL>, credentials: HttpCredentials): Promise<unknown> {
+    const { broker, timeoutMs = TIMEOUT_MS } = call;
+    const method = consoleMethod(call.method);
+    if (this.#isReadOnly && method.effect === "change") {
+      throw invalidRequest("this console is read-only");
+    }
+    const request = encoded(method, call.request);
+    return await callLeader(this.#target, broker, { method, request, credentials, timeoutMs });
+  }
+}
+
+/** An error as the pages read it. */
+export function failureAsJson(error: unknown): Failure {
+  const { code, message, details } = CodedError.from(error);
+  return { error: { code, message, details } };
+}
+
+async function oneByOne<Call>(
+  calls: readonly Call[],
+  settle: (call: Call) => Promise<Outcome>,
+): Promise<readonly Outcome[]> {
+  const outcomes: Outcome[] = [];
+  for (const call of calls) {
+    const outcome = await settle(call);
+    outcomes.push(outcome);
+    if ("error" in outcome) break;
+  }
+  return outcomes;
+}
+
+function decoded<T>(body: Uint8Array, of: Shape<T>): T {
+  const decoding = decodeJson(body, of);
+  if (decoding.ok) return decoding.value;
+  throw invalidRequest(`the request is malformed: ${decoding.reason}`);
+}
+
+function encoded({ name, codec }: ConsoleMethod, request: unknown): Buffer {
+  try {
+    return codec.requestSerialize(request);
+  } catch (error) {
+    throw invalidRequest(`the request of ${name} is malformed: ${CodedError.from(error).message}`);
+  }
+}

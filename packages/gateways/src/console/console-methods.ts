@@ -1,0 +1,54 @@
+import { CodedError, present } from "@stratalog/base";
+import { type Contract, type ServiceName, serviceDefinition } from "@stratalog/protocol";
+
+type Effect = "read" | "change";
+
+/** The unary methods of the contract that the console may call. */
+const EFFECTS = {
+  MetadataService: { getMetadata: "read" },
+  AdminService: {
+    describeBroker: "read",
+    describeCluster: "read",
+    describeReplication: "read",
+    describeTopic: "read",
+    listTopics: "read",
+    addPartitions: "change",
+    alterTopicConfig: "change",
+    createTopic: "change",
+    deleteTopic: "change",
+  },
+  FetchService: { fetch: "read", listOffsets: "read" },
+  ProduceService: { produce: "change" },
+  GroupService: {
+    describeGroup: "read",
+    listGroups: "read",
+    commitOffsets: "change",
+    deleteGroup: "change",
+  },
+} satisfies { [Service in ServiceName]?: { [Name in keyof Contract[Service]]?: Effect } };
+
+/** A method of the contract with the protobuf codecs of its messages. */
+export interface ConsoleMethod {
+  readonly service: ServiceName;
+  readonly name: string;
+  readonly effect: Effect;
+  readonly codec: ReturnType<typeof serviceDefinition>[string];
+}
+
+const METHODS: ReadonlyMap<string, ConsoleMethod> = new Map(
+  // `Object.entries` loses the key type of the table.
+  (Object.entries(EFFECTS) as [ServiceName, Record<string, Effect>][]).flatMap(([service, own]) => {
+    const codecs = Object.values(serviceDefinition(service));
+    return Object.entries(own).map(([name, effect]) => {
+      const codec = codecs.find(({ originalName }) => originalName === name);
+      return [name, { service, name, effect, codec: present(codec, "the contract has it") }];
+    });
+  }),
+);
+
+/** The method with a name such as "listTopics". Throws UNSUPPORTED_VERSION for an unknown one. */
+export function consoleMethod(name: string): ConsoleMethod {
+  const method = METHODS.get(name);
+  if (method !== undefined) return method;
+  throw new CodedError("UNSUPPORTED_VERSION", `the console has no method ${name.slice(0, 64)}`);
+}

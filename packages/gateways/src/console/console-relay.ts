@@ -1,0 +1,100 @@
+import {
+  type BrokerId,
+  brokerId,
+  CodedError,
+  decodeJson,
+  type Logger,
+  shape,
+} from "@stratalog/base";
+import { invalidRequest } from "@stratalog/protocol";
+import { ANONYMOUS, type Principal } from "@stratalog/services";
+import { type ContractMethods, contractMethods } from "../grpc/methods/contract-methods.ts";
+import type { Answer, MethodEnvironment } from "../grpc/methods/method.ts";
+import type { ConsoleCall, HttpCredentials } from "./call-target.ts";
+import { consoleMethod } from "./console-methods.ts";
+import { joinEnvelope, splitEnvelope } from "./envelope.ts";
+
+/** The services of this broker and its line to the others. */
+export interface ConsoleRelayOptions extends MethodEnvironment {
+  readonly logger: Logger;
+  /** Passes a message to `answerPeer` of another broker. */
+  readonly send: (peer: BrokerId, message: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
+}
+
+const HEAD = shape.object({
+  method: shape.text,
+  timeoutMs: shape.integer(1),
+  credentials: shape.object({
+    authorization: shape.optional(shape.text),
+    subject: shape.optional(shape.text),
+  }),
+});
+
+/**
+ * Answers the console's calls by the methods that gRPC uses, on this broker or on another one. A
+ * relayed call carries the credentials of its HTTP request and never acts as a broker. Created by
+ * `BrokerConsole` (broker).
+ */
+export class ConsoleRelay {
+  readonly #options: ConsoleRelayOptions;
+  readonly #methods: ContractMethods;
+
+  constructor(options: ConsoleRelayOptions) {
+    this.#options = options;
+    this.#methods = contractMethods(options);
+  }
+
+  /** A `CallTarget`. */
+  async call(broker: number | undefined, call: ConsoleCall): Promise<unknown> {
+    const { services, send } = this.#options;
+    const { method, request, credentials, timeoutMs } = call;
+    if (broker === undefined || broker === services.brokerId) {
+      return method.codec.responseDeserialize(await this.#answer(call));
+    }
+    const message = joinEnvelope({ method: method.name, credentials, timeoutMs }, [request]);
+    const { buffer, byteOffset, length } = await send(brokerId(broker), message, timeoutMs);
+    return method.codec.responseDeserialize(Buffer.from(buffer, byteOffset, length));
+  }
+
+  /** Answers a call that another broker relays. */
+  async answerPeer(from: BrokerId, message: Uint8Array): Promise<Uint8Array> {
+    // The peer port also takes calls of brokers that have yet to join.
+    if (!this.#options.services.metadata.image.brokers.has(from)) {
+      throw new CodedError("UNKNOWN_BROKER", `broker ${from} is not registered and may not relay`);
+    }
+    const { head, body: request } = splitEnvelope(message);
+    const decoded = decodeJson(head, HEAD);
+    if (!decoded.ok) throw invalidRequest(`a relayed call is malformed: ${decoded.reason}`);
+    const method = consoleMethod(decoded.value.method);
+    return await this.#answer({ ...decoded.value, method, request });
+  }
+
+  async #answer({ method, request, credentials, timeoutMs }: ConsoleCall): Promise<Buffer> {
+    const { service, name, codec } = method;
+    const { answer }: { answer: Answer<unknown, unknown> } = Reflect.get(
+      this.#methods[service],
+      name,
+    );
+    const controller = new AbortController();
+    const call = {
+      principal: httpPrincipal(credentials),
+      timeoutMs,
+      // A getter, because few methods need a signal and Node takes long to create one.
+      get signal() {
+        return controller.signal;
+      },
+    };
+    try {
+      return codec.responseSerialize(await answer(codec.requestDeserialize(request), call));
+    } catch (error) {
+      if (CodedError.is(error)) throw error;
+      this.#options.logger.error({ err: error, method: name }, "a call failed because of a bug");
+      throw new CodedError("INTERNAL", "A bug in the broker; its log has the details.");
+    }
+  }
+}
+
+/** Identity of the caller of an HTTP request. Every call of the console gets its principal here. */
+function httpPrincipal({ subject }: HttpCredentials): Principal {
+  return subject === undefined ? ANONYMOUS : { kind: "certificate", subject };
+}

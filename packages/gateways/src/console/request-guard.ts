@@ -1,0 +1,46 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { type Page, plain } from "../http/http-listener.ts";
+
+const LOOPBACK_NAMES = ["localhost", "127.0.0.1", "[::1]"];
+const HOST = /^(\[[\da-f:.]+\]|[\w.-]+)(?::\d{1,5})?$/;
+
+/** Headers of every answer. The page may load its own files and call its own origin, nothing else. */
+export const GUARD_HEADERS = {
+  "content-security-policy": [
+    "default-src 'none'",
+    ...["script", "style", "img", "connect", "worker"].map((kind) => `${kind}-src 'self'`),
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+    "trusted-types console-worker",
+  ].join("; "),
+  "cross-origin-opener-policy": "same-origin",
+  "cross-origin-resource-policy": "same-origin",
+  "referrer-policy": "no-referrer",
+} as const;
+
+/**
+ * Refuses a request for a host that is not in `hosts` or a name of loopback. This stops DNS
+ * rebinding, where the browser takes a foreign page for the same origin.
+ */
+export function refuseHost(
+  headers: IncomingHttpHeaders,
+  hosts: readonly string[],
+): Page | undefined {
+  const name = HOST.exec(headers.host?.toLowerCase() ?? "")?.[1] ?? "";
+  if (LOOPBACK_NAMES.includes(name) || hosts.includes(name)) return undefined;
+  return plain(421, "the console is not served under this name; see the setting console.hosts");
+}
+
+/** Refuses a call that a page of another origin may have sent. `refuseHost` must have passed it. */
+export function refuseForeignCall(headers: IncomingHttpHeaders): Page | undefined {
+  const { origin, host, "sec-fetch-site": site = "same-origin" } = headers;
+  const isOwn = origin === undefined || origin === `http://${host}` || origin === `https://${host}`;
+  if (!isOwn || site !== "same-origin") return plain(403, "calls of other origins are refused");
+  // A foreign page needs a preflight for these headers, and no preflight is granted.
+  if (headers["stratalog-console"] !== "1" || headers["content-type"] !== "application/json") {
+    return plain(403, "a call needs stratalog-console: 1 and content-type: application/json");
+  }
+  return undefined;
+}

@@ -1,0 +1,59 @@
+import { createHash } from "node:crypto";
+import type { IncomingHttpHeaders } from "node:http";
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
+import { type Page, plain } from "../http/http-listener.ts";
+
+/** The built files by path. No other name reaches the file system. */
+const FILES = new Map([
+  ["/", { name: "index.html", type: "text/html" }],
+  ["/console.js", { name: "console.js", type: "text/javascript" }],
+  ["/worker.js", { name: "worker.js", type: "text/javascript" }],
+  ["/console.css", { name: "console.css", type: "text/css" }],
+  ["/icon.svg", { name: "icon.svg", type: "image/svg+xml" }],
+]);
+
+interface LoadedFile {
+  readonly bytes: Uint8Array;
+  readonly gzipped: Uint8Array;
+  readonly etag: string;
+}
+
+/**
+ * The files of the pages. Each is read and compressed at its first request, so an unused console
+ * costs nothing. Created by `ConsoleSite`.
+ */
+export class StaticFiles {
+  readonly #read: (name: string) => Promise<Uint8Array>;
+  readonly #loaded = new Map<string, LoadedFile>();
+
+  constructor(read: (name: string) => Promise<Uint8Array>) {
+    this.#read = read;
+  }
+
+  async answer(path: string, request: IncomingHttpHeaders): Promise<Page> {
+    const file = FILES.get(path);
+    if (file === undefined) return plain(404, "no such page");
+    const { bytes, gzipped, etag } = this.#loaded.get(file.name) ?? (await this.#load(file.name));
+    const takesGzip = request["accept-encoding"]?.includes("gzip") === true;
+    return {
+      status: request["if-none-match"] === etag ? 304 : 200,
+      contentType: `${file.type}; charset=utf-8`,
+      body: takesGzip ? gzipped : bytes,
+      headers: {
+        etag,
+        "cache-control": "no-cache",
+        vary: "accept-encoding",
+        ...(takesGzip && { "content-encoding": "gzip" }),
+      },
+    };
+  }
+
+  async #load(name: string): Promise<LoadedFile> {
+    const bytes = await this.#read(name);
+    const etag = `W/"${createHash("sha256").update(bytes).digest("base64url")}"`;
+    const loaded = { bytes, etag, gzipped: await promisify(gzip)(bytes) };
+    this.#loaded.set(name, loaded);
+    return loaded;
+  }
+}
