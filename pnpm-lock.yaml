@@ -30,9 +30,15 @@ catalogs:
     '@types/node':
       specifier: 20.19.43
       version: 20.19.43
+    axe-core:
+      specifier: 4.14.1
+      version: 4.14.1
     fast-check:
       specifier: 4.10.2
       version: 4.10.2
+    fzstd:
+      specifier: 0.1.1
+      version: 0.1.1
     grpc-health-check:
       specifier: 2.1.0
       version: 2.1.0
@@ -60,6 +66,12 @@ catalogs:
     pino:
       specifier: 10.4.0
       version: 10.4.0
+    playwright-core:
+      specifier: 1.66.1
+      version: 1.66.1
+    preact:
+      specifier: 11.3.0
+      version: 11.3.0
     prom-client:
       specifier: 15.1.3
       version: 15.1.3
@@ -404,6 +416,27 @@ importers:
         specifier: 1.10.8
         version: 1.10.8
 
+  packages/console:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/client':
+        specifier: workspace:*
+        version: link:../client
+      '@stratalog/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+      fzstd:
+        specifier: 'catalog:'
+        version: 0.1.1
+      preact:
+        specifier: 'catalog:'
+        version: 11.3.0
+
   packages/gateways:
     dependencies:
       '@grpc/grpc-js':
@@ -724,6 +757,9 @@ importers:
       '@stratalog/testing':
         specifier: workspace:*
         version: link:../packages/testing
+      axe-core:
+        specifier: 'catalog:'
+        version: 4.14.1
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4
@@ -733,6 +769,9 @@ importers:
       lz4-napi:
         specifier: 'catalog:'
         version: 2.10.0
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.66.1
       raft-ts:
         specifier: workspace:*
         version: link:../packages/raft-ts
@@ -1999,6 +2038,10 @@ packages:
     resolution: {integrity: sha512-yOA4wFeI7ET3v32Di/sUybQ+ttP20JHSW3mxLuNGeO0uD6PPcvLrIQXSvy/rhJOWU5JrYh7U4OHplWMmtAtjMg==}
     engines: {node: '>=0.11'}
 
+  axe-core@4.14.1:
+    resolution: {integrity: sha512-FHfa+lmNjQZfJz1q8wKqIDwC6DExcHt/pkjNQb09a3NPjCKg2rhu5qb2S4r76ASyFNNtuFooJpZe37OgudVGtQ==}
+    engines: {node: '>=4'}
+
   base64-js@1.5.1:
     resolution: {integrity: sha512-AKpaYlHn8t4SVbOHCy+b5+KKgvR4vrsD8vbvrbiQJps7fKDTkjkDry6ji0rUJjC0kzbNePLwzxq8iypo41qeWA==}
 
@@ -2122,6 +2165,9 @@ packages:
     resolution: {integrity: sha512-5xoDfX+fL7faATnagmWPpbFtwh/R77WmMMqqHGS65C3vvB0YHrgF+B1YmZ3441tMj5n63k0212XNoJwzlhffQw==}
     engines: {node: ^8.16.0 || ^10.6.0 || >=11.0.0}
     os: [darwin]
+
+  fzstd@0.1.1:
+    resolution: {integrity: sha512-dkuVSOKKwh3eas5VkJy1AW1vFpet8TA/fGmVA5krThl8YcOVE/8ZIoEA1+U1vEn5ckxxhLirSdY837azmbaNHA==}
 
   get-caller-file@2.0.5:
     resolution: {integrity: sha512-DyFP3BM/3YHTQOCUL/w0OZHR0lpKeGrxotcHWcqNEdnltqFwXVfhEBQ94eIo34AfQpo0rGki4cyIiftY06h2Fg==}
@@ -2364,9 +2410,22 @@ packages:
     resolution: {integrity: sha512-bk1ZMTwG/Vymx+zPoa28MhNzucFvXJWp3csrSuxuHPSMeUettaCoQ5Jvg07mtC4JGNpcfTwz41oVCnNgBK9+vA==}
     hasBin: true
 
+  playwright-core@1.66.1:
+    resolution: {integrity: sha512-lP5efAl+gYWinAxY57w9Nmrx84KG5xTxwNkMp+wygEFVXHLLjSIoVqRqW0DgJlLcTdr4qOKjyiyMb3tLHxJBAg==}
+    engines: {node: '>=20'}
+    hasBin: true
+
   postcss@8.5.33:
     resolution: {integrity: sha512-RVHEU9/Pp1Fnjr/MpAJsZoADukCKhfIi15OunEYiGktIkYLkPVvC1sioWolGDS7XByMTx9m/IGbro0Js13zhnQ==}
     engines: {node: ^10 || ^12 || >=14}
+
+  preact@11.3.0:
+    resolution: {integrity: sha512-wVrk8JgYg6prRFvdGssPI+ZDFNKc5sAlihtovQ/9ZiLYgqctQMGCzlXuPUeYuAO7WwjTPLhvsrD+xMrHZqdKfg==}
+    peerDependencies:
+      preact-render-to-string: '>=6.7.0'
+    peerDependenciesMeta:
+      preact-render-to-string:
+        optional: true
 
   process-warning@5.1.1:
     resolution: {integrity: sha512-oCkNVj4OKnKEcocVBcDfiIugN1/cE6rgfT3nCtzeqZPA8+rIxMaQ0xXzIkGP8Gj2qUaP1UR7uhJ1VD8lUCpzCg==}
@@ -3445,6 +3504,8 @@ snapshots:
 
   avsc@5.7.9: {}
 
+  axe-core@4.14.1: {}
+
   base64-js@1.5.1: {}
 
   bintrees@1.0.2: {}
@@ -3574,6 +3635,8 @@ snapshots:
 
   fsevents@2.3.3:
     optional: true
+
+  fzstd@0.1.1: {}
 
   get-caller-file@2.0.5: {}
 
@@ -3845,11 +3908,15 @@ snapshots:
       sonic-boom: 4.2.1
       thread-stream: 4.2.1
 
+  playwright-core@1.66.1: {}
+
   postcss@8.5.33:
     dependencies:
       nanoid: 3.3.20
       picocolors: 1.1.1
       source-map-js: 1.2.3
+
+  preact@11.3.0: {}
 
   process-warning@5.1.1: {}
 

@@ -40,9 +40,11 @@ catalog:
   "@types/node": 20.19.43
   "@bokuweb/zstd-wasm": 0.0.27
   "@bomb.sh/tab": 0.0.22
+  axe-core: 4.14.1
   cli-table3: 0.6.5
   commander: 14.0.3
   fast-check: 4.10.2
+  fzstd: 0.1.1
   grpc-health-check: 2.1.0
   kafkajs: 2.2.4
   kafkajs-snappy: 1.1.0
@@ -52,6 +54,8 @@ catalog:
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
   pino: 10.4.0
+  playwright-core: 1.66.1
+  preact: 11.3.0
   prom-client: 15.1.3
   re2js: 2.10.0
   rolldown: 1.2.19

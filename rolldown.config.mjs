@@ -2,6 +2,7 @@
 // Input is what `tsc -b` has made. What the package's manifest names stays outside.
 import { readFileSync } from "node:fs";
 import { dts } from "rolldown-plugin-dts";
+import { consoleBuilds } from "./packages/console/build.mjs";
 
 /** Packages that users never see by name. */
 const OURS = [/^@stratalog\//, "raft-ts"];
@@ -70,4 +71,10 @@ export default [
     format: "es",
     below: "strata",
   }),
+  // Beside each copy of the module that reads them. Last, because the bundles empty their folders.
+  ...consoleBuilds(
+    ["broker/dist/node", "testing/lib", "cli/lib/strata"].map(
+      (folder) => `${import.meta.dirname}/packages/${folder}/console`,
+    ),
+  ),
 ];

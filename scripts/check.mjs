@@ -36,7 +36,7 @@ function changedFiles() {
 const startMs = performance.now();
 const changed = changedFiles();
 const present = changed.filter((path) => existsSync(join(root, path)));
-const code = present.filter((path) => /\.[cm]?[jt]s$/.test(path));
+const code = present.filter((path) => /\.[cm]?[jt]sx?$/.test(path));
 const packages = new Set(changed.flatMap((path) => /^packages\/[^/]+\/src\//.exec(path) ?? []));
 const tested = [...packages].filter((folder) => existsSync(join(root, folder)));
 

@@ -107,7 +107,7 @@ function buildDigest() {
   }
   for (const folder of packageFolders()) {
     for (const name of existsSync(folder) ? readdirSync(folder) : []) {
-      if (/^tsconfig.*\.json$/.test(name)) addFile(join(folder, name));
+      if (/^(?:tsconfig.*\.json|build\.mjs)$/.test(name)) addFile(join(folder, name));
     }
     const source = join(folder, "src");
     if (existsSync(source)) for (const path of sourceFiles(source)) addFile(path);

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 /** What a test may need that a fresh clone on a bare machine does not have. */
 export type Need =
   | "vectors"
+  | "browser"
   | "data"
   | "kafka-messages"
   | "kafka-clients"

@@ -21,7 +21,20 @@ export interface SourceTree {
 }
 
 const SKIPPED_FOLDERS = new Set(["node_modules", "dist", ".git", ".stratalog", "coverage"]);
-const TEXT_ENDINGS = [".ts", ".mjs", ".js", ".json", ".md", ".yml", ".yaml", ".proto", ".txt"];
+const TEXT_ENDINGS = [
+  ".ts",
+  ".tsx",
+  ".css",
+  ".html",
+  ".mjs",
+  ".js",
+  ".json",
+  ".md",
+  ".yml",
+  ".yaml",
+  ".proto",
+  ".txt",
+];
 const TEXT_NAMES = new Set(["run", "Dockerfile", ".npmrc", ".gitignore"]);
 /** Larger files are data, not source. */
 const FILE_SIZE_MAX_BYTES = 256 * 1024;
@@ -76,7 +89,7 @@ function listByWalking(root: string, folder: string): string[] {
 /** TypeScript that is ours: neither generated nor declarations. */
 export function typescriptFiles(tree: SourceTree): readonly TextFile[] {
   return tree.files.filter(
-    ({ path }) => path.endsWith(".ts") && !path.endsWith(".d.ts") && !path.includes("/gen/"),
+    ({ path }) => /\.tsx?$/.test(path) && !path.endsWith(".d.ts") && !path.includes("/gen/"),
   );
 }
 

@@ -4,6 +4,7 @@ import { addBrokerCommand } from "./commands/broker-command.ts";
 import type { CliContext } from "./commands/cli-context.ts";
 import { addClusterCommand } from "./commands/cluster-command.ts";
 import { addCompletionCommand } from "./commands/completion-command.ts";
+import { addConsoleCommand } from "./commands/console-command.ts";
 import { addConsumeCommand } from "./commands/consume-command.ts";
 import { addDevCommand } from "./commands/dev-command.ts";
 import { addDlqCommand } from "./commands/dlq-command.ts";
@@ -63,6 +64,7 @@ function createTree(context: CliContext): Command {
   addReplayCommand(program, context);
   addGroupCommand(program, context);
   addDlqCommand(program, context);
+  addConsoleCommand(program, context);
   addClusterCommand(program, context);
   addBenchCommand(program, context);
   addLogCommand(program, context);

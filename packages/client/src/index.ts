@@ -8,8 +8,10 @@ export {
   deadLetterTopicOf,
   originalHeaders,
   readDeadLetter,
+  redriveGroupOf,
 } from "./core/dead-letter.ts";
 export { murmur2 } from "./core/murmur2.ts";
+export { type ResetRule, resetTarget } from "./core/offset-reset.ts";
 export { partitionOfKey } from "./core/partitioner.ts";
 export type { TopicPartition } from "./core/topic-partition.ts";
 export { bytes, json, type Serde, type StandardSchema, string } from "./core/serde.ts";

@@ -2,6 +2,7 @@ import { installNativeCrc32c } from "./node/native-crc32c.ts";
 
 export { BatchBuilder, isTimestampMs, patchProducer } from "./core/batch-builder.ts";
 export { BATCH_RECORDS_MAX, validateBatch } from "./core/batch-validation.ts";
+export { type Decoder, openBatchWith } from "./core/codec.ts";
 export { COMPRESSIONS, type Compression, FIRST_COMPRESSIONS } from "./core/compression.ts";
 export { crc32c } from "./core/crc32c.ts";
 export {
@@ -26,6 +27,7 @@ export {
   totalBytesOf,
 } from "./core/header.ts";
 export { readUint32, writeInt16, writeInt32, writeInt64 } from "./core/integers.ts";
+export { lz4Decoder, snappyDecoder } from "./core/lz-decoders.ts";
 export type { RecordHeader, RecordInput, RecordView } from "./core/record.ts";
 export { RecordCursor } from "./core/record-cursor.ts";
 export { sequenceAfter } from "./core/sequence.ts";

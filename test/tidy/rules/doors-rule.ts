@@ -15,19 +15,21 @@ interface Door {
   readonly instead: string;
 }
 
+const BROWSER_TIME = /^packages\/console\/src\/browser\/browser-time\.ts$/;
+
 const DOORS: readonly Door[] = [
   {
     what: "the machine's timers",
     pattern: /\b(?:setTimeout|setInterval|setImmediate)\s*\(/,
     in: "code",
-    allowed: [/^packages\/base\/src\/node\/machine-timers\.ts$/],
+    allowed: [/^packages\/base\/src\/node\/machine-timers\.ts$/, BROWSER_TIME],
     instead: "take the Timers port",
   },
   {
     what: "the machine's clock",
     pattern: /\bDate\.now\s*\(|\bnew Date\(\)|\bperformance\.now\s*\(|\bprocess\.hrtime/,
     in: "code",
-    allowed: [/^packages\/base\/src\/node\/machine-clock\.ts$/],
+    allowed: [/^packages\/base\/src\/node\/machine-clock\.ts$/, BROWSER_TIME],
     instead: "take the Clock port",
   },
   {
@@ -88,6 +90,13 @@ const DOORS: readonly Door[] = [
     in: "import",
     allowed: [/^packages\/broker\/src\/node\//],
     instead: "take the BatchRecoder port",
+  },
+  {
+    what: "markup from text",
+    pattern: /\b(?:dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML)\b/,
+    in: "code",
+    allowed: [],
+    instead: "render text nodes",
   },
   {
     what: "the console",

@@ -9,7 +9,7 @@ import {
 /** Files that are run or loaded by name rather than imported. */
 const ENTRIES = [
   /^packages\/[^/]+\/src\/(?:testing\/)?index\.ts$/,
-  /(?:^|\/)main\.ts$/,
+  /(?:^|\/)main\.tsx?$/,
   /-thread\.ts$/,
   /\.test\.ts$/,
   /\.config\.ts$/,

@@ -5,7 +5,7 @@ const TEST_LINES_MAX = 600;
 /** Longer files whose one job needs the length, and why it does. */
 export const LONG_FILES: Readonly<Record<string, string>> = {};
 const COLUMNS_MAX = 100;
-const VAGUE_NAMES = /^(?:.*-)?(?:utils?|helpers?|manager|common|misc|stuff)\.ts$/;
+const VAGUE_NAMES = /^(?:.*-)?(?:utils?|helpers?|manager|common|misc|stuff)\.tsx?$/;
 
 /**
  * File length, line width and names. A file above the usual length needs a reason in `reasons`. The
@@ -27,7 +27,7 @@ export function checkShape(
       });
     }
     if (
-      !/^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.(?:test|property\.test|bench))?\.ts$/.test(name) &&
+      !/^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.(?:test|property\.test|bench))?\.tsx?$/.test(name) &&
       !name.includes(".config.")
     ) {
       violations.push({ path, problem: "file names are kebab-case" });

@@ -8,7 +8,7 @@ const BANNED_WORDS: readonly (readonly [RegExp, string, RegExp])[] = [
   [
     new RegExp(`\\b(?:FIX${"ME"}|XX${"X"}|TO${"DO"})\\b`),
     "unfinished work is named in the README's limits",
-    /\.(?:ts|mjs|js)$/,
+    /\.(?:tsx?|mjs|js|css)$/,
   ],
   [
     new RegExp(`\\b(?:it|test|describe)\\.(?:on${"ly"}|sk${"ip"}|to${"do"})\\(`),

@@ -28,6 +28,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
   const text = (): string => `Waiting for the brokers to start; their logs are ${logs}`;
   const running = await findRunning(directory).finally(noteWait(output, { text }, machineTimers));
   if (running !== undefined) {
+    output.note(consoleLine(running.plan));
     output.note(`A cluster runs over ${directory.path} (process ${running.run.supervisorPid}).`);
     output.note(planTable(running.plan, (id) => running.run.brokers.find((b) => b.id === id)?.pid));
     printAddresses(output, directory, running.plan);
@@ -35,7 +36,8 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     return options.exit === true ? EXIT.error : EXIT.ok;
   }
   // Validates the input before the cluster starts.
-  loadBrokerConfig({ flags: ["node.id=1", `data.dir=${options.data}`, ...options.set] });
+  const flags = ["node.id=1", `data.dir=${options.data}`, ...options.set];
+  const { webConsole } = loadBrokerConfig({ flags });
   const tour = options.tour === true ? await import("../tour/run-tour.ts") : undefined;
   const history = await tour?.loadHistory(options.events);
   let isUp = false;
@@ -58,6 +60,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
       output.note(`broker ${id} was decommissioned; ${directory.dataPath(id)} can be deleted`),
   }).finally(endWait);
   isUp = true;
+  if (webConsole !== undefined) output.note(consoleLine(cluster.plan));
   const movedPorts = describeMovedPorts(cluster.plan);
   if (movedPorts !== undefined) output.note(movedPorts);
   const onForce = (): void => void cluster.killAll();
@@ -103,6 +106,10 @@ function printAddresses(output: Output, directory: DevDirectory, plan: ClusterPl
   if (directory.path === resolve(DEV_DIRECTORY_NAME)) return;
   const addresses = plan.brokers.map(({ clientPort }) => `${LOOPBACK}:${clientPort}`);
   output.note(`For commands in another terminal:\nexport STRATALOG_BROKERS=${addresses.join(",")}`);
+}
+
+function consoleLine({ brokers }: ClusterPlan): string {
+  return `Console: http://${LOOPBACK}:${brokers[0]?.httpPort}/`;
 }
 
 function planTable(plan: ClusterPlan, pidOf: (id: number) => number | undefined): string {

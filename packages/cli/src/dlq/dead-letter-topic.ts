@@ -1,4 +1,4 @@
-import { CodedError, type Stratalog } from "@stratalog/client";
+import { CodedError, redriveGroupOf, type Stratalog } from "@stratalog/client";
 
 /** The records of a dead-letter topic and the progress of its redrive. */
 export interface DeadLetterTopic {
@@ -13,11 +13,6 @@ interface DeadLetterPartition {
   /** Offset of the first record that was not redriven. */
   readonly next: bigint;
   readonly end: bigint;
-}
-
-/** The consumer group whose committed offsets are the progress of the redrive. */
-export function redriveGroupOf(topic: string): string {
-  return `${topic}.redrive`;
 }
 
 /** Describes a dead-letter topic. Errors: UNKNOWN_TOPIC_OR_PARTITION. */

@@ -5,16 +5,12 @@ import {
   originalHeaders,
   type Producer,
   readDeadLetter,
+  redriveGroupOf,
   type Stratalog,
 } from "@stratalog/client";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { formatCounted } from "../output/figures.ts";
-import {
-  describeDeadLetters,
-  redriveGroupOf,
-  redrivenOffsets,
-  waitingCount,
-} from "./dead-letter-topic.ts";
+import { describeDeadLetters, redrivenOffsets, waitingCount } from "./dead-letter-topic.ts";
 
 /** The result of a redrive or of a dry run. */
 export interface RedriveResult {

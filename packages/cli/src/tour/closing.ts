@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import type { DevCluster } from "../dev/dev-cluster.ts";
+import { LOOPBACK } from "../dev/dev-directory.ts";
 import { DEV_DIRECTORY_NAME } from "../dev/dev-directory-name.ts";
 import type { Output } from "../output/output.ts";
 import { strataCommand } from "../output/strata-command.ts";
@@ -17,6 +18,7 @@ export function printClosing(output: Output, cluster: DevCluster, plan: TourPlan
   // in the repository.
   const text = `
 The cluster stays. Its data and logs are in ${directory.path}
+See its records, groups and brokers at http://${LOOPBACK}:${cluster.plan.brokers[0]?.httpPort}/
 In another terminal, in this directory:
 
 ${strata} topic list${brokers}

@@ -11,7 +11,7 @@ const AFTER_MS = 1500;
 const RECOVERY_MS_MAX = 40_000;
 
 /**
- * Step 4: `kill -9` of the broker that leads most partitions, while writes go to every partition.
+ * Step 4: `kill -9` of a broker that leads many partitions, while writes go to every partition.
  * In a tie the consumer group's coordinator is preferred. Resolves to the broker killed. Called by
  * `runSteps`.
  */
@@ -59,12 +59,14 @@ async function chooseVictim(
   const leaders = await until(context, { what: "leaders", timeoutMs: RECOVERY_MS_MAX }, () =>
     leadersByBroker(context),
   );
-  const most = Math.max(...[...leaders.values()].map((partitions) => partitions.length));
-  const busiest = [...leaders.keys()].filter((id) => leaders.get(id)?.length === most);
+  // The first broker serves the console at the printed address, where the kill is watched.
+  const others = context.cluster.brokerIds.slice(1);
+  const most = Math.max(...others.map((id) => leaders.get(id)?.length ?? 0));
+  const busiest = others.filter((id) => leaders.get(id)?.length === most);
   const coordinator = (await tourGroup(context))?.coordinator;
   const id =
     busiest.find((candidate) => candidate === coordinator) ?? present(busiest[0], "broker");
   const also = id === coordinator ? ", and coordinates the group" : "";
-  const leads = `broker ${id} leads ${most} of ${context.plan.partitionCount} partitions, as many as any`;
+  const leads = `broker ${id} leads ${most} of ${context.plan.partitionCount} partitions`;
   return { id, reason: `${leads}${also}` };
 }

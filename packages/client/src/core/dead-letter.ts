@@ -27,6 +27,11 @@ export function deadLetterTopicOf(topic: string): string {
   return `${topic}.dlq`;
 }
 
+/** The consumer group whose committed offsets are the progress of a dead-letter topic's redrive. */
+export function redriveGroupOf(topic: string): string {
+  return `${topic}.redrive`;
+}
+
 /** Text and code of what a handler threw. */
 export function describeFailure(error: unknown): Pick<DeadLetter, "error" | "code"> {
   const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);

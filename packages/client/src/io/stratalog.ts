@@ -1,6 +1,7 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import { brokerAddresses } from "../core/broker-addresses.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
+import type { Connection } from "../ports/transport.ts";
 import { Admin } from "./admin/admin.ts";
 import { Cluster } from "./cluster.ts";
 import { Consumer } from "./consume/consumer.ts";
@@ -111,6 +112,24 @@ export class Stratalog implements AsyncDisposable {
   admin(): Admin {
     this.#scope.check();
     return new Admin(this.#cluster);
+  }
+
+  /**
+   * The connection to a broker, or without an id to one that answers, for tools that make calls of
+   * the protocol themselves. The client closes it.
+   */
+  async connection(
+    options: { readonly brokerId?: number | undefined; readonly signal?: AbortSignal } = {},
+  ): Promise<Connection> {
+    const { brokerId, signal } = options;
+    const cluster = this.#cluster;
+    this.#scope.check(signal);
+    const known = brokerId === undefined ? undefined : cluster.broker(brokerId);
+    if (known !== undefined) return known;
+    const hello = { service: "MetadataService", method: "getMetadata", request: {} } as const;
+    const answer = await cluster.callAny({ ...hello, effect: "read", signal });
+    cluster.cache.apply(answer, cluster.environment.clock.monotonicMs());
+    return cluster.brokerAt(brokerId ?? answer.brokerId, "", 0);
   }
 
   /**

@@ -1,0 +1,64 @@
+import { createHash, timingSafeEqual } from "node:crypto";
+import { CodedError, machineRandom, randomUuid } from "@stratalog/base";
+import { readConsoleFile } from "@stratalog/broker";
+import type { Stratalog } from "@stratalog/client";
+import { type CallTarget, ConsoleSite, HttpListener } from "@stratalog/gateways";
+import type { CliContext } from "../commands/cli-context.ts";
+import { useClient } from "../commands/client-command.ts";
+import type { ConsoleCommandOptions } from "../commands/console-command.ts";
+import { whenAborted } from "../commands/when-aborted.ts";
+import { LOOPBACK } from "../dev/dev-directory.ts";
+import { clientWarnings } from "../output/client-warnings.ts";
+import { openBrowser } from "./open-browser.ts";
+
+/** Runs `strata console` until Ctrl-C. */
+export function runConsole(options: ConsoleCommandOptions, context: CliContext): Promise<void> {
+  const { output, signal } = context;
+  return useClient(options, async (client) => {
+    await client.connection({ signal });
+    const key = randomUuid(machineRandom);
+    const listener = new HttpListener({
+      host: LOOPBACK,
+      port: options.port ?? 0,
+      logger: clientWarnings,
+      pages: {},
+      site: new ConsoleSite({
+        target: clientTarget(client, key),
+        readFile: readConsoleFile,
+        hosts: [],
+        isReadOnly: options.readOnly === true,
+      }),
+    });
+    const url = `http://${LOOPBACK}:${await listener.start()}/#/?token=${key}`;
+    let cleanUp: (() => Promise<void>) | undefined;
+    try {
+      output.line(url);
+      output.note("Ctrl-C closes the console.");
+      if (options.open && process.stdout.isTTY) cleanUp = await openBrowser(url);
+      await new Promise<void>((resolve) => whenAborted(signal, resolve));
+    } finally {
+      await listener.stop();
+      await cleanUp?.();
+    }
+  });
+}
+
+/** Calls have the client's rights, so other users of this machine must not make them without `key`. */
+function clientTarget(client: Stratalog, key: string): CallTarget {
+  const digest = (text = ""): Buffer => createHash("sha256").update(text).digest();
+  const expected = digest(`Bearer ${key}`);
+  return async (brokerId, { method, request, credentials, timeoutMs }) => {
+    if (!timingSafeEqual(digest(credentials.authorization), expected)) {
+      throw new CodedError(
+        "INVALID_REQUEST",
+        "open the whole address that `strata console` printed",
+      );
+    }
+    const connection = await client.connection({ brokerId });
+    const message: unknown = method.codec.requestDeserialize(request);
+    // The method is known only at run time; its own codec has decoded the message.
+    return await connection.call(method.service, method.name as never, message as never, {
+      timeoutMs,
+    });
+  };
+}

@@ -1,0 +1,50 @@
+// How rolldown builds the pages: two scripts, one style sheet, and the files of `src/static`.
+import { cpSync, readdirSync, readFileSync } from "node:fs";
+
+const source = `${import.meta.dirname}/src`;
+/** In the order of the cascade. */
+const STYLES = ["tokens", "elements", "shell", "parts", "cluster", "records"];
+
+const assets = {
+  name: "console-assets",
+  generateBundle() {
+    const emit = (fileName, content) => this.emitFile({ type: "asset", fileName, source: content });
+    const read = (path) => readFileSync(`${source}/${path}`, "utf8");
+    emit("console.css", STYLES.map((name) => read(`styles/${name}.css`)).join("\n"));
+    for (const name of readdirSync(`${source}/static`)) emit(name, read(`static/${name}`));
+    const licenses = ["preact", "fzstd"].map(
+      (name) => `${name}\n\n${read(`../node_modules/${name}/LICENSE`)}`,
+    );
+    emit("LICENSES.txt", licenses.join("\n\n"));
+  },
+};
+
+/** The pages take pure parts of packages that also have parts for Node, which must all fall away. */
+const browserOnly = {
+  name: "browser-only",
+  renderChunk(_code, { imports, fileName }) {
+    if (imports.length > 0) this.error(`${fileName} needs ${imports.join(", ")}`);
+  },
+};
+
+/** Builds the pages in the first folder, and copies them to the others. */
+export function consoleBuilds([dir, ...others]) {
+  const copies = {
+    name: "console-copies",
+    writeBundle() {
+      for (const other of others) cpSync(dir, other, { recursive: true });
+    },
+  };
+  const script = (name, path, ...plugins) => ({
+    input: { [name]: `${source}/${path}` },
+    platform: "browser",
+    external: [/^node:/, /^@(?:grpc|node-rs|bokuweb)\//, "@stratalog/protocol"],
+    resolve: { conditionNames: ["@stratalog/source", "browser", "import", "default"] },
+    treeshake: { moduleSideEffects: (id) => id.includes("preact") },
+    tsconfig: false,
+    transform: { jsx: { runtime: "automatic", importSource: "preact" } },
+    plugins: [browserOnly, ...plugins],
+    output: { dir, minify: true },
+  });
+  return [script("worker", "worker/main.ts"), script("console", "main.tsx", assets, copies)];
+}

@@ -1,0 +1,66 @@
+import { decodeUtf8Strict } from "@stratalog/base";
+
+const BASE64_DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+const DUMP_ROW_BYTES = 8;
+/** Control and direction characters, which would hide or reorder text; not tab and line feed. */
+const INVISIBLE = /[^\P{Cc}\t\n]|[\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu;
+
+const codeOf = (character: string): string => character.charCodeAt(0).toString(16).padStart(4, "0");
+
+/** Text of a client for the page, with a mark in place of each invisible character. */
+export function visible(text: string): string {
+  return text.replace(INVISIBLE, (character) => `‹U+${codeOf(character).toUpperCase()}›`);
+}
+
+/** JSON on one line, with invisible characters escaped: safe for a terminal or a program. */
+export function visibleJson(value: unknown): string {
+  return JSON.stringify(value).replace(INVISIBLE, (character) => `\\u${codeOf(character)}`);
+}
+
+export function hexText(bytes: Uint8Array, separator = ""): string {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(separator);
+}
+
+/** Rows of position, hex and ASCII. `position` is that of the first byte. */
+export function hexDump(bytes: Uint8Array, position: number): string {
+  const rows: string[] = [];
+  for (let at = 0; at < bytes.length; at += DUMP_ROW_BYTES) {
+    const row = bytes.subarray(at, at + DUMP_ROW_BYTES);
+    const ascii = String.fromCharCode(...row).replace(/[^ -~]/g, "·");
+    const place = (position + at).toString(16).padStart(6, "0");
+    rows.push(`${place}  ${hexText(row, " ").padEnd(3 * DUMP_ROW_BYTES)} ${ascii}`);
+  }
+  return rows.join("\n");
+}
+
+export function base64Text(bytes: Uint8Array): string {
+  const digits = new Uint8Array(Math.ceil((bytes.length * 4) / 3));
+  for (let index = 0; index < digits.length; index++) {
+    const bit = 6 * index;
+    const pair = ((bytes[bit >> 3] ?? 0) << 8) | (bytes[(bit >> 3) + 1] ?? 0);
+    digits[index] = BASE64_DIGITS.charCodeAt((pair >> (10 - (bit & 7))) & 63);
+  }
+  return (decodeUtf8Strict(digits) ?? "").padEnd(4 * Math.ceil(bytes.length / 3), "=");
+}
+
+/** The beginning of a key or value. */
+export interface Preview {
+  readonly kind: "null" | "text" | "binary";
+  readonly text: string;
+}
+
+export function previewOf(bytes: Uint8Array | null, bytesMax: number): Preview {
+  if (bytes === null) return { kind: "null", text: "" };
+  const end = characterStart(bytes, bytesMax);
+  const text = decodeUtf8Strict(bytes.subarray(0, end));
+  const rest = end < bytes.length ? "…" : "";
+  if (text !== undefined) return { kind: "text", text: text + rest };
+  return { kind: "binary", text: hexText(bytes.subarray(0, end), " ") + rest };
+}
+
+/** The nearest position up to `position` at which UTF-8 can be cut. */
+function characterStart(bytes: Uint8Array, position: number): number {
+  let start = position;
+  while (start > position - 3 && ((bytes[start] ?? 0) & 0xc0) === 0x80) start--;
+  return start;
+}

@@ -1,0 +1,147 @@
+import type {
+  DescribeReplicationResponse,
+  GetMetadataResponse,
+  LedPartition,
+} from "@stratalog/protocol";
+import { plural, totalOf } from "./count-text.ts";
+
+export type ReplicaRole = "leader" | "follower" | "behind" | "away" | "electing";
+
+export interface PartitionPicture {
+  readonly topic: string;
+  readonly partition: number;
+  readonly replicas: readonly { readonly brokerId: number; readonly role: ReplicaRole }[];
+  /** The leader's own report; undefined while no broker claims to lead. */
+  readonly led: (LedPartition & { readonly brokerId: number }) | undefined;
+}
+
+export interface TopicPicture {
+  readonly name: string;
+  readonly partitions: readonly PartitionPicture[];
+}
+
+/** The cluster at one moment, from the reports of all brokers. */
+export interface ClusterPicture {
+  readonly atMs: number;
+  readonly controllerId: number | undefined;
+  readonly brokers: readonly {
+    readonly brokerId: number;
+    readonly isUp: boolean;
+    readonly leaderCount: number;
+    readonly damagedCount: number;
+  }[];
+  readonly topics: readonly TopicPicture[];
+  /** By `partitionLabel`. */
+  readonly partitions: ReadonlyMap<string, PartitionPicture>;
+}
+
+/** A difference between two pictures. */
+export interface ClusterEvent {
+  readonly atMs: number;
+  readonly tone: "good" | "bad" | "plain";
+  readonly text: string;
+}
+
+export function partitionLabel(of: { readonly topic: string; readonly partition: number }): string {
+  return `${of.topic}/${of.partition}`;
+}
+
+export function isFullyReplicated({ replicas }: PartitionPicture): boolean {
+  return replicas.every(({ role }) => role === "leader" || role === "follower");
+}
+
+/** A broker without a report is down. Of two that claim a partition, the later term leads. */
+export function clusterPicture(
+  metadata: GetMetadataResponse,
+  reports: readonly DescribeReplicationResponse[],
+  atMs: number,
+): ClusterPicture {
+  const reportOf = new Map(reports.map((report) => [report.answeringBrokerId, report]));
+  const claims = new Map(
+    [...reportOf]
+      .flatMap(([brokerId, { partitions }]) => partitions.map((led) => ({ ...led, brokerId })))
+      .sort((a, b) => a.leaderEpoch - b.leaderEpoch)
+      .map((led) => [partitionLabel(led), led]),
+  );
+  const topics = metadata.topics.map(({ name, partitions }) => ({
+    name,
+    partitions: partitions.map(({ partition, replicaIds }): PartitionPicture => {
+      const place = { topic: name, partition };
+      const led = claims.get(partitionLabel(place));
+      const replicas = replicaIds.map((brokerId) => {
+        return { brokerId, role: reportOf.has(brokerId) ? roleOf(brokerId, led) : "away" };
+      });
+      return { ...place, led, replicas };
+    }),
+  }));
+  const all = topics.flatMap((topic) => topic.partitions);
+  const brokers = metadata.brokers.map(({ brokerId }) => ({
+    brokerId,
+    isUp: reportOf.has(brokerId),
+    leaderCount: all.filter(({ led }) => led?.brokerId === brokerId).length,
+    damagedCount: reportOf.get(brokerId)?.damagedReplicaCount ?? 0,
+  }));
+  const partitions = new Map(all.map((each) => [partitionLabel(each), each]));
+  return { atMs, controllerId: metadata.controllerId, brokers, topics, partitions };
+}
+
+function roleOf(brokerId: number, led: PartitionPicture["led"]): ReplicaRole {
+  if (led === undefined) return "electing";
+  if (led.brokerId === brokerId) return "leader";
+  const isInSync = led.followers.some((each) => each.brokerId === brokerId && each.inSync);
+  return isInSync ? "follower" : "behind";
+}
+
+/** What the partitions keep. Undefined while one has no leader: a smaller sum would look like a loss. */
+export function keptBy(
+  partitions: readonly PartitionPicture[],
+): { readonly recordCount: number; readonly sizeBytes: number } | undefined {
+  const reports = partitions.flatMap(({ led }) => led ?? []);
+  if (reports.length < partitions.length) return undefined;
+  return {
+    recordCount: totalOf(reports, (led) => led.highWatermark - led.logStartOffset),
+    sizeBytes: totalOf(reports, (led) => led.sizeBytes),
+  };
+}
+
+/** Records a second that the partitions have taken between an earlier picture and `atMs`. */
+export function recordRate(
+  before: ClusterPicture,
+  partitions: readonly PartitionPicture[],
+  atMs: number,
+): number {
+  const count = totalOf(partitions, (now) => {
+    const old = before.partitions.get(partitionLabel(now))?.led;
+    return old && now.led && Math.max(0, now.led.highWatermark - old.highWatermark);
+  });
+  return (1_000 * count) / Math.max(1, atMs - before.atMs);
+}
+
+/** What happened between two pictures, causes first. */
+export function clusterEvents(
+  before: ClusterPicture,
+  now: ClusterPicture,
+): readonly ClusterEvent[] {
+  const events: ClusterEvent[] = [];
+  const note = (tone: ClusterEvent["tone"], text: string): void =>
+    void events.push({ atMs: now.atMs, tone, text });
+  for (const { brokerId, isUp } of now.brokers) {
+    if (before.brokers.find((old) => old.brokerId === brokerId)?.isUp === isUp) continue;
+    note(isUp ? "good" : "bad", `Broker ${brokerId} ${isUp ? "is up" : "stopped answering"}`);
+  }
+  if (now.controllerId !== undefined && now.controllerId !== before.controllerId) {
+    note("plain", `Broker ${now.controllerId} became the controller`);
+  }
+  const changed = [...now.partitions].filter(([label, { led }]) => {
+    return led?.leaderEpoch !== before.partitions.get(label)?.led?.leaderEpoch;
+  });
+  for (const leader of new Set(changed.map(([, { led }]) => led?.brokerId))) {
+    const labels = changed
+      .filter(([, { led }]) => led?.brokerId === leader)
+      .map(([label]) => label);
+    const which = labels.length > 4 ? plural(labels.length, "partition") : labels.join(", ");
+    if (leader === undefined) note("bad", `No leader for ${which}`);
+    else note("plain", `Broker ${leader} was elected to lead ${which}`);
+  }
+  return events;
+}

@@ -1,0 +1,40 @@
+import { execFileSync } from "node:child_process";
+import { encodeUtf8 } from "@stratalog/base";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { base64Text, previewOf } from "./byte-text.ts";
+import { csvLine } from "./record-export.ts";
+import { shellWord } from "./snippets.ts";
+
+describe("text that leaves the page", () => {
+  it("reaches a shell's command as the same words", () => {
+    const words = ["", "it's", "$0 `echo a` $(echo b)", "'; echo c #", "*", "~", "a\\", '"', "ü"];
+    const script = `printf '%s\\n' ${words.map(shellWord).join(" ")}`;
+    expect(execFileSync("sh", ["-c", script], { encoding: "utf8" })).toBe(`${words.join("\n")}\n`);
+  });
+
+  it("is no formula in a spreadsheet", () => {
+    const record = {
+      partition: 1,
+      offset: 2,
+      timestampMs: 3,
+      key: encodeUtf8("\t=1+1"),
+      value: encodeUtf8('@a,"b"'),
+      headers: [],
+    };
+    expect(csvLine(record)).toBe(`1,2,3,"'\t=1+1","'@a,""b""","[]"`);
+  });
+
+  it("has the base64 of Node", () => {
+    fc.assert(
+      fc.property(
+        fc.uint8Array(),
+        (bytes) => base64Text(bytes) === Buffer.from(bytes).toString("base64"),
+      ),
+    );
+  });
+
+  it("is cut between characters", () => {
+    expect(previewOf(encodeUtf8("a😀"), 4)).toEqual({ kind: "text", text: "a…" });
+  });
+});

@@ -1,0 +1,83 @@
+import { encodeUtf8 } from "@stratalog/base";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { exactFilter, parseFilter } from "./filter-syntax.ts";
+import { meetsFilter } from "./record-filter.ts";
+import { agoMs } from "./time-text.ts";
+
+/** Whether a record meets a filter, or the filter's problem. */
+function finds(
+  filter: string,
+  key = "007",
+  value = '{"total":7.0,"to":["Oslo West"],"note":null}',
+) {
+  const parsed = parseFilter(filter, agoMs);
+  const headers = [{ key: "a.b", value: encodeUtf8("web") }];
+  const record = {
+    offset: 5,
+    timestampMs: 2_000,
+    key: encodeUtf8(key),
+    value: encodeUtf8(value),
+    headers,
+  };
+  return "problem" in parsed ? parsed.problem : meetsFilter(record, parsed.terms);
+}
+
+describe("a filter", () => {
+  it.each([
+    "",
+    "oslo WEB",
+    '"oslo west"',
+    "key:007",
+    "key~7",
+    "keyhex:303037",
+    "header.a.b:web",
+    "value.total == 7",
+    'value.to.0:"Oslo West"',
+    "value.note:null",
+    "time > -1s offset<=5",
+  ])("%j finds the record", (filter) => expect(finds(filter)).toBe(true));
+
+  it.each(["oslo east", "key:7", "value.gone != 1", "value.note > 1", "header.a:web"])(
+    "%j does not",
+    (filter) => expect(finds(filter)).toBe(false),
+  );
+
+  it.each([
+    ["kye:1", "Try key:1"],
+    ["status:paid", "Try value.status:paid"],
+    ['"open', "Close the quotes"],
+    ["key:", "Add what"],
+    ["time > soon", "Write a time"],
+  ])("%j says how to mend it", (filter, advice) => expect(finds(filter)).toContain(advice));
+
+  it("compares whole numbers of any size as BigInt does", () => {
+    fc.assert(
+      fc.property(fc.bigInt(), fc.bigInt(-1n, 1n), (a, step) => {
+        const b = a + step;
+        const twin = {
+          "=": a === b,
+          "!=": a !== b,
+          "<": a < b,
+          "<=": a <= b,
+          ">": a > b,
+          ">=": a >= b,
+        };
+        return Object.entries(twin).every(
+          ([sign, holds]) => finds(`value.n ${sign} ${b}`, "", `{"n":${a}}`) === holds,
+        );
+      }),
+    );
+  });
+
+  it("can name any key exactly", () => {
+    fc.assert(
+      fc.property(
+        fc.string(),
+        (key) =>
+          finds(exactFilter("key", key), key) === true &&
+          !finds(exactFilter("key", key), `${key}0`),
+      ),
+    );
+  });
+});

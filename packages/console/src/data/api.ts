@@ -1,0 +1,139 @@
+import { CodedError, type Deferred, decodeUtf8, deferred } from "@stratalog/base";
+import type { Contract, FetchResponse, Input } from "@stratalog/protocol";
+import { browserTimers } from "../browser/browser-time.ts";
+
+type Methods = Contract["AdminService"] &
+  Contract["FetchService"] &
+  Contract["GroupService"] &
+  Contract["MetadataService"] &
+  Contract["ProduceService"];
+
+/** A message as JSON, where bytes are base64. */
+type Json<T> = T extends Uint8Array ? string : { [Field in keyof T]: Json<T[Field]> };
+
+export type ApiRequest<Name extends keyof Methods> = Json<Input<Methods[Name]["request"]>>;
+
+interface Routing {
+  /** The broker to ask. Default: that of this page, which relays to the leader. */
+  readonly broker?: number | undefined;
+  readonly timeoutMs?: number;
+}
+
+export type ApiCall = {
+  [Name in keyof Methods]: { readonly method: Name; readonly request: ApiRequest<Name> };
+}[keyof Methods];
+
+export type ErrorJson = Pick<CodedError, "code" | "message" | "details">;
+type Outcome = { readonly response: unknown } | { readonly error: ErrorJson };
+
+/** The gateway's limit for one request. */
+export const CALLS_PER_REQUEST = 100;
+/** A broker that is frozen keeps its connections open. */
+const SILENCE_MS = 30_000;
+const NEWLINE = 0x0a;
+
+/** What this page shows the gateway, and what it has learned of it. */
+export const apiSession: {
+  authorization: string | undefined;
+  isReadOnly: boolean;
+  onContact: (isReached: boolean) => void;
+} = { authorization: undefined, isReadOnly: false, onContact: () => {} };
+
+const queue: { readonly call: object; readonly answer: Deferred<unknown> }[] = [];
+
+/** Calls a method of the gRPC contract. The calls of one step leave in one request. */
+export function callApi<Name extends keyof Methods>(
+  method: Name,
+  request: ApiRequest<Name>,
+  routing: Routing = {},
+): Promise<Methods[Name]["response"]> {
+  const answer = deferred<unknown>();
+  if (queue.length % CALLS_PER_REQUEST === 0) browserTimers.endOfStep(() => void flush());
+  queue.push({ call: { method, request, ...routing }, answer });
+  // The gateway has decoded the response with this method's codec.
+  return answer.promise as Promise<Methods[Name]["response"]>;
+}
+
+async function flush(): Promise<void> {
+  const sent = queue.splice(0, CALLS_PER_REQUEST);
+  try {
+    const outcomes = await postCalls({ calls: sent.map(({ call }) => call) });
+    for (const [index, outcome] of outcomes.entries()) {
+      if ("error" in outcome) sent[index]?.answer.reject(errorFromJson(outcome.error));
+      else sent[index]?.answer.resolve(outcome.response);
+    }
+  } catch (error) {
+    for (const { answer } of sent) answer.reject(error);
+  }
+}
+
+/** Has the broker make calls one by one, up to the first failure, even if this page closes. */
+export async function callInOrder(calls: readonly ApiCall[]): Promise<void> {
+  const last = (await postCalls({ calls, inOrder: true })).at(-1);
+  if (last !== undefined && "error" in last) throw errorFromJson(last.error);
+}
+
+/** Stored batches of a partition, one after the other. */
+export async function fetchStoredBatches(read: {
+  topic: string;
+  partition: number;
+  offset: number;
+  maxBytes: number;
+}) {
+  const bytes = await post("batches", read);
+  const headEnd = bytes.indexOf(NEWLINE);
+  const head: Pick<FetchResponse, "nextOffset"> = JSON.parse(
+    decodeUtf8(bytes.subarray(0, headEnd)),
+  );
+  return { ...head, batches: bytes.subarray(headEnd + 1) };
+}
+
+/** The results of the calls that succeed, for views that go on without a broker. */
+export async function answered<T>(calls: readonly Promise<T>[]): Promise<readonly T[]> {
+  const outcomes = await Promise.allSettled(calls);
+  return outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : []));
+}
+
+export function errorFromJson({ code, message, details }: ErrorJson): CodedError {
+  return new CodedError(code, message, { details });
+}
+
+async function postCalls(body: object): Promise<readonly Outcome[]> {
+  const answer: { outcomes: Outcome[]; readOnly: boolean } = JSON.parse(
+    decodeUtf8(await post("calls", body)),
+  );
+  apiSession.isReadOnly = answer.readOnly;
+  return answer.outcomes;
+}
+
+async function post(path: string, body: object): Promise<Uint8Array> {
+  const { response, bytes } = await exchange(path, body).catch((cause: unknown) => {
+    apiSession.onContact(false);
+    throw new CodedError("REQUEST_TIMED_OUT", "the console's server does not answer", {
+      cause,
+      details: { isUnreached: true },
+    });
+  });
+  apiSession.onContact(true);
+  if (response.ok) return bytes;
+  const text = decodeUtf8(bytes);
+  if (text.startsWith('{"error":{')) throw errorFromJson(JSON.parse(text).error);
+  // A guard has answered, or a proxy.
+  const code = response.status >= 500 ? "REQUEST_TIMED_OUT" : "INVALID_REQUEST";
+  throw new CodedError(code, `status ${response.status}: ${text.slice(0, 200)}`);
+}
+
+async function exchange(path: string, body: object) {
+  const { authorization } = apiSession;
+  const response = await fetch(`api/v1/${path}`, {
+    method: "POST",
+    headers: {
+      "content-type": "application/json",
+      "stratalog-console": "1",
+      ...(authorization !== undefined && { authorization }),
+    },
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(SILENCE_MS),
+  });
+  return { response, bytes: new Uint8Array(await response.arrayBuffer()) };
+}

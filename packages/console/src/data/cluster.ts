@@ -1,0 +1,121 @@
+import { CodedError } from "@stratalog/base";
+import type {
+  DescribeBrokerResponse,
+  DescribeClusterResponse,
+  TopicSummary,
+} from "@stratalog/protocol";
+import { browserClock } from "../browser/browser-time.ts";
+import { Observable } from "../browser/observable.ts";
+import {
+  type ClusterEvent,
+  type ClusterPicture,
+  clusterEvents,
+  clusterPicture,
+  recordRate,
+} from "../core/cluster-picture.ts";
+import { extendTrend, type Trend } from "../core/trend.ts";
+import { answered, callApi } from "./api.ts";
+
+const EVENTS_MAX = 100;
+/** A broker that takes longer counts as down. */
+const TIMEOUT_MS = 2_000;
+
+/** What changes slowly, and what every page may need. */
+export interface BrokerRoster {
+  readonly cluster: DescribeClusterResponse;
+  /** The last answer of each broker. */
+  readonly details: ReadonlyMap<number, DescribeBrokerResponse>;
+}
+
+export const roster = new Observable<BrokerRoster | undefined>(undefined);
+
+export async function refreshRoster(): Promise<void> {
+  const cluster = await callApi("describeCluster", {});
+  const details = new Map(roster.value?.details);
+  for (const each of await describeBrokers(cluster.brokers, false))
+    details.set(each.brokerId, each);
+  roster.set({ cluster, details });
+}
+
+type Brokers = readonly { readonly brokerId: number }[];
+
+export function describeBrokers(
+  brokers: Brokers,
+  includeSettings: boolean,
+): Promise<readonly DescribeBrokerResponse[]> {
+  return answered(
+    brokers.map(({ brokerId: broker }) =>
+      callApi("describeBroker", { includeSettings }, { broker, timeoutMs: TIMEOUT_MS }),
+    ),
+  );
+}
+
+/** Addresses for a client on the viewer's machine, which is outside of the brokers' network. */
+export function clientAddresses({ cluster }: BrokerRoster): readonly string[] {
+  return cluster.brokers.slice(0, 3).map((broker) => {
+    const { host, port } = broker.listeners.find(({ name }) => name === "external") ?? broker;
+    return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  });
+}
+
+/** The cluster now, and what this tab has seen of it before. */
+export interface ClusterWatch {
+  readonly picture: ClusterPicture;
+  readonly before: ClusterPicture;
+  readonly rate: Trend;
+  /** Why a broker that was reached gave no report, as one of an earlier release does. */
+  readonly refusal: string | undefined;
+  /** Newest first. */
+  readonly events: readonly ClusterEvent[];
+}
+
+/** Outlives the pages, so that a visit to another one does not erase the events. */
+let watch: ClusterWatch | undefined;
+
+export async function watchCluster(): Promise<ClusterWatch> {
+  const { picture, refusal } = await takePicture(watch?.picture.brokers ?? []);
+  const { atMs, partitions } = picture;
+  const before = watch?.picture ?? picture;
+  const events = [...clusterEvents(before, picture).toReversed(), ...(watch?.events ?? [])];
+  const rate =
+    watch === undefined
+      ? []
+      : extendTrend(watch.rate, atMs, recordRate(before, [...partitions.values()], atMs));
+  watch = { picture, refusal, before, rate, events: events.slice(0, EVENTS_MAX) };
+  return watch;
+}
+
+/** One request, unless the metadata names a broker that is not `known`. */
+async function takePicture(known: Brokers): Promise<Pick<ClusterWatch, "picture" | "refusal">> {
+  let refusal: string | undefined;
+  const reportOf = (broker: number) =>
+    callApi("describeReplication", {}, { broker, timeoutMs: TIMEOUT_MS }).catch(
+      (error: unknown) => {
+        const { retriable, message } = CodedError.from(error);
+        if (!retriable) refusal = message;
+        throw error;
+      },
+    );
+  const reportsOf = (brokers: Brokers) =>
+    answered(brokers.map(({ brokerId }) => reportOf(brokerId)));
+  const [metadata, reports] = await Promise.all([
+    callApi("getMetadata", { allTopics: true }),
+    reportsOf(known),
+  ]);
+  const added = metadata.brokers.filter(
+    (each) => !known.some((old) => old.brokerId === each.brokerId),
+  );
+  const all = [...reports, ...(await reportsOf(added))];
+  return { picture: clusterPicture(metadata, all, browserClock.wallMs()), refusal };
+}
+
+export async function listAllTopics(): Promise<readonly TopicSummary[]> {
+  const topics: TopicSummary[] = [];
+  let pageToken = "";
+  do {
+    const page = await callApi("listTopics", { pageToken });
+    topics.push(...page.topics);
+    pageToken = page.nextPageToken;
+  } while (pageToken !== "");
+  return topics;
+}

@@ -1,0 +1,123 @@
+import { CodedError } from "@stratalog/base";
+import { originalHeaders, readDeadLetter, redriveGroupOf } from "@stratalog/client";
+import type { DescribeGroupResponse } from "@stratalog/protocol";
+import { inWorker } from "../browser/worker-client.ts";
+import { totalOf } from "../core/count-text.ts";
+import type { PlacedRecord } from "../core/record-row.ts";
+import { type ApiCall, CALLS_PER_REQUEST, callApi, callInOrder } from "./api.ts";
+import { membersInTheWay } from "./groups.ts";
+import { lookUpBounds, placesOf } from "./offsets.ts";
+import { recordInRequest } from "./sending.ts";
+
+/** A letter takes two calls. */
+const CHUNK_LETTERS = CALLS_PER_REQUEST / 2;
+
+/** A dead-letter topic. Its progress is shared with `strata dlq redrive`. */
+export interface Mailbox {
+  readonly topic: string;
+  /** The partitions with a leader. Letters in [next, end) wait. */
+  readonly partitions: readonly {
+    readonly partition: number;
+    readonly start: number;
+    readonly next: number;
+    readonly end: number;
+  }[];
+  readonly leaderlessCount: number;
+  readonly waitingCount: number;
+  readonly sentCount: number;
+  /** Set while a redrive of the command line runs. */
+  readonly obstacle: CodedError | undefined;
+}
+
+export async function loadMailbox(topic: string): Promise<Mailbox> {
+  const [places, group] = await Promise.all([placesOf([topic]), redriveGroup(topic)]);
+  if (places.length === 0)
+    throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", `there is no topic ${topic}`);
+  const [startOf, endOf] = await lookUpBounds(places);
+  const partitions = places.flatMap((place) => {
+    const { partition } = place;
+    const [start, end] = [startOf(place), endOf(place)];
+    if (start === undefined || end === undefined) return [];
+    const done = group?.offsets.find(
+      (each) => each.topic === topic && each.partition === partition,
+    );
+    return [{ partition, start, end, next: Math.min(end, Math.max(start, done?.offset ?? 0)) }];
+  });
+  return {
+    topic,
+    partitions,
+    leaderlessCount: places.length - partitions.length,
+    waitingCount: totalOf(partitions, ({ next, end }) => end - next),
+    sentCount: totalOf(partitions, ({ start, next }) => next - start),
+    obstacle: group && membersInTheWay(group),
+  };
+}
+
+async function redriveGroup(topic: string): Promise<DescribeGroupResponse | undefined> {
+  try {
+    return await callApi("describeGroup", { groupId: redriveGroupOf(topic) });
+  } catch (error) {
+    if (CodedError.from(error).code === "GROUP_NOT_FOUND") return undefined;
+    throw error;
+  }
+}
+
+/** Offset of a partition's first waiting letter. */
+export function nextLetter({ partitions }: Mailbox, partition: number): number | undefined {
+  return partitions.find((each) => each.partition === partition)?.next;
+}
+
+/** Reads the progress again, which another redrive may have moved. */
+async function currentProgress(topic: string, partition: number): Promise<number> {
+  const mailbox = await loadMailbox(topic);
+  const next = nextLetter(mailbox, partition);
+  if (mailbox.obstacle !== undefined) throw mailbox.obstacle;
+  if (next !== undefined) return next;
+  throw new CodedError("LEADER_NOT_AVAILABLE", `${topic}/${partition} has no leader`);
+}
+
+/**
+ * Sends back the letters that wait in `mailbox`, and yields the number of each chunk. Letters that
+ * fail again arrive beyond its ends and are left for the next redrive.
+ */
+export async function* sendAllBack({ topic, partitions }: Mailbox): AsyncGenerator<number> {
+  for (const { partition, end } of partitions.filter((each) => each.next < each.end)) {
+    for (;;) {
+      const start = await currentProgress(topic, partition);
+      if (start >= end) break;
+      const records = await inWorker("readSome", topic, {
+        partition,
+        start,
+        end: Math.min(end, start + CHUNK_LETTERS),
+      });
+      await callInOrder(
+        records.flatMap((record) => [...returnOf(record), commitAfter(topic, record)]),
+      );
+      yield records.length;
+    }
+  }
+}
+
+/** Sends one letter back. Progress is an offset, so it moves only for a partition's first letter. */
+export async function sendOneBack(topic: string, record: PlacedRecord): Promise<void> {
+  const isNext = record.offset === (await currentProgress(topic, record.partition));
+  await callInOrder([...returnOf(record), ...(isNext ? [commitAfter(topic, record)] : [])]);
+}
+
+/** The call that sends a letter to its origin; none for a record that is no dead letter. */
+function returnOf(record: PlacedRecord): readonly ApiCall[] {
+  const letter = readDeadLetter(record.headers);
+  if (letter === undefined) return [];
+  const original = recordInRequest({ ...record, headers: originalHeaders(record.headers) });
+  const records = [
+    { ...original, timestampMs: record.timestampMs < 0 ? undefined : record.timestampMs },
+  ];
+  return [
+    { method: "produce", request: { topic: letter.topic, partition: letter.partition, records } },
+  ];
+}
+
+function commitAfter(topic: string, { partition, offset }: PlacedRecord): ApiCall {
+  const offsets = [{ topic, partition, offset: offset + 1 }];
+  return { method: "commitOffsets", request: { groupId: redriveGroupOf(topic), offsets } };
+}

@@ -1,0 +1,145 @@
+import { CodedError } from "@stratalog/base";
+import {
+  deadLetterTopicOf,
+  type ResetRule,
+  redriveGroupOf,
+  resetTarget,
+  type TopicPartition,
+} from "@stratalog/client";
+import type { DescribeGroupResponse, GroupMember, GroupSummary } from "@stratalog/protocol";
+import { browserClock } from "../browser/browser-time.ts";
+import { partitionLabel } from "../core/cluster-picture.ts";
+import { plural, totalOf } from "../core/count-text.ts";
+import { extendTrend, type Trend } from "../core/trend.ts";
+import { answered, callApi } from "./api.ts";
+import { type LedPlace, lookUpBounds, lookUpOffsets, placesOf } from "./offsets.ts";
+
+const TRENDS_MAX = 1_000;
+const LIST_TIMEOUT_MS = 3_000;
+
+/** A partition of a topic that a group reads. */
+export interface PartitionLag extends LedPlace {
+  readonly owner: GroupMember | undefined;
+  readonly committed: number | undefined;
+  readonly end: number | undefined;
+  readonly lag: number | undefined;
+}
+
+export interface GroupProgress {
+  readonly group: DescribeGroupResponse;
+  readonly topics: readonly string[];
+  readonly partitions: readonly PartitionLag[];
+  /** Sum over the partitions whose lag is known. */
+  readonly lag: number;
+  /** Whether a partition with records, or without a leader, is missing from the sum. */
+  readonly isPartial: boolean;
+  readonly trend: Trend;
+}
+
+/** The lag of each group since this tab first showed it. */
+const trends = new Map<string, Trend>();
+
+/** All groups but those that hold the progress of a redrive. */
+export async function listAllGroups(): Promise<{
+  groups: readonly GroupSummary[];
+  silentCount: number;
+}> {
+  const { brokers } = await callApi("getMetadata", {});
+  const lists = await answered(
+    brokers.map(({ brokerId: broker }) =>
+      callApi("listGroups", {}, { broker, timeoutMs: LIST_TIMEOUT_MS }),
+    ),
+  );
+  const groups = lists
+    .flatMap((list) => list.groups)
+    .filter(({ groupId }) => !groupId.endsWith(redriveGroupOf(deadLetterTopicOf(""))))
+    .sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  return { groups, silentCount: brokers.length - lists.length };
+}
+
+export async function progressOfListed(
+  listed: readonly GroupSummary[],
+): Promise<readonly GroupProgress[]> {
+  const calls = listed.map(({ groupId, coordinatorId: broker }) =>
+    callApi("describeGroup", { groupId }, { broker }),
+  );
+  return await progressOfGroups(await answered(calls));
+}
+
+export async function progressOfGroups(
+  groups: readonly DescribeGroupResponse[],
+): Promise<readonly GroupProgress[]> {
+  const places = await placesOf(groups.flatMap(topicsOf));
+  const endOf = await lookUpOffsets(places, "latest");
+  if (trends.size > TRENDS_MAX) trends.clear();
+  return groups.map((group) => {
+    const topics = topicsOf(group);
+    const offsets = new Map(group.offsets.map((each) => [partitionLabel(each), each.offset]));
+    const partitions = places
+      .filter(({ topic }) => topics.includes(topic))
+      .map((place) => {
+        const [committed, end] = [offsets.get(partitionLabel(place)), endOf(place)];
+        const lag =
+          committed === undefined || end === undefined ? undefined : Math.max(0, end - committed);
+        return { ...place, committed, end, lag, owner: ownerOf(group, place) };
+      });
+    const lag = totalOf(partitions, (each) => each.lag);
+    const isPartial = partitions.some((each) => each.lag === undefined && each.end !== 0);
+    const trend = extendTrend(trends.get(group.groupId), browserClock.wallMs(), lag);
+    trends.set(group.groupId, trend);
+    return { group, topics, partitions, lag, isPartial, trend };
+  });
+}
+
+function topicsOf({ offsets, members }: DescribeGroupResponse): readonly string[] {
+  const used = [...offsets, ...members.flatMap(({ owned }) => owned)];
+  return [...new Set(used.map(({ topic }) => topic))].sort();
+}
+
+function ownerOf(
+  { members }: DescribeGroupResponse,
+  { topic, partition }: TopicPartition,
+): GroupMember | undefined {
+  return members.find(({ owned }) =>
+    owned.some((each) => each.topic === topic && each.partitions.includes(partition)),
+  );
+}
+
+/** The new offset of one partition. */
+export interface PlannedOffset extends TopicPartition {
+  readonly committed: number | undefined;
+  readonly offset: number;
+  readonly lag: number;
+}
+
+/** What a reset would store, by the rule of the SDK. A shift leaves out what has no offset. */
+export async function planGroupReset(
+  partitions: readonly PartitionLag[],
+  rule: ResetRule,
+): Promise<readonly PlannedOffset[]> {
+  const isByTime = typeof rule === "object" && "timestampMs" in rule;
+  const [startOf, endOf] = await lookUpBounds(partitions);
+  const timeOf = isByTime ? await lookUpOffsets(partitions, rule) : endOf;
+  return partitions.flatMap((place) => {
+    const [earliest, latest, atTime] = [startOf(place), endOf(place), timeOf(place)];
+    if (earliest === undefined || latest === undefined || atTime === undefined) {
+      throw new CodedError("LEADER_NOT_AVAILABLE", `${partitionLabel(place)} has no leader`);
+    }
+    const { topic, partition, committed } = place;
+    const offset = resetTarget({ ...place, earliest, latest, atTime }, rule);
+    return offset === undefined
+      ? []
+      : [{ topic, partition, committed, offset, lag: latest - offset }];
+  });
+}
+
+/** Members would overwrite offsets that are stored from outside; the coordinator refuses too. */
+export function membersInTheWay({
+  groupId,
+  members,
+}: DescribeGroupResponse): CodedError | undefined {
+  if (members.length === 0) return undefined;
+  const names = members.slice(0, 5).map(({ clientId, memberId }) => clientId || memberId);
+  const message = `group ${groupId} has ${plural(members.length, "member")} (${names.join(", ")}); stop them first`;
+  return new CodedError("GROUP_NOT_EMPTY", message);
+}

@@ -1,0 +1,57 @@
+import type { TopicPartition } from "@stratalog/client";
+import { partitionLabel } from "../core/cluster-picture.ts";
+import { answered, callApi } from "./api.ts";
+
+/** The contract's limit for the topics or queries of one call. */
+const ITEMS_MAX = 1_000;
+/** A leader without a majority cannot confirm its end, and must not hold up the others. */
+const TIMEOUT_MS = 3_000;
+
+/** A partition and the broker that was last known to lead it. */
+export interface LedPlace extends TopicPartition {
+  readonly leaderId?: number | undefined;
+}
+
+/** Gives the offset of a partition; undefined when its leader did not answer. */
+export type FoundOffsets = (place: TopicPartition) => number | undefined;
+
+function chunksOf<T>(items: readonly T[]): readonly (readonly T[])[] {
+  const length = Math.ceil(items.length / ITEMS_MAX);
+  return Array.from({ length }, (_, index) =>
+    items.slice(index * ITEMS_MAX, (index + 1) * ITEMS_MAX),
+  );
+}
+
+/** All partitions of those topics that exist. */
+export async function placesOf(names: readonly string[]): Promise<readonly LedPlace[]> {
+  const calls = chunksOf([...new Set(names)]).map((topics) => callApi("getMetadata", { topics }));
+  return (await Promise.all(calls))
+    .flatMap(({ topics }) => topics)
+    .flatMap(({ name, partitions }) =>
+      partitions.map(({ partition, leaderId }) => ({ topic: name, partition, leaderId })),
+    );
+}
+
+/** Asks each leader for one offset of its partitions. */
+export async function lookUpOffsets(
+  places: readonly LedPlace[],
+  at: "earliest" | "latest" | { readonly timestampMs: number },
+): Promise<FoundOffsets> {
+  const target = typeof at === "string" ? { [at]: {} } : at;
+  const calls = [...new Set(places.map(({ leaderId }) => leaderId))].flatMap((broker) => {
+    const own = places.filter(({ leaderId }) => leaderId === broker);
+    return chunksOf(own.map(({ topic, partition }) => ({ topic, partition, ...target }))).map(
+      (queries) => callApi("listOffsets", { queries }, { broker, timeoutMs: TIMEOUT_MS }),
+    );
+  });
+  const found = (await answered(calls))
+    .flatMap(({ answers }) => answers)
+    .filter(({ offset }) => offset >= 0);
+  const offsets = new Map(found.map((answer) => [partitionLabel(answer), answer.offset]));
+  return (place) => offsets.get(partitionLabel(place));
+}
+
+/** The first offsets and the ends of partitions. */
+export function lookUpBounds(places: readonly LedPlace[]): Promise<[FoundOffsets, FoundOffsets]> {
+  return Promise.all([lookUpOffsets(places, "earliest"), lookUpOffsets(places, "latest")]);
+}

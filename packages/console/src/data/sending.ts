@@ -1,0 +1,34 @@
+import { partitionOfKey } from "@stratalog/client";
+import { browserClock } from "../browser/browser-time.ts";
+import { base64Text } from "../core/byte-text.ts";
+import type { RecordParts } from "../core/record-export.ts";
+import type { PlaceInTopic } from "../core/record-row.ts";
+import { callApi } from "./api.ts";
+
+/** A record as a request has it. */
+export function recordInRequest({ key, value, headers }: RecordParts) {
+  const encoded = (bytes: Uint8Array | null) => (bytes === null ? undefined : base64Text(bytes));
+  return {
+    key: encoded(key),
+    value: encoded(value),
+    headers: headers.map((header) => ({ key: header.key, value: encoded(header.value) })),
+  };
+}
+
+/** Sends one record: to the given partition, else to its key's as the SDK does, else to any. */
+export async function sendOneRecord(
+  topic: string,
+  record: RecordParts,
+  chosen?: number,
+): Promise<PlaceInTopic> {
+  const count = (await callApi("describeTopic", { name: topic })).topic?.partitions.length ?? 1;
+  const partition =
+    chosen ??
+    (record.key === null ? browserClock.wallMs() % count : partitionOfKey(record.key, count));
+  const { baseOffset } = await callApi("produce", {
+    topic,
+    partition,
+    records: [recordInRequest(record)],
+  });
+  return { partition, offset: baseOffset };
+}

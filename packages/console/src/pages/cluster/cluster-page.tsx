@@ -1,0 +1,132 @@
+import { formatBytes } from "@stratalog/base";
+import { momentText } from "../../browser/calendar.ts";
+import { useLoaded } from "../../browser/loading.ts";
+import { parameter } from "../../browser/route.ts";
+import {
+  type ClusterEvent,
+  type ClusterPicture,
+  isFullyReplicated,
+  keptBy,
+} from "../../core/cluster-picture.ts";
+import { countText, plural, totalOf } from "../../core/count-text.ts";
+import { type ClusterWatch, watchCluster } from "../../data/cluster.ts";
+import { PageHead, Stat, TrendLine } from "../../parts/layout.tsx";
+import { Badge, Callout, LoadNote } from "../../parts/notes.tsx";
+import { ClusterMap } from "./cluster-map.tsx";
+import { PartitionPanel } from "./partition-panel.tsx";
+
+const WATCH_MS = 1_000;
+
+export function ClusterPage() {
+  const loaded = useLoaded(watchCluster, [], WATCH_MS);
+  const watch = loaded.data;
+  const chosen = watch?.picture.partitions.get(parameter("partition"));
+  return (
+    <>
+      <PageHead
+        title="Cluster"
+        status={
+          <div class="bar" role="status">
+            {watch && !loaded.error && <Health picture={watch.picture} />}
+          </div>
+        }
+      />
+      <LoadNote of={loaded} />
+      {watch && (
+        <>
+          {watch.refusal && (
+            <Callout tone="warn">
+              A broker that runs is shown as down, because it gave no report: {watch.refusal}.
+            </Callout>
+          )}
+          <Totals watch={watch} />
+          <div class="cluster">
+            <ClusterMap picture={watch.picture} before={watch.before} />
+            <div class="stack">
+              {chosen && <PartitionPanel partition={chosen} />}
+              <Activity events={watch.events} />
+            </div>
+          </div>
+        </>
+      )}
+    </>
+  );
+}
+
+function Health({ picture }: { picture: ClusterPicture }) {
+  const partitions = [...picture.partitions.values()];
+  const troubles = [
+    ["bad", picture.brokers.filter(({ isUp }) => !isUp).length, "broker", "down"],
+    ["bad", partitions.filter(({ led }) => !led).length, "partition", "without a leader"],
+    ["bad", totalOf(picture.brokers, (broker) => broker.damagedCount), "replica", "damaged"],
+    [
+      "warn",
+      partitions.filter((each) => each.led && !isFullyReplicated(each)).length,
+      "partition",
+      "under-replicated",
+    ],
+  ] as const;
+  const badges = troubles
+    .filter(([, count]) => count > 0)
+    .map(([tone, count, noun, state]) => (
+      <Badge key={state} tone={tone}>
+        {plural(count, noun)} {state}
+      </Badge>
+    ));
+  if (picture.controllerId === undefined)
+    badges.push(
+      <Badge key="controller" tone="bad">
+        No controller
+      </Badge>,
+    );
+  return <>{badges.length === 0 ? <Badge tone="good">Healthy</Badge> : badges}</>;
+}
+
+function Totals({ watch: { picture, rate } }: { watch: ClusterWatch }) {
+  const partitions = [...picture.partitions.values()];
+  const latest = rate.at(-1);
+  const kept = keptBy(partitions);
+  return (
+    <dl class="card stats">
+      <Stat label="Brokers up">
+        {picture.brokers.filter(({ isUp }) => isUp).length}{" "}
+        <small>of {picture.brokers.length}</small>
+      </Stat>
+      <Stat label="Topics">
+        {countText(picture.topics.length)}{" "}
+        <small>with {plural(partitions.length, "partition")}</small>
+      </Stat>
+      <Stat label="Records kept">
+        {kept ? countText(kept.recordCount) : "–"}{" "}
+        <small>{kept ? `in ${formatBytes(kept.sizeBytes)}` : "unknown without all leaders"}</small>
+      </Stat>
+      <Stat label="Records a second">
+        {latest ? countText(latest.value) : "–"}
+        <TrendLine trend={rate.slice(-60)} />
+      </Stat>
+    </dl>
+  );
+}
+
+function Activity({ events }: { events: readonly ClusterEvent[] }) {
+  return (
+    <section class="card padded stack" aria-label="Activity">
+      <h2>Activity</h2>
+      {events.length === 0 ? (
+        <p class="muted">
+          Nothing has changed since this page opened. Elections, and brokers that come or go, appear
+          here.
+        </p>
+      ) : (
+        <ol class="events" tabIndex={0}>
+          {events.map(({ atMs, tone, text }) => (
+            <li key={`${atMs} ${text}`} data-tone={tone}>
+              <span class="grow">{text}</span>
+              <small>{momentText(atMs).slice(11, 19)}</small>
+            </li>
+          ))}
+        </ol>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,55 @@
+import { formatBytes } from "@stratalog/base";
+import { linkTo, setParameters } from "../../browser/route.ts";
+import type { PartitionPicture } from "../../core/cluster-picture.ts";
+import { countText } from "../../core/count-text.ts";
+import { DataTable } from "../../parts/data-table.tsx";
+import { FactList, SidePanel } from "../../parts/layout.tsx";
+import { Callout } from "../../parts/notes.tsx";
+import { ROLE_NAMES } from "./cluster-map.tsx";
+
+/** The Raft state of a partition, as its leader reports it. */
+export function PartitionPanel(props: { partition: PartitionPicture }) {
+  const { topic, partition, led, replicas } = props.partition;
+  return (
+    <SidePanel
+      title={`${topic}, partition ${partition}`}
+      onClose={() => setParameters({ partition: undefined })}
+    >
+      {led === undefined ? (
+        <Callout tone="warn">
+          No broker leads this partition, so it takes and gives no records. An election needs{" "}
+          {Math.floor(replicas.length / 2) + 1} of its {replicas.length} replicas.
+        </Callout>
+      ) : (
+        <FactList
+          facts={{
+            Leader: <b>Broker {led.brokerId}</b>,
+            "Raft term": led.leaderEpoch,
+            "Commit index": countText(led.commitIndex),
+            "Last index": countText(led.lastIndex),
+            "First offset": led.logStartOffset,
+            "Next offset": led.highWatermark,
+            Size: formatBytes(led.sizeBytes),
+          }}
+        />
+      )}
+      <DataTable
+        label="Replicas"
+        rows={replicas}
+        columns={[
+          { title: "Broker", cell: ({ brokerId }) => `${brokerId}` },
+          { title: "Role", cell: ({ role }) => ROLE_NAMES[role] },
+          {
+            title: "Entries behind",
+            look: "number",
+            cell: ({ brokerId }) =>
+              led?.followers.find((each) => each.brokerId === brokerId)?.lagBatches,
+          },
+        ]}
+      />
+      <a class="button" href={linkTo(["topics", topic], { partition })}>
+        Read its records
+      </a>
+    </SidePanel>
+  );
+}

@@ -1,0 +1,58 @@
+import { useState } from "preact/hooks";
+import { useLoaded } from "../browser/loading.ts";
+import { linkTo, navigate } from "../browser/route.ts";
+import { listAllTopics } from "../data/cluster.ts";
+import { listAllGroups } from "../data/groups.ts";
+import { SearchBox } from "../parts/controls.tsx";
+import { closeDialog, Dialog } from "../parts/dialog.tsx";
+import { SECTIONS } from "./sections.ts";
+
+const SHOWN_MAX = 10;
+
+/** Finds a topic, a group or a page by its name. */
+export function FindDialog() {
+  const [text, setText] = useState("");
+  const [index, setIndex] = useState(0);
+  const topics = useLoaded(listAllTopics, []).data ?? [];
+  const groups = useLoaded(listAllGroups, []).data?.groups ?? [];
+  const found = [
+    ...topics.map(({ name }) => ({ name, kind: "Topic", path: ["topics", name] })),
+    ...groups.map(({ groupId: name }) => ({ name, kind: "Group", path: ["groups", name] })),
+    ...SECTIONS.map(({ label: name, path }) => ({ name, kind: "Page", path: [path] })),
+  ]
+    .filter(({ name }) => name.toLowerCase().includes(text.trim().toLowerCase()))
+    .slice(0, SHOWN_MAX);
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const chosen = found[index];
+    if (chosen === undefined) return;
+    if (event.key === "ArrowDown") setIndex(Math.min(found.length - 1, index + 1));
+    else if (event.key === "ArrowUp") setIndex(Math.max(0, index - 1));
+    else if (event.key === "Enter") {
+      closeDialog();
+      navigate(linkTo(chosen.path));
+    } else return;
+    event.preventDefault();
+  };
+  return (
+    <Dialog title="Go to">
+      <div onKeyDown={onKeyDown} onInput={() => setIndex(0)}>
+        <SearchBox label="Topic, group or page" value={text} onChange={setText} />
+      </div>
+      <div class="found">
+        {found.map(({ name, kind, path }, at) => (
+          <a
+            key={kind + name}
+            href={linkTo(path)}
+            aria-current={at === index}
+            onClick={closeDialog}
+          >
+            {name} <small>{kind}</small>
+          </a>
+        ))}
+        {found.length === 0 && (
+          <p class="muted">Nothing has this name. To find a record, open its topic.</p>
+        )}
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,194 @@
+import type { GroupMember, TopicPartitions } from "@stratalog/protocol";
+import { momentText } from "../../browser/calendar.ts";
+import { useLoaded } from "../../browser/loading.ts";
+import { linkTo, navigate } from "../../browser/route.ts";
+import { partitionLabel } from "../../core/cluster-picture.ts";
+import { countText } from "../../core/count-text.ts";
+import { durationText } from "../../core/time-text.ts";
+import { slopeOf, type Trend } from "../../core/trend.ts";
+import { callApi } from "../../data/api.ts";
+import { type GroupProgress, type PartitionLag, progressOfGroups } from "../../data/groups.ts";
+import { Button } from "../../parts/controls.tsx";
+import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
+import { DeleteDialog, openDialog } from "../../parts/dialog.tsx";
+import { Meter, PageHead, Stat, TrendLine } from "../../parts/layout.tsx";
+import { LoadNote } from "../../parts/notes.tsx";
+import { ClientText } from "../../parts/texts.tsx";
+import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-facts.tsx";
+import { ResetDialog } from "./reset-dialog.tsx";
+
+const shareText = (share: readonly TopicPartitions[]): string | undefined =>
+  share.map(({ topic, partitions }) => `${topic} ${partitions.join(", ")}`).join("; ") || undefined;
+
+const MEMBER_COLUMNS: readonly TableColumn<GroupMember>[] = [
+  {
+    title: "Member",
+    cell: ({ clientId, instanceId, memberId }) => (
+      <div class="setting">
+        <ClientText text={clientId} />
+        <small>
+          <ClientText text={instanceId || memberId} />
+        </small>
+      </div>
+    ),
+  },
+  {
+    title: "Address",
+    look: "extra",
+    cell: ({ clientAddress }) => clientAddress || "not connected",
+  },
+  { title: "Owns", cell: ({ owned }) => shareText(owned) },
+  { title: "Should own", look: "extra", cell: ({ target }) => shareText(target) },
+];
+
+export function GroupPage({ groupId }: { groupId: string }) {
+  const loaded = useLoaded(
+    async () => progressOfGroups([await callApi("describeGroup", { groupId })]),
+    [groupId],
+    LAG_POLL_MS,
+  );
+  const progress = loaded.data?.[0];
+  const remove = async (): Promise<void> => {
+    await callApi("deleteGroup", { groupId });
+    navigate(linkTo(["groups"]));
+  };
+  return (
+    <>
+      <PageHead
+        title={groupId}
+        parent={{ label: "Groups", link: linkTo(["groups"]) }}
+        status={progress && <GroupStateBadge state={progress.group.state} />}
+      >
+        {progress && (
+          <>
+            <Button
+              changesCluster
+              label="Delete group"
+              onClick={() =>
+                openDialog(
+                  <DeleteDialog name={groupId} loss="the group with its offsets" submit={remove} />,
+                )
+              }
+            />
+            <Button
+              changesCluster
+              look="primary"
+              icon="back"
+              label="Reset offsets"
+              onClick={() => openDialog(<ResetDialog progress={progress} />)}
+            />
+          </>
+        )}
+      </PageHead>
+      <LoadNote of={loaded} />
+      {progress && (
+        <>
+          <dl class="card stats">
+            <Stat label="Lag">
+              {lagText(progress)} <small>records behind</small>
+            </Stat>
+            <Stat label="Outlook">{outlookOf(progress)}</Stat>
+            <Stat label="Members">{progress.group.members.length}</Stat>
+            <Stat label="Coordinator">Broker {progress.group.coordinatorId}</Stat>
+          </dl>
+          <LagChart trend={progress.trend} />
+          <LagTable partitions={progress.partitions} />
+          {progress.group.members.length > 0 && (
+            <DataTable label="Members" columns={MEMBER_COLUMNS} rows={progress.group.members} />
+          )}
+        </>
+      )}
+    </>
+  );
+}
+
+function outlookOf({ lag, trend, isPartial }: GroupProgress) {
+  const slope = slopeOf(trend);
+  if (lag === 0 && !isPartial) return "Caught up";
+  if (slope === undefined) return "–";
+  if (slope < 0)
+    return (
+      <>
+        {durationText((-1_000 * lag) / slope)} <small>to catch up</small>
+      </>
+    );
+  return slope === 0 ? (
+    "Steady"
+  ) : (
+    <>
+      +{countText(60 * slope)} <small>a minute</small>
+    </>
+  );
+}
+
+function LagChart({ trend }: { trend: Trend }) {
+  const clock = (index: number): string => momentText(trend.at(index)?.atMs ?? 0).slice(11, 19);
+  return (
+    <section class="card padded stack">
+      <div class="bar apart">
+        <h2>Lag over time</h2>
+        <small>since this tab first showed the group</small>
+      </div>
+      <div class="chart">
+        <small class="scale">
+          <span>{countText(Math.max(1, ...trend.map(({ value }) => value)))}</span>
+          <span>0</span>
+        </small>
+        <TrendLine trend={trend} />
+        <small class="bar apart">
+          <span>{clock(0)}</span>
+          <span>{clock(-1)}</span>
+        </small>
+      </div>
+    </section>
+  );
+}
+
+function LagTable({ partitions }: { partitions: readonly PartitionLag[] }) {
+  const { rows, pager } = paged(partitions);
+  const top = partitions.reduce((most, { lag = 0 }) => Math.max(most, lag), 1);
+  const unread = ({ topic, partition, committed = 0 }: PartitionLag): string =>
+    linkTo(["topics", topic], { partition, from: "offset", at: committed });
+  return (
+    <>
+      <DataTable
+        label="Lag by partition"
+        rows={rows}
+        columns={[
+          {
+            title: "Partition",
+            look: "name",
+            cell: (row) => (
+              <a href={unread(row)} title="Show the records that it reads next">
+                {partitionLabel(row)}
+              </a>
+            ),
+          },
+          {
+            title: "Read by",
+            look: "extra",
+            cell: ({ owner }) => owner && <ClientText text={owner.clientId || owner.memberId} />,
+          },
+          {
+            title: "Committed",
+            look: "number",
+            cell: ({ committed }) => `${committed ?? "nothing"}`,
+          },
+          { title: "End", look: "number extra", cell: ({ end }) => `${end ?? "no leader"}` },
+          {
+            title: "Behind",
+            look: "number",
+            cell: ({ lag }) =>
+              lag === undefined ? undefined : (
+                <div class="bar end">
+                  {countText(lag)}
+                  <Meter share={lag / top} />
+                </div>
+              ),
+          },
+        ]}
+      />
+      {pager}
+    </>
+  );
+}

@@ -1,0 +1,108 @@
+import type { ResetRule } from "@stratalog/client";
+import { useState } from "preact/hooks";
+import { readMoment } from "../../browser/calendar.ts";
+import { useLoaded } from "../../browser/loading.ts";
+import { partitionLabel } from "../../core/cluster-picture.ts";
+import { plural, totalOf } from "../../core/count-text.ts";
+import { TIME_EXAMPLES } from "../../core/time-text.ts";
+import { callApi } from "../../data/api.ts";
+import {
+  type GroupProgress,
+  membersInTheWay,
+  type PlannedOffset,
+  planGroupReset,
+} from "../../data/groups.ts";
+import { Segments, Select, TextField } from "../../parts/controls.tsx";
+import { DataTable, type TableColumn } from "../../parts/data-table.tsx";
+import { FormDialog } from "../../parts/dialog.tsx";
+import { ErrorNote, LoadNote, showToast } from "../../parts/notes.tsx";
+
+const KINDS = ["Start", "End", "Time", "Offset", "Shift"] as const;
+type Kind = (typeof KINDS)[number];
+
+const HINTS: Partial<Record<Kind, string>> = {
+  Time: `As ${TIME_EXAMPLES}.`,
+  Offset: "The same in each partition.",
+  Shift: "Records forward (10) or back (-10) from each committed offset.",
+};
+
+const COLUMNS: readonly TableColumn<PlannedOffset>[] = [
+  { title: "Partition", cell: partitionLabel },
+  { title: "From", look: "number", cell: ({ committed }) => committed?.toString() },
+  { title: "To", look: "number", cell: ({ offset }) => <b>{offset}</b> },
+  { title: "Lag after", look: "number", cell: ({ lag }) => lag },
+];
+
+function ruleOf(kind: Kind, text: string): ResetRule | undefined {
+  if (kind === "Start") return "earliest";
+  if (kind === "End") return "latest";
+  if (kind === "Offset") return /^\d{1,15}$/.test(text) ? { offset: Number(text) } : undefined;
+  if (kind === "Shift") return /^[+-]?\d{1,15}$/.test(text) ? { shift: Number(text) } : undefined;
+  const timestampMs = readMoment(text);
+  return timestampMs === undefined ? undefined : { timestampMs };
+}
+
+/** Shows a plan, and stores exactly that plan. */
+export function ResetDialog({
+  progress: { group, topics, partitions },
+}: {
+  progress: GroupProgress;
+}) {
+  const { groupId } = group;
+  const [kind, setKind] = useState<Kind>("Start");
+  const [text, setText] = useState("");
+  const [scope, setScope] = useState("");
+  const rule = ruleOf(kind, text.trim());
+  const chosen = partitions.filter((each) =>
+    scope === ""
+      ? each.committed !== undefined
+      : scope === each.topic || scope === partitionLabel(each),
+  );
+  const loaded = useLoaded(
+    async () => (rule === undefined ? [] : planGroupReset(chosen, rule)),
+    [kind, text, scope],
+  );
+  const plan = loaded.data ?? [];
+  const obstacle = membersInTheWay(group);
+  const moved = (sign: number): string =>
+    plural(
+      totalOf(plan, ({ offset, committed = offset }) => Math.max(0, sign * (offset - committed))),
+      "record",
+    );
+  const scopes = [...topics, ...partitions.map(partitionLabel)].map(
+    (name) => [name, name] as const,
+  );
+  const submit = async (): Promise<void> => {
+    await callApi("commitOffsets", { groupId, offsets: plan });
+    showToast(`Stored ${plural(plan.length, "offset")}`);
+  };
+  return (
+    <FormDialog
+      title={`Reset the offsets of ${groupId}`}
+      verb="Store these offsets"
+      isReady={plan.length > 0 && obstacle === undefined}
+      submit={submit}
+    >
+      <ErrorNote error={obstacle} />
+      <div class="bar apart">
+        <Select
+          label="Partitions"
+          value={scope}
+          onChange={setScope}
+          options={[["", "All with an offset"], ...scopes]}
+        />
+        <Segments label="Reset to" choices={KINDS} value={kind} onChange={setKind} />
+      </div>
+      {HINTS[kind] && <TextField label={kind} hint={HINTS[kind]} value={text} onChange={setText} />}
+      <LoadNote of={loaded} />
+      {plan.length > 0 && (
+        <>
+          <DataTable label="Plan" columns={COLUMNS} rows={plan} />
+          <p>
+            The group will read <b>{moved(-1)}</b> again and skip <b>{moved(1)}</b>.
+          </p>
+        </>
+      )}
+    </FormDialog>
+  );
+}

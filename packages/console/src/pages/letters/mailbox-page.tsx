@@ -1,0 +1,167 @@
+import { originalHeaders, readDeadLetter } from "@stratalog/client";
+import { useMemo, useState } from "preact/hooks";
+import { useLoaded } from "../../browser/loading.ts";
+import { linkTo, linkWith, parameter, setParameters } from "../../browser/route.ts";
+import { partitionLabel } from "../../core/cluster-picture.ts";
+import { countText } from "../../core/count-text.ts";
+import { exactFilter } from "../../core/filter-syntax.ts";
+import type { PlacedRecord, RecordRow } from "../../core/record-row.ts";
+import { loadMailbox, type Mailbox, nextLetter } from "../../data/dead-letters.ts";
+import { Button, Segments } from "../../parts/controls.tsx";
+import { openDialog } from "../../parts/dialog.tsx";
+import { PageHead } from "../../parts/layout.tsx";
+import { Badge, Callout, EmptyState, LoadNote } from "../../parts/notes.tsx";
+import { ClientText, PreviewText } from "../../parts/texts.tsx";
+import { FilterBar, queryInRoute, useTyped } from "../records/query-controls.tsx";
+import { RecordBrowser } from "../records/record-browser.tsx";
+import type { RecordColumn } from "../records/record-list.tsx";
+import { SendDialog } from "../records/send-dialog.tsx";
+import { MAILBOX_POLL_MS, WaitingBadge } from "./mailboxes-page.tsx";
+import { SendAllDialog, SendOneDialog } from "./redrive-dialogs.tsx";
+
+const ERRORS_SHOWN = 4;
+
+const COLUMNS: readonly RecordColumn[] = [
+  {
+    title: "Origin",
+    width: "origin",
+    cell: ({ letter }) => letter && <ClientText text={partitionLabel(letter)} />,
+  },
+  {
+    title: "Key",
+    width: "key",
+    cell: ({ key }) => <PreviewText preview={key} whenNull="no key" />,
+  },
+  {
+    title: "Why it failed",
+    width: "rest",
+    cell: ({ letter }) =>
+      letter ? <ClientText text={letter.error} /> : <i class="muted">not a dead letter</i>,
+  },
+  { title: "Attempts", width: "size", cell: ({ letter }) => letter?.attempts },
+];
+
+export function MailboxPage({ topic }: { topic: string }) {
+  const loaded = useLoaded(() => loadMailbox(topic), [topic], MAILBOX_POLL_MS);
+  const mailbox = loaded.data;
+  return (
+    <>
+      <PageHead
+        title={topic}
+        parent={{ label: "Dead letters", link: linkTo(["dead-letters"]) }}
+        status={mailbox && <WaitingBadge mailbox={mailbox} />}
+      >
+        {mailbox && (
+          <Button
+            changesCluster
+            look="primary"
+            icon="back"
+            label="Send all back"
+            isDisabled={mailbox.waitingCount === 0}
+            onClick={() => openDialog(<SendAllDialog mailbox={mailbox} />)}
+          />
+        )}
+      </PageHead>
+      <LoadNote of={loaded} />
+      {mailbox && <Letters mailbox={mailbox} />}
+    </>
+  );
+}
+
+function Letters({ mailbox }: { mailbox: Mailbox }) {
+  const { topic, partitions, sentCount, waitingCount } = mailbox;
+  const show = parameter("show") === "All" ? "All" : "Waiting";
+  const [revision, setRevision] = useState(0);
+  const query = useMemo(() => {
+    const asked = queryInRoute(topic);
+    if (typeof asked === "string" || show === "All") return asked;
+    return {
+      ...asked,
+      floors: new Map(partitions.map(({ partition, next }) => [partition, next])),
+    };
+  }, [useTyped("q"), show, sentCount, waitingCount === 0, revision]);
+  return (
+    <>
+      <FilterBar>
+        <Segments
+          label="Show"
+          choices={["Waiting", "All"]}
+          value={show}
+          onChange={(choice) => setParameters({ show: choice })}
+        />
+        <Button
+          look="icon"
+          icon="reload"
+          label="Read again"
+          onClick={() => setRevision(revision + 1)}
+        />
+      </FilterBar>
+      {typeof query === "string" ? (
+        <Callout tone="bad">{query}</Callout>
+      ) : (
+        <RecordBrowser
+          query={query}
+          live="off"
+          columns={COLUMNS}
+          empty={
+            <EmptyState title="No letter is waiting">
+              <p>Those that were sent back are under All.</p>
+            </EmptyState>
+          }
+          summary={(rows) => <CommonErrors rows={rows} />}
+          actions={(record) => <LetterActions mailbox={mailbox} record={record} />}
+        />
+      )}
+    </>
+  );
+}
+
+function CommonErrors({ rows }: { rows: readonly RecordRow[] }) {
+  const counts = new Map<string, number>();
+  for (const { letter } of rows)
+    if (letter) counts.set(letter.error, (counts.get(letter.error) ?? 0) + 1);
+  if (counts.size < 2) return null;
+  return (
+    <div class="bar extra">
+      <small>Most common in this list</small>
+      {[...counts]
+        .sort((a, b) => b[1] - a[1])
+        .slice(0, ERRORS_SHOWN)
+        .map(([error, count]) => (
+          <a
+            key={error}
+            class="badge"
+            data-tone="plain"
+            href={linkWith({ q: exactFilter("header.dlq.error", error) })}
+          >
+            {countText(count)} × <ClientText text={error} lengthMax={48} />
+          </a>
+        ))}
+    </div>
+  );
+}
+
+function LetterActions({ mailbox, record }: { mailbox: Mailbox; record: PlacedRecord }) {
+  const letter = readDeadLetter(record.headers);
+  if (letter === undefined) return null;
+  if (record.offset < (nextLetter(mailbox, record.partition) ?? 0))
+    return <Badge tone="good">Was sent back</Badge>;
+  const original = { ...record, headers: originalHeaders(record.headers) };
+  return (
+    <>
+      <Button
+        changesCluster
+        icon="back"
+        label="Send back"
+        onClick={() =>
+          openDialog(<SendOneDialog mailbox={mailbox} record={record} letter={letter} />)
+        }
+      />
+      <Button
+        changesCluster
+        label="Edit and send a copy"
+        onClick={() => openDialog(<SendDialog topic={letter.topic} record={original} />)}
+      />
+    </>
+  );
+}

@@ -1,0 +1,69 @@
+import { deadLetterTopicOf } from "@stratalog/client";
+import { useLoaded } from "../../browser/loading.ts";
+import { linkTo } from "../../browser/route.ts";
+import { countText } from "../../core/count-text.ts";
+import { firstGroupSnippet } from "../../core/snippets.ts";
+import { listAllTopics } from "../../data/cluster.ts";
+import { loadMailbox, type Mailbox } from "../../data/dead-letters.ts";
+import { CodeSample } from "../../parts/code-sample.tsx";
+import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
+import { PageHead } from "../../parts/layout.tsx";
+import { Badge, EmptyState, LoadNote } from "../../parts/notes.tsx";
+
+export const MAILBOX_POLL_MS = 5_000;
+
+const COLUMNS: readonly TableColumn<Mailbox>[] = [
+  {
+    title: "Topic",
+    look: "name",
+    cell: ({ topic }) => <a href={linkTo(["dead-letters", topic])}>{topic}</a>,
+  },
+  { title: "State", cell: (mailbox) => <WaitingBadge mailbox={mailbox} /> },
+  { title: "Sent back", look: "number", cell: ({ sentCount }) => sentCount },
+];
+
+export function WaitingBadge({ mailbox: { waitingCount, leaderlessCount } }: { mailbox: Mailbox }) {
+  if (leaderlessCount > 0) return <Badge tone="bad">Leader missing</Badge>;
+  return waitingCount === 0 ? (
+    <Badge tone="good">None waiting</Badge>
+  ) : (
+    <Badge tone="warn">{countText(waitingCount)} waiting</Badge>
+  );
+}
+
+export function MailboxesPage() {
+  const topics = useLoaded(listAllTopics, [], 2 * MAILBOX_POLL_MS);
+  const names = topics.data
+    ?.map(({ name }) => name)
+    .filter((name) => name.endsWith(deadLetterTopicOf("")));
+  const { rows, pager } = paged(names ?? [], 25);
+  const mailboxes = useLoaded(
+    () => Promise.all(rows.map(loadMailbox)),
+    [rows.join()],
+    MAILBOX_POLL_MS,
+  );
+  return (
+    <>
+      <PageHead
+        title="Dead letters"
+        status={<span class="muted">records that a consumer gave up on</span>}
+      />
+      <LoadNote of={rows.length === 0 ? topics : mailboxes} />
+      {names?.length === 0 && (
+        <div class="card">
+          <EmptyState title="No dead letters">
+            <p>
+              A consumer can set aside a record that keeps failing. It then waits here with its
+              error, until you send it back.
+            </p>
+            <CodeSample snippet={(brokers) => ({ program: firstGroupSnippet(brokers).program })} />
+          </EmptyState>
+        </div>
+      )}
+      {rows.length > 0 && mailboxes.data && (
+        <DataTable label="Dead-letter topics" columns={COLUMNS} rows={mailboxes.data} />
+      )}
+      {pager}
+    </>
+  );
+}

@@ -1,0 +1,51 @@
+import { useObserved } from "../browser/observable.ts";
+import {
+  PREFERENCE_CHOICES,
+  type PreferenceName,
+  prefer,
+  preferences,
+} from "../browser/preferences.ts";
+import { Segments } from "../parts/controls.tsx";
+import { Dialog } from "../parts/dialog.tsx";
+
+const KEYS = {
+  "Ctrl K": "Go to a topic, group or page",
+  "/": "Search in this page",
+  j: "Next record",
+  k: "Previous record",
+  Space: "Pause live records",
+  Esc: "Close",
+  "?": "This list",
+};
+
+export function PreferencesDialog() {
+  const chosen = useObserved(preferences);
+  const row = (name: PreferenceName, label: string) => (
+    <div class="bar apart">
+      {label}
+      <Segments
+        label={label}
+        choices={PREFERENCE_CHOICES[name]}
+        value={chosen[name]}
+        onChange={(choice) => prefer(name, choice)}
+      />
+    </div>
+  );
+  return (
+    <Dialog title="Display and keys">
+      {row("theme", "Colours")}
+      {row("times", "Times")}
+      {row("singleKeys", "Shortcuts of one key")}
+      <dl class="facts">
+        {Object.entries(KEYS).map(([key, action]) => (
+          <div key={key}>
+            <dt>
+              <kbd>{key}</kbd>
+            </dt>
+            <dd>{action}</dd>
+          </div>
+        ))}
+      </dl>
+    </Dialog>
+  );
+}

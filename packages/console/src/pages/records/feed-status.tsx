@@ -1,0 +1,61 @@
+import { formatBytes } from "@stratalog/base";
+import { countText, plural } from "../../core/count-text.ts";
+import type { FeedState, RecordFeed } from "../../data/record-feed.ts";
+import { Button } from "../../parts/controls.tsx";
+import { Badge, Callout, LoadNote } from "../../parts/notes.tsx";
+
+const PROBLEMS_SHOWN = 3;
+
+/** How far a feed has read, and what it has left out. */
+export function FeedStatus({
+  feed,
+  state,
+  isFiltered,
+}: {
+  feed: RecordFeed;
+  state: FeedState;
+  isFiltered: boolean;
+}) {
+  const { rows, firstIndex, status, progress, held, skippedCount } = state;
+  const { totalCount = 0, readCount = 0, readBytes = 0 } = progress ?? {};
+  const found = countText(rows.length + Math.max(0, firstIndex));
+  const total = plural(totalCount, "record");
+  const text = isFiltered
+    ? `${found} found in ${countText(readCount)} of ${total} (${formatBytes(readBytes)})`
+    : `${found} of ${total}`;
+  return (
+    <div class="bar grow" aria-busy={status === "reading"}>
+      <span class="muted">{progress && text}</span>
+      {status === "reading" && isFiltered && <Button label="Stop" onClick={() => feed.stop()} />}
+      {status === "stopped" && (
+        <Button look="primary" label="Read on" onClick={() => void feed.more()} />
+      )}
+      {(firstIndex > 0 || status === "full") && (
+        <Badge>The list keeps {plural(rows.length, "row")}</Badge>
+      )}
+      {held.length > 0 && <Badge tone="good">{countText(held.length)} new while paused</Badge>}
+      {skippedCount > 0 && <Badge tone="warn">{countText(skippedCount)} skipped to keep up</Badge>}
+    </div>
+  );
+}
+
+export function FeedProblems({ state: { progress, error } }: { state: FeedState }) {
+  const problems = [...(progress?.problems ?? [])];
+  return (
+    <>
+      <LoadNote of={{ data: null, error }} />
+      {problems.length > 0 && (
+        <Callout tone="warn">
+          {problems.slice(0, PROBLEMS_SHOWN).map(([partition, why]) => (
+            <p key={partition}>
+              Records of partition {partition} are missing here: {why}.
+            </p>
+          ))}
+          {problems.length > PROBLEMS_SHOWN && (
+            <p>So are those of {plural(problems.length - PROBLEMS_SHOWN, "more partition")}.</p>
+          )}
+        </Callout>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,226 @@
+import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import { useMemo } from "preact/hooks";
+import { useLoaded } from "../../browser/loading.ts";
+import { parameter, setParameters } from "../../browser/route.ts";
+import { useShortcuts } from "../../browser/shortcuts.ts";
+import { inWorker } from "../../browser/worker-client.ts";
+import { previewOf } from "../../core/byte-text.ts";
+import { plural } from "../../core/count-text.ts";
+import { type FieldChange, fieldChanges, foldStates } from "../../core/key-history.ts";
+import { type PlacedRecord, placeText } from "../../core/record-row.ts";
+import { stateSnippet } from "../../core/snippets.ts";
+import { useRecordFeed } from "../../data/record-feed.ts";
+import { CodeButton } from "../../parts/code-sample.tsx";
+import { Button, SearchBox, Segments } from "../../parts/controls.tsx";
+import { Pager } from "../../parts/data-table.tsx";
+import { Badge, EmptyState, LoadNote } from "../../parts/notes.tsx";
+import { ClientText, Moment, RecordLink } from "../../parts/texts.tsx";
+import { ValueView } from "../../parts/value-view.tsx";
+import type { RecordQuery } from "../../worker/record-scan.ts";
+import { FeedProblems, FeedStatus } from "./feed-status.tsx";
+import { useTyped } from "./query-controls.tsx";
+
+const FIRST_RECORDS = 1_000;
+const PAGE_STEPS = 50;
+const CHANGES_SHOWN = 8;
+/** A larger value is neither merged nor compared by field. */
+const COMPARED_BYTES_MAX = 64 * 1024;
+
+function historyQuery(topic: string): RecordQuery | undefined {
+  const field = (["key", "keyhex"] as const).find((name) => parameter(name) !== "");
+  return (
+    field && {
+      topic,
+      from: "earliest",
+      terms: [{ field, path: "", operator: "=", operand: parameter(field) }],
+    }
+  );
+}
+
+/** All records of one key. Every partition is read: a key is where its producer put it. */
+export function HistoryTab({ topic }: { topic: string }) {
+  const query = useMemo(() => historyQuery(topic), [useTyped("key", "keyhex")]);
+  const isMerged = parameter("fold") !== "last";
+  return (
+    <>
+      <div class="bar">
+        <SearchBox
+          label="Key"
+          placeholder={parameter("keyhex") || "A key, exactly as it was sent"}
+          value={parameter("key")}
+          onChange={(key) => setParameters({ key, keyhex: undefined, record: undefined })}
+        />
+        <Segments
+          label="State"
+          choices={["Merge fields", "Last value"]}
+          value={isMerged ? "Merge fields" : "Last value"}
+          onChange={(choice) =>
+            setParameters({ fold: choice === "Last value" ? "last" : undefined })
+          }
+        />
+      </div>
+      {query ? (
+        <KeySearch query={query} isMerged={isMerged} />
+      ) : (
+        <div class="card">
+          <EmptyState title="Follow one key through time">
+            <p>Type a key to see what each of its records changed, and its state at any moment.</p>
+          </EmptyState>
+        </div>
+      )}
+    </>
+  );
+}
+
+function KeySearch({ query, isMerged }: { query: RecordQuery; isMerged: boolean }) {
+  const [feed, state] = useRecordFeed(query, FIRST_RECORDS);
+  const rows = state.status === "reading" ? undefined : state.rows;
+  const loaded = useLoaded(() => inWorker("loadPlaces", query.topic, rows ?? []), [rows]);
+  return (
+    <>
+      <FeedProblems state={state} />
+      <div class="bar">
+        <FeedStatus feed={feed} state={state} isFiltered />
+        {state.status === "resting" && (
+          <Button label="Read later records" onClick={() => void feed.more()} />
+        )}
+      </div>
+      <LoadNote of={loaded} />
+      {state.status === "done" && rows?.length === 0 && (
+        <div class="card">
+          <EmptyState title="No record has this key" />
+        </div>
+      )}
+      {loaded.data && <Timeline topic={query.topic} records={loaded.data} isMerged={isMerged} />}
+    </>
+  );
+}
+
+function comparedText({ value }: PlacedRecord): string | null {
+  if (value === null) return null;
+  const text = value.length > COMPARED_BYTES_MAX ? undefined : decodeUtf8Strict(value);
+  return text ?? previewOf(value, 64).text;
+}
+
+function Timeline({
+  topic,
+  records,
+  isMerged,
+}: {
+  topic: string;
+  records: readonly PlacedRecord[];
+  isMerged: boolean;
+}) {
+  const states = useMemo(
+    () => foldStates(records.map(comparedText), isMerged),
+    [records, isMerged],
+  );
+  const named = records.findIndex((record) => placeText(record) === parameter("record"));
+  const index = named < 0 ? records.length - 1 : named;
+  const moveTo = (to: number): void =>
+    records[to] && setParameters({ record: placeText(records[to]) });
+  useShortcuts({ j: () => moveTo(index + 1), k: () => moveTo(index - 1) });
+  const chosen = records[index];
+  if (chosen === undefined) return null;
+  const bytes =
+    states[index] === comparedText(chosen) ? chosen.value : encodeUtf8(states[index] ?? "");
+  return (
+    <div class="history">
+      <Steps records={records} states={states} index={index} moveTo={moveTo} />
+      <section class="card padded stack" aria-label="State of the key">
+        <div class="bar apart">
+          <h2>
+            State after record {index + 1} of {records.length}
+          </h2>
+          <CodeButton
+            title="Fold this state in a program"
+            snippet={stateSnippet(topic, chosen, isMerged)}
+          />
+        </div>
+        <input
+          type="range"
+          aria-label="Move in time"
+          min={1}
+          max={records.length}
+          value={index + 1}
+          onInput={(event) => moveTo(event.currentTarget.valueAsNumber - 1)}
+        />
+        <ValueView bytes={bytes} fileName={`${topic}-state.bin`} />
+        <RecordLink topic={topic} place={chosen} />
+      </section>
+    </div>
+  );
+}
+
+/** The page of records that has the one at `index`, each with what it changed. */
+function Steps(props: {
+  records: readonly PlacedRecord[];
+  states: readonly (string | null)[];
+  index: number;
+  moveTo: (index: number) => void;
+}) {
+  const { records, states, index, moveTo } = props;
+  const first = index - (index % PAGE_STEPS);
+  const changes = useMemo(
+    () =>
+      states
+        .slice(first, first + PAGE_STEPS)
+        .map((after, at) => fieldChanges(states[first + at - 1] ?? null, after)),
+    [states, first],
+  );
+  return (
+    <div class="stack">
+      <ol class="card timeline" aria-label="History">
+        {records.slice(first, first + PAGE_STEPS).map((record, at) => (
+          <li key={placeText(record)} aria-current={first + at === index}>
+            <div class="bar">
+              <button type="button" onClick={() => moveTo(first + at)}>
+                <Moment timeMs={record.timestampMs} />
+              </button>
+              {record.value === null && <Badge tone="bad">Deleted</Badge>}
+            </div>
+            <Changes changes={changes[at] ?? []} />
+          </li>
+        ))}
+      </ol>
+      <Pager
+        noun="Page"
+        index={first / PAGE_STEPS}
+        count={Math.ceil(records.length / PAGE_STEPS)}
+        onChange={(page) => moveTo(page * PAGE_STEPS)}
+      />
+    </div>
+  );
+}
+
+function Changes({ changes }: { changes: readonly FieldChange[] }) {
+  if (changes.length === 0) return <small>No change seen</small>;
+  return (
+    <>
+      <dl class="facts mono">
+        {changes.slice(0, CHANGES_SHOWN).map(({ path, before, after }) => (
+          <div key={path}>
+            <dt>
+              <ClientText text={path} lengthMax={60} />
+            </dt>
+            <dd>
+              {before !== undefined && (
+                <del>
+                  <ClientText text={before} lengthMax={80} />
+                </del>
+              )}{" "}
+              {after !== undefined && (
+                <ins>
+                  <ClientText text={after} lengthMax={80} />
+                </ins>
+              )}
+            </dd>
+          </div>
+        ))}
+      </dl>
+      {changes.length > CHANGES_SHOWN && (
+        <small>and {plural(changes.length - CHANGES_SHOWN, "more field")}</small>
+      )}
+    </>
+  );
+}

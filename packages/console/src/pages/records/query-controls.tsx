@@ -1,0 +1,131 @@
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { browserTimers } from "../../browser/browser-time.ts";
+import { readMoment } from "../../browser/calendar.ts";
+import { parameter, setParameters } from "../../browser/route.ts";
+import { parseFilter } from "../../core/filter-syntax.ts";
+import { TIME_EXAMPLES } from "../../core/time-text.ts";
+import { Button, SearchBox, Select } from "../../parts/controls.tsx";
+import { DataTable } from "../../parts/data-table.tsx";
+import { Dialog, openDialog } from "../../parts/dialog.tsx";
+import type { RecordQuery } from "../../worker/record-scan.ts";
+
+const TYPING_MS = 250;
+const STARTS = Object.entries({
+  "": "Newest first",
+  start: "Oldest first",
+  offset: "From offset",
+  time: "From time",
+});
+const EXAMPLES = Object.entries({
+  "refund berlin": "both words, anywhere in key, value or headers",
+  '"card declined"': "this phrase",
+  "key:o-17": "exactly this key",
+  "key~o-1": "a key that contains this",
+  "header.source:web": "a header's value",
+  "value.customer.id = 42": "a JSON field; also !=, <, <=, >, >=",
+  "value.items.0.sku:A7": "a field in a list",
+  "time > -15m": "the last 15 minutes",
+});
+
+/** Parameters of the URL, once they have stopped changing: a search starts after the typing. */
+export function useTyped(...names: readonly string[]): string {
+  const current = JSON.stringify(names.map(parameter));
+  const [typed, setTyped] = useState(current);
+  useLayoutEffect(() => {
+    const timer = browserTimers.after(TYPING_MS, () => setTyped(current));
+    return () => timer.cancel();
+  }, [current]);
+  return typed;
+}
+
+/** The query that the URL describes, or what is wrong with it. */
+export function queryInRoute(topic: string): RecordQuery | string {
+  const filter = parseFilter(parameter("q"), readMoment);
+  if ("problem" in filter) return filter.problem;
+  const at = parameter("at").trim();
+  const query = {
+    ...filter,
+    topic,
+    partition: parameter("partition") === "" ? undefined : Number(parameter("partition")),
+  };
+  switch (parameter("from")) {
+    case "start":
+      return { ...query, from: "earliest" };
+    case "offset":
+      return /^\d{1,15}$/.test(at)
+        ? { ...query, from: { offset: Number(at) } }
+        : "An offset is a whole number from 0.";
+    case "time": {
+      const timestampMs = readMoment(at);
+      return timestampMs === undefined
+        ? `Write a time as ${TIME_EXAMPLES}`
+        : { ...query, from: { timestampMs } };
+    }
+    default:
+      return { ...query, from: "newest" };
+  }
+}
+
+/** The filter, followed by the controls of its page. */
+export function FilterBar({ children }: { children: ComponentChildren }) {
+  const help = (
+    <Dialog title="Filters">
+      <p class="muted">
+        A record must meet every condition. The whole topic is searched, in this browser.
+      </p>
+      <DataTable
+        label="Examples"
+        rows={EXAMPLES}
+        columns={[
+          { title: "Filter", cell: ([filter]) => <code>{filter}</code> },
+          { title: "Finds", cell: ([, meaning]) => meaning },
+        ]}
+      />
+    </Dialog>
+  );
+  return (
+    <div class="bar">
+      <div class="filter">
+        <SearchBox
+          label="Filter records"
+          placeholder="Search words, key:o-17, value.total > 100"
+          value={parameter("q")}
+          onChange={(q) => setParameters({ q })}
+        />
+        <Button look="quiet" label="Syntax" onClick={() => openDialog(help)} />
+      </div>
+      {children}
+    </div>
+  );
+}
+
+export function RangeControls({ partitionCount }: { partitionCount: number }) {
+  const from = parameter("from");
+  const partitions = Array.from(
+    { length: partitionCount },
+    (_, index) => [`${index}`, `Partition ${index}`] as const,
+  );
+  const startAt = (choice: string): void =>
+    setParameters({ from: choice, at: { offset: "0", time: "-15m" }[choice], live: undefined });
+  return (
+    <>
+      <Select
+        label="Partition"
+        value={parameter("partition")}
+        options={[["", "All partitions"], ...partitions]}
+        onChange={(partition) => setParameters({ partition })}
+      />
+      <Select label="Start" value={from} options={STARTS} onChange={startAt} />
+      {(from === "offset" || from === "time") && (
+        <input
+          type="text"
+          class="short"
+          aria-label={`First ${from}`}
+          value={parameter("at")}
+          onInput={(event) => setParameters({ at: event.currentTarget.value })}
+        />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,129 @@
+import { decodeUtf8Strict, formatBytes } from "@stratalog/base";
+import { type DeadLetter, originalHeaders, readDeadLetter } from "@stratalog/client";
+import type { ComponentChildren } from "preact";
+import { useLoaded } from "../../browser/loading.ts";
+import { linkTo, setParameters } from "../../browser/route.ts";
+import { inWorker } from "../../browser/worker-client.ts";
+import { hexText, previewOf } from "../../core/byte-text.ts";
+import {
+  type PlacedRecord,
+  payloadBytesOf,
+  placeText,
+  type PlaceInTopic,
+} from "../../core/record-row.ts";
+import { CopyButton } from "../../parts/controls.tsx";
+import { FactList, SidePanel } from "../../parts/layout.tsx";
+import { LoadNote } from "../../parts/notes.tsx";
+import { ClientText, Moment, PreviewText, RecordLink } from "../../parts/texts.tsx";
+import { ValueView } from "../../parts/value-view.tsx";
+
+const FIELD_BYTES = 2_000;
+const HEADERS_SHOWN = 200;
+
+/** One whole record. It is read by its place, so a link to it needs no list. */
+export function RecordPanel({
+  topic,
+  place,
+  actions,
+}: {
+  topic: string;
+  place: PlaceInTopic;
+  actions: (record: PlacedRecord) => ComponentChildren;
+}) {
+  const loaded = useLoaded(() => inWorker("loadPlaces", topic, [place]), [topic, placeText(place)]);
+  const record = loaded.data?.[0];
+  return (
+    <SidePanel
+      title={`Partition ${place.partition}, offset ${place.offset}`}
+      tools={<CopyButton label="Copy link" text={() => location.href} />}
+      onClose={() => setParameters({ record: undefined })}
+    >
+      <LoadNote of={loaded} />
+      {record && <div class="bar">{actions(record)}</div>}
+      {record && <RecordDetails topic={topic} record={record} />}
+    </SidePanel>
+  );
+}
+
+function RecordDetails({ topic, record }: { topic: string; record: PlacedRecord }) {
+  const { key, value } = record;
+  const letter = readDeadLetter(record.headers);
+  const headers = letter === undefined ? record.headers : originalHeaders(record.headers);
+  return (
+    <>
+      {letter && <LetterFailure letter={letter} />}
+      <FactList
+        facts={{
+          Key: (
+            <div class="bar apart">
+              <PreviewText preview={previewOf(key, FIELD_BYTES)} whenNull="no key" />
+              {key && key.length > 0 && key.length <= FIELD_BYTES && (
+                <a href={historyLink(letter?.topic ?? topic, key)}>History of this key</a>
+              )}
+            </div>
+          ),
+          Time: <Moment timeMs={record.timestampMs} />,
+          Size: formatBytes(payloadBytesOf(record)),
+        }}
+      />
+      <ValueView bytes={value} fileName={`${topic}-${placeText(record)}.bin`} />
+      {headers.length > 0 && (
+        <div class="stack tight">
+          <h3>Headers{headers.length > HEADERS_SHOWN && `, the first ${HEADERS_SHOWN}`}</h3>
+          <dl class="facts">
+            {headers.slice(0, HEADERS_SHOWN).map((header, index) => (
+              <div key={index}>
+                <dt class="mono">
+                  <ClientText text={header.key} />
+                </dt>
+                <dd>
+                  <PreviewText preview={previewOf(header.value, FIELD_BYTES)} whenNull="null" />
+                </dd>
+              </div>
+            ))}
+          </dl>
+        </div>
+      )}
+    </>
+  );
+}
+
+function historyLink(topic: string, bytes: Uint8Array): string {
+  const key = decodeUtf8Strict(bytes);
+  return linkTo(
+    ["topics", topic, "history"],
+    key === undefined ? { keyhex: hexText(bytes) } : { key },
+  );
+}
+
+function LetterFailure({ letter }: { letter: DeadLetter }) {
+  return (
+    <>
+      <div class="callout" data-tone="bad">
+        <h3>Why it failed</h3>
+        <p>
+          <ClientText text={letter.error} />{" "}
+          <code>
+            <ClientText text={letter.code} />
+          </code>
+        </p>
+      </div>
+      <FactList
+        facts={{
+          Origin: <RecordLink topic={letter.topic} place={letter} />,
+          Group:
+            letter.group === "" ? (
+              "none"
+            ) : (
+              <a href={linkTo(["groups", letter.group])}>
+                <ClientText text={letter.group} />
+              </a>
+            ),
+          Attempts: letter.attempts,
+          "Failed at": <Moment timeMs={letter.failedAtMs} />,
+        }}
+      />
+      <hr />
+    </>
+  );
+}

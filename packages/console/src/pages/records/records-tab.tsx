@@ -1,0 +1,128 @@
+import { encodeUtf8, formatBytes } from "@stratalog/base";
+import { readDeadLetter } from "@stratalog/client";
+import type { TopicDescription } from "@stratalog/protocol";
+import { useMemo } from "preact/hooks";
+import { linkTo, parameter, setParameters } from "../../browser/route.ts";
+import { useShortcuts } from "../../browser/shortcuts.ts";
+import { type PlacedRecord, placeText } from "../../core/record-row.ts";
+import { sendSnippet } from "../../core/snippets.ts";
+import type { LiveMode } from "../../data/record-feed.ts";
+import { CodeButton, CodeSample } from "../../parts/code-sample.tsx";
+import { Button } from "../../parts/controls.tsx";
+import { openDialog } from "../../parts/dialog.tsx";
+import { Callout, EmptyState } from "../../parts/notes.tsx";
+import { PreviewText } from "../../parts/texts.tsx";
+import { FilterBar, queryInRoute, RangeControls, useTyped } from "./query-controls.tsx";
+import { RecordBrowser } from "./record-browser.tsx";
+import type { RecordColumn } from "./record-list.tsx";
+import { SendAgainDialog, SendDialog } from "./send-dialog.tsx";
+
+const COLUMNS: readonly RecordColumn[] = [
+  { title: "Partition", width: "partition", cell: ({ partition }) => partition },
+  { title: "Offset", width: "offset", cell: ({ offset }) => offset },
+  {
+    title: "Key",
+    width: "key",
+    cell: ({ key }) => <PreviewText preview={key} whenNull="no key" />,
+  },
+  {
+    title: "Value",
+    width: "rest",
+    cell: ({ value }) => <PreviewText preview={value} whenNull="deletion" />,
+  },
+  { title: "Size", width: "size", cell: ({ sizeBytes }) => formatBytes(sizeBytes) },
+];
+const SAMPLE = { key: encodeUtf8("k-1"), value: encodeUtf8("hello"), headers: [] };
+
+/** The records of a topic. They are read again when `revision` changes, which `onStale` asks for. */
+export function RecordsTab({
+  topic,
+  revision,
+  onStale,
+}: {
+  topic: TopicDescription;
+  revision: number;
+  onStale: () => void;
+}) {
+  const { name, topicId, partitions } = topic;
+  const asked = (["on", "paused"] as const).find((mode) => mode === parameter("live"));
+  const live: LiveMode = parameter("from") === "" ? (asked ?? "off") : "off";
+  const isLed = partitions.every(({ leaderId }) => leaderId !== undefined);
+  const inputs = [
+    topicId,
+    revision,
+    live === "off" && isLed,
+    useTyped("q", "at"),
+    parameter("from"),
+    parameter("partition"),
+  ];
+  const query = useMemo(() => queryInRoute(name), inputs);
+  const togglePause = (): void => setParameters({ live: live === "on" ? "paused" : "on" });
+  const toggleLive = (): void =>
+    setParameters({ live: live === "off" ? "on" : undefined, from: undefined, at: undefined });
+  useShortcuts({ " ": live === "off" ? undefined : togglePause });
+  const empty = (
+    <EmptyState title="No records yet">
+      <p>Send one with the button above, or from a terminal. Live shows them as they arrive.</p>
+      <CodeSample snippet={sendSnippet(name, SAMPLE)} />
+    </EmptyState>
+  );
+  return (
+    <>
+      <FilterBar>
+        <RangeControls partitionCount={partitions.length} />
+        <Button icon="play" label="Live" isPressed={live !== "off"} onClick={toggleLive} />
+        {live === "off" ? (
+          <Button look="icon" icon="reload" label="Read again" onClick={onStale} />
+        ) : (
+          <Button icon="pause" label="Pause" isPressed={live === "paused"} onClick={togglePause} />
+        )}
+      </FilterBar>
+      {typeof query === "string" ? (
+        <Callout tone="bad">{query}</Callout>
+      ) : (
+        <RecordBrowser
+          query={query}
+          live={live}
+          columns={COLUMNS}
+          empty={empty}
+          actions={(record) => <RecordActions topic={name} record={record} onSent={onStale} />}
+        />
+      )}
+    </>
+  );
+}
+
+function RecordActions(props: { topic: string; record: PlacedRecord; onSent: () => void }) {
+  const { topic, record } = props;
+  return (
+    <>
+      {readDeadLetter(record.headers) === undefined ? (
+        <>
+          <Button
+            changesCluster
+            label="Send again"
+            onClick={() => openDialog(<SendAgainDialog {...props} />)}
+          />
+          <Button
+            changesCluster
+            label="Edit and send"
+            onClick={() => openDialog(<SendDialog {...props} />)}
+          />
+        </>
+      ) : (
+        <a
+          class="button"
+          data-look="primary"
+          href={linkTo(["dead-letters", topic], { record: placeText(record) })}
+        >
+          Open in dead letters
+        </a>
+      )}
+      <CodeButton
+        title="Send this record from code"
+        snippet={sendSnippet(topic, record, record.partition)}
+      />
+    </>
+  );
+}

@@ -1,0 +1,120 @@
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLoaded } from "../browser/loading.ts";
+import { useObserved } from "../browser/observable.ts";
+import { preferences } from "../browser/preferences.ts";
+import { linkTo, route } from "../browser/route.ts";
+import { useShortcuts } from "../browser/shortcuts.ts";
+import { apiSession } from "../data/api.ts";
+import { refreshRoster, roster } from "../data/cluster.ts";
+import { DialogHost, openDialog } from "../parts/dialog.tsx";
+import { Icon } from "../parts/icon.tsx";
+import { PageHead } from "../parts/layout.tsx";
+import { Badge, Callout, ToastHost } from "../parts/notes.tsx";
+import { ClusterPage } from "./cluster/cluster-page.tsx";
+import { FindDialog } from "./find-dialog.tsx";
+import { GroupPage } from "./groups/group-page.tsx";
+import { GroupsPage } from "./groups/groups-page.tsx";
+import { MailboxPage } from "./letters/mailbox-page.tsx";
+import { MailboxesPage } from "./letters/mailboxes-page.tsx";
+import { PreferencesDialog } from "./preferences-dialog.tsx";
+import { SECTIONS } from "./sections.ts";
+import { SettingsPage } from "./settings-page.tsx";
+import { TopicPage } from "./topics/topic-page.tsx";
+import { TopicsPage } from "./topics/topics-page.tsx";
+
+const ROSTER_MS = 15_000;
+
+/** The frame around every page. All pages render again when route, roster or preferences change. */
+export function Shell() {
+  const [section = "", name = "", tab = ""] = useObserved(route).path;
+  const { theme } = useObserved(preferences);
+  const known = useObserved(roster);
+  const [isReached, setReached] = useState(true);
+  const main = useRef<HTMLElement>(null);
+  apiSession.onContact = setReached;
+  useLoaded(refreshRoster, [isReached], ROSTER_MS);
+  useLayoutEffect(() => document.documentElement.setAttribute("data-theme", theme), [theme]);
+  useLayoutEffect(() => {
+    if (document.activeElement === document.body) main.current?.focus();
+  }, [section, name]);
+  const find = (): void => openDialog(<FindDialog />);
+  const showPreferences = (): void => openDialog(<PreferencesDialog />);
+  useShortcuts({ "Control+k": find, "?": showPreferences });
+  return (
+    <div class="shell">
+      <header class="sidebar">
+        <a class="brand" href={linkTo([])}>
+          <img src="icon.svg" alt="" />
+          Stratalog
+        </a>
+        <button type="button" class="tool find" title="Go to" onClick={find}>
+          <Icon name="search" />
+          <span class="grow">Go to</span>
+          <kbd>Ctrl K</kbd>
+        </button>
+        <nav aria-label="Sections">
+          {SECTIONS.map(({ path, label, icon }) => (
+            <a key={path} href={linkTo([path])} aria-current={path === section && "page"}>
+              <Icon name={icon} />
+              {label}
+            </a>
+          ))}
+        </nav>
+        {apiSession.isReadOnly && <Badge tone="warn">Read-only</Badge>}
+        <button type="button" class="tool" title="Display and keys" onClick={showPreferences}>
+          <Icon name="display" />
+          <span>Display and keys</span>
+        </button>
+        <small>
+          {known &&
+            `${isReached ? "Connected to" : "Waiting for"} broker ${known.cluster.answeringBrokerId}`}
+        </small>
+      </header>
+      <main key={`${section}/${name}`} ref={main} tabIndex={-1} class={isReached ? "" : "stale"}>
+        {!isReached && <LostServer />}
+        {pageAt(section, name, tab)}
+      </main>
+      <DialogHost />
+      <ToastHost />
+    </div>
+  );
+}
+
+function pageAt(section: string, name: string, tab: string) {
+  switch (section) {
+    case "":
+      return <ClusterPage />;
+    case "topics":
+      return name === "" ? <TopicsPage /> : <TopicPage name={name} tab={tab} />;
+    case "groups":
+      return name === "" ? <GroupsPage /> : <GroupPage groupId={name} />;
+    case "dead-letters":
+      return name === "" ? <MailboxesPage /> : <MailboxPage topic={name} />;
+    case "settings":
+      return <SettingsPage />;
+    default:
+      return <PageHead title="There is no such page" />;
+  }
+}
+
+/** Offers the same page on the other brokers. */
+function LostServer() {
+  const own = roster.value?.cluster.answeringBrokerId;
+  const others = [...(roster.value?.details.values() ?? [])].filter(
+    ({ brokerId, consoleUrl }) => brokerId !== own && /^https?:\/\//.test(consoleUrl),
+  );
+  return (
+    <Callout tone="bad">
+      <div class="bar">
+        <p class="grow">
+          <b>{location.host} does not answer.</b> You see the last known state, until it is back.
+        </p>
+        {others.map(({ brokerId, consoleUrl }) => (
+          <a key={brokerId} class="button" href={consoleUrl + location.hash}>
+            Continue on broker {brokerId}
+          </a>
+        ))}
+      </div>
+    </Callout>
+  );
+}

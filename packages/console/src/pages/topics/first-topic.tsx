@@ -1,0 +1,22 @@
+import { firstTopicSnippet } from "../../core/snippets.ts";
+import { CodeSample } from "../../parts/code-sample.tsx";
+import { Button } from "../../parts/controls.tsx";
+import { openDialog } from "../../parts/dialog.tsx";
+import { EmptyState } from "../../parts/notes.tsx";
+import { CreateTopicDialog } from "./topic-dialogs.tsx";
+
+export function FirstTopic() {
+  return (
+    <EmptyState title="No topics yet">
+      <p>A topic is a named log of records, split into partitions that the brokers replicate.</p>
+      <Button
+        changesCluster
+        look="primary"
+        icon="plus"
+        label="Create the first topic"
+        onClick={() => openDialog(<CreateTopicDialog />)}
+      />
+      <CodeSample snippet={firstTopicSnippet} />
+    </EmptyState>
+  );
+}

@@ -1,0 +1,101 @@
+import type { ConfigEntry, TopicDescription } from "@stratalog/protocol";
+import { useState } from "preact/hooks";
+import { linkTo, navigate } from "../../browser/route.ts";
+import { callApi } from "../../data/api.ts";
+import { TextField } from "../../parts/controls.tsx";
+import { DeleteDialog, FormDialog } from "../../parts/dialog.tsx";
+import { Callout } from "../../parts/notes.tsx";
+
+export function CreateTopicDialog() {
+  const [name, setName] = useState("");
+  const [partitions, setPartitions] = useState("");
+  const [replicas, setReplicas] = useState("");
+  const submit = async (): Promise<void> => {
+    await callApi("createTopic", {
+      name,
+      partitionCount: Number(partitions),
+      replicationFactor: Number(replicas),
+    });
+    navigate(linkTo(["topics", name]));
+  };
+  return (
+    <FormDialog title="New topic" verb="Create" isReady={name !== ""} submit={submit}>
+      <TextField
+        label="Name"
+        value={name}
+        onChange={setName}
+        hint="Letters, digits, dots, underscores and hyphens."
+      />
+      <TextField
+        label="Partitions"
+        isNumber
+        placeholder="Default"
+        value={partitions}
+        onChange={setPartitions}
+        hint="So many members of a group can share the work."
+      />
+      <TextField
+        label="Replicas"
+        isNumber
+        placeholder="Default"
+        value={replicas}
+        onChange={setReplicas}
+        hint="Three outlast the loss of one broker."
+      />
+    </FormDialog>
+  );
+}
+
+export function GrowTopicDialog({ topic: { name, partitions } }: { topic: TopicDescription }) {
+  const [count, setCount] = useState(`${partitions.length + 1}`);
+  return (
+    <FormDialog
+      title={`Add partitions to ${name}`}
+      verb="Add"
+      submit={() => callApi("addPartitions", { name, partitionCount: Number(count) })}
+    >
+      <TextField
+        label="New total"
+        isNumber
+        value={count}
+        onChange={setCount}
+        hint={`It has ${partitions.length}, and can never have fewer.`}
+      />
+      <Callout tone="warn">
+        Most keys will go to another partition, so the old and new records of a key are no longer in
+        one order.
+      </Callout>
+    </FormDialog>
+  );
+}
+
+export function TopicSettingDialog({ topic, entry }: { topic: string; entry: ConfigEntry }) {
+  const { name } = entry;
+  const [value, setValue] = useState(entry.value);
+  const change = value === "" ? { reset: [name] } : { set: [{ name, value }] };
+  return (
+    <FormDialog
+      title={`Change a setting of ${topic}`}
+      verb="Save"
+      submit={() => callApi("alterTopicConfig", { name: topic, ...change })}
+    >
+      <TextField
+        label={name}
+        value={value}
+        onChange={setValue}
+        hint="Leave it empty for the default."
+      />
+      {name.startsWith("retention.") && (
+        <Callout tone="warn">Records beyond a lower limit are deleted for good.</Callout>
+      )}
+    </FormDialog>
+  );
+}
+
+export function DeleteTopicDialog({ topic: { name, topicId } }: { topic: TopicDescription }) {
+  const submit = async (): Promise<void> => {
+    await callApi("deleteTopic", { name, topicId });
+    navigate(linkTo(["topics"]));
+  };
+  return <DeleteDialog name={name} loss="the topic with all of its records" submit={submit} />;
+}

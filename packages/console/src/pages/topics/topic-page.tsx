@@ -1,0 +1,180 @@
+import { present } from "@stratalog/base";
+import type { TopicDescription } from "@stratalog/protocol";
+import { useState } from "preact/hooks";
+import { useLoaded } from "../../browser/loading.ts";
+import { linkTo } from "../../browser/route.ts";
+import { plural } from "../../core/count-text.ts";
+import { callApi } from "../../data/api.ts";
+import { lookUpBounds, placesOf } from "../../data/offsets.ts";
+import { Button } from "../../parts/controls.tsx";
+import { DataTable, paged } from "../../parts/data-table.tsx";
+import { openDialog } from "../../parts/dialog.tsx";
+import { PageHead } from "../../parts/layout.tsx";
+import { Badge, LoadNote } from "../../parts/notes.tsx";
+import { HistoryTab } from "../records/history-tab.tsx";
+import { RecordsTab } from "../records/records-tab.tsx";
+import { SendDialog } from "../records/send-dialog.tsx";
+import { DeleteTopicDialog, GrowTopicDialog, TopicSettingDialog } from "./topic-dialogs.tsx";
+
+const POLL_MS = 3_000;
+const TABS = {
+  "": "Records",
+  history: "Key history",
+  partitions: "Partitions",
+  settings: "Settings",
+};
+
+export function TopicPage({ name, tab }: { name: string; tab: string }) {
+  const load = async () =>
+    present(
+      (await callApi("describeTopic", { name })).topic ?? undefined,
+      "an answer has the topic",
+    );
+  const loaded = useLoaded(load, [name], POLL_MS);
+  const topic = loaded.data;
+  const [sentCount, setSentCount] = useState(0);
+  const onSent = (): void => setSentCount((count) => count + 1);
+  return (
+    <>
+      <PageHead
+        title={name}
+        parent={{ label: "Topics", link: linkTo(["topics"]) }}
+        status={
+          topic && (
+            <span class="muted extra">
+              {plural(topic.partitions.length, "partition")} ·{" "}
+              {plural(topic.replicationFactor, "replica")}
+            </span>
+          )
+        }
+      >
+        {topic && (
+          <Button
+            changesCluster
+            look="primary"
+            icon="plus"
+            label="Send a record"
+            onClick={() => openDialog(<SendDialog topic={name} onSent={onSent} />)}
+          />
+        )}
+      </PageHead>
+      <nav class="tabs" aria-label="Topic">
+        {Object.entries(TABS).map(([path, label]) => (
+          <a key={path} href={linkTo(["topics", name, path])} aria-current={path === tab && "page"}>
+            {label}
+          </a>
+        ))}
+      </nav>
+      <LoadNote of={loaded} />
+      {topic && tab === "" && <RecordsTab topic={topic} revision={sentCount} onStale={onSent} />}
+      {topic && tab === "history" && <HistoryTab key={sentCount} topic={name} />}
+      {topic && tab === "partitions" && <PartitionsTab topic={topic} />}
+      {topic && tab === "settings" && <SettingsTab topic={topic} />}
+    </>
+  );
+}
+
+function PartitionsTab({ topic }: { topic: TopicDescription }) {
+  const { name } = topic;
+  const [startOf, endOf] =
+    useLoaded(async () => lookUpBounds(await placesOf([name])), [name], POLL_MS).data ?? [];
+  const { rows, pager } = paged(topic.partitions.map((each) => ({ ...each, topic: name })));
+  return (
+    <>
+      <DataTable
+        label="Partitions"
+        rows={rows}
+        columns={[
+          {
+            title: "Partition",
+            look: "name",
+            cell: ({ partition }) => (
+              <a href={linkTo([], { partition: `${name}/${partition}` })}>Partition {partition}</a>
+            ),
+          },
+          {
+            title: "Leader",
+            cell: ({ leaderId }) =>
+              leaderId === undefined ? <Badge tone="bad">No leader</Badge> : `Broker ${leaderId}`,
+          },
+          {
+            title: "Replicas on",
+            look: "extra",
+            cell: ({ replicaIds, move }) =>
+              move
+                ? `${move.beforeIds.join(", ")} → ${move.afterIds.join(", ")}`
+                : replicaIds.join(", "),
+          },
+          {
+            title: "Raft term",
+            look: "number extra",
+            cell: ({ leaderEpoch }) => leaderEpoch || undefined,
+          },
+          {
+            title: "First offset",
+            look: "number extra",
+            cell: (place) => startOf?.(place)?.toString(),
+          },
+          { title: "Next offset", look: "number", cell: (place) => endOf?.(place)?.toString() },
+        ]}
+      />
+      <div class="bar apart">
+        <Button
+          changesCluster
+          icon="plus"
+          label="Add partitions"
+          onClick={() => openDialog(<GrowTopicDialog topic={topic} />)}
+        />
+        {pager}
+      </div>
+    </>
+  );
+}
+
+function SettingsTab({ topic }: { topic: TopicDescription }) {
+  return (
+    <>
+      <DataTable
+        label="Settings"
+        rows={topic.config}
+        columns={[
+          { title: "Setting", cell: ({ name }) => <code>{name}</code> },
+          {
+            title: "Source",
+            look: "extra",
+            cell: ({ source }) =>
+              source === "CONFIG_SOURCE_TOPIC" ? (
+                <Badge tone="good">This topic</Badge>
+              ) : (
+                <span class="muted">Default</span>
+              ),
+          },
+          {
+            title: "Value",
+            cell: (entry) => (
+              <div class="bar apart">
+                <code>{entry.value}</code>
+                <Button
+                  changesCluster
+                  look="quiet"
+                  label="Change"
+                  onClick={() =>
+                    openDialog(<TopicSettingDialog topic={topic.name} entry={entry} />)
+                  }
+                />
+              </div>
+            ),
+          },
+        ]}
+      />
+      <div class="bar">
+        <Button
+          changesCluster
+          look="danger"
+          label="Delete topic"
+          onClick={() => openDialog(<DeleteTopicDialog topic={topic} />)}
+        />
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,98 @@
+import type { ComponentChildren } from "preact";
+import { parameter, setParameters } from "../browser/route.ts";
+import { countText } from "../core/count-text.ts";
+import { Button } from "./controls.tsx";
+
+export interface TableColumn<Row> {
+  readonly title: string;
+  /** "number" is aligned to the right; "extra" is left out on a small screen. */
+  readonly look?: "number" | "extra" | "number extra" | "name";
+  /** A number is shown as a count, undefined as a dash. */
+  readonly cell: (row: Row) => ComponentChildren;
+}
+
+export function DataTable<Row>({
+  label,
+  columns,
+  rows,
+}: {
+  label: string;
+  columns: readonly TableColumn<Row>[];
+  rows: readonly Row[];
+}) {
+  const shown = (content: ComponentChildren): ComponentChildren =>
+    typeof content === "number" ? countText(content) : (content ?? <span class="muted">–</span>);
+  return (
+    <div class="card scroller" tabIndex={0} role="group" aria-label={label}>
+      <table aria-label={label}>
+        <thead>
+          <tr>
+            {columns.map(({ title, look }) => (
+              <th key={title} class={look}>
+                {title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row, index) => (
+            <tr key={index}>
+              {columns.map(({ title, look, cell }) => (
+                <td key={title} class={look}>
+                  {shown(cell(row))}
+                </td>
+              ))}
+            </tr>
+          ))}
+          {rows.length === 0 && (
+            <tr>
+              <td class="muted" colSpan={columns.length}>
+                Nothing matches.
+              </td>
+            </tr>
+          )}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+/** The items of the page that the URL names, and the buttons to the other pages. */
+export function paged<Item>(items: readonly Item[], size = 50) {
+  const count = Math.ceil(items.length / size);
+  const index = Math.max(0, Math.min(count, Number.parseInt(parameter("page"), 10) || 1) - 1);
+  return {
+    rows: items.slice(index * size, (index + 1) * size),
+    pager: (
+      <Pager
+        noun="Page"
+        index={index}
+        count={count}
+        onChange={(next) => setParameters({ page: next + 1 })}
+      />
+    ),
+  };
+}
+
+export function Pager({
+  noun,
+  index,
+  count,
+  onChange,
+}: {
+  noun: string;
+  index: number;
+  count: number;
+  onChange: (index: number) => void;
+}) {
+  if (count < 2) return null;
+  return (
+    <div class="bar end">
+      <span class="muted">
+        {noun} {countText(index + 1)} of {countText(count)}
+      </span>
+      <Button label="Previous" isDisabled={index === 0} onClick={() => onChange(index - 1)} />
+      <Button label="Next" isDisabled={index === count - 1} onClick={() => onChange(index + 1)} />
+    </div>
+  );
+}

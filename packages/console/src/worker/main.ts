@@ -1,0 +1,51 @@
+// The worker fetches, decompresses, decodes and filters records, so that neither the page nor a
+// broker's event loop has to.
+import { CodedError, present } from "@stratalog/base";
+import { apiSession, type ErrorJson } from "../data/api.ts";
+import { type RecordQuery, RecordScan } from "./record-scan.ts";
+import { loadPlaces, readSome } from "./whole-records.ts";
+
+const scans = new Map<number, RecordScan>();
+let scanCount = 0;
+const scanOf = (id: number): RecordScan => present(scans.get(id), "the scan is open");
+
+const jobs = {
+  async open(query: RecordQuery): Promise<number> {
+    const id = scanCount++;
+    scans.set(id, await RecordScan.open(query));
+    return id;
+  },
+  more: (id: number, countMax: number) => scanOf(id).more(countMax),
+  tail: (id: number) => scanOf(id).tail(),
+  close: (id: number) => scans.delete(id),
+  loadPlaces,
+  readSome,
+};
+
+export type WorkerJobs = typeof jobs;
+
+export interface WorkerJob {
+  readonly id: number;
+  readonly name: keyof WorkerJobs;
+  readonly inputs: readonly unknown[];
+  readonly authorization: string | undefined;
+}
+
+export type WorkerAnswer = { readonly id: number } & (
+  | { readonly result: unknown }
+  | { readonly error: ErrorJson }
+);
+
+async function answer({ id, name, inputs, authorization }: WorkerJob): Promise<WorkerAnswer> {
+  apiSession.authorization = authorization;
+  try {
+    return { id, result: await Reflect.apply(jobs[name], jobs, inputs) };
+  } catch (error) {
+    const { code, message, details } = CodedError.from(error);
+    return { id, error: { code, message, details } };
+  }
+}
+
+addEventListener("message", ({ data }: MessageEvent<WorkerJob>) => {
+  void answer(data).then((message) => postMessage(message));
+});

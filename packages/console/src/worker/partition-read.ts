@@ -1,0 +1,93 @@
+import { CodedError, sleep } from "@stratalog/base";
+import {
+  baseOffsetOf,
+  endOffsetOf,
+  isControl,
+  type RecordView,
+  totalBytesOf,
+} from "@stratalog/record-batch";
+import { browserTimers } from "../browser/browser-time.ts";
+import { fetchStoredBatches } from "../data/api.ts";
+import { decodeStoredBatch } from "./batch-decoding.ts";
+
+/** The gateway's limit for one read. */
+export const BLOCK_BYTES_MAX = 1024 * 1024;
+/** Batches beyond this much decompressed data are left to the next read. */
+const PLAIN_BYTES_MAX = 8 * 1024 * 1024;
+/** Enough to outlast the election after a broker's death. */
+const RETRY_PAUSES_MS = [100, 400, 1_000];
+
+/** The offsets [start, end) of a partition. */
+export interface OffsetSpan {
+  readonly partition: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The records of whole batches, whose offsets are [start, end). */
+export interface RecordBlock {
+  readonly start: number;
+  readonly end: number;
+  readonly records: readonly RecordView[];
+  readonly sizeBytes: number;
+  /** Why a batch among them was left out. */
+  readonly problem: string | undefined;
+}
+
+/** Reads the first batches of a span, at least one. They may reach beyond both of its ends. */
+export async function readBlock(
+  topic: string,
+  span: OffsetSpan,
+  maxBytes = BLOCK_BYTES_MAX,
+): Promise<RecordBlock> {
+  const { partition, start: offset } = span;
+  const batches = await fetchPatiently({ topic, partition, offset, maxBytes });
+  const decoded: RecordView[][] = [];
+  let [end, sizeBytes] = [offset, 0];
+  let problem: string | undefined;
+  for (let at = 0; at < batches.length && end < span.end && sizeBytes < PLAIN_BYTES_MAX; ) {
+    const batch = batches.subarray(at, at + totalBytesOf(batches, at));
+    at += batch.length;
+    end = endOffsetOf(batch, 0);
+    if (isControl(batch, 0)) continue;
+    try {
+      const plain = await decodeStoredBatch(batch);
+      decoded.push(plain.records);
+      sizeBytes += plain.sizeBytes;
+    } catch (error) {
+      problem = `offsets ${baseOffsetOf(batch, 0)} to ${end - 1} cannot be read: ${CodedError.from(error).message}`;
+    }
+  }
+  return {
+    start: Math.min(offset, baseOffsetOf(batches, 0)),
+    end,
+    records: decoded.flat(),
+    sizeBytes,
+    problem,
+  };
+}
+
+export function recordsWithin(
+  { records }: RecordBlock,
+  start: number,
+  end: number,
+): readonly RecordView[] {
+  return records.filter(({ offset }) => offset >= start && offset < end);
+}
+
+async function fetchPatiently(read: Parameters<typeof fetchStoredBatches>[0]): Promise<Uint8Array> {
+  for (let attempt = 0; ; attempt++) {
+    try {
+      const { batches } = await fetchStoredBatches(read);
+      if (batches.length > 0) return batches;
+      throw new CodedError(
+        "OFFSET_NOT_AVAILABLE",
+        `there is no record at offset ${read.offset} yet`,
+      );
+    } catch (error) {
+      const pauseMs = RETRY_PAUSES_MS[attempt];
+      if (pauseMs === undefined || !CodedError.from(error).retriable) throw error;
+      await sleep(browserTimers, pauseMs);
+    }
+  }
+}

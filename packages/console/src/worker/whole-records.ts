@@ -1,0 +1,72 @@
+import { CodedError, formatBytes } from "@stratalog/base";
+import type { RecordView } from "@stratalog/record-batch";
+import {
+  type PlacedRecord,
+  payloadBytesOf,
+  placeText,
+  type PlaceInTopic,
+} from "../core/record-row.ts";
+import { BLOCK_BYTES_MAX, type OffsetSpan, readBlock, recordsWithin } from "./partition-read.ts";
+
+const LOADED_BYTES_MAX = 128 * 1024 * 1024;
+/** Records that are this close are read together. */
+const NEAR_OFFSETS = 100;
+
+/** The records at these places, in the same order. */
+export async function loadPlaces(
+  topic: string,
+  places: readonly PlaceInTopic[],
+): Promise<readonly PlacedRecord[]> {
+  const sorted = places.toSorted((a, b) => a.partition - b.partition || a.offset - b.offset);
+  const loaded = new Map<string, PlacedRecord>();
+  let atHand = new Map<string, RecordView>();
+  let problem: string | undefined;
+  let sizeBytes = 0;
+  for (const [index, place] of sorted.entries()) {
+    const { partition, offset: start } = place;
+    if (!atHand.has(placeText(place))) {
+      const next = sorted[index + 1];
+      const isDense = next?.partition === partition && next.offset - start < NEAR_OFFSETS;
+      const block = await readBlock(
+        topic,
+        { partition, start, end: Infinity },
+        isDense ? BLOCK_BYTES_MAX : 1,
+      );
+      atHand = new Map(
+        block.records.map((each) => [placeText({ partition, offset: each.offset }), each]),
+      );
+      problem = block.problem;
+    }
+    const record = atHand.get(placeText(place));
+    if (record === undefined) throw missing(start, problem);
+    sizeBytes += payloadBytesOf(record);
+    if (sizeBytes > LOADED_BYTES_MAX) {
+      throw new CodedError(
+        "MESSAGE_TOO_LARGE",
+        `these records have over ${formatBytes(LOADED_BYTES_MAX)}; use strata replay`,
+      );
+    }
+    loaded.set(placeText(place), detached(partition, record));
+  }
+  return places.flatMap((place) => loaded.get(placeText(place)) ?? []);
+}
+
+/** The first records of a span, at least one and without a gap. */
+export async function readSome(topic: string, span: OffsetSpan): Promise<readonly PlacedRecord[]> {
+  const block = await readBlock(topic, span);
+  const records = recordsWithin(block, span.start, span.end);
+  if (block.problem !== undefined || records.length === 0) throw missing(span.start, block.problem);
+  return records.map((record) => detached(span.partition, record));
+}
+
+function missing(offset: number, problem: string | undefined): CodedError {
+  if (problem !== undefined) return new CodedError("CORRUPT_BATCH", problem);
+  return new CodedError("OFFSET_OUT_OF_RANGE", `there is no record at offset ${offset}`);
+}
+
+/** Copies the bytes: a view would take its whole block along to the page. */
+function detached(partition: number, record: RecordView): PlacedRecord {
+  const copy = (bytes: Uint8Array | null): Uint8Array | null => bytes?.slice() ?? null;
+  const headers = record.headers.map(({ key, value }) => ({ key, value: copy(value) }));
+  return { ...record, partition, key: copy(record.key), value: copy(record.value), headers };
+}
