@@ -3,6 +3,7 @@
 # Clients on the host use 127.0.0.1:9105,127.0.0.1:9115,127.0.0.1:9125; clients in a container of the
 # network use broker-1:9095,broker-2:9095,broker-3:9095. Kafka's clients use localhost:9092 on the host and
 # broker-1:9092 in a container. Nothing is encrypted: ports are published on 127.0.0.1 only.
+# The console is at http://127.0.0.1:9654.
 # cluster/compose.tls.yml encrypts everything.
 x-environment: &environment
   # For the command line in these containers: docker compose exec broker-1 strata cluster status
@@ -21,9 +22,10 @@ x-environment: &environment
   STRATALOG_LISTENERS_KAFKA_EXTERNAL_ADVERTISED_HOST: 127.0.0.1
   STRATALOG_LISTENERS_PEER_HOST: 0.0.0.0
   STRATALOG_LISTENERS_PEER_PORT: "9093"
-  # /readyz and /metrics, for Prometheus in this network (cluster/compose.metrics.yml); not published.
+  # /readyz and /metrics, for Prometheus in this network (cluster/compose.metrics.yml); published for the console.
   STRATALOG_LISTENERS_HTTP_HOST: 0.0.0.0
   STRATALOG_LISTENERS_HTTP_PORT: "9644"
+  STRATALOG_CONSOLE_MODE: "on"
 
 x-broker: &broker
   image: ${STRATALOG_IMAGE:-stratalog:dev}
@@ -54,9 +56,11 @@ services:
       STRATALOG_LISTENERS_PEER_ADVERTISED_HOST: broker-1
       STRATALOG_LISTENERS_EXTERNAL_ADVERTISED_PORT: "${STRATALOG_PORT_1:-9105}"
       STRATALOG_LISTENERS_KAFKA_EXTERNAL_ADVERTISED_PORT: "${STRATALOG_KAFKA_PORT_1:-9092}"
+      STRATALOG_CONSOLE_URL: "http://127.0.0.1:${STRATALOG_HTTP_PORT_1:-9654}/"
     ports:
       - "127.0.0.1:${STRATALOG_PORT_1:-9105}:9096"
       - "127.0.0.1:${STRATALOG_KAFKA_PORT_1:-9092}:9097"
+      - "127.0.0.1:${STRATALOG_HTTP_PORT_1:-9654}:9644"
     volumes: ["broker-1:/var/lib/stratalog"]
   broker-2:
     <<: *broker
@@ -69,9 +73,11 @@ services:
       STRATALOG_LISTENERS_PEER_ADVERTISED_HOST: broker-2
       STRATALOG_LISTENERS_EXTERNAL_ADVERTISED_PORT: "${STRATALOG_PORT_2:-9115}"
       STRATALOG_LISTENERS_KAFKA_EXTERNAL_ADVERTISED_PORT: "${STRATALOG_KAFKA_PORT_2:-9102}"
+      STRATALOG_CONSOLE_URL: "http://127.0.0.1:${STRATALOG_HTTP_PORT_2:-9664}/"
     ports:
       - "127.0.0.1:${STRATALOG_PORT_2:-9115}:9096"
       - "127.0.0.1:${STRATALOG_KAFKA_PORT_2:-9102}:9097"
+      - "127.0.0.1:${STRATALOG_HTTP_PORT_2:-9664}:9644"
     volumes: ["broker-2:/var/lib/stratalog"]
   broker-3:
     <<: *broker
@@ -84,9 +90,11 @@ services:
       STRATALOG_LISTENERS_PEER_ADVERTISED_HOST: broker-3
       STRATALOG_LISTENERS_EXTERNAL_ADVERTISED_PORT: "${STRATALOG_PORT_3:-9125}"
       STRATALOG_LISTENERS_KAFKA_EXTERNAL_ADVERTISED_PORT: "${STRATALOG_KAFKA_PORT_3:-9112}"
+      STRATALOG_CONSOLE_URL: "http://127.0.0.1:${STRATALOG_HTTP_PORT_3:-9674}/"
     ports:
       - "127.0.0.1:${STRATALOG_PORT_3:-9125}:9096"
       - "127.0.0.1:${STRATALOG_KAFKA_PORT_3:-9112}:9097"
+      - "127.0.0.1:${STRATALOG_HTTP_PORT_3:-9674}:9644"
     volumes: ["broker-3:/var/lib/stratalog"]
 
 volumes:

@@ -32,6 +32,8 @@ x-tls: &tls
     STRATALOG_LISTENERS_HTTP_TLS_KEY_FILE: /certs/broker.key
     STRATALOG_LISTENERS_HTTP_TLS_CA_FILE: /certs/ca.crt
     STRATALOG_LISTENERS_HTTP_TLS_CLIENT_AUTH: required
+    # A browser has no certificate: `strata console`, with the flags above, serves the console.
+    STRATALOG_CONSOLE_MODE: "off"
     STRATALOG_TLS_CA: /certs/ca.crt
     STRATALOG_TLS_CERT: /certs/client.crt
     STRATALOG_TLS_KEY: /certs/client.key

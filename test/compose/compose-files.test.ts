@@ -74,11 +74,11 @@ describe.each([
     for (const name of BROKERS) expect(services[name]?.healthcheck?.test).toContain("/readyz");
   });
 
-  it("publishes nothing beyond 127.0.0.1 of the host, and no port of operators", () => {
+  it("publishes nothing beyond 127.0.0.1 of the host", () => {
     const published = Object.values(services).flatMap(({ ports = [] }) => ports);
-    expect(published).toHaveLength(8);
+    expect(published).toHaveLength(11);
     for (const port of published)
-      expect(port).toMatch(/^127\.0\.0\.1:\d+:(?:9096|9097|9090|3000)$/);
+      expect(port).toMatch(/^127\.0\.0\.1:\d+:(?:9096|9097|9644|9090|3000)$/);
   });
 
   it("mounts files that are there", () => {
