@@ -1,0 +1,27 @@
+/**
+ * A cluster to try the web console on: three brokers with a small shop that keeps taking orders, a
+ * group that is behind and a dead letter. It ends at Ctrl-C and leaves nothing.
+ *
+ *   npm run lab -- console-demo [--minutes 60]
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import { connect } from "@stratalog/client";
+import { toolOptions } from "../../scripts/tool-options.ts";
+import { orderRecord, seedShop } from "../../test/console/sample-shop.ts";
+import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+
+const options = toolOptions({ minutes: 60 });
+let endMs = Date.now() + 60_000 * options.minutes;
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => (endMs = 0));
+
+await using cluster = await ProcessCluster.start({ brokers: 3 });
+await using log = connect({ brokers: cluster.addresses });
+let number = await seedShop(log);
+for (const { plan, pid } of cluster.brokers) {
+  console.log(`http://127.0.0.1:${plan.httpPort}/  broker ${plan.id}, process ${pid}`);
+}
+const producer = log.producer();
+while (Date.now() < endMs) {
+  await producer.send(orderRecord(number++)).catch((error: unknown) => console.log(String(error)));
+  await delay(500);
+}

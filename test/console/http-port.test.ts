@@ -1,0 +1,152 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
+import { buffer } from "node:stream/consumers";
+import { startTestCluster, type TestCluster } from "@stratalog/testing";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { repositoryRoot } from "../skips.ts";
+
+const OWN = { "content-type": "application/json", "stratalog-console": "1" };
+const CALLS = "POST /api/v1/calls";
+const KIB = 1024;
+
+let cluster: TestCluster;
+let url: string;
+
+/** By `node:http`, because `fetch` rewrites Host and Origin. */
+async function ask(
+  base: string,
+  line: string,
+  headers: object = {},
+  body: unknown = { calls: [] },
+) {
+  const [method, path] = line.split(" ");
+  const sent = request(base, { method, path, headers: { ...headers }, agent: false });
+  sent.end(method === "POST" ? JSON.stringify(body) : undefined);
+  const [response] = (await once(sent, "response")) as [IncomingMessage];
+  return { status: response.statusCode, headers: response.headers, body: await buffer(response) };
+}
+
+/** The error code of each call, or "OK". */
+async function codesOf(base: string, body: object, headers = {}): Promise<string[]> {
+  const { outcomes } = JSON.parse(
+    String((await ask(base, CALLS, { ...OWN, ...headers }, body)).body),
+  );
+  return outcomes.map(({ error }: { error?: { code: string } }) => error?.code ?? "OK");
+}
+
+const create = (name: string) => ({ method: "createTopic", request: { name } });
+
+beforeAll(async () => {
+  cluster = await startTestCluster({ settings: { "console.hosts": "Logs.test" } });
+  url = cluster.consoleUrls[0]!;
+});
+afterAll(() => cluster.stop());
+
+describe("the console's HTTP port", () => {
+  it.each([
+    ["GET /", { host: "other.test" }, 421],
+    ["GET /", { host: "localhost.other.test" }, 421],
+    ["GET /", { host: "logs.test:8080" }, 200],
+    ["GET /", { "sec-fetch-site": "cross-site" }, 200],
+    ["GET /metrics", { host: "other.test" }, 200],
+    ["GET /../console-files.js", {}, 404],
+    ["GET /api/v1/calls", OWN, 405],
+    [
+      "OPTIONS /api/v1/calls",
+      { origin: "http://other.test", "access-control-request-method": "POST" },
+      405,
+    ],
+    [CALLS, OWN, 200],
+    [CALLS, { ...OWN, host: "other.test", origin: "http://other.test" }, 421],
+    [CALLS, { ...OWN, origin: "http://other.test" }, 403],
+    [CALLS, { ...OWN, origin: "http://127.0.0.1:1" }, 403],
+    [CALLS, { ...OWN, origin: "null" }, 403],
+    [CALLS, { ...OWN, "sec-fetch-site": "same-site" }, 403],
+    [CALLS, { "content-type": "application/json" }, 403],
+    [CALLS, { ...OWN, "content-type": "text/plain" }, 403],
+    [CALLS, { ...OWN, "transfer-encoding": "chunked" }, 411],
+    [CALLS, { ...OWN, "content-length": 24 * KIB * KIB + 1 }, 413],
+    ["POST /api/v1/batches", {}, 403],
+    ["POST /api/v1/batches", OWN, 400],
+  ])("answers %s with %j by %i, without CORS or cookies", async (line, headers, status) => {
+    const answer = await ask(url, line, headers);
+    expect(answer.status).toBe(status);
+    expect(Object.keys(answer.headers).join()).not.toMatch(/access-control|cookie/);
+  });
+
+  it("serves small files under a strict policy, and once for each version", async () => {
+    const get = (path: string, more = {}) =>
+      ask(url, `GET ${path}`, { "accept-encoding": "gzip", ...more });
+    const [page, worker, styles] = await Promise.all([
+      get("/console.js"),
+      get("/worker.js"),
+      get("/console.css"),
+    ]);
+    expect(page.body.length + worker.body.length).toBeLessThan(130 * KIB);
+    expect(styles.body.length).toBeLessThan(15 * KIB);
+    expect((await get("/console.js", { "if-none-match": page.headers.etag })).status).toBe(304);
+    expect((await get("/")).headers["content-security-policy"]).toMatch(
+      /^default-src 'none'; script-src 'self';.*require-trusted-types-for 'script'/,
+    );
+  });
+
+  it("fails each bad call by itself, and calls in order at the first one", async () => {
+    const calls = [
+      { method: "constructor" },
+      { method: "produce", request: { records: 1 } },
+      { method: "listTopics", broker: 9 },
+      { method: "listTopics" },
+    ];
+    expect(await codesOf(url, { calls })).toEqual([
+      "UNSUPPORTED_VERSION",
+      "INVALID_REQUEST",
+      "BROKER_NOT_AVAILABLE",
+      "OK",
+    ]);
+    expect(await codesOf(url, { inOrder: true, calls: ["a", "a", "b"].map(create) })).toEqual([
+      "OK",
+      "TOPIC_ALREADY_EXISTS",
+    ]);
+  });
+
+  it("takes 100 calls in a request, and none that would decode records", async () => {
+    const statusOf = async (length: number, method: string) =>
+      (await ask(url, CALLS, OWN, { calls: Array.from({ length }, () => ({ method })) })).status;
+    expect([
+      await statusOf(100, "listTopics"),
+      await statusOf(101, "listTopics"),
+      await statusOf(1, "fetch"),
+    ]).toEqual([200, 400, 400]);
+  });
+
+  it("refuses changes when it is read-only", async () => {
+    await using other = await startTestCluster({ settings: { "console.mode": "read-only" } });
+    expect(
+      await codesOf(other.consoleUrls[0]!, { calls: [create("a"), { method: "listTopics" }] }),
+    ).toEqual(["INVALID_REQUEST", "OK"]);
+  });
+
+  it("is served by `strata console`, for the holder of its key, where the broker's is off", async () => {
+    await using other = await startTestCluster({ settings: { "console.mode": "off" } });
+    expect((await ask(other.consoleUrls[0]!, CALLS, OWN)).status).toBe(405);
+    const child = spawn(process.execPath, [
+      `${repositoryRoot}packages/cli/bin/strata.js`,
+      "console",
+      "--brokers",
+      other.addresses.join(),
+    ]);
+    try {
+      const [local = "", key] = String(await once(child.stdout, "data"))
+        .trim()
+        .split("#/?token=");
+      const body = { calls: [create("a"), { method: "describeBroker", broker: 1 }] };
+      expect((await ask(local, "GET /")).status).toBe(200);
+      expect(await codesOf(local, body)).not.toContain("OK");
+      expect(await codesOf(local, body, { authorization: `Bearer ${key}` })).toEqual(["OK", "OK"]);
+    } finally {
+      child.kill("SIGINT");
+      await once(child, "exit");
+    }
+  });
+});

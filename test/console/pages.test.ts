@@ -1,0 +1,401 @@
+import { execFileSync } from "node:child_process";
+import {
+  type ConsumedRecord,
+  type ProducerRecord,
+  partitionOfKey,
+  type Stratalog,
+} from "@stratalog/client";
+import { startTestCluster, type TestCluster } from "@stratalog/testing";
+import type { Browser } from "playwright-core";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { isRequired } from "../skips.ts";
+import { launchChromium } from "./chromium.ts";
+import { ConsoleTab, canUseBrowser } from "./console-tab.ts";
+import { DECLINED_ORDER, seedShop } from "./sample-shop.ts";
+
+const START_MS = Date.UTC(2026, 0, 1);
+const MARKUP = `<img src=x onerror=console.error(1)></script>\u202e\0'; echo "$0" #`;
+const MARKUP_SHOWN = MARKUP.replace("\u202e\0", "‹U+202E›‹U+0000›");
+
+let cluster: TestCluster;
+let log: Stratalog;
+let browser: Browser;
+let tab: ConsoleTab;
+
+const numbers = (length: number, first = 0): number[] =>
+  Array.from({ length }, (_, index) => first + index);
+
+async function send(
+  topic: string,
+  records: readonly Omit<ProducerRecord, "topic">[],
+  compression: "none" | "gzip" | "zstd" = "none",
+): Promise<void> {
+  await log.admin().createTopic({ name: topic, partitions: 3, ifNotExists: true });
+  await using producer = log.producer({ compression });
+  await Promise.all(records.map((record) => producer.send({ topic, ...record })));
+}
+
+async function stored(topic: string): Promise<ConsumedRecord[]> {
+  const records: ConsumedRecord[] = [];
+  for await (const record of log.replay({ topic })) records.push(record);
+  return records;
+}
+
+function letterHeaders(topic: string, offset: number, error: string): Record<string, string> {
+  const facts = { topic, partition: offset % 3, offset, error, attempts: 1, "failed.at": START_MS };
+  return Object.fromEntries(
+    Object.entries(facts).map(([name, value]) => [`dlq.${name}`, `${value}`]),
+  );
+}
+
+const shownKeys = async (count: number) =>
+  (await tab.cells("Records")).slice(0, count).map((cells) => cells[3]);
+
+/** Checks what is shown in both colour schemes and widths; all four pairs only on request. */
+async function expectAccessible(): Promise<void> {
+  const looks = [
+    ["light", 360],
+    ["dark", 1_440],
+    ["dark", 360],
+    ["light", 1_440],
+  ] as const;
+  for (const [colorScheme, width] of looks.slice(isRequired("browser") ? 0 : 2)) {
+    await tab.page.emulateMedia({ colorScheme });
+    await tab.page.setViewportSize({ width, height: 640 });
+    const overflow = await tab.page
+      .locator("main")
+      .evaluate((main) => main.scrollWidth - main.clientWidth);
+    expect.soft([overflow, await tab.violations()], `${colorScheme} at ${width}`).toEqual([0, []]);
+  }
+}
+
+describe.skipIf(!canUseBrowser())("the console in a browser", () => {
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([startTestCluster({ brokers: 3 }), launchChromium()]);
+    log = cluster.connect();
+    tab = await ConsoleTab.open(browser, cluster.consoleUrls[0]!);
+  });
+  afterEach(() => expect(tab.complaints.splice(0)).toEqual([]));
+  afterAll(async () => {
+    await browser?.close();
+    await log?.close();
+    await cluster?.stop();
+  });
+
+  it("leads from an empty cluster to a first record, which a consumer gets as it was typed", async () => {
+    await tab.sees(`--brokers ${cluster.addresses.join(",")}`);
+    await expectAccessible();
+    await tab.press("Create the first topic");
+    await tab.fill("Name", "first");
+    await tab.fill("Partitions", "5");
+    await tab.press("Create");
+    await tab.sees("No records yet");
+    await tab.press("Send a record");
+    await tab.fill("Key", "schlüssel");
+    await tab.fill("Value", '{"n": 9007199254740993}');
+    await tab.press("Add header");
+    await tab.fill("Header name", "source");
+    await tab.fill("Header value", "page");
+    await expectAccessible();
+    await tab.press("Send");
+    await tab.sees("1 of 1 record");
+    await tab.page.keyboard.press("j");
+    await tab.press("Send again");
+    await tab.press("Send");
+    await tab.sees("2 of 2 records");
+    await tab.press("Edit and send");
+    await tab.fill("Value", "edited");
+    await tab.press("Send");
+    await tab.sees("3 of 3 records");
+    const same = [partitionOfKey(Buffer.from("schlüssel"), 5), "schlüssel", "page"];
+    const got = (await stored("first")).map((each) => [
+      each.partition,
+      each.keyText(),
+      each.header("source"),
+      each.text(),
+    ]);
+    const typed = [...same, '{"n": 9007199254740993}'];
+    expect(got).toEqual([typed, typed, [...same, "edited"]]);
+  });
+
+  it("grows, configures and deletes a topic", async () => {
+    await send("brief", []);
+    await tab.go("topics/brief/partitions");
+    await tab.press("Add partitions");
+    await tab.press("Add");
+    await tab.sees("4 partitions");
+    await tab.go("topics/brief/settings");
+    await tab.page
+      .getByRole("row", { name: /^retention.ms/ })
+      .getByRole("button")
+      .click();
+    await tab.fill("retention.ms", "7654321");
+    await tab.press("Save");
+    await tab.sees(/This topic\s+7654321/);
+    await tab.press("Delete topic");
+    await tab.fill("Type its name to confirm", "brief");
+    await tab.press("Delete");
+    await expect
+      .poll(async () => (await log.admin().listTopics()).map(({ name }) => name))
+      .not.toContain("brief");
+  });
+
+  describe("over a shop", () => {
+    beforeAll(() => seedShop(log));
+
+    it.each([
+      ["", { partition: "orders/3" }, "Raft term"],
+      ["topics", {}, "960 behind"],
+      [
+        "topics/orders",
+        { q: `key:${DECLINED_ORDER}`, record: "3-7" },
+        /4 found[^]*History of this key/,
+      ],
+      ["topics/orders/history", { key: DECLINED_ORDER }, "record 4 of 4"],
+      ["topics/orders/partitions", {}, "Partition 11"],
+      ["topics/orders/settings", {}, "retention.ms"],
+      ["groups", {}, /shipping[^]*960/],
+      ["groups/shipping", {}, /960\s+records behind/],
+      ["dead-letters", {}, "1 waiting"],
+      ["dead-letters/orders.dlq", { record: "0-0" }, /the card has expired[^]*Origin/],
+      ["settings", { q: "node.id" }, /Broker 3\s+3/],
+    ])("shows /%s without a barrier", async (path, parameters, text) => {
+      await tab.go(path, parameters);
+      await tab.sees(text);
+      await expectAccessible();
+    });
+
+    it("goes to a topic and back in a key's time by the keyboard", async () => {
+      await tab.page.keyboard.press("Control+k");
+      await tab.fill("Topic, group or page", "paym");
+      await tab.sees(/payments\s+Topic/);
+      await tab.page.keyboard.press("Enter");
+      await tab.sees("of 599 records");
+      await tab.go("topics/orders/history", { key: DECLINED_ORDER });
+      await tab.sees('"status": "delivered"');
+      await tab.page.keyboard.type("kk");
+      await tab.sees("record 2 of 4");
+      const state: object = JSON.parse(await tab.page.innerText("pre"));
+      expect(state).toMatchObject({ status: "paid", gift: false });
+      expect(state).not.toHaveProperty("parcel");
+    });
+
+    it("shows the SDK's plan of a reset, and stores that", async () => {
+      const plan = await log.admin().planOffsetReset("shipping", { to: { shift: 80 } });
+      await tab.go("groups/shipping");
+      await tab.press("Reset offsets");
+      await tab.press("Shift");
+      await tab.fill("Shift", "80");
+      const rows = plan.map(({ partition, from, to, lag }) => [
+        `orders/${partition}`,
+        `${from}`,
+        `${to}`,
+        `${lag}`,
+      ]);
+      await expect.poll(() => tab.cells("Plan")).toEqual(rows);
+      await expectAccessible();
+      await tab.press("Store these offsets");
+      await tab.sees("Stored 12 offsets");
+      const lags = await log.admin().groupLag("shipping");
+      expect(lags.map(({ committed }) => committed)).toEqual(plan.map(({ to }) => to));
+    });
+
+    it("names the members that stand in the way of a reset, as text", async () => {
+      await using other = cluster.connect({ clientId: MARKUP });
+      void other
+        .consumer({ group: "billing", topics: ["orders"], instanceId: MARKUP })
+        .run({ handler: () => {} });
+      await expect
+        .poll(async () => (await log.admin().describeGroup("billing")).members)
+        .toHaveLength(1);
+      await tab.go("groups/billing");
+      await tab.sees(`${MARKUP_SHOWN}\n${MARKUP_SHOWN}`);
+      await tab.press("Reset offsets");
+      await tab.sees(`(${MARKUP_SHOWN}); stop them first GROUP_NOT_EMPTY`);
+      expect(await tab.page.getByText("Store these offsets").isDisabled()).toBe(true);
+    });
+
+    it("sends one dead letter back", async () => {
+      await tab.go("dead-letters/orders.dlq", { record: "0-0" });
+      await tab.press("Send back");
+      await tab.press("Send back");
+      await tab.sees("No letter is waiting");
+      const own = (await stored("orders")).filter((each) => each.keyText() === DECLINED_ORDER);
+      expect([own[4]?.text(), own[4]?.headers]).toEqual([own[1]?.text(), own[1]?.headers]);
+    });
+  });
+
+  it("reads 10,000 records in three codecs from any start, and finds what a replay finds", async () => {
+    const records = numbers(10_000).map((n) => ({
+      key: `k${n}`,
+      partition: n % 3,
+      timestamp: START_MS + 1_000 * n,
+      value: { n, of: { rest: n % 89 } },
+      headers: { side: n % 2 ? "odd" : "even" },
+    }));
+    await send("many", records.slice(0, 3_000), "gzip");
+    await send("many", records.slice(3_000, 6_000), "zstd");
+    await send("many", records.slice(6_000));
+    const starts = [
+      [{}, 9_999, -1],
+      [{ from: "offset", at: "1500" }, 4_500, 1],
+      [{ from: "time", at: "2026-01-01T00:10Z" }, 600, 1],
+      [{ from: "start" }, 0, 1],
+    ] as const;
+    for (const [parameters, first, step] of starts) {
+      await tab.go("topics/many", parameters);
+      await expect
+        .poll(() => shownKeys(10))
+        .toEqual(numbers(10).map((n) => `k${first + step * n}`));
+    }
+    await tab.go("topics/many");
+    await tab.fill("Filter records", "value.of.rest = 7 value.n > 500 header.side:odd");
+    await tab.sees("54 found in 10,000 of 10,000 records");
+    const wanted = (await stored("many"))
+      .filter((each) => each.header("side") === "odd")
+      .map((each) => each.json<{ n: number }>().n)
+      .filter((n) => n % 89 === 7 && n > 500)
+      .sort((a, b) => a - b);
+    expect((await tab.saved()).map(({ key }) => key)).toEqual(wanted.map((n) => `k${n}`));
+  });
+
+  it("shows values exactly as they are stored", async () => {
+    const cases = [
+      [
+        '{"a":9007199254740993,"b":12345678901234567890,"c":1.10}',
+        '"a": 9007199254740993,\n  "b": 12345678901234567890,\n  "c": 1.10',
+      ],
+      [Uint8Array.of(0xff, 0, 0x41), "000000  ff 00 41"],
+      [null, "marks the deletion"],
+      ["", "The value is empty"],
+    ] as const;
+    await send(
+      "exact",
+      cases.map(([value]) => ({ partition: 0, value })),
+    );
+    for (const [offset, [, shown]] of cases.entries()) {
+      await tab.go("topics/exact", { record: `0-${offset}` });
+      await tab.sees(shown);
+    }
+  });
+
+  it("keeps what clients wrote as text: on the page, in a file and in a copied command", async () => {
+    const record = {
+      partition: 0,
+      key: MARKUP,
+      value: `${MARKUP}\n`,
+      headers: { [MARKUP]: MARKUP },
+    };
+    await send("texts", [record, { ...record, headers: letterHeaders(MARKUP, 0, MARKUP) }]);
+    for (const place of ["0-1", "0-0"]) {
+      await tab.go("topics/texts", { record: place });
+      await expect
+        .poll(async () => (await tab.page.innerText(".panel")).split(MARKUP_SHOWN).length - 1)
+        .toBe(4);
+      expect(await tab.page.locator("main img").count()).toBe(0);
+    }
+    const parts = { key: MARKUP, value: record.value, headers: [{ key: MARKUP, value: MARKUP }] };
+    expect((await tab.saved())[0]).toMatchObject(parts);
+    await tab.page.locator(".panel").getByText("As code").click();
+    await tab.press("Copy code");
+    await tab.page.getByLabel("Copied").waitFor();
+    const line = await tab.page.evaluate<string>("navigator.clipboard.readText()");
+    expect(line).toMatch(/^[ -~]+$/);
+    expect(
+      JSON.parse(execFileSync("sh", ["-c", `npx() { cat; }; ${line}`], { encoding: "utf8" })),
+    ).toEqual(parts);
+  });
+
+  it("sends 100 letters back once each, although its page is closed half way", async () => {
+    await send("jobs", []);
+    await send(
+      "jobs.dlq",
+      numbers(100).map((n) => ({
+        partition: 0,
+        value: `${n}`,
+        headers: letterHeaders("jobs", n, "no"),
+      })),
+    );
+    {
+      await using first = await ConsoleTab.open(
+        browser,
+        `${cluster.consoleUrls[1]}#/dead-letters/jobs.dlq`,
+      );
+      let chunkCount = 0;
+      // A second chunk never leaves, however late the page closes.
+      await first.page.route("**/calls", async (route) => {
+        if (!route.request().postData()?.includes("inOrder") || chunkCount++ === 0)
+          await route.continue();
+      });
+      await first.press("Send all back");
+      await first.press("Send back");
+      await expect
+        .poll(async () => (await stored("jobs")).length, { interval: 1 })
+        .toBeGreaterThan(0);
+    }
+    await expect
+      .poll(async () => (await log.admin().groupLag("jobs.dlq.redrive"))[0]?.lag)
+      .toBe(50n);
+    await tab.go("dead-letters/jobs.dlq");
+    await tab.press("Send all back");
+    await tab.press("Send back");
+    await tab.sees("Sent 50 letters back");
+    const got = (await stored("jobs")).map(
+      (each) => [Number(each.text()), each.partition] as const,
+    );
+    expect(got.sort(([a], [b]) => a - b)).toEqual(numbers(100).map((n) => [n, n % 3]));
+  });
+
+  it("follows a burst, counts during a pause, and misses nothing when its own broker dies", async () => {
+    const burst = (length: number, first: number) =>
+      send(
+        "live",
+        numbers(length, first).map((n) => ({ key: `${n}`, value: "" })),
+      );
+    await burst(1, 0);
+    await tab.go("topics/live", { live: "on" });
+    await tab.sees("1 of 1 record");
+    await burst(500, 1);
+    await tab.sees("501 of 501 records");
+    await tab.press("Pause");
+    await burst(9, 501);
+    await tab.sees(/501 of 510 records\s+9 new while paused/);
+    await tab.press("Pause");
+    await cluster.killBroker(1);
+    const offered = await tab.page.getByText("Continue on broker 2").getAttribute("href");
+    expect(offered).toBe(`${cluster.consoleUrls[0]}#/topics/live?live=on`);
+    await burst(90, 510);
+    await cluster.startBroker(1);
+    await tab.sees("600 of 600 records");
+    expect((await tab.saved()).map(({ key }) => Number(key)).sort((a, b) => a - b)).toEqual(
+      numbers(600),
+    );
+  });
+
+  it("maps the leaders, the elections after a kill, and a partition without a leader", async () => {
+    await log.admin().createTopic({ name: "mapped", partitions: 12 });
+    await log.admin().createTopic({ name: "single", partitions: 3, replicationFactor: 1 });
+    const cells = (topic: string, end: string) =>
+      tab.page.locator(`[title^="${topic} "][title$="${end}"]`).allInnerTexts();
+    const differences = async () => {
+      const { partitions } = await log.admin().describeTopic("mapped");
+      const shown = await Promise.all([1, 2, 3].map((id) => cells("mapped", `${id}: Leader`)));
+      return partitions.filter(
+        ({ partition, leader = 0 }) => !shown[leader - 1]?.includes(`${partition}`),
+      );
+    };
+    await tab.go("");
+    await expect.poll(differences).toEqual([]);
+    const [lost = ""] = await cells("single", "2: Leader");
+    await cluster.killBroker(2);
+    await tab.sees(/Broker [13] was elected[^]*Broker 2 stopped answering/);
+    await tab.sees(/1 broker down\s+1 partition without a leader/);
+    await expect.poll(differences).toEqual([]);
+    expect(await cells("mapped", "2: Down")).toHaveLength(12);
+    await tab.go("", { q: "single" });
+    await tab.sees("1 broker down");
+    await expectAccessible();
+    await tab.go("topics/single");
+    await tab.sees(`Records of partition ${lost} are missing here: it has no leader`);
+  });
+});
