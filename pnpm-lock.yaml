@@ -165,6 +165,9 @@ importers:
       '@platformatic/kafka':
         specifier: 'catalog:'
         version: 1.34.0
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../packages/access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../packages/base
@@ -231,6 +234,9 @@ importers:
 
   lab:
     dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../packages/access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../packages/base
@@ -289,10 +295,19 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
+  packages/access:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+
   packages/base: {}
 
   packages/broker:
     dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
@@ -445,6 +460,9 @@ importers:
       '@grpc/reflection':
         specifier: 'catalog:'
         version: 1.0.4(@grpc/grpc-js@1.14.7)
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
@@ -497,6 +515,9 @@ importers:
 
   packages/metadata:
     dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
@@ -564,6 +585,9 @@ importers:
 
   packages/services:
     dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
@@ -712,6 +736,9 @@ importers:
       '@platformatic/kafka':
         specifier: 'catalog:'
         version: 1.34.0
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../packages/access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../packages/base

@@ -85,6 +85,13 @@ export const ERROR_CODES = {
   FENCED_INSTANCE_ID: no("Another consumer has joined the group under this one's static name."),
   NOT_COORDINATOR: again("Another broker coordinates the group now."),
   COORDINATOR_NOT_AVAILABLE: again("The group has no coordinator right now."),
+  // Access
+  AUTHENTICATION_FAILED: no("The client has not logged in, or its credentials are wrong or void."),
+  ACCESS_DENIED: no("The user lacks the right that the error names."),
+  USER_NOT_FOUND: no("The user does not exist."),
+  USER_ALREADY_EXISTS: no("A user of that name exists."),
+  TOKEN_NOT_FOUND: no("No token has that id."),
+  LAST_ADMINISTRATOR: no("The change would leave no administrator who can log in."),
   // Local set-up
   ADDRESS_IN_USE: no("The port is taken by another process."),
   DIRECTORY_IN_USE: no("Another process has the data directory open."),

@@ -62,6 +62,12 @@ const STATUS_OF: Readonly<Record<ErrorCode, Status>> = {
   FENCED_INSTANCE_ID: Status.ABORTED,
   NOT_COORDINATOR: Status.UNAVAILABLE,
   COORDINATOR_NOT_AVAILABLE: Status.UNAVAILABLE,
+  AUTHENTICATION_FAILED: Status.UNAUTHENTICATED,
+  ACCESS_DENIED: Status.PERMISSION_DENIED,
+  USER_NOT_FOUND: Status.NOT_FOUND,
+  USER_ALREADY_EXISTS: Status.ALREADY_EXISTS,
+  TOKEN_NOT_FOUND: Status.NOT_FOUND,
+  LAST_ADMINISTRATOR: Status.FAILED_PRECONDITION,
   ADDRESS_IN_USE: Status.INTERNAL,
   DIRECTORY_IN_USE: Status.INTERNAL,
   DIRECTORY_UNUSABLE: Status.INTERNAL,
@@ -129,6 +135,9 @@ export function toCallStatus(error: unknown): CallStatus {
   const code = wire.code ?? "INTERNAL";
   const metadata = new Metadata();
   metadata.set(ERROR_METADATA_KEY, encodeWithin(wire, METADATA_BYTES_MAX));
+  // Many gRPC clients retry after RESOURCE_EXHAUSTED only with this trailer.
+  const retryAfterMs = CodedError.is(error) ? error.details["retryAfterMs"] : undefined;
+  if (retryAfterMs !== undefined) metadata.set("grpc-retry-pushback-ms", String(retryAfterMs));
   return {
     code: isErrorCode(code) ? STATUS_OF[code] : Status.INTERNAL,
     details: truncateUtf8(wire.message ?? "", STATUS_MESSAGE_BYTES_MAX),

@@ -1,0 +1,57 @@
+import { type Shaped, shape } from "@stratalog/base";
+
+/** Every right includes `describe`. `manage` of the cluster includes everything. */
+export const RIGHTS = ["describe", "read", "write", "manage"] as const;
+export type Right = (typeof RIGHTS)[number];
+
+/** The kinds of things that rights apply to. */
+export const RESOURCES = ["topic", "group", "cluster"] as const;
+export type Resource = (typeof RESOURCES)[number];
+
+/** The stored form of a grant. */
+export const grantShape = shape.exact({
+  right: shape.oneOf(RIGHTS),
+  resource: shape.oneOf(RESOURCES),
+  /** A name, `prefix*` or `*`. Empty for the cluster, which has no name. */
+  pattern: shape.text,
+});
+
+/** One right of a user on the resources that a pattern matches. */
+export type Grant = Shaped<typeof grantShape>;
+
+/** The grant that makes an administrator. */
+export const ADMINISTRATION: Grant = { right: "manage", resource: "cluster", pattern: "" };
+
+/** The rights that have a meaning for each kind of resource. */
+export const RIGHTS_ON: Readonly<Record<Resource, readonly Right[]>> = {
+  topic: RIGHTS,
+  group: ["describe", "read", "manage"],
+  cluster: ["describe", "manage"],
+};
+
+const PATTERNS: Readonly<Record<Resource, RegExp>> = {
+  topic: /^(?:\*|[\w.-]{1,249}\*?)$/,
+  group: /^(?:\*|[^*\p{Cc}]{1,249}\*?)$/u,
+  cluster: /^$/,
+};
+
+/** Why a grant could never allow anything; undefined when it is valid. */
+export function checkGrant({ right, resource, pattern }: Grant): string | undefined {
+  if (!RIGHTS_ON[resource].includes(right)) {
+    return `the rights on a ${resource} are ${RIGHTS_ON[resource].join(", ")}, not ${right}`;
+  }
+  if (PATTERNS[resource].test(pattern)) return undefined;
+  if (resource === "cluster") return "a right on the cluster takes no name";
+  const shown = JSON.stringify(pattern.slice(0, 60));
+  return `${shown} matches no ${resource}: give a name, a prefix with * at its end, or * alone`;
+}
+
+/** A grant in words, such as "read on topic pay.*". Different grants have different texts. */
+export function grantText({ right, resource, pattern }: Grant): string {
+  return resource === "cluster" ? `${right} on the cluster` : `${right} on ${resource} ${pattern}`;
+}
+
+/** Whether a grant is {@link ADMINISTRATION}. */
+export function isAdministration({ right, resource }: Grant): boolean {
+  return right === "manage" && resource === "cluster";
+}

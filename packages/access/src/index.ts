@@ -1,0 +1,16 @@
+export * from "./core/access-change.ts";
+export * from "./core/access-state.ts";
+export { managesAccess, mayChange } from "./core/change-rules.ts";
+export { decideAccessChange, noSuchUser } from "./core/decide-change.ts";
+export * from "./core/grant.ts";
+export { GrantIndex } from "./core/grant-index.ts";
+export { type Identity, userOf } from "./core/identity.ts";
+export { NEEDS, type Operation } from "./core/needs.ts";
+export type { Quota, Rate } from "./core/quota.ts";
+export { RateBucket } from "./core/rate-bucket.ts";
+export * from "./core/user.ts";
+export * from "./core/verifier.ts";
+export { PlainPasswords } from "./node/plain-passwords.ts";
+export { challengeScram, type ScramChallenge } from "./node/scram-server.ts";
+export { storedPassword, verifierOfSalted } from "./node/stored-password.ts";
+export { isClusterToken, mintToken, readToken, signSession } from "./node/tokens.ts";

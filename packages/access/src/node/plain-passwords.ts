@@ -1,0 +1,36 @@
+import { CodedError } from "@stratalog/base";
+import type { Verifier } from "../core/verifier.ts";
+import { hmac, isSameSecret } from "./digests.ts";
+import { matchesPassword } from "./stored-password.ts";
+
+/** Passwords that may wait for their check: a few seconds of work. */
+const WAITING_MAX = 256;
+
+/**
+ * Checks the passwords that SASL PLAIN sends. It hashes one at a time, because the log's writes use
+ * the same pool of threads. A password that has matched is recognised without hashing it again.
+ */
+export class PlainPasswords {
+  /** A keyed digest of the password that matched each verifier. */
+  readonly #matched = new WeakMap<Verifier, Uint8Array>();
+  #lastCheck: Promise<unknown> = Promise.resolve();
+  #waitingCount = 0;
+
+  /** Rejects with THROTTLED when too many passwords wait. */
+  async matches(verifier: Verifier, password: string): Promise<boolean> {
+    const mark = hmac("SHA-256", verifier.serverKey, password);
+    const isKnown = (): boolean => isSameSecret(this.#matched.get(verifier) ?? "", mark);
+    if (isKnown()) return true;
+    if (this.#waitingCount >= WAITING_MAX) {
+      throw new CodedError("THROTTLED", "too many clients log in by PLAIN at once; try again");
+    }
+    this.#waitingCount++;
+    const check = this.#lastCheck.then(async () => {
+      const isRight = isKnown() || (await matchesPassword(verifier, password));
+      if (isRight) this.#matched.set(verifier, mark);
+      return isRight;
+    });
+    this.#lastCheck = Promise.allSettled([check]).then(() => this.#waitingCount--);
+    return await check;
+  }
+}
