@@ -1,3 +1,4 @@
+import { accessCommandShape } from "@stratalog/access";
 import {
   type Done,
   type Shape,
@@ -21,6 +22,7 @@ import {
   handleAlterReplicationFactor,
 } from "./commands/alter-replication-factor.ts";
 import { alterTopicConfigShape, handleAlterTopicConfig } from "./commands/alter-topic-config.ts";
+import { handleChangeAccess } from "./commands/change-access.ts";
 import {
   decommissionBrokersShape,
   handleDecommissionBrokers,
@@ -74,6 +76,7 @@ export const controllerCommandShape = shape.tagged({
   "remove-broker": removeBrokerShape,
   "replace-broker": replaceBrokerShape,
   "mark-disk": markDiskShape,
+  "change-access": accessCommandShape,
 });
 
 /** One request to the controller. */
@@ -98,6 +101,7 @@ export interface ControllerResponses {
   readonly "remove-broker": Done;
   readonly "replace-broker": Done;
   readonly "mark-disk": Done;
+  readonly "change-access": { readonly revision: number };
 }
 
 /** The response to one command. */
@@ -140,6 +144,7 @@ export const CONTROLLER_RESPONSE_SHAPES: {
   "remove-broker": doneShape,
   "replace-broker": doneShape,
   "mark-disk": doneShape,
+  "change-access": shape.object({ revision: shape.integer(1) }),
 };
 
 /**
@@ -188,6 +193,8 @@ export function handleControllerCommand(
       return handleReplaceBroker(image, command);
     case "mark-disk":
       return handleMarkDisk(image, command);
+    case "change-access":
+      return handleChangeAccess(image, command, context);
     default:
       return unreachable(command, "controller command");
   }

@@ -12,6 +12,8 @@ export const LEVEL = {
   kafkaClients: 2,
   /** Replicas and voters that change, and brokers that leave or are replaced. */
   replicaChanges: 2,
+  /** Users, rights and quotas. */
+  accessControl: 2,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -1,3 +1,4 @@
+import { type AccessState, OPEN_ACCESS } from "@stratalog/access";
 import {
   type BrokerId,
   type ClusterId,
@@ -107,6 +108,7 @@ export interface MetadataImage {
   readonly nextProducerId: number;
   /** The feature level of the cluster; see {@link LEVEL}. */
   readonly featureLevel: number;
+  readonly access: AccessState;
 }
 
 /**
@@ -125,6 +127,7 @@ export function emptyImage(): MetadataImage {
     nextEpoch: 1,
     nextProducerId: 1,
     featureLevel: LEVEL.firstRelease,
+    access: OPEN_ACCESS,
   };
 }
 

@@ -1,3 +1,4 @@
+import { accessRecordShape } from "@stratalog/access";
 import { type Shaped, shape } from "@stratalog/base";
 import {
   brokerIdShape,
@@ -85,6 +86,7 @@ export const metadataRecordShape = shape.tagged({
     retiredDirectories: shape.list(directoryIdShape),
     isFull: shape.flag,
   }),
+  "access-changed": shape.exact({ record: accessRecordShape }),
 });
 
 /** One change of the cluster's metadata. */

@@ -1,3 +1,4 @@
+import { replayAccess } from "@stratalog/access";
 import {
   assert,
   type BrokerId,
@@ -85,6 +86,8 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       const { type: _, ...state } = record;
       return withBrokerState(image, state);
     }
+    case "access-changed":
+      return { ...image, access: replayAccess(image.access, record.record) };
     default:
       return unreachable(record, "metadata record");
   }

@@ -1,3 +1,4 @@
+import { accessRecordsOf } from "@stratalog/access";
 import { stateFormat } from "@stratalog/base";
 import { LEVEL } from "./feature-level.ts";
 import { emptyImage, type MetadataImage, topicsByName } from "./image.ts";
@@ -25,6 +26,9 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
     records.push({ type: "broker-state-changed", ...state });
   }
   for (const topic of topicsByName(image)) records.push({ type: "topic-created", ...topic });
+  for (const record of accessRecordsOf(image.access)) {
+    records.push({ type: "access-changed", record });
+  }
   const { nextGroup, nextEpoch, nextProducerId } = image;
   records.push({ type: "counters-raised", nextGroup, nextEpoch, nextProducerId });
   return records;

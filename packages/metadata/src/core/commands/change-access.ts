@@ -1,0 +1,27 @@
+import { type AccessCommand, decideAccessChange } from "@stratalog/access";
+import { accept, type Refusal, refuse } from "@stratalog/base";
+import { LEVEL } from "../feature-level.ts";
+import type { MetadataImage } from "../image.ts";
+import type { CommandResult, ControllerContext } from "./command-result.ts";
+
+/** Refuses access control while a broker may run a release that would not enforce it. */
+export function refuseEarlyAccess({ featureLevel }: MetadataImage): Refusal | undefined {
+  if (featureLevel >= LEVEL.accessControl) return undefined;
+  return refuse(
+    "UNSUPPORTED_VERSION",
+    `users and rights exist from feature level ${LEVEL.accessControl} on, and the cluster is at ` +
+      `${featureLevel}: run \`strata cluster upgrade finish\` first`,
+  );
+}
+
+/** Changes users, rights, quotas or the mode. The rules are those of `@stratalog/access`. */
+export function handleChangeAccess(
+  image: MetadataImage,
+  command: AccessCommand,
+  { random }: ControllerContext,
+): CommandResult<{ readonly revision: number }> {
+  const decision = refuseEarlyAccess(image) ?? decideAccessChange(image.access, command, random);
+  if (!decision.ok) return decision;
+  const records = decision.records.map((record) => ({ type: "access-changed" as const, record }));
+  return accept(records, decision.response);
+}
