@@ -123,7 +123,7 @@ export class SimulatedCluster {
     for (const { id, services, isReady, node } of this.machines) {
       if (!isReady || node.state === "paused" || services === undefined) continue;
       try {
-        const replica = services.finder.find({ topic: TOPIC, partition }, "read", ANONYMOUS);
+        const replica = services.finder.find({ topic: TOPIC, partition }, "fetch", ANONYMOUS);
         if (replica.isLeader) return { id, replica };
       } catch (error) {
         // The broker has no replica of it, or none that is open.

@@ -350,6 +350,7 @@ class RunningBroker implements Broker {
       environment: this.#environment,
       config: this.#config,
       cluster: this.#gate,
+      hub: peers.hub,
       leaders: this.#leaders,
       metrics: this.#metrics,
       httpPort,

@@ -2,6 +2,7 @@ import type { ServiceDefinition } from "@grpc/grpc-js";
 import { loadFileDescriptorSetFromBuffer } from "@grpc/proto-loader";
 import type { MessageTypeDefinition, PackageDefinition } from "@grpc/proto-loader";
 import { assert } from "@stratalog/base";
+import type { AccessService } from "./gen/access.ts";
 import type { AdminService } from "./gen/admin.ts";
 import { DESCRIPTOR_SET_BASE64 } from "./gen/descriptor-set.ts";
 import type { FetchService } from "./gen/fetch.ts";
@@ -21,6 +22,7 @@ export interface Contract {
   readonly MetadataService: MetadataService;
   readonly AdminService: AdminService;
   readonly GroupService: GroupService;
+  readonly AccessService: AccessService;
 }
 
 /** Name of a service. */

@@ -8,6 +8,7 @@ export {
   serviceDefinition,
 } from "./definitions.ts";
 export { createServiceClient } from "./dial.ts";
+export type * from "./gen/access.ts";
 export type * from "./gen/admin.ts";
 export type * from "./gen/error.ts";
 export type * from "./gen/fetch.ts";

@@ -1,4 +1,6 @@
-export { ANONYMOUS, type Principal } from "./access/principal.ts";
+export * from "./access/principal.ts";
+export type { UserView } from "./access/user-service.ts";
+export type * from "./ports/access-host.ts";
 export type { Call } from "./call.ts";
 export type { BrokerLoad, TopicAnswer } from "./cluster/cluster-service.ts";
 export type { ConnectedClient } from "./cluster/connected-clients.ts";

@@ -1,5 +1,5 @@
 import { type BrokerId, ByteBudget, type Clock, type Random, type Timers } from "@stratalog/base";
-import { type Access, openAccess } from "./access/access.ts";
+import { type AccessControl, createAccessControl } from "./access/access-control.ts";
 import { BrokerService } from "./cluster/broker-service.ts";
 import { ConnectedClients } from "./cluster/connected-clients.ts";
 import { DrainService } from "./cluster/drain-service.ts";
@@ -10,6 +10,7 @@ import { OffsetsService } from "./fetch/offsets-service.ts";
 import { RecodedReads } from "./fetch/recoded-reads.ts";
 import { GroupService } from "./groups/group-service.ts";
 import { PolledGroupService } from "./groups/polled-group-service.ts";
+import type { AccessHost } from "./ports/access-host.ts";
 import type { BrokerFacts } from "./ports/broker-facts.ts";
 import type { BatchRecoder } from "./ports/batch-recoder.ts";
 import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
@@ -45,12 +46,11 @@ export interface ServicesOptions {
   /** Bytes of unanswered batches over all clients at which their streams are paused. */
   readonly produceInflightBytes: number;
   readonly recoder: BatchRecoder;
-  /** Default: allows everything to every client. */
-  readonly access?: Access;
+  readonly accessHost: AccessHost;
 }
 
 /** All operations of a broker for clients. Gateways translate their protocols to these calls. */
-export interface Services {
+export interface Services extends AccessControl {
   /** The broker that answers. */
   readonly brokerId: BrokerId;
   readonly metadata: ClusterMetadata;
@@ -75,7 +75,8 @@ export interface Services {
 /** Creates the services, once for all gateways of a broker. Called by `ClientPorts` (broker). */
 export function createServices(options: ServicesOptions): Services {
   const { brokerId, clock, metrics, replicas, metadata, leaders, controller } = options;
-  const access = options.access ?? openAccess;
+  const accessControl = createAccessControl(options);
+  const { access, quotas } = accessControl;
   const clients = new ConnectedClients();
   const finder = new PartitionFinder({ access, replicas, metadata });
   const budget = new ByteBudget(options.produceInflightBytes);
@@ -84,17 +85,25 @@ export function createServices(options: ServicesOptions): Services {
   const topicConfig = new TopicConfigService(topicOptions);
   const recodedReads = new RecodedReads(metrics, options.recoder);
   return {
+    ...accessControl,
     brokerId,
     metadata,
     leaders,
     finder,
-    produce: new ProduceService({ finder, budget, clock, metrics }),
-    fetch: new FetchService({ finder, metadata, timers: options.timers, metrics, recodedReads }),
+    produce: new ProduceService({ finder, quotas, budget, clock, metrics }),
+    fetch: new FetchService({
+      finder,
+      access,
+      quotas,
+      timers: options.timers,
+      metrics,
+      recodedReads,
+    }),
     recodedReads,
     offsets: new OffsetsService(finder),
     groups: new GroupService({ access, metadata, coordinator: options.coordinator }),
     polledGroups: new PolledGroupService({ access, coordinator: options.coordinator }),
-    topics: new TopicService({ ...topicOptions, topicConfig }),
+    topics: new TopicService({ ...topicOptions, topicConfig, finder }),
     topicConfig,
     broker: new BrokerService({ ...options, access, facts: options.brokerFacts }),
     cluster: new ClusterService({

@@ -5,7 +5,7 @@ import { ManualTime, settle } from "@stratalog/base/testing";
 import type { FetchResult, PartitionService, ProduceResult } from "@stratalog/partition";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { openAccess } from "./access/access.ts";
+import { fakeAccessControl } from "./testing/fake-access.ts";
 import { ANONYMOUS } from "./access/principal.ts";
 import type { ReplicaPlace } from "./ports/replica-lookup.ts";
 import { ConsumeSession } from "./fetch/consume-session.ts";
@@ -66,13 +66,15 @@ class HeldPartition {
   }
 }
 
+const { access, quotas } = fakeAccessControl(FakeCluster.formed());
+
 function finderOf(...partitions: HeldPartition[]): PartitionFinder {
   const lookup = (_topic: string, partition: number): ReplicaPlace => {
     const found = partitions[partition];
     return found === undefined ? { kind: "unknown" } : { kind: "local", replica: found.service };
   };
   const metadata = FakeCluster.formed();
-  return new PartitionFinder({ access: openAccess, replicas: { lookup }, metadata });
+  return new PartitionFinder({ access, replicas: { lookup }, metadata });
 }
 
 function consume(partitions: HeldPartition[], limits = {}) {
@@ -86,7 +88,7 @@ function consume(partitions: HeldPartition[], limits = {}) {
   };
   const finder = finderOf(...partitions);
   const parts = { finder, stream, timers: time, metrics: noServiceMetrics, limits };
-  const options = { ...parts, principal: ANONYMOUS };
+  const options = { ...parts, access, quotas, principal: ANONYMOUS };
   const session = new ConsumeSession(options);
   const offsets = (id: number): number[] =>
     messages.flat().flatMap((push) => ("error" in push || push.id !== id ? [] : [push.nextOffset]));
@@ -278,6 +280,7 @@ describe("ProduceSession", () => {
     const service = new ProduceService({
       finder: finderOf(partition),
       budget,
+      quotas,
       clock: time,
       metrics: noServiceMetrics,
     });

@@ -6,12 +6,14 @@ import {
   type ListenerLimits,
 } from "@stratalog/gateways";
 import type { ClientListener, TopicConfigOverrides } from "@stratalog/metadata";
+import type { PeerHub } from "@stratalog/raft-host";
 import {
   type BatchRecoder,
   createServices,
   type Leaders,
   type Services,
 } from "@stratalog/services";
+import { accessHost } from "../access/access-host.ts";
 import type { BrokerConfig, LimitsConfig } from "../config/broker-config.ts";
 import { advertised } from "../config/listener-config.ts";
 import type { Environment } from "../environment.ts";
@@ -37,6 +39,7 @@ export interface ClientPortParts {
   readonly environment: Environment;
   readonly config: BrokerConfig;
   readonly cluster: ClusterGate;
+  readonly hub: PeerHub;
   readonly leaders: Leaders;
   readonly metrics: BrokerMetrics;
   readonly httpPort: number;
@@ -153,6 +156,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     leaders,
     controller,
     coordinator,
+    accessHost: accessHost({ ...parts, metadata }),
     brokerFacts: brokerFacts(config, environment.fileSystem, parts.httpPort),
     upgrade,
     drains,

@@ -4,6 +4,7 @@ import { recodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS, createServices } from "@stratalog/services";
 import { noServiceMetrics } from "@stratalog/services/testing";
 import {
+  fakeAccessHost,
   fakeBrokerFacts,
   FakeCluster,
   FakeCoordinator,
@@ -41,6 +42,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     upgrade: late.upgrade,
     drains: late.drains,
     leaders: fake,
+    accessHost: fakeAccessHost,
     brokerFacts: fakeBrokerFacts,
     repairs: late.repairs,
     topicDefaults: { partitionCount: 1, config: {} },
@@ -48,7 +50,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     recoder: { recode: recodeBatch },
   });
   const find = (topic: string, partition: number) =>
-    finder.find({ topic, partition }, "read", ANONYMOUS);
+    finder.find({ topic, partition }, "fetch", ANONYMOUS);
   const ask = () => cluster.routing(["orders", "newer"], { principal: ANONYMOUS }).topics[1];
   const behind = expect.objectContaining({ code: "CONTROLLER_NOT_AVAILABLE" });
   expect(find("orders", 0)).toBeDefined();

@@ -7,10 +7,10 @@ import {
   shape,
 } from "@stratalog/base";
 import { invalidRequest } from "@stratalog/protocol";
-import { ANONYMOUS, type Principal } from "@stratalog/services";
+import { ANONYMOUS } from "@stratalog/services";
 import { type ContractMethods, contractMethods } from "../grpc/methods/contract-methods.ts";
 import type { Answer, MethodEnvironment } from "../grpc/methods/method.ts";
-import type { ConsoleCall, HttpCredentials } from "./call-target.ts";
+import type { ConsoleCall } from "./call-target.ts";
 import { consoleMethod } from "./console-methods.ts";
 import { joinEnvelope, splitEnvelope } from "./envelope.ts";
 
@@ -69,7 +69,7 @@ export class ConsoleRelay {
     return await this.#answer({ ...decoded.value, method, request });
   }
 
-  async #answer({ method, request, credentials, timeoutMs }: ConsoleCall): Promise<Buffer> {
+  async #answer({ method, request, timeoutMs }: ConsoleCall): Promise<Buffer> {
     const { service, name, codec } = method;
     const { answer }: { answer: Answer<unknown, unknown> } = Reflect.get(
       this.#methods[service],
@@ -77,7 +77,7 @@ export class ConsoleRelay {
     );
     const controller = new AbortController();
     const call = {
-      principal: httpPrincipal(credentials),
+      principal: ANONYMOUS,
       timeoutMs,
       // A getter, because few methods need a signal and Node takes long to create one.
       get signal() {
@@ -92,9 +92,4 @@ export class ConsoleRelay {
       throw new CodedError("INTERNAL", "A bug in the broker; its log has the details.");
     }
   }
-}
-
-/** Identity of the caller of an HTTP request. Every call of the console gets its principal here. */
-function httpPrincipal({ subject }: HttpCredentials): Principal {
-  return subject === undefined ? ANONYMOUS : { kind: "certificate", subject };
 }

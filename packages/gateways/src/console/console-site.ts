@@ -2,7 +2,6 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { TLSSocket } from "node:tls";
 import { ByteBudget, CodedError } from "@stratalog/base";
 import { type Page, plain, type Site } from "../http/http-listener.ts";
-import { certificatePrincipal } from "../sockets/certificate-principal.ts";
 import type { CallTarget, HttpCredentials } from "./call-target.ts";
 import { ConsoleApi, failureAsJson } from "./console-api.ts";
 import { GUARD_HEADERS, refuseForeignCall, refuseHost } from "./request-guard.ts";
@@ -104,8 +103,7 @@ export class ConsoleSite implements Site {
 
 function credentialsOf({ headers, socket }: IncomingMessage): HttpCredentials {
   const isVerified = socket instanceof TLSSocket && socket.authorized;
-  const principal = certificatePrincipal(isVerified ? socket.getPeerCertificate() : undefined);
-  const subject = principal.kind === "certificate" ? principal.subject : undefined;
+  const subject = isVerified ? socket.getPeerX509Certificate()?.subject : undefined;
   return { authorization: headers.authorization, subject };
 }
 

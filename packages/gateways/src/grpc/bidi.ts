@@ -1,9 +1,9 @@
 import type { handleBidiStreamingCall, ServerDuplexStream } from "@grpc/grpc-js";
-import type { CodedError, ErrorCode } from "@stratalog/base";
+import { type CodedError, type ErrorCode, present } from "@stratalog/base";
 import { type Input, invalidRequest, Malformed } from "@stratalog/protocol";
 import type { Principal } from "@stratalog/services";
 import { type CallEnvironment, failure } from "./call-environment.ts";
-import { principalOf } from "./connection-principal.ts";
+import type { Identify } from "./connection-principals.ts";
 import type { CallGuard } from "../sockets/call-guard.ts";
 import type { OpenStream, Serve, StreamHandler } from "./methods/method.ts";
 import { StreamWriter } from "./stream-writer.ts";
@@ -11,10 +11,11 @@ import { StreamWriter } from "./stream-writer.ts";
 /** Adapts a streaming method to grpc-js. Called by `bindMethods`. */
 export function bidi<Request, Response>(
   environment: CallEnvironment,
+  identify: Identify,
   serve: Serve<Request, Response>,
 ): handleBidiStreamingCall<Request | Malformed, Input<Response>> {
   return (call) => {
-    new BidiCall(environment, call).run(serve);
+    new BidiCall(environment, call).run(identify, serve);
   };
 }
 
@@ -26,6 +27,7 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
   /** Counts the call's memory and pauses its reads. */
   readonly #guard: CallGuard;
   readonly #method: string;
+  #principal: Principal | undefined;
   #handler: StreamHandler<Request> | undefined;
   #isOver = false;
   /** Set by `#drain`: the error with which the stream ends after its started work is answered. */
@@ -49,7 +51,7 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
   }
 
   get principal(): Principal {
-    return principalOf(this.#call);
+    return present(this.#principal, "a stream is served after its caller is known");
   }
 
   /**
@@ -63,13 +65,25 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
     return false;
   }
 
-  run(serve: Serve<Request, Response>): void {
+  run(identify: Identify, serve: Serve<Request, Response>): void {
     const call = this.#call;
     this.#environment.metrics.streamOpened(this.#method);
     // grpc-js reports the end of a stream by one or more of these events.
     call.on("cancelled", () => this.#finish("ABORTED"));
     call.on("error", () => this.#finish("INTERNAL"));
     call.on("close", () => this.#finish("ABORTED"));
+    this.#tryOrFail(() => {
+      // Messages wait in grpc-js until `#serve` listens for them.
+      Promise.resolve(identify(call)).then(
+        (principal) => this.#serve(principal, serve),
+        (error: unknown) => this.fail(error),
+      );
+    });
+  }
+
+  #serve(principal: Principal, serve: Serve<Request, Response>): void {
+    const call = this.#call;
+    this.#principal = principal;
     this.#tryOrFail(() => {
       this.#handler = serve(this);
     });
@@ -79,7 +93,7 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
     call.on("end", () => this.#tryOrFail(() => this.#handler?.onEnd()));
     this.#unregister = this.#environment.calls.add({
       connection: this.#guard.connection,
-      end: (reason) => this.#drain(reason),
+      end: (reason) => this.drain(reason),
     });
     // `serve` may have ended the stream before it was registered.
     if (this.#isOver) this.#unregister();
@@ -118,7 +132,7 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
    * Treats the stream as if the client had ended its side: started work is answered and nothing new
    * is accepted.
    */
-  #drain(reason: CodedError): void {
+  drain(reason: CodedError): void {
     this.#drainReason ??= reason;
     this.setReading(false);
     this.#tryOrFail(() => this.#handler?.onEnd());

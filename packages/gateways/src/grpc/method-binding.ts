@@ -1,36 +1,26 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import { NEEDS } from "@stratalog/access";
 import type { ServiceName } from "@stratalog/protocol";
 import { bidi } from "./bidi.ts";
 import type { CallEnvironment } from "./call-environment.ts";
-import type { ContractMethods } from "./methods/contract-methods.ts";
-import type { Answer, Serve } from "./methods/method.ts";
+import { ConnectionPrincipals } from "./connection-principals.ts";
+import { type ContractMethods, mapMethods } from "./methods/contract-methods.ts";
 import { unary } from "./unary.ts";
 
 /** Handlers by service. */
 export type ServiceImplementations = Readonly<Record<ServiceName, UntypedServiceImplementation>>;
 
-/**
- * A method without its message types. grpc-js passes each method its own messages, from the same
- * definition.
- */
-type AnyMethod =
-  | { readonly kind: "unary"; readonly answer: Answer<unknown, unknown> }
-  | { readonly kind: "stream"; readonly serve: Serve<unknown, unknown> };
-
 /** Handlers for grpc-js of all methods. */
 export function bindMethods(
   environment: CallEnvironment,
-  services: ContractMethods,
+  methods: ContractMethods,
 ): ServiceImplementations {
-  const bound = Object.entries(services).map(([service, methods]) => {
-    // Each method's type names its messages; this table has them without.
-    const entries = Object.entries(methods as unknown as Record<string, AnyMethod>);
-    const handlers = entries.map(([name, method]) => [
-      name,
-      method.kind === "unary" ? unary(environment, method.answer) : bidi(environment, method.serve),
-    ]);
-    return [service, Object.fromEntries(handlers)];
+  const { services, listener, guards } = environment;
+  const principals = new ConnectionPrincipals(services, listener, guards);
+  return mapMethods(methods, (method, operation) => {
+    const identify = NEEDS[operation].isPublic ? principals.withoutToken : principals.withToken;
+    return method.kind === "unary"
+      ? unary(environment, identify, method.answer)
+      : bidi(environment, identify, method.serve);
   });
-  // The keys are those of `services`.
-  return Object.fromEntries(bound) as ServiceImplementations;
 }

@@ -2,7 +2,7 @@ import type { handleUnaryCall, ServerUnaryCall } from "@grpc/grpc-js";
 import { type Input, invalidRequest, Malformed } from "@stratalog/protocol";
 import type { Call } from "@stratalog/services";
 import { type CallEnvironment, failure } from "./call-environment.ts";
-import { principalOf } from "./connection-principal.ts";
+import type { Identify } from "./connection-principals.ts";
 import type { Answer } from "./methods/method.ts";
 import { stoppingError } from "./open-calls.ts";
 
@@ -15,6 +15,7 @@ export const CALL_TIMEOUT_MS_MAX = 300_000;
  */
 export function unary<Request, Response>(
   environment: CallEnvironment,
+  identify: Identify,
   answer: Answer<Request, Response>,
 ): handleUnaryCall<Request | Malformed, Input<Response>> {
   return (call, callback) => {
@@ -26,7 +27,8 @@ export function unary<Request, Response>(
     const controller = new AbortController();
     call.once("cancelled", () => controller.abort());
     const forget = environment.calls.add({ end: () => controller.abort() });
-    run(call, answer, contextOf(environment, call, controller.signal)).then(
+    const limits = { timeoutMs: timeLeftMs(environment, call), signal: controller.signal };
+    run(call, identify, answer, limits).then(
       (response) => {
         forget();
         count("OK");
@@ -47,30 +49,23 @@ export function unary<Request, Response>(
 /** Async, so that an exception becomes a rejection. */
 async function run<Request, Response>(
   call: ServerUnaryCall<Request | Malformed, Input<Response>>,
+  identify: Identify,
   answer: Answer<Request, Response>,
-  context: Call,
+  limits: Omit<Call, "principal">,
 ): Promise<Input<Response>> {
   const { request } = call;
   if (request instanceof Malformed) throw invalidRequest(`not protobuf: ${request.reason}`);
-  return await answer(request, context);
+  return await answer(request, { ...limits, principal: await identify(call) });
 }
 
-function contextOf(
+function timeLeftMs(
   environment: CallEnvironment,
-  call: Pick<ServerUnaryCall<unknown, unknown>, "getDeadline" | "getAuthContext">,
-  signal: AbortSignal,
-): Call {
+  call: Pick<ServerUnaryCall<unknown, unknown>, "getDeadline">,
+): number {
   const deadline = call.getDeadline();
   const deadlineMs = deadline instanceof Date ? deadline.getTime() : deadline;
   const leftMs = Number.isFinite(deadlineMs)
     ? deadlineMs - environment.clock.wallMs()
     : environment.timeoutMs;
-  return {
-    // A getter, because few methods need it and reading a certificate takes time.
-    get principal() {
-      return principalOf(call);
-    },
-    timeoutMs: Math.max(0, Math.min(leftMs, CALL_TIMEOUT_MS_MAX)),
-    signal,
-  };
+  return Math.max(0, Math.min(leftMs, CALL_TIMEOUT_MS_MAX));
 }

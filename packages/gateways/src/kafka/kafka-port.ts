@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { Clock, Logger, Random, Time, Timer, Timers } from "@stratalog/base";
-import { ANONYMOUS, type Principal, type Services } from "@stratalog/services";
+import { type Principal, type Services } from "@stratalog/services";
 import type { ClientPort } from "../client-port.ts";
 import { bindListener } from "../sockets/bind-listener.ts";
 import { CallGuard } from "../sockets/call-guard.ts";
@@ -156,7 +156,7 @@ export class KafkaPort implements ClientPort {
     callMemory.add(guard);
     const connection = new KafkaConnection({
       socket,
-      principal: principalOf(socket),
+      principal: principalOf(socket, this.#environment),
       guard,
       environment: this.#environment,
     });
@@ -206,9 +206,8 @@ export class KafkaPort implements ClientPort {
   }
 }
 
-function principalOf(socket: Socket): Principal {
-  if (!(socket instanceof TLSSocket)) return ANONYMOUS;
-  const certificate = socket.getPeerCertificate();
-  // Node returns an empty object for a client without a certificate.
-  return certificatePrincipal(certificate.subject === undefined ? undefined : certificate);
+function principalOf(socket: Socket, { services, listener }: KafkaEnvironment): Principal {
+  const certificate = socket instanceof TLSSocket ? socket.getPeerCertificate() : undefined;
+  const peer = (socket.remoteAddress ?? "").replace(/^::ffff:/, "");
+  return certificatePrincipal(services, certificate, { peer, listener });
 }

@@ -1,12 +1,18 @@
 import type { PeerCertificate } from "node:tls";
-import { ANONYMOUS, type Principal } from "@stratalog/services";
+import { anonymousAt, type ClientOrigin, type Principal, type Services } from "@stratalog/services";
 
-/** Identity of a connection's client: the subject of its certificate, or anonymous. */
-export function certificatePrincipal(certificate: PeerCertificate | undefined): Principal {
-  if (certificate === undefined) return ANONYMOUS;
-  const parts = Object.entries(certificate.subject).flatMap(([name, value]) =>
-    // An attribute may occur more than once, which the type omits.
-    [value as string | readonly string[]].flat().map((text) => `${name}=${text}`),
-  );
-  return { kind: "certificate", subject: parts.join(",") };
+/**
+ * The principal of a connection before any log-in: the common name of its certificate, or
+ * anonymous. The caller passes only a certificate that TLS has verified.
+ */
+export function certificatePrincipal(
+  { logIns }: Services,
+  certificate: PeerCertificate | undefined,
+  origin: ClientOrigin,
+): Principal {
+  // Node gives an empty object for a client without a certificate.
+  if (certificate?.raw === undefined) return anonymousAt(origin);
+  // A subject may have no common name or several, which the type omits.
+  const names = (certificate.subject?.CN ?? []) as string | readonly string[];
+  return logIns.byCertificate([names].flat(), origin);
 }

@@ -12,6 +12,7 @@ import { recodeBatch } from "@stratalog/record-batch";
 import { createServices, type ServiceMetrics, type Services } from "@stratalog/services";
 import { type ServicesOptions } from "@stratalog/services/testing";
 import {
+  fakeAccessHost,
   fakeBrokerFacts,
   FakeCluster,
   FakeCoordinator,
@@ -85,6 +86,7 @@ export async function fakeServices(
     leaders: cluster,
     controller: cluster,
     coordinator,
+    accessHost: fakeAccessHost,
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),

@@ -91,6 +91,11 @@ export interface BatchAppend {
 export interface ProduceStreamResponse {
   /** The results, at least one. */
   readonly results: readonly AppendResult[];
+  /**
+   * The user is over its quota, and the broker reads nothing of this stream for this long. A client
+   * should keep its next batches back meanwhile. 0: no wait.
+   */
+  readonly throttleMs: number;
 }
 
 /** Result of one append. */

@@ -1,4 +1,4 @@
-import { brokerId, CodedError, machineRandom } from "@stratalog/base";
+import { brokerId, machineRandom } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { recodeBatch } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
@@ -10,29 +10,24 @@ import { FakeCoordinator } from "../testing/fake-coordinator.ts";
 import { FakeDrains } from "../testing/fake-drains.ts";
 import { FakeRepairs } from "../testing/fake-repairs.ts";
 import { FakeUpgrade } from "../testing/fake-upgrade.ts";
-import type { Access } from "./access.ts";
-import type { Principal } from "./principal.ts";
+import { fakeAccessHost } from "../testing/fake-access.ts";
+import { grantsOf, SecuredCluster } from "../testing/secured-cluster.ts";
+import { ANONYMOUS, type Principal } from "./principal.ts";
 
-const principal: Principal = { kind: "certificate", subject: "CN=billing" };
+const principal: Principal = { ...ANONYMOUS, user: "billing", credential: { type: "certificate" } };
 const call = { principal, timeoutMs: 1_000, signal: new AbortController().signal };
-const refusal = new CodedError("INVALID_REQUEST", "refused by the test");
+const refusal = expect.objectContaining({ code: "ACCESS_DENIED" });
 
-/** Services that refuse everything, and what they asked about. */
-async function refusing(): Promise<{ readonly services: Services; readonly asked: string[] }> {
-  const asked: string[] = [];
-  const access: Access = {
-    demand: (who, right, resource, name) => {
-      expect(who).toBe(principal);
-      asked.push(`${right} ${resource} ${name}`.trimEnd());
-      throw refusal;
-    },
-    allows: () => false,
-  };
+/** Services in mode enforce, and the user "billing" with these rights. */
+async function enforcing(...rights: string[]) {
   const cluster = FakeCluster.formed();
   await cluster.addTopic("orders", 1);
+  const secured = await SecuredCluster.of(cluster);
+  await secured.user("billing", { granted: grantsOf(...rights) });
+  const coordinator = new FakeCoordinator();
   const time = new ManualTime();
   const services = createServices({
-    access,
+    accessHost: fakeAccessHost,
     brokerId: brokerId(1),
     clock: time,
     timers: time,
@@ -42,7 +37,7 @@ async function refusing(): Promise<{ readonly services: Services; readonly asked
     metadata: cluster,
     leaders: cluster,
     controller: cluster,
-    coordinator: new FakeCoordinator(),
+    coordinator,
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
@@ -51,14 +46,14 @@ async function refusing(): Promise<{ readonly services: Services; readonly asked
     produceInflightBytes: 1_000,
     recoder: { recode: recodeBatch },
   });
-  return { services, asked };
+  return { services, secured, cluster, coordinator };
 }
 
 const place = { topic: "orders", partition: 0 };
 const append = { ...place, acks: "all", timeoutMs: 1_000 } as const;
 const read = { offset: 0, maxRecords: 1, maxBytes: 1, minBytes: 1, maxWaitMs: 0 };
 const change = { broker: 1, brokers: [1], isLeaving: true, acceptsLoss: false, isDryRun: true };
-const join = { type: "join", groupId: "billing" } as never;
+const join = { type: "join", groupId: "billing", topics: ["orders"] } as never;
 
 describe("access", () => {
   it.each<[string, string, (services: Services) => unknown]>([
@@ -115,7 +110,6 @@ describe("access", () => {
     ],
     ["describe a broker", "describe cluster", async (s) => s.broker.settings(1, call)],
     ["describe a disk", "describe cluster", (s) => s.broker.storedData("all", call)],
-    ["describe the cluster", "describe cluster", async (s) => s.cluster.describe(call)],
     ["describe replication", "describe cluster", async (s) => s.cluster.replication(call)],
     ["describe the upgrade", "describe cluster", (s) => s.cluster.describeUpgrade(call)],
     ["describe a drain", "describe cluster", async (s) => s.drains.describe(1, call)],
@@ -161,22 +155,64 @@ describe("access", () => {
     ["describe a group", "describe group billing", (s) => s.groups.describe("billing", call)],
     ["delete a group", "manage group billing", (s) => s.groups.delete("billing", call)],
   ])("is asked before the services %s", async (_name, expected, act) => {
-    const { services, asked } = await refusing();
-    await expect(act(services)).rejects.toBe(refusal);
-    expect(asked).toEqual([expected]);
+    const { services } = await enforcing();
+    const [right, resource, name = ""] = expected.split(" ");
+    const denial = { details: { right, resource }, message: expect.stringContaining(name) };
+    await expect(act(services)).rejects.toMatchObject({ code: "ACCESS_DENIED", ...denial });
   });
 
   it("leaves what the caller may not see out of lists and of routing", async () => {
-    const { services } = await refusing();
+    const { services } = await enforcing();
     const listing = { includeInternal: true, prefix: "", after: "", limit: 10 };
     expect(services.topics.list(listing, call).topics).toEqual([]);
     expect(await services.groups.list(call)).toEqual([]);
     expect(services.cluster.routing("all", call).topics).toEqual([]);
     const [answer] = services.cluster.routing(["orders"], call).topics;
-    expect(answer).toMatchObject({ error: { code: "UNKNOWN_TOPIC_OR_PARTITION" } });
+    expect(answer).toMatchObject({ error: refusal });
+    expect(services.cluster.describe(call).topicCount).toBe(0);
     const offsets = await services.offsets.list([{ ...place, at: "latest" }], principal);
     expect(offsets).toEqual([{ ok: false, error: refusal }]);
     const deleted = await services.offsets.deleteRecords([{ ...place, before: "end" }], call);
     expect(deleted).toEqual([{ ok: false, error: refusal }]);
+  });
+});
+
+describe("a hidden topic", () => {
+  it("is not named when a similar name is refused", async () => {
+    const { services, cluster } = await enforcing("manage topic pay_*");
+    await cluster.addTopic("pay.roll", 1);
+    const creating = services.topics.create({ name: "pay_roll", config: {}, isDryRun: true }, call);
+    await expect(creating).rejects.toThrow("the name pay_roll is not available");
+  });
+
+  it("is unknown by its id", async () => {
+    const { services, cluster } = await enforcing();
+    const topicId = cluster.image.topicIds.get("orders") ?? "";
+    await expect(services.topics.delete({ topicId }, call)).rejects.toThrow(
+      "knows no topic with id",
+    );
+  });
+});
+
+describe("a right that is taken away", () => {
+  it("ends a poll that waits", async () => {
+    const { services, secured } = await enforcing("read topic orders");
+    const session = services.fetch.openPollSession(principal);
+    session.set({ ...place, topicId: "", offset: 0, maxBytes: 100 });
+    const polling = session.poll({ ...read, maxWaitMs: 1_000, signal: call.signal }, "all");
+    await secured.user("billing", { revokesAll: true });
+    expect(await polling).toMatchObject([{ error: refusal }]);
+  });
+
+  it.each(["read topic orders", "read group billing"])("expels a member (%s)", async (right) => {
+    const { services, secured, coordinator } = await enforcing(
+      "read topic orders",
+      "read group billing",
+    );
+    const sent: unknown[] = [];
+    services.groups.openSession(principal, (message) => sent.push(message)).handle(join);
+    await secured.user("billing", { revoked: grantsOf(right) });
+    expect(sent.at(-1)).toEqual({ type: "fenced", error: refusal });
+    expect(coordinator.received.at(-1)).toMatchObject({ type: "leave" });
   });
 });

@@ -1,12 +1,27 @@
-/** Identity of the client of a connection; fixed while the connection is open. */
-export type Principal =
-  | { readonly kind: "anonymous" }
-  | {
-      /** The client showed a certificate signed by an authority that the listener trusts. */
-      readonly kind: "certificate";
-      /** The certificate's subject, for example "CN=billing,O=Example". */
-      readonly subject: string;
-    };
+import { ANONYMOUS_USER, type Identity } from "@stratalog/access";
 
-/** A client without an identity. */
-export const ANONYMOUS: Principal = { kind: "anonymous" };
+/** Where a client connects. */
+export interface ClientOrigin {
+  /** The client's IP address. */
+  readonly peer: string;
+  readonly listener: string;
+}
+
+/** The caller of a service. A gateway keeps one object per log-in: `Access` caches rights by it. */
+export interface Principal extends Identity, ClientOrigin {
+  /** When its token expires, in milliseconds since 1970. Undefined: never. */
+  readonly expiresMs?: number | undefined;
+}
+
+/** A client that has not logged in. */
+export function anonymousAt({ peer, listener }: ClientOrigin): Principal {
+  return { user: ANONYMOUS_USER, credential: { type: "none" }, peer, listener };
+}
+
+/** A caller in the broker's own process that has not logged in. */
+export const ANONYMOUS: Principal = anonymousAt({ peer: "", listener: "local" });
+
+/** Whether the client chose to log in. A certificate may be there for the sake of TLS alone. */
+export function hasLoggedIn({ credential }: Principal): boolean {
+  return credential.type !== "none" && credential.type !== "certificate";
+}

@@ -61,7 +61,7 @@ export class BrokerService {
     { principal }: Pick<Call, "principal">,
   ): Promise<BrokerOverview> {
     const { access, brokerId, facts } = this.#options;
-    access.demand(principal, "describe", "cluster", "");
+    access.demand(principal, "describeCluster");
     const { totalBytes, freeBytes } = await facts.space();
     return {
       brokerId,
@@ -75,7 +75,7 @@ export class BrokerService {
   /** The settings of this broker. Throws INVALID_REQUEST when `id` names another broker. */
   settings(id: number, { principal }: Pick<Call, "principal">): readonly BrokerSetting[] {
     const { access, brokerId, facts, metadata } = this.#options;
-    access.demand(principal, "describe", "cluster", "");
+    access.demand(principal, "describeCluster");
     if (id === brokerId) {
       const replicationFactor = String(defaultReplicationFactor(metadata.image));
       return facts.settings.map((setting) => {
@@ -95,7 +95,7 @@ export class BrokerService {
   ): Promise<StoredData> {
     const { access, facts, metadata } = this.#options;
     checkFormed(metadata);
-    access.demand(principal, "describe", "cluster", "");
+    access.demand(principal, "describeCluster");
     const wanted =
       topics === "all"
         ? topicsByName(metadata.image).map(({ name, partitions }) => ({

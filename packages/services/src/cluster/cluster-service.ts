@@ -110,13 +110,18 @@ export class ClusterService {
   describe({ principal }: Pick<Call, "principal">): ClusterOverview {
     const { access, metadata, leaders, drains } = this.#options;
     checkFormed(metadata);
-    access.demand(principal, "describe", "cluster", "");
+    access.demand(principal, "findBrokers");
     const { image } = metadata;
     const voters = brokersOf(image.controller.replicas);
     const leaderCounts = new Map<BrokerId, number>();
     const replicaCounts = new Map<BrokerId, number>();
-    const clientTopics = [...metadata.image.topics.values()].filter((topic) => !isInternal(topic));
-    for (const topic of metadata.image.topics.values()) {
+    // Every user may ask, so the counts cover only what the caller may see.
+    const seesAll = access.allows(principal, "describeCluster");
+    const topics = [...image.topics.values()].filter(
+      ({ name }) => seesAll || access.allows(principal, "describeTopic", name),
+    );
+    const clientTopics = topics.filter((topic) => !isInternal(topic));
+    for (const topic of topics) {
       for (const partition of topic.partitions) {
         const leader = leaders.currentLeaderOf(partition.group)?.leader;
         if (leader !== undefined) increment(leaderCounts, leader);
@@ -146,13 +151,13 @@ export class ClusterService {
 
   /** Progress of the followers of all partitions that this broker leads. */
   replication({ principal }: Pick<Call, "principal">): ReplicationView {
-    this.#options.access.demand(principal, "describe", "cluster", "");
+    this.#options.access.demand(principal, "describeCluster");
     return replicationView(this.#options);
   }
 
   /** The cluster's feature level, and what prevents raising it. */
   async describeUpgrade({ principal }: Pick<Call, "principal">): Promise<UpgradeView> {
-    this.#options.access.demand(principal, "describe", "cluster", "");
+    this.#options.access.demand(principal, "describeCluster");
     return await this.#options.upgrade.describe();
   }
 
@@ -165,36 +170,39 @@ export class ClusterService {
     { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
     without: readonly number[] = [],
   ): Promise<UpgradeView> {
-    this.#options.access.demand(principal, "manage", "cluster", "");
+    this.#options.access.demand(principal, "manageCluster", `upgrade ${action}`);
     return await this.#options.upgrade.change(action, { timeoutMs, without });
   }
 
   /** Clients of a topic that are connected to this broker and name their software. */
   clientsOf(topic: string, { principal }: Pick<Call, "principal">): readonly ConnectedClient[] {
-    this.#options.access.demand(principal, "describe", "topic", topic);
+    this.#options.access.demand(principal, "describeTopic", topic);
     return this.#options.clients.usersOf(topic);
   }
 
   /** A producer id that was never assigned before. */
-  nextProducerId({ timeoutMs }: Pick<Call, "timeoutMs">): Promise<number> {
-    return this.#options.producerIds.next({ timeoutMs });
+  async nextProducerId({
+    principal,
+    timeoutMs,
+  }: Pick<Call, "principal" | "timeoutMs">): Promise<number> {
+    this.#options.access.demand(principal, "initProducer");
+    return await this.#options.producerIds.next({ timeoutMs });
   }
 
   #visibleTopics(includeInternal: boolean, principal: Principal): readonly TopicAnswer[] {
     const { access, metadata } = this.#options;
     return topicsByName(metadata.image)
       .filter((topic) => includeInternal || !isInternal(topic))
-      .filter(({ name }) => access.allows(principal, "describe", "topic", name))
+      .filter(({ name }) => access.allows(principal, "describeTopic", name))
       .map((topic) => ({ name: topic.name, topic }));
   }
 
   #topicNamed(name: string, principal: Principal): TopicAnswer {
     const { access, metadata } = this.#options;
-    const topic = topicByName(metadata.image, name);
-    if (topic !== undefined && access.allows(principal, "describe", "topic", name)) {
-      return { name, topic };
-    }
-    const error = unknownTopic(metadata, name);
+    const refusal = access.refusal(principal, "describeTopic", name);
+    const topic = refusal === undefined ? topicByName(metadata.image, name) : undefined;
+    if (topic !== undefined) return { name, topic };
+    const error = refusal ?? unknownTopic(metadata, name);
     // This broker's metadata is not current yet. The whole call fails, so that the client asks
     // another broker.
     if (error.code === "CONTROLLER_NOT_AVAILABLE") throw error;

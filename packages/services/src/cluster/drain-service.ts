@@ -25,7 +25,7 @@ export class DrainService {
 
   /** `broker`: the broker that the caller means, which must be this one. */
   describe(broker: number, { principal }: Pick<Call, "principal">): DrainView {
-    this.#options.access.demand(principal, "describe", "cluster", "");
+    this.#options.access.demand(principal, "describeCluster");
     this.#checkBroker(broker);
     return this.#options.drains.describe();
   }
@@ -35,7 +35,7 @@ export class DrainService {
     { broker, durationMs }: { readonly broker: number; readonly durationMs: number },
     { principal }: Pick<Call, "principal">,
   ): DrainView {
-    this.#options.access.demand(principal, "manage", "cluster", "");
+    this.#options.access.demand(principal, "manageCluster", "drain");
     this.#checkBroker(broker);
     if (!Number.isSafeInteger(durationMs) || durationMs < 0 || durationMs > DURATION_MS_MAX) {
       const message = `duration_ms: a broker is drained for 0 to ${DURATION_MS_MAX} ms`;

@@ -48,10 +48,18 @@ export async function followChange(
 }
 
 /** Throws CLUSTER_NOT_FORMED before there is a cluster. */
-export function checkFormed(metadata: ClusterMetadata): void {
+export function checkFormed(metadata: Pick<ClusterMetadata, "image">): void {
   if (metadata.image.clusterId !== undefined) return;
   throw new CodedError(
     "CLUSTER_NOT_FORMED",
     "the cluster has not formed yet: for that all brokers of `seeds` must run",
   );
+}
+
+/** Throws a retriable error until this broker has caught up with the controller. */
+export function checkCurrent(metadata: Pick<ClusterMetadata, "image" | "isCurrent">): void {
+  checkFormed(metadata);
+  if (metadata.isCurrent) return;
+  const message = "this broker has just started and has not heard from the controller yet";
+  throw new CodedError("CONTROLLER_NOT_AVAILABLE", message);
 }

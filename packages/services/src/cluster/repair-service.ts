@@ -10,7 +10,7 @@ import {
   targetReplicas,
   topicByName,
 } from "@stratalog/metadata";
-import type { Access, Right } from "../access/access.ts";
+import type { Access } from "../access/access.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import type { RepairRequest, Repairs, RepairsView } from "../ports/repairs.ts";
@@ -43,18 +43,19 @@ export class RepairService {
   }
 
   async describe(call: Call): Promise<RepairsView> {
-    this.#admit("describe", call);
+    this.#options.access.demand(call.principal, "describeCluster");
+    this.#checkLevel();
     return await this.#request({ type: "describe" }, call);
   }
 
   /** Replaces unreachable and damaged replicas at once, without the usual grace period. */
   async repairNow(call: Call): Promise<RepairsView> {
-    this.#admit("manage", call);
+    this.#admit("repair", call);
     return await this.#request({ type: "repair-now" }, call);
   }
 
   async rebalance({ isDryRun }: Change, call: Call): Promise<RepairsView> {
-    this.#admit("manage", call);
+    this.#admit("rebalance", call);
     return await this.#request({ type: "rebalance", isDryRun }, call);
   }
 
@@ -63,7 +64,7 @@ export class RepairService {
     move: PartitionName & Change & { readonly brokers: readonly number[] },
     call: Call,
   ): Promise<void> {
-    this.#admit("manage", call);
+    this.#admit("move", call);
     const { topic, partition, isDryRun } = move;
     existingPartition(this.#options.metadata, move);
     const brokers = move.brokers.map((id) => this.#knownBroker(id));
@@ -76,7 +77,7 @@ export class RepairService {
    * was moving.
    */
   async cancelMove({ topic, partition }: PartitionName, call: Call): Promise<boolean> {
-    this.#admit("manage", call);
+    this.#admit("cancel a move", call);
     const before = existingPartition(this.#options.metadata, { topic, partition });
     // The controller is asked in any case, because this broker's copy may lack the move.
     await this.#request({ type: "cancel-move", topic, partition }, call);
@@ -90,7 +91,7 @@ export class RepairService {
     change: Change & { readonly brokers: readonly number[]; readonly isLeaving: boolean },
     call: Call,
   ): Promise<void> {
-    this.#admit("manage", call);
+    this.#admit("decommission", call);
     const { isLeaving } = change;
     const brokerIds = [...new Set(change.brokers)].map((id) => this.#knownBroker(id));
     await this.#submit(
@@ -107,7 +108,7 @@ export class RepairService {
     change: Change & { readonly broker: number; readonly acceptsLoss: boolean },
     call: Call,
   ): Promise<void> {
-    this.#admit("manage", call);
+    this.#admit("replace", call);
     const brokerId = this.#knownBroker(change.broker);
     const { firstEpoch } = brokerStateOf(this.#options.metadata.image, brokerId);
     const command = { type: "replace-broker", brokerId, acceptsLoss: change.acceptsLoss } as const;
@@ -126,7 +127,7 @@ export class RepairService {
     call: Call,
   ): Promise<void> {
     const { name, replicationFactor } = change;
-    this.#options.access.demand(call.principal, "manage", "topic", name);
+    this.#options.access.demand(call.principal, "alterTopic", name);
     this.#checkLevel();
     const command = { type: "alter-replication-factor", name, replicationFactor } as const;
     await this.#submit(command, change, call, (image) => {
@@ -134,9 +135,9 @@ export class RepairService {
     });
   }
 
-  /** Throws unless the caller has this right on the cluster and repairs are available. */
-  #admit(right: Right, { principal }: Call): void {
-    this.#options.access.demand(principal, right, "cluster", "");
+  /** Throws unless the caller may manage the cluster and repairs are available. */
+  #admit(action: string, { principal }: Call): void {
+    this.#options.access.demand(principal, "manageCluster", action);
     this.#checkLevel();
   }
 

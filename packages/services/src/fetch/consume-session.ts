@@ -1,6 +1,8 @@
-import { CodedError, type Timers } from "@stratalog/base";
+import { CodedError, type Timer, type Timers } from "@stratalog/base";
 import type { FetchResult, PartitionReadRequest, PartitionService } from "@stratalog/partition";
+import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
+import type { Quotas } from "../access/quotas.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
 import type { ConsumePush, SubscribeRequest, PartitionSubscription } from "./subscription.ts";
@@ -56,6 +58,8 @@ const CONSUME_SESSION_LIMITS: ConsumeSessionLimits = {
  */
 export class ConsumeSession {
   readonly #finder: PartitionFinder;
+  readonly #quotas: Quotas;
+  readonly #stopListening: () => void;
   readonly #principal: Principal;
   readonly #stream: ConsumeTransport;
   readonly #timers: Timers;
@@ -72,11 +76,15 @@ export class ConsumeSession {
   #waitingErrors = 0;
   #creditBytes = 0;
   #readCount = 0;
+  /** Set while the user is over its quota. */
+  #quotaPause: Timer | undefined;
   #isPumpDue = false;
   #isClosed = false;
 
   constructor(options: {
     readonly finder: PartitionFinder;
+    readonly access: Access;
+    readonly quotas: Quotas;
     readonly principal: Principal;
     readonly stream: ConsumeTransport;
     readonly timers: Timers;
@@ -86,6 +94,8 @@ export class ConsumeSession {
     readonly readPartition?: ReadPartition;
   }) {
     this.#finder = options.finder;
+    this.#quotas = options.quotas;
+    this.#stopListening = options.access.onChange(() => this.#endForbidden(options.access));
     this.#principal = options.principal;
     this.#stream = options.stream;
     this.#timers = options.timers;
@@ -118,9 +128,10 @@ export class ConsumeSession {
       throw new CodedError("INVALID_REQUEST", `a stream has ${subscriptionCount} subscriptions`);
     }
     try {
-      const replica = this.#finder.find(request, "read", this.#principal);
+      const replica = this.#finder.find(request, "fetch", this.#principal);
       const subscription: PartitionSubscription = {
         id,
+        topic: request.topic,
         replica,
         leaderEpoch: request.leaderEpoch,
         offset: request.offset,
@@ -187,9 +198,19 @@ export class ConsumeSession {
   /** Releases every partition after the stream has closed. */
   close(): void {
     this.#isClosed = true;
+    this.#stopListening();
+    this.#quotaPause?.cancel();
     for (const id of this.#subscriptions.keys()) this.#remove(id);
     this.#queue = [];
     this.#pushes = [];
+  }
+
+  /** Ends the subscriptions whose right was taken away. */
+  #endForbidden(access: Access): void {
+    for (const subscription of this.#subscriptions.values()) {
+      const error = access.refusal(this.#principal, "fetch", subscription.topic);
+      if (error !== undefined) this.#fail(subscription, subscription.generation, error);
+    }
   }
 
   #remove(id: number): void {
@@ -255,7 +276,12 @@ export class ConsumeSession {
   }
 
   #mayRead(): boolean {
+    this.#quotaPause ??= this.#quotas.pause(this.#principal, "fetch", () => {
+      this.#quotaPause = undefined;
+      this.#pump();
+    });
     return (
+      this.#quotaPause === undefined &&
       this.#creditBytes > 0 &&
       this.#pushedBytes < this.#limits.messageBytes &&
       this.#readCount < this.#limits.readCount
@@ -314,6 +340,7 @@ export class ConsumeSession {
     subscription.isAnnounced = true;
     this.#creditBytes -= bytes;
     this.#pushedBytes += bytes;
+    this.#quotas.charge(this.#principal, "fetch", bytes);
     this.#metrics.fetched(batches.length, bytes);
     this.#pushes.push({
       id: subscription.id,

@@ -68,8 +68,8 @@ export class FetchService {
   /** Waits for batches and returns them as they are stored. Rejects with a CodedError. */
   async fetchBatches(request: RecordsFetch, principal: Principal): Promise<FetchResult> {
     try {
-      const result = await this.#finder.find(request, "read", principal).fetch(request);
-      this.#metrics.fetched(result.batches.length, result.bytes);
+      const result = await this.#finder.find(request, "fetch", principal).fetch(request);
+      this.#handOver(request, result, principal);
       return result;
     } catch (error) {
       this.#metrics.fetchFailed(CodedError.from(error).code);
@@ -80,14 +80,14 @@ export class FetchService {
   /** Waits for records up to the limits of the request. Rejects with a CodedError. */
   async fetchRecords(request: RecordsFetch, principal: Principal): Promise<FetchedRecords> {
     try {
-      const replica = this.#finder.find(request, "read", principal);
+      const replica = this.#finder.find(request, "fetch", principal);
       // Batches in codecs other than none, gzip and zstd are recoded before they are opened.
       const result = await this.#recodedReads.recode(await replica.fetch(request), replica, {
         ...request,
         compressions: FIRST_COMPRESSIONS,
         plainBytesMax: DECOMPRESSED_BYTES_MAX,
       });
-      this.#metrics.fetched(result.batches.length, result.bytes);
+      this.#handOver(request, result, principal);
       // Loads the codec only once, and only on a Node version without built-in zstd.
       await loadCodec("zstd");
       return recordsOf(result, request);
@@ -95,6 +95,14 @@ export class FetchService {
       this.#metrics.fetchFailed(CodedError.from(error).code);
       throw error;
     }
+  }
+
+  /** Counts what was read. Throws if the right was taken away while the call waited for records. */
+  #handOver({ topic }: RecordsFetch, { batches, bytes }: FetchResult, principal: Principal): void {
+    const { access, quotas } = this.#options;
+    if (!access.allows(principal, "fetch", topic)) access.deny(principal, "fetch", topic);
+    quotas.charge(principal, "fetch", bytes);
+    this.#metrics.fetched(batches.length, bytes);
   }
 }
 

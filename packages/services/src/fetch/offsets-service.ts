@@ -1,3 +1,4 @@
+import type { Operation } from "@stratalog/access";
 import type {
   EpochEnd,
   EpochQuery,
@@ -6,7 +7,6 @@ import type {
   PartitionService,
   RecordDeletion,
 } from "@stratalog/partition";
-import type { Right } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { Call } from "../call.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
@@ -47,7 +47,7 @@ export class OffsetsService {
     queries: readonly OffsetQuery[],
     principal: Principal,
   ): Promise<readonly OffsetAnswer[]> {
-    const access = { right: "describe", principal } as const;
+    const access = { operation: "describeTopic", principal } as const;
     const answers = await this.#each(queries, access, (replica, { at, leaderEpoch }) => {
       return replica.listOffset(at, leaderEpoch);
     });
@@ -61,7 +61,7 @@ export class OffsetsService {
     queries: readonly (PartitionName & EpochQuery)[],
     principal: Principal,
   ): Promise<readonly PartitionAnswer<EpochEnd | undefined>[]> {
-    const access = { right: "describe", principal } as const;
+    const access = { operation: "describeTopic", principal } as const;
     return this.#each(queries, access, async (replica, query) => replica.endOfEpoch(query));
   }
 
@@ -70,7 +70,7 @@ export class OffsetsService {
     deletions: readonly (PartitionName & Pick<RecordDeletion, "before">)[],
     { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
   ): Promise<readonly PartitionAnswer<number>[]> {
-    const access = { right: "manage", principal } as const;
+    const access = { operation: "deleteRecords", principal } as const;
     return this.#each(deletions, access, (replica, { before }) => {
       return replica.deleteRecords({ before, timeoutMs });
     });
@@ -78,12 +78,12 @@ export class OffsetsService {
 
   #each<Query extends PartitionName, Result>(
     queries: readonly Query[],
-    access: { readonly right: Right; readonly principal: Principal },
+    access: { readonly operation: Operation; readonly principal: Principal },
     ask: (replica: PartitionService, query: Query) => Promise<Result>,
   ): Promise<readonly PartitionAnswer<Result>[]> {
     const answer = async (query: Query): Promise<PartitionAnswer<Result>> => {
       try {
-        const replica = this.#finder.find(query, access.right, access.principal);
+        const replica = this.#finder.find(query, access.operation, access.principal);
         return { ok: true, result: await ask(replica, query) };
       } catch (error) {
         return { ok: false, error };

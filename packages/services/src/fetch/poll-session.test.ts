@@ -3,17 +3,19 @@ import { testBatch } from "@stratalog/partition/testing";
 import { describe, expect, it, vi } from "vitest";
 import { ANONYMOUS } from "../access/principal.ts";
 import { FakeCluster, noServiceMetrics } from "../testing/index.ts";
-import { openAccess } from "../access/access.ts";
+import { fakeAccessControl } from "../testing/fake-access.ts";
 import { PartitionFinder } from "../topics/partition-finder.ts";
 import { type PolledResult, PollSession } from "./poll-session.ts";
 
 async function setUp(partitionCount = 3) {
   const cluster = FakeCluster.formed();
   await cluster.addTopic("orders", partitionCount);
-  const finder = new PartitionFinder({ access: openAccess, replicas: cluster, metadata: cluster });
+  const { access, quotas } = fakeAccessControl(cluster);
+  const finder = new PartitionFinder({ access, replicas: cluster, metadata: cluster });
   const session = new PollSession({
     finder,
-    metadata: cluster,
+    access,
+    quotas,
     principal: ANONYMOUS,
     timers: machineTime.timers,
     metrics: noServiceMetrics,

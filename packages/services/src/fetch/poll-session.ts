@@ -1,7 +1,8 @@
-import { CodedError, type Timers, type TopicId } from "@stratalog/base";
+import { CodedError, type Timers } from "@stratalog/base";
 import type { FetchResult, PartitionService } from "@stratalog/partition";
+import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
-import type { ClusterMetadata } from "../ports/cluster.ts";
+import type { Quotas } from "../access/quotas.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
 import { readUpTo } from "./read-up-to.ts";
@@ -41,7 +42,8 @@ export interface PollLimits {
 /** Parts that a session uses. */
 export interface PollSessionOptions {
   readonly finder: PartitionFinder;
-  readonly metadata: ClusterMetadata;
+  readonly access: Access;
+  readonly quotas: Quotas;
   readonly principal: Principal;
   readonly timers: Timers;
   readonly metrics: ServiceMetrics;
@@ -72,11 +74,13 @@ export class PollSession {
   readonly #due = new Set<Entry>();
   /** What was read since the last answer. */
   readonly #outcomes = new Map<Entry, Outcome>();
+  readonly #stopListening: () => void;
   #readBytes = 0;
   #wake: () => void = () => {};
 
   constructor(options: PollSessionOptions) {
     this.#options = options;
+    this.#stopListening = options.access.onChange(() => this.#findAllAgain());
   }
 
   get partitionCount(): number {
@@ -132,6 +136,7 @@ export class PollSession {
 
   /** Releases every partition. */
   close(): void {
+    this.#stopListening();
     for (const entry of this.#entries.values()) entry.stopListening();
     for (const entry of this.#outcomes.keys()) this.#dropOutcome(entry);
     this.#entries.clear();
@@ -192,9 +197,7 @@ export class PollSession {
     } catch (error) {
       // The next poll looks the replica up again: it may have moved, or its topic may have been
       // deleted and created again.
-      entry.stopListening();
-      entry.stopListening = () => {};
-      entry.replica = undefined;
+      forgetReplica(entry);
       return { error: CodedError.from(error) };
     }
   }
@@ -203,8 +206,8 @@ export class PollSession {
     if (entry.replica !== undefined) return entry.replica;
     const { finder, principal } = this.#options;
     const { topic, topicId, partition } = entry.partition;
-    const name = topic === "" ? this.#nameOf(topicId) : topic;
-    const replica = finder.find({ topic: name, topicId, partition }, "read", principal);
+    const name = topic === "" ? finder.nameOf(topicId, principal) : topic;
+    const replica = finder.find({ topic: name, topicId, partition }, "fetch", principal);
     entry.replica = replica;
     entry.stopListening = replica.onAvailable(() => {
       this.#due.add(entry);
@@ -213,13 +216,13 @@ export class PollSession {
     return replica;
   }
 
-  #nameOf(topicId: string): string {
-    const { topics } = this.#options.metadata.image;
-    // The cast is safe: a malformed id finds no topic.
-    const topic = topics.get(topicId as TopicId);
-    if (topic !== undefined) return topic.name;
-    const message = `this broker knows no topic with id ${topicId}`;
-    throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topicId } });
+  /** Rights are checked when a replica is found, so after a change of access all are found again. */
+  #findAllAgain(): void {
+    for (const entry of this.#entries.values()) {
+      forgetReplica(entry);
+      this.#due.add(entry);
+    }
+    this.#wake();
   }
 
   /** Forgets what was read for an entry. */
@@ -249,7 +252,7 @@ export class PollSession {
   /** Builds the poll's answer from the outcomes, and clears them for the next poll. */
   #takeResults(answer: "all" | "changed"): readonly PolledResult[] {
     const results: PolledResult[] = [];
-    const { metrics } = this.#options;
+    const { metrics, quotas, principal } = this.#options;
     for (const [entry, outcome] of this.#outcomes) {
       if ("error" in outcome) {
         metrics.fetchFailed(outcome.error.code);
@@ -272,10 +275,17 @@ export class PollSession {
           results.push({ ...entry.partition, ...this.#boundsOf(entry) });
       }
     }
+    quotas.charge(principal, "fetch", this.#readBytes);
     this.#outcomes.clear();
     this.#readBytes = 0;
     return results;
   }
+}
+
+function forgetReplica(entry: Entry): void {
+  entry.stopListening();
+  entry.stopListening = () => {};
+  entry.replica = undefined;
 }
 
 function keyOf({ topic, topicId, partition }: PolledPlace): string {

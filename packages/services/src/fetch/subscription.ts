@@ -4,6 +4,7 @@ import type { PartitionService } from "@stratalog/partition";
 export interface PartitionSubscription {
   /** Id chosen by the client. */
   readonly id: number;
+  readonly topic: string;
   readonly replica: PartitionService;
   readonly leaderEpoch: number | undefined;
   /** Next offset to read. */

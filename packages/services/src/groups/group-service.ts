@@ -1,6 +1,7 @@
+import type { Operation } from "@stratalog/access";
 import { type BrokerId, CodedError } from "@stratalog/base";
 import { isGroupId } from "@stratalog/groups";
-import type { Access, Right } from "../access/access.ts";
+import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { Call } from "../call.ts";
 import { checkFormed } from "../cluster/metadata-wait.ts";
@@ -15,6 +16,7 @@ import type {
   GroupOffset,
   NamedPartitions,
 } from "../ports/group-coordinator.ts";
+import { GuardedSession } from "./guarded-session.ts";
 
 /** Throws INVALID_GROUP_ID for an invalid name. Called by `GroupService` and `PolledGroupService`. */
 export function checkGroupId(groupId: string): void {
@@ -47,10 +49,15 @@ export class GroupService {
 
   /** Opens a member's session. Access is checked at the join message, which names the group. */
   openSession(principal: Principal, send: (message: CoordinatorMessage) => void): MemberSession {
-    const session = this.#coordinator.openSession(send);
+    const session = new GuardedSession({
+      access: this.#access,
+      coordinator: this.#coordinator,
+      principal,
+      send,
+    });
     return {
       handle: (message) => {
-        if (message.type === "join") this.#check(message.groupId, "read", principal);
+        if (message.type === "join") checkGroupId(message.groupId);
         session.handle(message);
       },
       close: () => session.close(),
@@ -60,7 +67,7 @@ export class GroupService {
   /** The broker that coordinates the group. */
   findCoordinator(groupId: string, call: Call): Promise<BrokerId> {
     checkFormed(this.#metadata);
-    this.#check(groupId, "describe", call.principal);
+    this.#check(groupId, "findCoordinator", call.principal);
     return this.#coordinator.findCoordinator(groupId, { timeoutMs: call.timeoutMs });
   }
 
@@ -68,7 +75,10 @@ export class GroupService {
     commit: CommitRequest,
     { principal }: Pick<Call, "principal">,
   ): Promise<void> {
-    this.#check(commit.groupId, "read", principal);
+    this.#check(commit.groupId, "commitOffsets", principal);
+    for (const topic of new Set(commit.offsets.map((offset) => offset.topic))) {
+      this.#access.demand(principal, "fetch", topic);
+    }
     await this.#coordinator.commitOffsets(commit);
   }
 
@@ -77,30 +87,52 @@ export class GroupService {
     partitions: readonly NamedPartitions[] | "all",
     { principal }: Pick<Call, "principal">,
   ): Promise<readonly GroupOffset[]> {
-    this.#check(groupId, "describe", principal);
-    return await this.#coordinator.fetchOffsets(groupId, partitions);
+    this.#check(groupId, "fetchOffsets", principal);
+    for (const { topic } of partitions === "all" ? [] : partitions) {
+      this.#access.demand(principal, "describeTopic", topic);
+    }
+    const offsets = await this.#coordinator.fetchOffsets(groupId, partitions);
+    return offsets.filter(({ topic }) => this.#access.allows(principal, "describeTopic", topic));
   }
 
   /** Groups that this broker coordinates, sorted by name. */
   async list({ principal }: Pick<Call, "principal">): Promise<readonly GroupListing[]> {
     const groups = await this.#coordinator.listGroups();
     return groups.filter(({ groupId }) => {
-      return this.#access.allows(principal, "describe", "group", groupId);
+      return this.#access.allows(principal, "describeGroup", groupId);
     });
   }
 
   async describe(groupId: string, { principal }: Pick<Call, "principal">): Promise<GroupDetails> {
-    this.#check(groupId, "describe", principal);
-    return await this.#coordinator.describeGroup(groupId);
+    this.#check(groupId, "describeGroup", principal);
+    const group = await this.#coordinator.describeGroup(groupId);
+    return withTopics(group, (topic) => this.#access.allows(principal, "describeTopic", topic));
   }
 
   async delete(groupId: string, { principal }: Pick<Call, "principal">): Promise<void> {
-    this.#check(groupId, "manage", principal);
+    this.#check(groupId, "deleteGroup", principal);
     await this.#coordinator.deleteGroup(groupId);
   }
 
-  #check(groupId: string, right: Right, principal: Principal): void {
+  #check(groupId: string, operation: Operation, principal: Principal): void {
     checkGroupId(groupId);
-    this.#access.demand(principal, right, "group", groupId);
+    this.#access.demand(principal, operation, groupId);
   }
+}
+
+/** A group without the topics, prefixes and patterns that the caller may not see. */
+function withTopics(group: GroupDetails, isVisible: (topic: string) => boolean): GroupDetails {
+  const hasVisibleTopic = ({ topic }: { readonly topic: string }): boolean => isVisible(topic);
+  return {
+    ...group,
+    offsets: group.offsets.filter(hasVisibleTopic),
+    members: group.members.map((member) => ({
+      ...member,
+      topics: member.topics.filter(isVisible),
+      topicPrefixes: member.topicPrefixes.filter((prefix) => isVisible(`${prefix}*`)),
+      topicPattern: isVisible("*") ? member.topicPattern : "",
+      owned: member.owned.filter(hasVisibleTopic),
+      target: member.target.filter(hasVisibleTopic),
+    })),
+  };
 }

@@ -1,10 +1,11 @@
+import type { Operation } from "@stratalog/access";
 import type {
   ClassicCommitter,
   MemberIdentity,
   NamedPartitions,
   SyncClassic,
 } from "@stratalog/groups";
-import type { Access, Right } from "../access/access.ts";
+import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
 import type { GroupCoordinator } from "../ports/group-coordinator.ts";
 import type {
@@ -42,16 +43,16 @@ export class PolledGroupService {
 
   /** JoinGroup. Waits for the next generation; the call's signal ends the wait. */
   async join(groupId: string, request: JoinClassicGroup, call: Call): Promise<JoinAnswer> {
-    return await this.#for(groupId, "read", call).join(groupId, request, call.signal);
+    return await this.#for(groupId, "joinGroup", call).join(groupId, request, call.signal);
   }
 
   /** SyncGroup. Waits for the leader's assignment; the call's signal ends the wait. */
   async sync(groupId: string, request: SyncClassic, call: Call): Promise<SyncAnswer> {
-    return await this.#for(groupId, "read", call).sync(groupId, request, call.signal);
+    return await this.#for(groupId, "joinGroup", call).sync(groupId, request, call.signal);
   }
 
   async heartbeat(groupId: string, member: ClassicCommitter, call: Caller): Promise<PlainAnswer> {
-    return await this.#for(groupId, "read", call).heartbeat(groupId, member);
+    return await this.#for(groupId, "joinGroup", call).heartbeat(groupId, member);
   }
 
   async leave(
@@ -59,22 +60,22 @@ export class PolledGroupService {
     members: readonly MemberIdentity[],
     call: Caller,
   ): Promise<readonly PlainAnswer[]> {
-    return await this.#for(groupId, "read", call).leave(groupId, members);
+    return await this.#for(groupId, "joinGroup", call).leave(groupId, members);
   }
 
   /** The heartbeat of a member to which the coordinator assigns partitions. */
   async poll(poll: MemberPoll, call: Caller): Promise<PollAnswer> {
-    return await this.#for(poll.groupId, "read", call).poll(poll);
+    return await this.#for(poll.groupId, "joinGroup", call).poll(poll);
   }
 
   /** Commits offsets; each one succeeds or is refused independently. */
   async commitEach(commit: CommitEach, call: Caller): Promise<readonly OffsetOutcome[]> {
-    return await this.#for(commit.groupId, "read", call).commitEach(commit);
+    return await this.#for(commit.groupId, "commitOffsets", call).commitEach(commit);
   }
 
   async fetchOffsets(query: OffsetQuery, call: Caller): Promise<OffsetsRead> {
     const { groupId, partitions, member } = query;
-    const polled = this.#for(groupId, "describe", call);
+    const polled = this.#for(groupId, "fetchOffsets", call);
     const code = member && polled.refuseReader(groupId, member);
     if (code !== undefined) return { ok: false, code };
     return { ok: true, offsets: await this.#coordinator.fetchOffsets(groupId, partitions) };
@@ -85,7 +86,7 @@ export class PolledGroupService {
     partitions: readonly NamedPartitions[],
     call: Caller,
   ): Promise<readonly OffsetOutcome[]> {
-    return await this.#for(groupId, "manage", call).deleteOffsets(groupId, partitions);
+    return await this.#for(groupId, "deleteOffsets", call).deleteOffsets(groupId, partitions);
   }
 
   /**
@@ -93,13 +94,13 @@ export class PolledGroupService {
    * is no such group, or the coordinator assigns its partitions.
    */
   async describeClassic(groupId: string, call: Caller): Promise<ClassicDetails | undefined> {
-    return await this.#for(groupId, "describe", call).describeClassic(groupId);
+    return await this.#for(groupId, "describeGroup", call).describeClassic(groupId);
   }
 
   /** Checks the group's name and the caller's right, then returns the coordinator's interface. */
-  #for(groupId: string, right: Right, { principal }: Caller): PolledGroups {
+  #for(groupId: string, operation: Operation, { principal }: Caller): PolledGroups {
     checkGroupId(groupId);
-    this.#access.demand(principal, right, "group", groupId);
+    this.#access.demand(principal, operation, groupId);
     return this.#coordinator.polled;
   }
 }

@@ -2,6 +2,7 @@ import { type Acks, type ByteBudget, type Clock, CodedError } from "@stratalog/b
 import type { ProduceResult } from "@stratalog/partition";
 import { BatchBuilder, type RecordInput } from "@stratalog/record-batch";
 import type { Principal } from "../access/principal.ts";
+import type { Quotas } from "../access/quotas.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 
@@ -33,17 +34,20 @@ export interface RecordsRequest extends AppendOptions {
  */
 export class ProduceService {
   readonly budget: ByteBudget;
+  readonly quotas: Quotas;
   readonly #finder: PartitionFinder;
   readonly #clock: Clock;
   readonly #metrics: ServiceMetrics;
 
   constructor(options: {
     readonly finder: PartitionFinder;
+    readonly quotas: Quotas;
     readonly budget: ByteBudget;
     readonly clock: Clock;
     readonly metrics: ServiceMetrics;
   }) {
     this.#finder = options.finder;
+    this.quotas = options.quotas;
     this.budget = options.budget;
     this.#clock = options.clock;
     this.#metrics = options.metrics;
@@ -56,9 +60,10 @@ export class ProduceService {
   async append(request: BatchRequest, principal: Principal): Promise<ProduceResult> {
     const bytes = request.batch.byteLength;
     const startMs = this.#clock.monotonicMs();
+    this.quotas.charge(principal, "produce", bytes);
     this.budget.take(bytes);
     try {
-      const result = await this.#finder.find(request, "write", principal).produce(request);
+      const result = await this.#finder.find(request, "produce", principal).produce(request);
       this.#metrics.appended(bytes, this.#clock.monotonicMs() - startMs);
       return result;
     } catch (error) {

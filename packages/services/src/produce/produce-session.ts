@@ -1,4 +1,4 @@
-import type { Timers } from "@stratalog/base";
+import type { Timer, Timers } from "@stratalog/base";
 import type { ProduceResult } from "@stratalog/partition";
 import type { Principal } from "../access/principal.ts";
 import type { BatchRequest, ProduceService } from "./produce-service.ts";
@@ -61,6 +61,8 @@ export class ProduceSession {
   #state: "open" | "ending" | "closed" = "open";
   /** Set while the broker's budget of bytes in flight is exhausted; cancels the wait for room. */
   #stopWaiting: (() => void) | undefined;
+  /** Set while the user is over its quota. */
+  #quotaPause: Timer | undefined;
 
   constructor(options: {
     readonly service: ProduceService;
@@ -109,6 +111,7 @@ export class ProduceSession {
   close(): void {
     this.#state = "closed";
     this.#outcomes = [];
+    this.#quotaPause?.cancel();
     this.#stopWaiting?.();
     this.#stopWaiting = undefined;
   }
@@ -162,7 +165,7 @@ export class ProduceSession {
   #pace(): void {
     if (this.#state !== "open") return;
     const { inflightBytes, inflightCount } = this.#limits;
-    const { budget } = this.#service;
+    const { budget, quotas } = this.#service;
     const isFull =
       this.#inflightBytes >= inflightBytes ||
       this.#inflightCount + this.#outcomes.length >= inflightCount;
@@ -172,7 +175,11 @@ export class ProduceSession {
         this.#pace();
       });
     }
-    const isReading = !isFull && !budget.isExhausted;
+    this.#quotaPause ??= quotas.pause(this.#principal, "produce", () => {
+      this.#quotaPause = undefined;
+      this.#pace();
+    });
+    const isReading = !isFull && !budget.isExhausted && this.#quotaPause === undefined;
     if (isReading === this.#isReading) return;
     this.#isReading = isReading;
     this.#stream.setReading(isReading);

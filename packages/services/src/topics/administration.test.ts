@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { ANONYMOUS } from "../access/principal.ts";
 import { createServices, type Services } from "../services.ts";
 import { fakeBrokerFacts } from "../testing/fake-broker-facts.ts";
+import { fakeAccessHost } from "../testing/fake-access.ts";
 import { FakeCluster } from "../testing/fake-cluster.ts";
 import { FakeDrains } from "../testing/fake-drains.ts";
 import { FakeRepairs } from "../testing/fake-repairs.ts";
@@ -36,6 +37,7 @@ async function ordersCluster(): Promise<{ cluster: FakeCluster; services: Servic
     controller: cluster,
     coordinator: new FakeCoordinator(),
     repairs: new FakeRepairs(cluster),
+    accessHost: fakeAccessHost,
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),

@@ -1,4 +1,5 @@
-import { CodedError, type ErrorDetails } from "@stratalog/base";
+import type { Operation } from "@stratalog/access";
+import { CodedError, type ErrorDetails, type TopicId } from "@stratalog/base";
 import {
   checkTopicName,
   type PartitionImage,
@@ -6,7 +7,7 @@ import {
   topicByName,
 } from "@stratalog/metadata";
 import type { PartitionService } from "@stratalog/partition";
-import type { Access, Right } from "../access/access.ts";
+import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ReplicaLookup } from "../ports/replica-lookup.ts";
@@ -44,9 +45,9 @@ export class PartitionFinder {
    * The replica on this broker. A replica that does not lead refuses requests itself. Throws a
    * CodedError.
    */
-  find(name: PartitionName, right: Right, principal: Principal): PartitionService {
+  find(name: PartitionName, operation: Operation, principal: Principal): PartitionService {
     const { topic, partition, topicId } = name;
-    this.#access.demand(principal, right, "topic", topic);
+    this.#access.demand(principal, operation, topic);
     if (topicId !== undefined && topicId !== "") this.#checkTopicId(topic, topicId);
     const place = this.#replicas.lookup(topic, partition);
     switch (place.kind) {
@@ -74,6 +75,18 @@ export class PartitionFinder {
       case "unknown":
         throw unknownPartition(this.#metadata, topic, partition);
     }
+  }
+
+  /**
+   * The name of the topic with this id. A topic that the caller may not see is unknown, because a
+   * denial would show that it exists.
+   */
+  nameOf(topicId: string, principal: Principal): string {
+    // The cast is safe: a malformed id finds no topic.
+    const name = this.#metadata.image.topics.get(topicId as TopicId)?.name;
+    if (this.#access.allows(principal, "describeTopic", name) && name !== undefined) return name;
+    const message = `this broker knows no topic with id ${topicId}`;
+    throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topicId } });
   }
 
   #checkTopicId(topic: string, topicId: string): void {

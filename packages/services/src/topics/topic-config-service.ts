@@ -60,7 +60,7 @@ export class TopicConfigService {
   describe(name: string, { principal }: Pick<Call, "principal">): readonly TopicSettingDetails[] {
     const { access, metadata, defaults } = this.#options;
     checkFormed(metadata);
-    access.demand(principal, "describe", "topic", name);
+    access.demand(principal, "describeTopic", name);
     return topicSettings(existingTopic(metadata, name), defaults.config);
   }
 
@@ -100,7 +100,7 @@ export class TopicConfigService {
     const { name, edits, isDryRun } = topic;
     const { access, metadata } = this.#options;
     checkFormed(metadata);
-    access.demand(call.principal, "manage", "topic", name);
+    access.demand(call.principal, "alterTopic", name);
     const { config } = existingTopic(metadata, name);
     const set = new Map<string, string>();
     const reset: string[] = [];
@@ -119,7 +119,7 @@ export class TopicConfigService {
     const { access, metadata, controller, random, timers } = this.#options;
     checkFormed(metadata);
     const { name, set, reset, isDryRun = false } = change;
-    access.demand(call.principal, "manage", "topic", name);
+    access.demand(call.principal, "alterTopic", name);
     checkSettingSizes(set);
     const both = reset.find((setting) => Object.hasOwn(set, setting));
     if (both !== undefined) {

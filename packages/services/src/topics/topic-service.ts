@@ -16,12 +16,13 @@ import {
   type TopicConfigOverrides,
   type TopicImage,
   topicsByName,
+  isSameForMetrics,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
 import { checkFormed, followChange, waitForChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
-import { existingTopic } from "./partition-finder.ts";
+import { existingTopic, type PartitionFinder } from "./partition-finder.ts";
 import {
   checkSettingSizes,
   type TopicConfigChange,
@@ -83,6 +84,7 @@ export interface TopicListing {
 
 export interface TopicServiceOptions {
   readonly access: Access;
+  readonly finder: PartitionFinder;
   readonly metadata: ClusterMetadata;
   readonly leaders: Leaders;
   readonly controller: Controller;
@@ -113,7 +115,8 @@ export class TopicService {
     checkFormed(metadata);
     const { name, config } = creation;
     const deadlineMs = this.#deadlineMs(call);
-    access.demand(call.principal, "manage", "topic", name);
+    access.demand(call.principal, "createTopic", name);
+    this.#refuseHiddenTwin(name, call);
     checkSettingSizes(config);
     refusePlacement(creation.placement);
     const replicationFactor = creation.replicationFactor ?? defaults.replicationFactor;
@@ -150,8 +153,8 @@ export class TopicService {
   ): Promise<void> {
     const { access, metadata, controller } = this.#options;
     checkFormed(metadata);
-    const name = topic.name ?? nameOfTopic(metadata, topic.topicId ?? "");
-    access.demand(call.principal, "manage", "topic", name);
+    const name = topic.name ?? this.#options.finder.nameOf(topic.topicId ?? "", call.principal);
+    access.demand(call.principal, "deleteTopic", name);
     // The controller compares the ids, because this broker's copy may be outdated.
     const command = { type: "delete-topic", ...topic, name } as const;
     const deleted = await controller.submit(command, { timeoutMs: call.timeoutMs });
@@ -161,7 +164,7 @@ export class TopicService {
   describe(name: string, { principal }: Pick<Call, "principal">): TopicDetails {
     const { access, metadata } = this.#options;
     checkFormed(metadata);
-    access.demand(principal, "describe", "topic", name);
+    access.demand(principal, "describeTopic", name);
     return this.#describe(name);
   }
 
@@ -177,7 +180,7 @@ export class TopicService {
         (listing.includeInternal || !isInternal(topic)) &&
         topic.name.startsWith(listing.prefix) &&
         topic.name > listing.after &&
-        access.allows(principal, "describe", "topic", topic.name),
+        access.allows(principal, "describeTopic", topic.name),
     );
     const topics = matching.slice(0, listing.limit);
     return { topics, hasMore: topics.length < matching.length };
@@ -193,7 +196,7 @@ export class TopicService {
   ): Promise<{ readonly topic: TopicDetails; readonly previousPartitionCount: number }> {
     const { access, metadata, controller } = this.#options;
     checkFormed(metadata);
-    access.demand(call.principal, "manage", "topic", name);
+    access.demand(call.principal, "alterTopic", name);
     refusePlacement(placement);
     const deadlineMs = this.#deadlineMs(call);
     const command = { type: "add-partitions", name, partitionCount } as const;
@@ -250,6 +253,15 @@ export class TopicService {
     return followChange(metadata, { timers, timeoutMs }, isDone);
   }
 
+  /** The controller's refusal of `a.b` beside `a_b` names the other topic, which may be hidden. */
+  #refuseHiddenTwin(name: string, { principal }: Call): void {
+    const { access, metadata } = this.#options;
+    if (metadata.image.access.mode !== "enforce") return;
+    const twin = [...metadata.image.topicIds.keys()].find((other) => isSameForMetrics(other, name));
+    if (twin === undefined || access.allows(principal, "describeTopic", twin)) return;
+    throw new CodedError("INVALID_TOPIC", `the name ${name} is not available; choose another`);
+  }
+
   /** Latest time to answer a call, on the monotonic clock. */
   #deadlineMs({ timeoutMs }: Call): number {
     return this.#options.clock.monotonicMs() + timeoutMs * ANSWER_SHARE;
@@ -277,12 +289,4 @@ function refusePlacement(placement: ReplicaPlacement | undefined): void {
     "INVALID_REQUEST",
     "the cluster chooses the brokers of each partition: give the replication factor only",
   );
-}
-
-function nameOfTopic(metadata: ClusterMetadata, topicId: string): string {
-  // The cast is safe: an invalid id is not in the map.
-  const topic = metadata.image.topics.get(topicId as TopicId);
-  if (topic !== undefined) return topic.name;
-  const message = `this broker knows no topic with id ${topicId}`;
-  throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topicId } });
 }

@@ -102,6 +102,8 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     const readPartition = readerFor(services, codecs, this.#closed.signal);
     return new ConsumeSession({
       finder: services.finder,
+      access: services.access,
+      quotas: services.quotas,
       metrics: services.metrics,
       principal: stream.principal,
       timers,

@@ -1,4 +1,4 @@
-import type { Clock, Timers } from "@stratalog/base";
+import type { Clock, CodedError, Timers } from "@stratalog/base";
 import type { BidiMethod, Input, UnaryMethod } from "@stratalog/protocol";
 import type { Call, Principal, Services } from "@stratalog/services";
 import { withLeaderAddress } from "../../leader-address.ts";
@@ -43,6 +43,8 @@ export interface OpenStream<Response> {
   end(): void;
   /** Ends the stream with an error. */
   fail(error: unknown): void;
+  /** Reads no more, and ends the stream with this error once started work is answered. */
+  drain(reason: CodedError): void;
 }
 
 /** A streaming method: creates the handler of a stream. An exception ends the stream. */
@@ -59,6 +61,11 @@ export type ServiceMethods<Service> = {
       ? { readonly kind: "stream"; readonly serve: Serve<Request, Response> }
       : never;
 };
+
+/** A method without its message types, for code that treats all methods alike. */
+export type AnyMethod =
+  | { readonly kind: "unary"; readonly answer: Answer<unknown, unknown> }
+  | { readonly kind: "stream"; readonly serve: Serve<unknown, unknown> };
 
 /** Parts that the methods of one listener share. */
 export interface MethodEnvironment {

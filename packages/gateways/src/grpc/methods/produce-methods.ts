@@ -34,7 +34,7 @@ const RECORDS = { name: "records", min: 1, max: 10_000 };
 export function produceMethods(
   environment: MethodEnvironment,
 ): ServiceMethods<Contract["ProduceService"]> {
-  const { produce } = environment.services;
+  const { produce, quotas } = environment.services;
   return {
     produceStream: stream((open: OpenStream<ProduceStreamResponse>) => {
       const { timers } = environment;
@@ -47,7 +47,8 @@ export function produceMethods(
             return open.isWritable;
           },
           send: (outcomes) => {
-            open.write({ results: outcomes.map((one) => resultOf(environment, one)) });
+            const results = outcomes.map((one) => resultOf(environment, one));
+            open.write({ results, throttleMs: quotas.waitMs(open.principal, "produce") });
           },
           setReading: (isReading) => open.setReading(isReading),
           end: () => open.end(),
@@ -56,6 +57,7 @@ export function produceMethods(
       return {
         onMessage: ({ appends }) => {
           checkCount(appends, APPENDS);
+          quotas.chargeRequest(open.principal, "produce");
           for (const append of appends) pushInto(session, append);
         },
         onWritable: () => session.onWritable(),

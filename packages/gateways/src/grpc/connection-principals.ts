@@ -1,0 +1,123 @@
+import type { Http2Session } from "node:http2";
+import type { ServerUnaryCall } from "@grpc/grpc-js";
+import { CodedError } from "@stratalog/base";
+import { hasLoggedIn, type Principal, type Services } from "@stratalog/services";
+import { certificatePrincipal } from "../sockets/certificate-principal.ts";
+import type { GuardedCalls } from "./guarded-calls.ts";
+
+/** The parts of a call that say who makes it. */
+export type IdentifiedCall = Pick<
+  ServerUnaryCall<unknown, unknown>,
+  "metadata" | "getPeer" | "getAuthContext"
+>;
+
+/** Finds the principal of a call. Fails with a CodedError. */
+export type Identify = (call: IdentifiedCall) => Principal | Promise<Principal>;
+
+/** The principals of the connections of one listener. Created by `bindMethods`. */
+export class ConnectionPrincipals {
+  readonly #services: Services;
+  readonly #listener: string;
+  readonly #guards: GuardedCalls;
+  readonly #connections = new WeakMap<object, Connection>();
+
+  constructor(services: Services, listener: string, guards: GuardedCalls) {
+    this.#services = services;
+    this.#listener = listener;
+    this.#guards = guards;
+  }
+
+  /** For the steps of a log-in, which must work although the client's old token does not. */
+  readonly withoutToken: Identify = (call) => this.#connectionOf(call).ofSocket;
+
+  /** The user of the call's token, or else that of the connection's certificate. */
+  readonly withToken: Identify = (call) => {
+    const header = String(call.metadata.get("authorization")[0] ?? "");
+    return this.#connectionOf(call).identify(header);
+  };
+
+  #connectionOf(call: IdentifiedCall): Connection {
+    // A guard's key for its connection is the HTTP/2 session.
+    const session = this.#guards.of(call.metadata).connection as Http2Session | undefined;
+    if (session === undefined || session.destroyed) throw closed();
+    let connection = this.#connections.get(session);
+    if (connection === undefined) {
+      const peer = call.getPeer().replace(/^::ffff:|:\d+$/g, "");
+      const { sslPeerCertificate } = call.getAuthContext();
+      const ofSocket = certificatePrincipal(this.#services, sslPeerCertificate, {
+        peer,
+        listener: this.#listener,
+      });
+      connection = new Connection(this.#services, session, ofSocket);
+      this.#connections.set(session, connection);
+    }
+    return connection;
+  }
+}
+
+/**
+ * Who is on one connection. A token is checked once, and then recognised by its text. After a call
+ * with a token, the connection belongs to that user: it counts towards the user's quota, and closes
+ * when the log-in is revoked.
+ */
+class Connection {
+  /** The principal of calls without a token. */
+  readonly ofSocket: Principal;
+  readonly #services: Services;
+  readonly #session: Http2Session;
+  #latest: { readonly header: string; readonly principal: Principal } | undefined;
+  #releaseQuota = (): void => {};
+  #stopWatching = (): void => {};
+
+  constructor(services: Services, session: Http2Session, ofSocket: Principal) {
+    this.#services = services;
+    this.#session = session;
+    this.ofSocket = ofSocket;
+    session.once("close", () => {
+      this.#releaseQuota();
+      this.#stopWatching();
+    });
+  }
+
+  identify(header: string): Principal | Promise<Principal> {
+    if (header === this.#latest?.header) return this.#latest.principal;
+    if (header === "") return this.#adopt(header, this.ofSocket);
+    const checking = this.#services.logIns.byHeader(header, this.ofSocket);
+    return checking.then((principal) => this.#adopt(header, principal ?? this.ofSocket));
+  }
+
+  #adopt(header: string, principal: Principal): Principal {
+    if (this.#session.destroyed) throw closed();
+    const before = this.#latest?.principal;
+    if (before?.user !== principal.user) {
+      if (before !== undefined && hasLoggedIn(before)) {
+        const message = "this connection belongs to another user: open one for each user";
+        throw new CodedError("AUTHENTICATION_FAILED", message);
+      }
+      this.#countFor(principal);
+    }
+    this.#latest = { header, principal };
+    this.#stopWatching();
+    this.#stopWatching = this.#services.access.watch(principal, {
+      // The streams end by their own watch, and the connection closes after the last one.
+      onRevoked: () => this.#session.close(),
+      onExpired: () => {},
+    });
+    return principal;
+  }
+
+  #countFor(principal: Principal): void {
+    try {
+      const release = this.#services.quotas.connect(principal);
+      this.#releaseQuota();
+      this.#releaseQuota = release;
+    } catch (error) {
+      this.#session.close();
+      throw error;
+    }
+  }
+}
+
+function closed(): CodedError {
+  return new CodedError("ABORTED", "the connection has closed");
+}

@@ -1,0 +1,291 @@
+// Generated from proto/stratalog/v1/access.proto by scripts/generate.ts.
+// Do not edit; a test compares.
+import type { UnaryMethod } from "../method.ts";
+
+/**
+ * Log-ins, users, rights, tokens and quotas. A call of any service names its user by the metadata
+ * `authorization: Bearer TOKEN`, or else by the connection's certificate. A connection serves one
+ * user. Outside mode open, calls about other users need an administrator.
+ */
+export interface AccessService {
+  /** Sends the first message of SCRAM (RFC 5802). Needs no log-in. */
+  readonly beginLogIn: UnaryMethod<BeginLogInRequest, BeginLogInResponse>;
+  /** Sends the proof to the same broker, and gets a token for all brokers. Needs no log-in. */
+  readonly finishLogIn: UnaryMethod<FinishLogInRequest, FinishLogInResponse>;
+  /** Returns the mode, and who the caller is. */
+  readonly describeAccess: UnaryMethod<DescribeAccessRequest, DescribeAccessResponse>;
+  /** Returns which users the answering broker has refused or slowed. */
+  readonly describeAccessActivity: UnaryMethod<DescribeAccessActivityRequest, DescribeAccessActivityResponse>;
+  /** Makes the first administrator of an open cluster, and goes to mode report. */
+  readonly initAccess: UnaryMethod<InitAccessRequest, AccessChanged>;
+  /** Sets the mode. Mode enforce always needs an administrator who has logged in. */
+  readonly setAccessMode: UnaryMethod<SetAccessModeRequest, AccessChanged>;
+  /** Returns a page of users. */
+  readonly listUsers: UnaryMethod<ListUsersRequest, ListUsersResponse>;
+  /** Returns one user. Users may describe themselves. */
+  readonly describeUser: UnaryMethod<DescribeUserRequest, DescribeUserResponse>;
+  /** Creates or changes a user. Users who logged in by password may set a new one. */
+  readonly changeUser: UnaryMethod<ChangeUserRequest, AccessChanged>;
+  /** Deletes a user with its rights, tokens and quota. */
+  readonly deleteUser: UnaryMethod<DeleteUserRequest, AccessChanged>;
+  /** Makes a token. Users who logged in by password may make their own. */
+  readonly createToken: UnaryMethod<CreateTokenRequest, CreateTokenResponse>;
+  /** Revokes a token. Users may revoke their own. */
+  readonly revokeToken: UnaryMethod<RevokeTokenRequest, AccessChanged>;
+  /** Changes the limits of users who have none of their own. */
+  readonly changeDefaultQuota: UnaryMethod<ChangeDefaultQuotaRequest, AccessChanged>;
+}
+
+/** The change is committed, and the brokers in reach have it. */
+export interface AccessChanged {
+}
+
+/** The start of a log-in by password. */
+export interface BeginLogInRequest {
+  /** "SCRAM-SHA-256" or "SCRAM-SHA-512". */
+  readonly mechanism: string;
+  /** SCRAM's client-first-message, at most 1,024 characters. */
+  readonly clientFirst: string;
+}
+
+/** The challenge. A name without a user gets one too. */
+export interface BeginLogInResponse {
+  /** Names this log-in in FinishLogIn, once and within a minute. */
+  readonly exchangeId: string;
+  /** SCRAM's server-first-message. */
+  readonly serverFirst: string;
+}
+
+/** The proof. */
+export interface FinishLogInRequest {
+  /** From BeginLogIn. */
+  readonly exchangeId: string;
+  /** SCRAM's client-final-message, at most 1,024 characters. */
+  readonly clientFinal: string;
+}
+
+/** A session. */
+export interface FinishLogInResponse {
+  /** SCRAM's server-final-message, which the client must check. */
+  readonly serverFinal: string;
+  /** The token for later calls. */
+  readonly token: string;
+  /** Time for which the token opens calls. Streams outlast it. */
+  readonly lifetimeMs: number;
+}
+
+/** No parameters. */
+export interface DescribeAccessRequest {
+}
+
+/** The mode and the caller. */
+export interface DescribeAccessResponse {
+  /** "open", "report" or "enforce". */
+  readonly mode: string;
+  /** The caller's user; "anonymous" without a log-in. */
+  readonly user: string;
+  /** How the caller proved it: "none", "certificate", "password", "token" or "issuer". */
+  readonly credential: string;
+  /** The limits of users who have none of their own. */
+  readonly defaultQuota: QuotaLimits | null;
+}
+
+/** No parameters. */
+export interface DescribeAccessActivityRequest {
+}
+
+/** What one broker has seen since its start. */
+export interface DescribeAccessActivityResponse {
+  /** The latest refusals, the newest first; at most 1,000. */
+  readonly refusals: readonly AccessRefusal[];
+  /** One entry for each user who has connected. */
+  readonly usage: readonly UserUsage[];
+}
+
+/** The refusals of one user for one reason. */
+export interface AccessRefusal {
+  /** "denied", "log-in-failed", or "reported": mode enforce would have denied it. */
+  readonly event: string;
+  /** Name of the user; "(unknown)" for a name without one. */
+  readonly user: string;
+  /** What was missing, for people, such as "read on topic payroll". */
+  readonly needs: string;
+  /** IP address of the latest client. */
+  readonly peer: string;
+  /** Time of the latest refusal, in milliseconds since 1970. */
+  readonly lastMs: number;
+  /** Number of refusals. */
+  readonly count: number;
+}
+
+/** What one user takes of a broker. */
+export interface UserUsage {
+  /** Name of the user. */
+  readonly user: string;
+  /** Open connections, and those rates of the last seconds that have a limit. */
+  readonly used: QuotaLimits | null;
+  /** True when a quota has slowed the user within the last minute. */
+  readonly slowed: boolean;
+}
+
+/** Limits of a user on each broker. In a change an absent limit stays, and 0 removes one. */
+export interface QuotaLimits {
+  /** Bytes of record batches appended per second. */
+  readonly produce?: number;
+  /** Bytes of record batches read per second. */
+  readonly fetch?: number;
+  /** Calls per second, without heartbeats, commits and log-ins. */
+  readonly requests?: number;
+  /** Open connections. */
+  readonly connections?: number;
+}
+
+/** One right of a user. */
+export interface AccessGrant {
+  /** "describe", "read", "write" or "manage". */
+  readonly right: string;
+  /** "topic", "group" or "cluster". */
+  readonly resource: string;
+  /** A name, a prefix with * at its end, or * alone. Empty for the cluster. */
+  readonly pattern: string;
+}
+
+/** What is stored of a password (RFC 5802, section 3). The client computes it. */
+export interface PasswordVerifier {
+  /** "SCRAM-SHA-256" or "SCRAM-SHA-512". */
+  readonly mechanism: string;
+  /** 1 to 128 bytes in base64. Names without a user show 24. */
+  readonly salt: string;
+  /** Rounds of PBKDF2, 4,096 to 16,384. Names without a user show 16,384. */
+  readonly iterations: number;
+  /** StoredKey in base64. */
+  readonly storedKey: string;
+  /** ServerKey in base64. */
+  readonly serverKey: string;
+}
+
+/** The first administrator. */
+export interface InitAccessRequest {
+  /** Name of a new user. */
+  readonly name: string;
+  /** Its password; none for a user who logs in by certificate. */
+  readonly verifiers: readonly PasswordVerifier[];
+}
+
+/** The new mode. */
+export interface SetAccessModeRequest {
+  /** "open", "report" or "enforce". */
+  readonly mode: string;
+  /** Allows enforce although the peer port does not tell brokers from clients. Default false. */
+  readonly trustPeerNetwork: boolean;
+}
+
+/** A page of users. */
+export interface ListUsersRequest {
+  /** The last name of the page before; empty for the first page. */
+  readonly after: string;
+}
+
+/** Users, sorted by name. */
+export interface ListUsersResponse {
+  /** As many as have about 5,000 rights and tokens together. */
+  readonly users: readonly UserEntry[];
+  /** True when more users follow. */
+  readonly more: boolean;
+}
+
+/** The user to describe. */
+export interface DescribeUserRequest {
+  /** Empty: the caller. */
+  readonly name: string;
+}
+
+/** One user. */
+export interface DescribeUserResponse {
+  /** Always present. */
+  readonly user: UserEntry | null;
+}
+
+/** A user, without secrets. */
+export interface UserEntry {
+  /** 1 to 128 letters, digits and _ . @ - */
+  readonly name: string;
+  /** False: the user cannot log in. */
+  readonly enabled: boolean;
+  /** The mechanisms for which it has a password. */
+  readonly mechanisms: readonly string[];
+  /** At most 1,000. */
+  readonly grants: readonly AccessGrant[];
+  /** At most 20. */
+  readonly tokens: readonly TokenEntry[];
+  /** Its own limits. */
+  readonly quota: QuotaLimits | null;
+}
+
+/** A token, without its secret. */
+export interface TokenEntry {
+  /** Names the token in RevokeToken and in audit lines. */
+  readonly id: string;
+  /** What it is for; at most 100 characters. */
+  readonly label: string;
+  /** In milliseconds since 1970. */
+  readonly createdMs: number;
+  /** In milliseconds since 1970; absent: never. */
+  readonly expiresMs?: number;
+}
+
+/** Changes of one user, made together or not at all. Revoking goes before granting. */
+export interface ChangeUserRequest {
+  /** Name of the user. */
+  readonly name: string;
+  /** True: the user must be new. False: it must exist, or be "anonymous". */
+  readonly create: boolean;
+  /** Absent: unchanged. */
+  readonly enabled?: boolean;
+  /** If there are any, they replace the password, and log-ins by the old one end. */
+  readonly verifiers: readonly PasswordVerifier[];
+  /** Takes all rights away. */
+  readonly revokeAll: boolean;
+  /** Rights to take away, as they were granted. */
+  readonly revoked: readonly AccessGrant[];
+  /** Rights to add. */
+  readonly granted: readonly AccessGrant[];
+  /** Absent: unchanged. */
+  readonly quota: QuotaLimits | null;
+}
+
+/** The user to delete. */
+export interface DeleteUserRequest {
+  /** Name of the user. */
+  readonly name: string;
+}
+
+/** A token to make. */
+export interface CreateTokenRequest {
+  /** Empty: the caller. */
+  readonly user: string;
+  /** What it is for; at most 100 characters. */
+  readonly label: string;
+  /** Up to 100 years; absent: it never expires. */
+  readonly lifetimeMs?: number;
+}
+
+/** A new token. */
+export interface CreateTokenResponse {
+  /** The secret. No broker keeps it. */
+  readonly token: string;
+  /** Always present. */
+  readonly entry: TokenEntry | null;
+}
+
+/** The token to revoke. */
+export interface RevokeTokenRequest {
+  /** Its id. */
+  readonly id: string;
+}
+
+/** A change of the default quota. */
+export interface ChangeDefaultQuotaRequest {
+  /** The limits to set or remove. */
+  readonly quota: QuotaLimits | null;
+}

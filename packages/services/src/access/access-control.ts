@@ -1,0 +1,38 @@
+import type { Random } from "@stratalog/base";
+import type { AccessHost } from "../ports/access-host.ts";
+import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
+import { Access } from "./access.ts";
+import { AuditLog } from "./audit-log.ts";
+import { LogIns } from "./log-ins.ts";
+import { Quotas } from "./quotas.ts";
+import { SessionService } from "./session-service.ts";
+import { UserService } from "./user-service.ts";
+
+/** The parts of a broker's services that deal with users. */
+export interface AccessControl {
+  readonly access: Access;
+  readonly audit: AuditLog;
+  readonly logIns: LogIns;
+  readonly sessions: SessionService;
+  readonly quotas: Quotas;
+  readonly users: UserService;
+}
+
+/** Creates them, once for a broker. Called by `createServices`. */
+export function createAccessControl(options: {
+  readonly metadata: ClusterMetadata;
+  readonly controller: Controller;
+  readonly random: Random;
+  readonly accessHost: AccessHost;
+}): AccessControl {
+  const { metadata, controller, random, accessHost: host } = options;
+  const audit = new AuditLog(host);
+  const parts = { metadata, controller, random, host, audit, time: host.time };
+  const access = new Access(parts);
+  const quotas = new Quotas(parts);
+  access.onChange(() => quotas.prune());
+  const logIns = new LogIns(parts);
+  const sessions = new SessionService(parts, logIns);
+  const users = new UserService({ ...parts, access, quotas });
+  return { access, audit, logIns, sessions, quotas, users };
+}

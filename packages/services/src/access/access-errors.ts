@@ -1,0 +1,50 @@
+import { NEEDS, type Operation } from "@stratalog/access";
+import { CodedError } from "@stratalog/base";
+import type { Principal } from "./principal.ts";
+
+/** Names come from clients and are not validated yet, so texts show only this much of them. */
+const NAME_CHARACTERS_MAX = 255;
+
+/** What an operation acts on, such as "topic payroll". */
+export function resourceText(operation: Operation, name: string): string {
+  const { resource, isOnAnyName } = NEEDS[operation];
+  // The slice is copied, because it would keep a long name in memory.
+  const shown = Array.from(name.slice(0, NAME_CHARACTERS_MAX))
+    .join("")
+    .replace(/\p{Cc}/gu, "?");
+  if (resource === "cluster") return name === "" ? "the cluster" : `the cluster (${shown})`;
+  return isOnAnyName ? `any ${resource}` : `${resource} ${shown}`;
+}
+
+/** What an operation needs, such as "read on topic payroll". */
+export function needText(operation: Operation, name: string): string {
+  const { right } = NEEDS[operation];
+  return right === undefined ? "a log-in" : `${right} on ${resourceText(operation, name)}`;
+}
+
+/** Names user, right and resource, and never says whether the resource exists. */
+export function accessDenied({ user }: Principal, operation: Operation, name: string): CodedError {
+  const { right = "describe", resource } = NEEDS[operation];
+  return new CodedError("ACCESS_DENIED", `user ${user} lacks ${needText(operation, name)}`, {
+    details: { user, right, resource },
+  });
+}
+
+/** For a client that has no valid user, or has lost it. */
+export function notLoggedIn({ credential }: Principal): CodedError {
+  const messages = {
+    none: "this cluster requires a log-in: give a user and password, a token or a certificate",
+    certificate: "the client certificate names no enabled user of this cluster",
+    password: "the log-in has ended: its user was disabled or deleted, or has a new password",
+    token: "the token was revoked, or its user was disabled or deleted",
+    issuer: "the token names no enabled user of this cluster",
+  };
+  return new CodedError("AUTHENTICATION_FAILED", messages[credential.type]);
+}
+
+/** For a token that was genuine. `isExpired` lets a client know that a new one will do. */
+export function tokenExpired(): CodedError {
+  return new CodedError("AUTHENTICATION_FAILED", "the token has expired", {
+    details: { isExpired: true },
+  });
+}
