@@ -37,6 +37,19 @@ describe("CallGuard", () => {
     expect(memory.total.usedBytes).toBe(0);
   });
 
+  it("does not count the broker's own pause against an incomplete request", () => {
+    const { time, guard } = setUp();
+    const paused = guard("paused", {});
+    paused.setRequestBytes(10);
+    paused.gate.set(false);
+    paused.gate.pass(() => {});
+    time.advance(100_000);
+    expect(paused.stalledMs).toBe(0);
+    paused.gate.set(true);
+    time.advance(7);
+    expect(paused.stalledMs).toBe(7);
+  });
+
   it("calls back when there is room again, once, and not after its end", () => {
     const { guard } = setUp();
     const connection = {};

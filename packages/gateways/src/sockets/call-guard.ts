@@ -25,7 +25,9 @@ type Hold = "request" | "answers" | "state";
  * Created by `GuardedCalls`.
  */
 export class CallGuard {
-  readonly gate = new ReadGate();
+  readonly gate = new ReadGate(() => {
+    this.#requestSinceMs = this.#options.clock.monotonicMs();
+  });
   readonly #options: CallGuardOptions;
   readonly #held: Record<Hold, number> = { request: 0, answers: 0, state: 0 };
   #answerCount = 0;
@@ -52,12 +54,14 @@ export class CallGuard {
 
   /**
    * How long the client has failed to accept a waiting answer or to complete a request, whichever
-   * is longer. 0 when the call waits for neither.
+   * is longer. 0 when the call waits for neither. A request is not late while the broker itself has
+   * paused reading, as for a quota.
    */
   get stalledMs(): number {
     const nowMs = this.#options.clock.monotonicMs();
     const answersMs = this.#answerCount === 0 ? 0 : nowMs - this.#waitingSinceMs;
-    const requestMs = this.#held.request === 0 ? 0 : nowMs - this.#requestSinceMs;
+    const awaitsRequest = this.#held.request > 0 && !this.gate.isHolding;
+    const requestMs = awaitsRequest ? nowMs - this.#requestSinceMs : 0;
     return Math.max(answersMs, requestMs);
   }
 

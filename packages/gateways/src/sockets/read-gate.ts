@@ -4,9 +4,20 @@
  * `CallGuard`.
  */
 export class ReadGate {
+  readonly #onResume: () => void;
   #isOpen = true;
   /** The read that waits for the gate to open. */
   #held: (() => void) | undefined;
+
+  /** `onResume` is called before a read that had to wait. */
+  constructor(onResume: () => void) {
+    this.#onResume = onResume;
+  }
+
+  /** Whether a read waits, so that the client's bytes cannot arrive. */
+  get isHolding(): boolean {
+    return this.#held !== undefined;
+  }
 
   /** Allows or pauses reading. */
   set(isOpen: boolean): void {
@@ -14,6 +25,7 @@ export class ReadGate {
     const held = this.#held;
     if (!isOpen || held === undefined) return;
     this.#held = undefined;
+    this.#onResume();
     held();
   }
 

@@ -160,7 +160,10 @@ export interface ConsumeCredit {
 
 /** Pushes of one or more subscriptions. */
 export interface ConsumeResponse {
-  /** At most one push per subscription. */
+  /**
+   * At most one push per subscription. During a pause for the user's quota, a message without
+   * pushes comes twice a second.
+   */
   readonly pushes: readonly ConsumePush[];
 }
 

@@ -93,7 +93,8 @@ export interface ProduceStreamResponse {
   readonly results: readonly AppendResult[];
   /**
    * The user is over its quota, and the broker reads nothing of this stream for this long. A client
-   * should keep its next batches back meanwhile. 0: no wait.
+   * should keep its next batches back meanwhile. 0: no wait. During a pause and at its end, a
+   * message without results has the rest of the time.
    */
   readonly throttleMs: number;
 }

@@ -6,16 +6,15 @@ import {
   type Rate,
   RateBucket,
 } from "@stratalog/access";
-import { type Clock, CodedError, sleep, type Time, type Timer, type Timers } from "@stratalog/base";
+import { type Clock, CodedError, sleep, type Time, type Timers } from "@stratalog/base";
 import type { Call } from "../call.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { AuditLog } from "./audit-log.ts";
 import type { Principal } from "./principal.ts";
+import { QuotaPause, RECHECK_MS } from "./quota-pause.ts";
 
 /** A user counts as slowed for this long after a wait. */
 const SLOWED_MS = 60_000;
-/** A paused stream asks again after this time, so that a raised quota reaches it. */
-const RECHECK_MS = 500;
 
 /** What one user takes of this broker. A rate is measured only while it has a limit. */
 export interface QuotaUsage {
@@ -84,7 +83,13 @@ export class Quotas {
   ): Result | Promise<Result> {
     const { principal, timeoutMs, signal } = call;
     const startMs = this.#clock.monotonicMs();
-    // The wait is computed again after each sleep, because another call may have gone first.
+    const costsBytes = NEEDS[operation].slowedBy.some((rate) => rate !== "requests");
+    const after = (waitMs: number, next: (waitedMs: number) => Result | Promise<Result>) =>
+      sleep(this.#timers, waitMs, signal).then(
+        () => next(Math.min(timeoutMs, this.#clock.monotonicMs() - startMs)),
+        () =>
+          Promise.reject(new CodedError("ABORTED", "the call ended while it waited for its quota")),
+      );
     const attempt = (waitedMs: number): Result | Promise<Result> => {
       const waitMs = this.waitMs(principal, operation);
       if (waitMs === 0) {
@@ -95,19 +100,21 @@ export class Quotas {
         const message = `user ${principal.user} is over its quota; try again in ${waitMs} ms`;
         throw new CodedError("THROTTLED", message, { details: { retryAfterMs: waitMs } });
       }
-      return sleep(this.#timers, Math.min(waitMs, RECHECK_MS), signal).then(
-        () => attempt(Math.min(timeoutMs, this.#clock.monotonicMs() - startMs)),
-        () =>
-          Promise.reject(new CodedError("ABORTED", "the call ended while it waited for its quota")),
-      );
+      // Bytes are charged by the work, so the wait is computed again: another call may go first.
+      if (costsBytes) return after(Math.min(waitMs, RECHECK_MS), attempt);
+      // Other calls pay now and keep their turn, because busy streams may never leave the debt at 0.
+      this.chargeRequest(principal, operation);
+      return after(waitMs, (sleptMs) => work(timeoutMs - sleptMs));
     };
     return attempt(0);
   }
 
-  /** Undefined when the user need not wait. Otherwise a timer that calls `askAgain`. */
-  pause(principal: Principal, operation: Operation, askAgain: () => void): Timer | undefined {
-    const waitMs = this.waitMs(principal, operation);
-    return waitMs === 0 ? undefined : this.#timers.after(Math.min(waitMs, RECHECK_MS), askAgain);
+  /** The pauses of a stream that opens now. One that opens in debt begins paused. */
+  pauseOf(principal: Principal, operation: Operation, onCheck: () => void): QuotaPause {
+    const time = { clock: this.#clock, timers: this.#timers };
+    const pause = new QuotaPause(time, () => this.waitMs(principal, operation), onCheck);
+    pause.beginIfDue();
+    return pause;
   }
 
   /** Counts a connection until the returned function is called, once. Throws THROTTLED. */

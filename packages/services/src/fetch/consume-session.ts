@@ -1,7 +1,8 @@
-import { CodedError, type Timer, type Timers } from "@stratalog/base";
+import { CodedError, type Timers } from "@stratalog/base";
 import type { FetchResult, PartitionReadRequest, PartitionService } from "@stratalog/partition";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
+import type { QuotaPause } from "../access/quota-pause.ts";
 import type { Quotas } from "../access/quotas.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
@@ -76,8 +77,7 @@ export class ConsumeSession {
   #waitingErrors = 0;
   #creditBytes = 0;
   #readCount = 0;
-  /** Set while the user is over its quota. */
-  #quotaPause: Timer | undefined;
+  readonly #quotaPause: QuotaPause;
   #isPumpDue = false;
   #isClosed = false;
 
@@ -102,6 +102,11 @@ export class ConsumeSession {
     this.#metrics = options.metrics;
     this.#limits = { ...CONSUME_SESSION_LIMITS, ...options.limits };
     this.#readPartition = options.readPartition ?? ((replica, request) => replica.read(request));
+    this.#quotaPause = options.quotas.pauseOf(options.principal, "fetch", () => {
+      // An empty message keeps the client from taking a long pause for a dead broker.
+      if (this.#quotaPause.isOn && this.#stream.isWritable) this.#stream.send([]);
+      this.#pump();
+    });
   }
 
   /** Subscriptions that count towards the limit, including failed ones whose error is unsent. */
@@ -199,7 +204,7 @@ export class ConsumeSession {
   close(): void {
     this.#isClosed = true;
     this.#stopListening();
-    this.#quotaPause?.cancel();
+    this.#quotaPause.cancel();
     for (const id of this.#subscriptions.keys()) this.#remove(id);
     this.#queue = [];
     this.#pushes = [];
@@ -276,12 +281,8 @@ export class ConsumeSession {
   }
 
   #mayRead(): boolean {
-    this.#quotaPause ??= this.#quotas.pause(this.#principal, "fetch", () => {
-      this.#quotaPause = undefined;
-      this.#pump();
-    });
     return (
-      this.#quotaPause === undefined &&
+      !this.#quotaPause.isOn &&
       this.#creditBytes > 0 &&
       this.#pushedBytes < this.#limits.messageBytes &&
       this.#readCount < this.#limits.readCount
@@ -341,6 +342,7 @@ export class ConsumeSession {
     this.#creditBytes -= bytes;
     this.#pushedBytes += bytes;
     this.#quotas.charge(this.#principal, "fetch", bytes);
+    if (bytes > 0) this.#quotaPause.beginIfDue();
     this.#metrics.fetched(batches.length, bytes);
     this.#pushes.push({
       id: subscription.id,

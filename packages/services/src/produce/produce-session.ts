@@ -1,6 +1,7 @@
-import type { Timer, Timers } from "@stratalog/base";
+import type { Timers } from "@stratalog/base";
 import type { ProduceResult } from "@stratalog/partition";
 import type { Principal } from "../access/principal.ts";
+import type { QuotaPause } from "../access/quota-pause.ts";
 import type { BatchRequest, ProduceService } from "./produce-service.ts";
 
 /** One batch of a stream. */
@@ -19,7 +20,8 @@ export interface ProduceTransport {
    * Whether outcomes may be sent now. `ProduceSession.onWritable` is called when it becomes true.
    */
   readonly isWritable: boolean;
-  send(outcomes: readonly AppendOutcome[]): void;
+  /** `throttleMs` is the rest of a pause for the user's quota. It may come without outcomes. */
+  send(outcomes: readonly AppendOutcome[], throttleMs: number): void;
   /** Pauses or resumes reading of requests. */
   setReading(isReading: boolean): void;
   /** Called when everything is answered after the client ended its side. */
@@ -61,8 +63,7 @@ export class ProduceSession {
   #state: "open" | "ending" | "closed" = "open";
   /** Set while the broker's budget of bytes in flight is exhausted; cancels the wait for room. */
   #stopWaiting: (() => void) | undefined;
-  /** Set while the user is over its quota. */
-  #quotaPause: Timer | undefined;
+  readonly #quotaPause: QuotaPause;
 
   constructor(options: {
     readonly service: ProduceService;
@@ -76,6 +77,12 @@ export class ProduceSession {
     this.#stream = options.stream;
     this.#timers = options.timers;
     this.#limits = options.limits ?? PRODUCE_SESSION_LIMITS;
+    this.#quotaPause = this.#service.quotas.pauseOf(this.#principal, "produce", () => {
+      // The client learns that the stream is alive, or that the pause is over.
+      if (this.#stream.isWritable) this.#stream.send([], this.#quotaPause.leftMs);
+      this.#pace();
+    });
+    if (this.#quotaPause.isOn) this.#pace();
   }
 
   get inflightCount(): number {
@@ -86,6 +93,7 @@ export class ProduceSession {
   push(append: SessionAppend): void {
     if (this.#state !== "open") return;
     this.#append(append);
+    this.#quotaPause.beginIfDue();
     this.#pace();
   }
 
@@ -111,7 +119,7 @@ export class ProduceSession {
   close(): void {
     this.#state = "closed";
     this.#outcomes = [];
-    this.#quotaPause?.cancel();
+    this.#quotaPause.cancel();
     this.#stopWaiting?.();
     this.#stopWaiting = undefined;
   }
@@ -150,7 +158,7 @@ export class ProduceSession {
     if (this.#outcomes.length > 0) {
       const outcomes = this.#outcomes;
       this.#outcomes = [];
-      this.#stream.send(outcomes);
+      this.#stream.send(outcomes, this.#quotaPause.leftMs);
     }
     this.#maybeEnd();
   }
@@ -165,7 +173,7 @@ export class ProduceSession {
   #pace(): void {
     if (this.#state !== "open") return;
     const { inflightBytes, inflightCount } = this.#limits;
-    const { budget, quotas } = this.#service;
+    const { budget } = this.#service;
     const isFull =
       this.#inflightBytes >= inflightBytes ||
       this.#inflightCount + this.#outcomes.length >= inflightCount;
@@ -175,11 +183,7 @@ export class ProduceSession {
         this.#pace();
       });
     }
-    this.#quotaPause ??= quotas.pause(this.#principal, "produce", () => {
-      this.#quotaPause = undefined;
-      this.#pace();
-    });
-    const isReading = !isFull && !budget.isExhausted && this.#quotaPause === undefined;
+    const isReading = !isFull && !budget.isExhausted && !this.#quotaPause.isOn;
     if (isReading === this.#isReading) return;
     this.#isReading = isReading;
     this.#stream.setReading(isReading);

@@ -46,9 +46,9 @@ export function produceMethods(
           get isWritable() {
             return open.isWritable;
           },
-          send: (outcomes) => {
+          send: (outcomes, throttleMs) => {
             const results = outcomes.map((one) => resultOf(environment, one));
-            open.write({ results, throttleMs: quotas.waitMs(open.principal, "produce") });
+            open.write({ results, throttleMs });
           },
           setReading: (isReading) => open.setReading(isReading),
           end: () => open.end(),
