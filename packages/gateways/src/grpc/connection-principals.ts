@@ -1,9 +1,12 @@
 import type { Http2Session } from "node:http2";
 import type { ServerUnaryCall } from "@grpc/grpc-js";
-import { CodedError } from "@stratalog/base";
+import { CodedError, type Timers } from "@stratalog/base";
 import { hasLoggedIn, type Principal, type Services } from "@stratalog/services";
 import { certificatePrincipal } from "../sockets/certificate-principal.ts";
-import type { GuardedCalls } from "./guarded-calls.ts";
+import type { CallEnvironment } from "./call-environment.ts";
+
+/** Time for the last answers of a connection that is closed. */
+const CLOSE_GRACE_MS = 1_000;
 
 /** The parts of a call that say who makes it. */
 export type IdentifiedCall = Pick<
@@ -16,15 +19,11 @@ export type Identify = (call: IdentifiedCall) => Principal | Promise<Principal>;
 
 /** The principals of the connections of one listener. Created by `bindMethods`. */
 export class ConnectionPrincipals {
-  readonly #services: Services;
-  readonly #listener: string;
-  readonly #guards: GuardedCalls;
+  readonly #environment: CallEnvironment;
   readonly #connections = new WeakMap<object, Connection>();
 
-  constructor(services: Services, listener: string, guards: GuardedCalls) {
-    this.#services = services;
-    this.#listener = listener;
-    this.#guards = guards;
+  constructor(environment: CallEnvironment) {
+    this.#environment = environment;
   }
 
   /** For the steps of a log-in, which must work although the client's old token does not. */
@@ -37,18 +36,16 @@ export class ConnectionPrincipals {
   };
 
   #connectionOf(call: IdentifiedCall): Connection {
+    const { services, listener, guards } = this.#environment;
     // A guard's key for its connection is the HTTP/2 session.
-    const session = this.#guards.of(call.metadata).connection as Http2Session | undefined;
+    const session = guards.of(call.metadata).connection as Http2Session | undefined;
     if (session === undefined || session.destroyed) throw closed();
     let connection = this.#connections.get(session);
     if (connection === undefined) {
       const peer = call.getPeer().replace(/^::ffff:|:\d+$/g, "");
       const { sslPeerCertificate } = call.getAuthContext();
-      const ofSocket = certificatePrincipal(this.#services, sslPeerCertificate, {
-        peer,
-        listener: this.#listener,
-      });
-      connection = new Connection(this.#services, session, ofSocket);
+      const ofSocket = certificatePrincipal(services, sslPeerCertificate, { peer, listener });
+      connection = new Connection(this.#environment, session, ofSocket);
       this.#connections.set(session, connection);
     }
     return connection;
@@ -64,13 +61,16 @@ class Connection {
   /** The principal of calls without a token. */
   readonly ofSocket: Principal;
   readonly #services: Services;
+  readonly #timers: Timers;
   readonly #session: Http2Session;
   #latest: { readonly header: string; readonly principal: Principal } | undefined;
+  #isClosing = false;
   #releaseQuota = (): void => {};
   #stopWatching = (): void => {};
 
-  constructor(services: Services, session: Http2Session, ofSocket: Principal) {
+  constructor({ services, timers }: CallEnvironment, session: Http2Session, ofSocket: Principal) {
     this.#services = services;
+    this.#timers = timers;
     this.#session = session;
     this.ofSocket = ofSocket;
     session.once("close", () => {
@@ -99,11 +99,20 @@ class Connection {
     this.#latest = { header, principal };
     this.#stopWatching();
     this.#stopWatching = this.#services.access.watch(principal, {
-      // The streams end by their own watch, and the connection closes after the last one.
-      onRevoked: () => this.#session.close(),
+      // The streams end by their own watch.
+      onRevoked: () => this.#close(),
       onExpired: () => {},
     });
     return principal;
+  }
+
+  /** A client can keep its side of a stream open, and with it the connection, until it is cut. */
+  #close(): void {
+    if (this.#isClosing) return;
+    this.#isClosing = true;
+    const timer = this.#timers.after(CLOSE_GRACE_MS, () => this.#session.destroy());
+    this.#session.once("close", () => timer.cancel());
+    this.#session.close();
   }
 
   #countFor(principal: Principal): void {
@@ -112,7 +121,7 @@ class Connection {
       this.#releaseQuota();
       this.#releaseQuota = release;
     } catch (error) {
-      this.#session.close();
+      this.#close();
       throw error;
     }
   }

@@ -15,8 +15,7 @@ export function bindMethods(
   environment: CallEnvironment,
   methods: ContractMethods,
 ): ServiceImplementations {
-  const { services, listener, guards } = environment;
-  const principals = new ConnectionPrincipals(services, listener, guards);
+  const principals = new ConnectionPrincipals(environment);
   return mapMethods(methods, (method, operation) => {
     const identify = NEEDS[operation].isPublic ? principals.withoutToken : principals.withToken;
     return method.kind === "unary"

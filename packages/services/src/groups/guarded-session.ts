@@ -24,6 +24,7 @@ export class GuardedSession implements MemberSession {
   readonly #options: GuardedSessionOptions;
   readonly #session: MemberSession;
   readonly #stopListening: () => void;
+  readonly #stopWatching: () => void;
   #join: MemberJoin | undefined;
   /** Set while a member is removed for a lost right; the coordinator's answer is not for it. */
   #isExpelled = false;
@@ -32,6 +33,12 @@ export class GuardedSession implements MemberSession {
     this.#options = options;
     this.#session = options.coordinator.openSession((message) => {
       if (!this.#isExpelled) options.send(message);
+    });
+    // The gateway reports the end of a log-in, by ending the stream. This watch is registered
+    // first, so that `#recheck` does not report it as a lost right.
+    this.#stopWatching = options.access.watch(options.principal, {
+      onRevoked: () => this.#expel(),
+      onExpired: () => {},
     });
     this.#stopListening = options.access.onChange(() => this.#recheck());
   }
@@ -54,17 +61,23 @@ export class GuardedSession implements MemberSession {
   }
 
   close(): void {
+    this.#stopWatching();
     this.#stopListening();
     this.#session.close();
   }
 
-  /** A member that has lost a right leaves at once, so that the others get its partitions. */
   #recheck(): void {
-    const error = this.#join && this.#refusalOf(this.#join);
-    if (error === undefined || this.#isExpelled) return;
-    this.#isExpelled = true;
-    this.#session.handle({ type: "leave", keepStatic: false });
+    const error = this.#isExpelled ? undefined : this.#join && this.#refusalOf(this.#join);
+    if (error === undefined) return;
+    this.#expel();
     this.#options.send({ type: "fenced", error });
+  }
+
+  /** A member that has lost a right or its log-in leaves at once: others get its partitions. */
+  #expel(): void {
+    if (this.#isExpelled) return;
+    this.#isExpelled = true;
+    if (this.#join !== undefined) this.#session.handle({ type: "leave", keepStatic: false });
   }
 
   /** A prefix needs a right that covers all of it: leaving topics out would lose records silently. */
