@@ -11,7 +11,11 @@ import { REPLAY_OPTIONS } from "../src/io/replay/replay-options.ts";
 
 /** Calls, their options, and the files whose types say what each option means. */
 const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly string[]])[] = [
-  ["connect(options)", CONNECT_OPTIONS, ["grpc/connect.ts", "io/stratalog.ts"]],
+  [
+    "connect(options)",
+    CONNECT_OPTIONS,
+    ["grpc/connect.ts", "io/stratalog.ts", "io/auth/client-auth.ts"],
+  ],
   ["log.producer(options)", PRODUCER_OPTIONS, ["io/producer/producer-options.ts"]],
   ["log.consumer(options)", CONSUMER_OPTIONS, ["io/consume/consumer-options.ts"]],
   ["consumer.run(options)", RUN_OPTIONS, ["io/consume/run-options.ts"]],

@@ -1,4 +1,4 @@
-import type { ErrorCode, Random } from "@stratalog/base";
+import type { CodedError, ErrorCode, Random } from "@stratalog/base";
 
 /** How waiting times between attempts grow. */
 export interface BackoffLimits {
@@ -38,4 +38,10 @@ const LEADERLESS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 /** The backoff for an error: an election ends soon, a limit or a full disk lasts longer. */
 export function backoffAfter(code: ErrorCode): BackoffLimits {
   return LEADERLESS.has(code) ? LEADER_BACKOFF : RETRY_BACKOFF;
+}
+
+/** The wait before a retry: the client's own, or the broker's `retryAfterMs` if that is longer. */
+export function waitAfter({ details }: CodedError, ownMs: number): number {
+  const { retryAfterMs } = details;
+  return typeof retryAfterMs === "number" && retryAfterMs > ownMs ? retryAfterMs : ownMs;
 }

@@ -1,3 +1,4 @@
+import type { ErrorCode } from "@stratalog/base";
 import { decodeBatch, type RecordInput } from "@stratalog/record-batch";
 import type { BatchBuffers } from "./batch-buffers.ts";
 import { OpenBatch } from "./open-batch.ts";
@@ -27,6 +28,12 @@ export interface Appended {
 }
 
 const FIRST_BATCH_BYTES = 1_024;
+/** Refusals that last. Their retries use up a quota too, which must not put the timeout off. */
+const LASTING_REFUSALS: readonly ErrorCode[] = [
+  "NOT_ENOUGH_REPLICAS",
+  "STORAGE_FULL",
+  "UNKNOWN_TOPIC_OR_PARTITION",
+];
 
 /**
  * The unsent and unacknowledged records of one partition. The open batch collects new records; the
@@ -41,6 +48,7 @@ export class PartitionQueue {
   readonly #buffers: BatchBuffers;
   #open: OpenBatch | undefined;
   #expectedBytes = FIRST_BATCH_BYTES;
+  #throttledUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: PartitionQueueOptions) {
     this.topic = options.topic;
@@ -58,6 +66,19 @@ export class PartitionQueue {
 
   get isEmpty(): boolean {
     return this.#open === undefined && this.lane.batchCount === 0;
+  }
+
+  /** Notes the end, past or future, of the latest pause that the leader has made for a quota. */
+  noteThrottle(untilMs: number, nowMs: number): void {
+    const failure = this.lane.batches()[0]?.lastError;
+    if (failure !== undefined && LASTING_REFUSALS.includes(failure.code)) return;
+    // The part of an earlier pause that has passed still counts, also under a new leader.
+    this.#throttledUntilMs = Math.max(untilMs, Math.min(this.#throttledUntilMs, nowMs));
+  }
+
+  /** A batch's age for the delivery timeout, which begins again after each pause for a quota. */
+  ageMs(batch: ProduceBatch, nowMs: number): number {
+    return nowMs - Math.max(batch.createdMs, this.#throttledUntilMs);
   }
 
   /** Adds a record, closing the open batch first when it is full. */

@@ -42,6 +42,11 @@ export interface ProduceBatch {
   lastError: CodedError | undefined;
 }
 
+/** Whether a batch is neither in flight nor being compressed, so that it can be given up. */
+export function isWaiting({ phase }: ProduceBatch): boolean {
+  return phase === "ready" || phase === "failed";
+}
+
 /** Writes the producer's identity and the sequence number into the batch's bytes if they differ. */
 export function stampBatch(batch: ProduceBatch, identity: ProducerIdentity): void {
   const { bytes, sequence } = batch;

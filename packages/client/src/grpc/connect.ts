@@ -1,10 +1,12 @@
 import {
   backgroundTimers,
+  CodedError,
   type Logger,
   machineClock,
   machineRandom,
   machineTimers,
 } from "@stratalog/base";
+import { brokerAddresses } from "../core/broker-addresses.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
   aFunction,
@@ -15,9 +17,14 @@ import {
   objectWith,
   aText,
 } from "../core/options/option-kind.ts";
+import { authTransport } from "../io/auth/auth-transport.ts";
+import { AUTH_OPTIONS, checkAuth, type ClientAuth } from "../io/auth/client-auth.ts";
+import { logInBy } from "../io/auth/log-in.ts";
 import { type ClientOptions, Stratalog } from "../io/stratalog.ts";
 import { takeOptions } from "../io/take-options.ts";
-import { channelSecurity, type ClientTls } from "./client-tls.ts";
+import type { TokenTransport } from "../ports/token-connection.ts";
+import type { Transport } from "../ports/transport.ts";
+import { channelSecurity, type ClientTls, hostOf } from "./client-tls.ts";
 import { grpcTransport } from "./grpc-connection.ts";
 import { stderrLogger } from "./stderr-logger.ts";
 
@@ -35,7 +42,11 @@ export interface ConnectOptions extends ClientOptions {
   readonly now?: () => number;
   /** Encrypts; `true` trusts Node's authorities. Default: no encryption. */
   readonly tls?: boolean | ClientTls;
+  /** Logs in. Default: the client is the user that its certificate names, or else `anonymous`. */
+  readonly auth?: ClientAuth;
 }
+
+const LOOPBACK = /^(?:localhost|::1|127(?:\.\d{1,3}){3})$/i;
 
 /** The rules of the options, with the names that other clients use for them. */
 export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
@@ -54,7 +65,16 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
       otherWords: ["logCreator"],
     },
     now: { kind: aFunction },
-    tls: { kind: either(flag, objectWith("{ ca, cert, key, serverName }")), otherWords: ["ssl"] },
+    tls: {
+      kind: either(flag, objectWith("{ ca, cert, key, serverName }")),
+      otherWords: ["ssl"],
+      isSecret: true,
+    },
+    auth: {
+      kind: objectWith("{ user, password } or { token }"),
+      isSecret: true,
+      parts: AUTH_OPTIONS,
+    },
   },
 };
 
@@ -65,7 +85,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
 export function connect(options: ConnectOptions): Stratalog {
   const logger = (options as Partial<ConnectOptions> | undefined)?.logger ?? stderrLogger;
   const taken = takeOptions(CONNECT_OPTIONS, options, logger);
-  const { tls, now } = taken;
+  const { tls, now, auth } = taken;
   const security = tls === undefined || tls === false ? undefined : channelSecurity(tls);
   const transport = grpcTransport({
     clock: machineClock,
@@ -79,9 +99,33 @@ export function connect(options: ConnectOptions): Stratalog {
       timers: machineTimers,
       backgroundTimers,
       random: machineRandom,
-      transport,
+      transport: auth === undefined ? transport : withAuth(transport, auth, taken),
       logger,
     },
     taken,
   );
+}
+
+/** Checks the given addresses at once. Those that the cluster names are checked before each call. */
+function withAuth(
+  transport: TokenTransport,
+  auth: ClientAuth,
+  { brokers, tls }: ConnectOptions,
+): Transport {
+  checkAuth(auth);
+  const allowsAnyHost = Boolean(tls) || auth.insecure === true;
+  const objectionTo = (address: string): string | undefined =>
+    allowsAnyHost || LOOPBACK.test(hostOf(address))
+      ? undefined
+      : `a log-in at ${address} would send its token unencrypted: set tls, or auth.insecure`;
+  const objection = brokerAddresses(brokers).map(objectionTo).find(Boolean);
+  if (objection !== undefined) throw new CodedError("INVALID_CONFIG", objection);
+  const logIn = logInBy(auth, machineClock);
+  return authTransport({
+    clock: machineClock,
+    timers: machineTimers,
+    transport,
+    logIn,
+    objectionTo,
+  });
 }

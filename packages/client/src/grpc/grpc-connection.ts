@@ -1,4 +1,4 @@
-import { type Client, type ClientDuplexStream, connectivityState } from "@grpc/grpc-js";
+import { type Client, type ClientDuplexStream, connectivityState, Metadata } from "@grpc/grpc-js";
 import { type Clock, CodedError, type Logger, type Timers } from "@stratalog/base";
 import {
   callUnary,
@@ -11,15 +11,14 @@ import {
 import { endOfStream } from "../core/end-of-stream.ts";
 import { onAbort } from "../io/abort-watch.ts";
 import { abortedError } from "../io/scope.ts";
+import type { TokenConnection, TokenTransport } from "../ports/token-connection.ts";
 import type {
   CallLimits,
-  Connection,
   OutgoingStream,
   MethodRequest,
   MethodResponse,
   StreamListener,
   StreamName,
-  Transport,
   UnaryName,
 } from "../ports/transport.ts";
 import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
@@ -40,7 +39,7 @@ type Methods = Client & Readonly<Record<string, unknown>>;
  * A broker over gRPC. Each service has a socket of its own: heartbeats of a group never queue
  * behind bulk data.
  */
-class GrpcConnection implements Connection {
+class GrpcConnection implements TokenConnection {
   readonly address: string;
   readonly #clock: Clock;
   readonly #timers: Timers;
@@ -67,20 +66,20 @@ class GrpcConnection implements Connection {
     service: S,
     method: M,
     request: MethodRequest<S, M>,
-    limits: CallLimits,
+    options: CallLimits & { readonly token?: string },
   ): Promise<MethodResponse<S, M>> {
     if (this.#isClosed) throw closedError(this.address);
     const client = this.#client(service);
     // The table was made from the definition that the port's types are generated from.
     const start = client[String(method)] as UnaryInvoke<unknown, MethodResponse<S, M>>;
     let cancel = (): void => {};
-    const invoke: typeof start = (...args) => {
-      const started = start.apply(client, args);
+    const invoke: typeof start = (message, _metadata, ...rest) => {
+      const started = start.call(client, message, metadataOf(options.token), ...rest);
       cancel = () => started.cancel();
       this.#cancels.add(cancel);
       return started;
     };
-    const { timeoutMs, signal } = limits;
+    const { timeoutMs, signal } = options;
     const isAborted = (): boolean => signal?.aborted === true;
     if (isAborted()) throw abortedError(signal);
     const forget = signal === undefined ? undefined : onAbort(signal, () => cancel());
@@ -103,9 +102,10 @@ class GrpcConnection implements Connection {
     service: S,
     method: M,
     listener: StreamListener<MethodResponse<S, M>>,
+    token?: string,
   ): OutgoingStream<MethodRequest<S, M>> {
     try {
-      return this.#open(service, method, listener);
+      return this.#open(service, method, listener, token);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       const failure = CodedError.is(error)
@@ -120,20 +120,22 @@ class GrpcConnection implements Connection {
     service: S,
     method: M,
     listener: StreamListener<MethodResponse<S, M>>,
+    token: string | undefined,
   ): OutgoingStream<MethodRequest<S, M>> {
     if (this.#isClosed) throw closedError(this.address);
     if (isProduceStream(service, method)) {
       // The service and method determine the message types.
       const produceListener = listener as unknown as StreamListener<ProduceStreamResponse>;
-      return this.#produce.open(produceListener) as unknown as OutgoingStream<MethodRequest<S, M>>;
+      return this.#produce.open(produceListener, token) as unknown as OutgoingStream<
+        MethodRequest<S, M>
+      >;
     }
     const client = this.#client(service);
     // As in `call`.
-    const open = client[String(method)] as () => ClientDuplexStream<
-      MethodRequest<S, M>,
-      MethodResponse<S, M>
-    >;
-    const call = open.call(client);
+    const open = client[String(method)] as (
+      metadata: Metadata,
+    ) => ClientDuplexStream<MethodRequest<S, M>, MethodResponse<S, M>>;
+    const call = open.call(client, metadataOf(token));
     let isEnded = false;
     let isCancelled = false;
     const cancel = (): void => {
@@ -227,6 +229,12 @@ class GrpcConnection implements Connection {
   }
 }
 
+function metadataOf(token: string | undefined): Metadata {
+  const metadata = new Metadata();
+  if (token !== undefined) metadata.set("authorization", `Bearer ${token}`);
+  return metadata;
+}
+
 function isProduceStream(service: ServiceName, method: PropertyKey): boolean {
   return service === "ProduceService" && method === "produceStream";
 }
@@ -245,6 +253,6 @@ export interface GrpcTransportOptions {
 }
 
 /** The SDK's transport. Called by `connect`. */
-export function grpcTransport(options: GrpcTransportOptions): Transport {
+export function grpcTransport(options: GrpcTransportOptions): TokenTransport {
   return { connect: (address) => new GrpcConnection(address, options) };
 }

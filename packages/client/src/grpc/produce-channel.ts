@@ -65,6 +65,7 @@ export class ProduceChannel {
 
   open(
     listener: StreamListener<ProduceStreamResponse>,
+    token?: string,
   ): OutgoingStream<Input<ProduceStreamRequest>> {
     const { address } = this.#options;
     const dialled = this.#usable() ?? this.#dial();
@@ -75,6 +76,7 @@ export class ProduceChannel {
         ":path": PATH,
         "content-type": "application/grpc",
         te: "trailers",
+        ...(token !== undefined && { authorization: `Bearer ${token}` }),
       },
       { endStream: false },
     );

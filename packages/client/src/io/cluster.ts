@@ -316,7 +316,7 @@ export class Cluster {
       });
       try {
         this.cache.apply(response, this.environment.clock.monotonicMs());
-        for (const name of topics) this.waits.noteTopic(name, this.cache.topic(name));
+        for (const name of topics) this.waits.noteTopic(name, this.cache);
         return;
       } catch (error) {
         if (others <= 0) throw error;

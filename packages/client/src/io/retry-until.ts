@@ -1,5 +1,5 @@
 import type { CodedError } from "@stratalog/base";
-import { type BackoffLimits, backoffMs } from "../core/backoff.ts";
+import { type BackoffLimits, backoffMs, waitAfter } from "../core/backoff.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** The outcome of one attempt. `error` is a failure to retry; attempts throw all others. */
@@ -30,7 +30,7 @@ export async function retryUntil<T>(
   for (let attempt = 1; ; attempt++) {
     const outcome = await ask(attempt);
     if (outcome.ok) return outcome.value;
-    const waitMs = backoffMs(backoff, attempt, environment.random);
+    const waitMs = waitAfter(outcome.error, backoffMs(backoff, attempt, environment.random));
     if (waitMs >= leftMs()) throw outcome.error;
     await scope.sleep(waitMs, signal);
   }

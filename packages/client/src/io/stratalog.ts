@@ -2,6 +2,7 @@ import { CodedError, type Logger } from "@stratalog/base";
 import { brokerAddresses } from "../core/broker-addresses.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection } from "../ports/transport.ts";
+import { AccessAdmin } from "./access/access-admin.ts";
 import { Admin } from "./admin/admin.ts";
 import { Cluster } from "./cluster.ts";
 import { Consumer } from "./consume/consumer.ts";
@@ -112,6 +113,12 @@ export class Stratalog implements AsyncDisposable {
   admin(): Admin {
     this.#scope.check();
     return new Admin(this.#cluster);
+  }
+
+  /** Manages users, rights, tokens and quotas. */
+  access(): AccessAdmin {
+    this.#scope.check();
+    return new AccessAdmin(this.#cluster);
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Clock, Logger } from "@stratalog/base";
-import type { KnownTopic } from "../core/metadata-cache.ts";
+import { isAccessError } from "../core/access-errors.ts";
+import type { MetadataCache } from "../core/metadata-cache.ts";
 import { WaitNotices } from "../core/wait-notices.ts";
 
 /** Logs what the client waits for. Created by `Cluster`. */
@@ -34,7 +35,10 @@ export class WaitLog {
   }
 
   /** Notes a refreshed topic; called repeatedly while something waits for the topic. */
-  noteTopic(name: string, known: KnownTopic | undefined): void {
+  noteTopic(name: string, cache: MetadataCache): void {
+    // Nothing waits for a forbidden topic: its calls fail.
+    if (isAccessError(cache.topicError(name))) return;
+    const known = cache.topic(name);
     const cause = `topic ${name}`;
     if (known === undefined) {
       this.note(cause, `there is no topic ${name}: create it, or check the name`);

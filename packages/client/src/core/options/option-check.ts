@@ -7,6 +7,8 @@ interface OptionRule {
   /** Names that other clients use for it. The check refuses them and suggests the right name. */
   readonly otherWords?: readonly string[];
   readonly isRequired?: boolean;
+  /** Messages do not show its value. */
+  readonly isSecret?: boolean;
   /** For an option whose value is an object: the options inside it. */
   readonly parts?: OptionSet;
 }
@@ -53,8 +55,10 @@ export function checkOptions(set: OptionSet, options: unknown): readonly string[
       if (advice !== undefined) refuse(`there is no option "${name}": ${advice}`);
       unknown.push(name);
     } else if (value !== null) {
-      if (!rule.kind.accepts(value))
-        refuse(`${name} is ${shown(value)}; it may be ${rule.kind.allowed}`);
+      if (!rule.kind.accepts(value)) {
+        const given = rule.isSecret === true ? `of type ${typeof value}` : shown(value);
+        refuse(`${name} is ${given}; it may be ${rule.kind.allowed}`);
+      }
       if (rule.parts !== undefined && typeof value === "object") {
         unknown.push(...checkOptions(rule.parts, value).map((part) => `${name}.${part}`));
       }

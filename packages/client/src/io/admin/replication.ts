@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { isAccessError } from "../../core/access-errors.ts";
 import type { Cluster } from "../cluster.ts";
 import type { AdminCallOptions, BrokerDescription, ClusterDescription } from "./admin-types.ts";
 
@@ -103,6 +104,7 @@ async function ask(
     };
   } catch (error) {
     cluster.scope.check(signal);
+    if (isAccessError(error)) throw error;
     return { brokerId, partitions: [], damagedReplicaCount: 0, failure: CodedError.from(error) };
   }
 }

@@ -1,3 +1,4 @@
+import { isAccessError } from "../../core/access-errors.ts";
 import type { Cluster } from "../cluster.ts";
 import type { AdminCallOptions, TopicClient } from "./admin-types.ts";
 
@@ -19,8 +20,9 @@ export async function listTopicClients(
       const connection = cluster.broker(brokerId);
       const answer = await connection?.call("AdminService", "listTopicClients", { topic }, limits);
       return (answer?.clients ?? []).map((client): TopicClient => ({ ...client, brokerId }));
-    } catch {
+    } catch (error) {
       cluster.scope.check(signal);
+      if (isAccessError(error)) throw error;
       return [];
     }
   });

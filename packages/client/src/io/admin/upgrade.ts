@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { isAccessError } from "../../core/access-errors.ts";
 import type { MethodResponse, Connection } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
 import type {
@@ -59,6 +60,7 @@ async function findCapableBroker(
       return { connection, upgrade: descriptionOf(upgrade) };
     } catch (error) {
       cluster.scope.check(signal);
+      if (isAccessError(error)) throw error;
       failures.push(CodedError.from(error));
     }
   }

@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { isAccessError } from "../../core/access-errors.ts";
 import type { Feed } from "./feed.ts";
 
 /** The topic was deleted and created again, so offsets of the old one do not apply. */
@@ -8,12 +9,14 @@ export function topicRecreated({ topic, partition }: Feed): CodedError {
   });
 }
 
-/** A retriable form of a stream's error: its partitions continue at their current leaders. */
+/** A stream's error for its partitions: retriable, unless the cluster refuses the user. */
 export function interrupted(error: CodedError): CodedError {
+  if (error.retriable || isAccessError(error)) return error;
   return new CodedError("BROKER_NOT_AVAILABLE", error.message, { cause: error });
 }
 
-/** The only permanent failure of a metadata refresh; the fetcher retries all others. */
-export function clusterMismatchIn(error: unknown): CodedError | undefined {
-  return CodedError.is(error) && error.code === "CLUSTER_ID_MISMATCH" ? error : undefined;
+/** The failure of a metadata refresh if it is permanent; the fetcher retries all others. */
+export function permanentFailure(thrown: unknown): CodedError | undefined {
+  const error = CodedError.from(thrown);
+  return error.code === "CLUSTER_ID_MISMATCH" || isAccessError(error) ? error : undefined;
 }

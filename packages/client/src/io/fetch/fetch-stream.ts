@@ -11,6 +11,8 @@ import type { Connection, OutgoingStream } from "../../ports/transport.ts";
 /** Receives the events of a consume stream. */
 export interface FetchStreamListener {
   onPush(push: ConsumePush): void;
+  /** The broker is alive, but holds records back for the user's quota. */
+  onThrottled(): void;
   onEnd(error: CodedError): void;
 }
 
@@ -42,6 +44,7 @@ export class FetchStream {
     this.#stream = connection.open("FetchService", "consume", {
       onMessage: (message) => {
         this.#hasAnswered = true;
+        if (message.pushes.length === 0) listener.onThrottled();
         for (const push of message.pushes) listener.onPush(push);
       },
       onEnd: (error) => listener.onEnd(error),

@@ -1,16 +1,16 @@
 import { CodedError, type Timer } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
 import { endOffsetOf } from "@stratalog/record-batch";
-import { backoffMs, LEADER_BACKOFF } from "../../core/backoff.ts";
+import { backoffMs, LEADER_BACKOFF, waitAfter } from "../../core/backoff.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { FetchStream } from "./fetch-stream.ts";
 import { type Feed, type FetchedBatch, isCurrent } from "./feed.ts";
-import { topicRecreated, interrupted, clusterMismatchIn } from "./fetch-errors.ts";
+import { topicRecreated, interrupted, permanentFailure } from "./fetch-errors.ts";
 
 /** Receives the fetcher's events. */
 interface FetcherListener {
-  /** Batches were fetched, or a position changed. */
+  /** Batches were fetched, a position changed, or a broker holds batches back for a quota. */
   onData(): void;
   /** The position is outside the partition. The feed is idle until `seek`. */
   onOutOfRange(feed: Feed, error: CodedError): void;
@@ -238,10 +238,10 @@ export class Fetcher {
   }
 
   #findLeaders(topics: readonly string[]): void {
-    const refreshed = this.#cluster.refresh(topics).then(() => undefined, clusterMismatchIn);
-    void refreshed.then((mismatch) => {
+    const refreshed = this.#cluster.refresh(topics).then(() => undefined, permanentFailure);
+    void refreshed.then((failure) => {
       for (const feed of this.#feeds) {
-        const error = mismatch ?? this.#cluster.cache.topicError(feed.topic);
+        const error = failure ?? this.#cluster.cache.topicError(feed.topic);
         if (feed.state === "unrouted" && error !== undefined && !error.retriable) {
           this.#fail(feed, error);
         }
@@ -266,6 +266,7 @@ export class Fetcher {
     };
     const stream: FetchStream = new FetchStream(connection, options, {
       onPush: (push) => this.#onPush(stream, push),
+      onThrottled: () => this.#options.listener.onData(),
       onEnd: (error) => this.#onStreamEnd(brokerId, stream, error),
     });
     this.#streams.set(brokerId, stream);
@@ -327,7 +328,8 @@ export class Fetcher {
     }
     feed.attempts++;
     const isFirstHint = isNewLeader && feed.attempts === 1;
-    const waitMs = isFirstHint ? 0 : backoffMs(LEADER_BACKOFF, feed.attempts, environment.random);
+    const ownMs = isFirstHint ? 0 : backoffMs(LEADER_BACKOFF, feed.attempts, environment.random);
+    const waitMs = waitAfter(error, ownMs);
     feed.wakeAtMs = this.#nowMs() + waitMs;
     this.#wakeAfter(waitMs);
   }
@@ -340,13 +342,11 @@ export class Fetcher {
   #onStreamEnd(brokerId: number, stream: FetchStream, error: CodedError): void {
     if (this.#streams.get(brokerId) === stream) this.#streams.delete(brokerId);
     if (this.#scope.isClosed) return;
-    this.#cluster.suspect(brokerId, error.message);
+    if (interrupted(error).retriable) this.#cluster.suspect(brokerId, error.message);
     for (const [subscription, feed] of this.#bySubscription) {
       if (feed.stream !== stream) continue;
       this.#bySubscription.delete(subscription);
-      feed.state = "unrouted";
-      feed.stream = undefined;
-      this.#retry(feed, error.retriable ? error : interrupted(error));
+      this.#onPushError(feed, interrupted(error));
     }
   }
 

@@ -1,5 +1,5 @@
-import { CodedError } from "@stratalog/base";
-import { backoffAfter, backoffMs, LEADER_BACKOFF } from "../../core/backoff.ts";
+import type { CodedError } from "@stratalog/base";
+import { backoffAfter, backoffMs, LEADER_BACKOFF, waitAfter } from "../../core/backoff.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
 import type { Cluster } from "../cluster.ts";
@@ -61,28 +61,25 @@ export class LeaderSearch {
       this.refresh(topic);
     }
     const waitMs = backoffMs(backoffAfter(error.code), batch.attempts, environment.random);
-    this.#wait(queue, waitMs, this.#waiting.get(queue) ?? 0);
+    this.#wait(queue, waitAfter(error, waitMs), this.#waiting.get(queue) ?? 0);
   }
 
   /**
    * For a partition without a known leader: schedules a retry and refreshes the metadata. An error
-   * of the refresh is noted on the batches in `lane`, the partition's send queue.
+   * of the refresh goes to `onError`.
    */
-  findLeader(queue: PartitionQueue): void {
-    const { topic, lane } = queue;
+  findLeader(queue: PartitionQueue, onError: (error: unknown) => void): void {
+    const { topic } = queue;
     const attempt = (this.#waiting.get(queue) ?? 0) + 1;
     this.#wait(
       queue,
       backoffMs(LEADER_BACKOFF, attempt, this.#cluster.environment.random),
       attempt,
     );
-    const note = (error: unknown): void => {
-      for (const batch of lane.batches()) batch.lastError = CodedError.from(error);
-    };
     this.#cluster.refresh([topic]).then(() => {
       const error = this.#cluster.cache.topicError(topic);
-      if (error !== undefined) note(error);
-    }, note);
+      if (error !== undefined) onError(error);
+    }, onError);
   }
 
   /** Refreshes a topic's leaders; a new leader ends the waits for it. */

@@ -30,7 +30,10 @@ export interface ProducerOptions<Key = unknown, Value = unknown> {
   readonly maxBatchBytes?: number;
   /** Memory for records that are not stored yet, bytes. Default 32 MiB; then sending waits. */
   readonly maxBufferBytes?: number;
-  /** Milliseconds until an unstored record is given up. Default 120,000. */
+  /**
+   * Milliseconds until an unstored record is given up. They begin again after each pause for a
+   * quota. Default 120,000.
+   */
   readonly deliveryTimeoutMs?: number;
   /**
    * Milliseconds that sending waits for memory before it rejects with BUFFER_FULL. Default 60,000.

@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { CodedError, machineClock, present } from "@stratalog/base";
 import type { Input, ProduceStreamRequest, ProduceStreamResponse } from "@stratalog/protocol";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
@@ -34,6 +34,7 @@ beforeEach(() => {
     },
   };
   stream = new ProducerStream(connection as unknown as Connection, {
+    clock: machineClock,
     messageBytes: MESSAGE_BYTES,
     listener: {
       onStored: (batch, offset) => heard.push([sizeOf(batch), offset]),

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { type Clock, CodedError } from "@stratalog/base";
 import {
   type AppendResult,
   type BatchAppend,
@@ -26,6 +26,7 @@ export interface ProducerStreamListener {
   onRefused(sent: SentBatch, error: CodedError): void;
   /** The batch gets no answer. The error is the stream's, not the batch's. */
   onUnanswered(sent: SentBatch, error: CodedError): void;
+  /** The congestion is over, or `throttledUntilMs` has changed. */
   onDrain(): void;
   /** The stream has ended; the outcomes of its batches follow. */
   onEnd(error: CodedError): void;
@@ -58,15 +59,21 @@ export class ProducerStream {
   #gathered: Input<BatchAppend>[] = [];
   #gatheredBytes = 0;
   #isCongested = false;
+  #throttledUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     connection: Connection,
-    options: { readonly messageBytes: number; readonly listener: ProducerStreamListener },
+    options: {
+      readonly clock: Clock;
+      readonly messageBytes: number;
+      readonly listener: ProducerStreamListener;
+    },
   ) {
     this.#listener = options.listener;
     this.#messageBytes = options.messageBytes;
     this.#stream = connection.open("ProduceService", "produceStream", {
-      onMessage: ({ results }) => {
+      onMessage: ({ results, throttleMs }) => {
+        this.#setThrottle(throttleMs, options.clock.monotonicMs());
         for (const result of results) this.#answer(result);
       },
       onEnd: (error) => this.#end(error),
@@ -76,6 +83,11 @@ export class ProducerStream {
   /** Whether the connection is congested; `onDrain` follows. */
   get isCongested(): boolean {
     return this.#isCongested;
+  }
+
+  /** The end of the broker's latest pause for a quota, on the monotonic clock. */
+  get throttledUntilMs(): number {
+    return this.#throttledUntilMs;
   }
 
   /** Time that the unanswered bytes may need to cross the network, which delays answers. */
@@ -124,6 +136,14 @@ export class ProducerStream {
   cancel(): void {
     this.#unanswered.clear();
     this.#stream.cancel();
+  }
+
+  /** Each answer has the rest of the pause, so 0 ends a pause early. */
+  #setThrottle(throttleMs: number, nowMs: number): void {
+    if (throttleMs > 0 || nowMs < this.#throttledUntilMs) {
+      this.#throttledUntilMs = nowMs + throttleMs;
+      this.#listener.onDrain();
+    }
   }
 
   #take(correlation: number): SentBatch | undefined {

@@ -1,9 +1,15 @@
 import { assert, CodedError, deferred, type Timer } from "@stratalog/base";
 import { compressBatch } from "@stratalog/record-batch";
 import { acksToWire } from "@stratalog/protocol";
+import { isAccessError } from "../../core/access-errors.ts";
 import { RETRY_BACKOFF } from "../../core/backoff.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
-import { givenUpError, type ProduceBatch, stampBatch } from "../../core/produce-batch.ts";
+import {
+  givenUpError,
+  isWaiting,
+  type ProduceBatch,
+  stampBatch,
+} from "../../core/produce-batch.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { IdentitySource } from "./identity-source.ts";
@@ -17,6 +23,7 @@ import {
 } from "./producer-stream.ts";
 import type { ProducerSettings } from "./producer-options.ts";
 import { QueueAlarms } from "./queue-alarms.ts";
+import { checkStalled } from "./stalled-batches.ts";
 
 /** Receives the outcomes of batches. */
 export interface SenderListener {
@@ -30,8 +37,6 @@ export interface SenderListener {
 
 /** Interval of the check for old batches. */
 const SWEEP_MS = 250;
-/** After this time without an answer the client refreshes the topic's leaders. */
-const STALLED_MS = 1_000;
 /** Interval of the check while an answer is overdue. */
 const STALLED_SWEEP_MS = 100;
 /** Records for a deleted topic are given up after this time. */
@@ -186,7 +191,13 @@ export class Sender {
     const leader = this.#cluster.cache.leader(queue.topic, queue.partition);
     const stream = leader === undefined ? undefined : this.#stream(leader.brokerId);
     if (leader === undefined || stream === undefined) {
-      this.#search.findLeader(queue);
+      this.#search.findLeader(queue, (error) => this.#onBlocked(queue, error));
+      return;
+    }
+    queue.noteThrottle(stream.throttledUntilMs, nowMs);
+    if (nowMs < stream.throttledUntilMs) {
+      this.#cluster.waits.note("quota", "the user's quota slows this producer");
+      this.#alarms.wakeAfter(queue, stream.throttledUntilMs - nowMs);
       return;
     }
     const topicId = this.#cluster.cache.topic(queue.topic)?.topicId;
@@ -250,6 +261,7 @@ export class Sender {
       }
     };
     const stream = new ProducerStream(connection, {
+      clock: this.#cluster.environment.clock,
       messageBytes: this.#messageBytes,
       listener: { ...this.#streamListener, onEnd },
     });
@@ -271,6 +283,7 @@ export class Sender {
     switch (queue.lane.onRefused(batch, error)) {
       case "give-up":
         this.#reportGivenUp(queue, batch, error);
+        if (isAccessError(error)) this.#onBlocked(queue, error);
         break;
       case "split":
         this.#split(queue, batch);
@@ -281,7 +294,7 @@ export class Sender {
         break;
       case "retry": {
         const isGone = error.code === "UNKNOWN_TOPIC_OR_PARTITION";
-        const isOld = this.#nowMs() - batch.createdMs > UNKNOWN_TOPIC_MS;
+        const isOld = queue.ageMs(batch, this.#nowMs()) > UNKNOWN_TOPIC_MS;
         if (isGone && isOld) this.#giveUp(queue, batch, error);
         else this.#search.handleFailure(sent, error);
       }
@@ -296,8 +309,16 @@ export class Sender {
   }
 
   #onUnanswered(sent: SentBatch, error: CodedError): void {
-    this.#cluster.suspect(sent.brokerId, error.message);
     sent.queue.lane.onUnanswered(sent.batch, error);
+    if (isAccessError(error)) {
+      // Each batch knows whether it may be stored; the stream's doubt is not that of unsent ones.
+      this.#onBlocked(
+        sent.queue,
+        new CodedError(error.code, error.message, { details: error.details }),
+      );
+      return;
+    }
+    this.#cluster.suspect(sent.brokerId, error.message);
     this.#search.handleFailure(sent, error);
   }
 
@@ -316,7 +337,7 @@ export class Sender {
       },
       (error: unknown) => {
         this.#awaitingIdentity.delete(queue);
-        for (const batch of lane.batches()) batch.lastError = CodedError.from(error);
+        this.#onBlocked(queue, error);
         this.#alarms.wakeAfter(queue, RETRY_BACKOFF.firstMs);
       },
     );
@@ -328,21 +349,21 @@ export class Sender {
     if (this.#scope.isClosed) return;
     const nowMs = this.#nowMs();
     const { deliveryTimeoutMs } = this.#settings;
-    const isStalled = this.#checkStalled(nowMs);
+    const stalledTopics = checkStalled(this.#cluster, this.#streams, this.#settings);
+    for (const topic of stalledTopics) this.#search.refresh(topic);
     for (const queue of this.#busy) {
       if (queue.open !== undefined && queue.lane.needsIdentity) queue.closeOpen();
       const isGone = this.#isUnknown(queue.topic);
       const limitMs = isGone ? Math.min(UNKNOWN_TOPIC_MS, deliveryTimeoutMs) : deliveryTimeoutMs;
       for (const batch of queue.lane.batches().slice()) {
-        const isOld = nowMs - batch.createdMs >= limitMs;
-        if (isOld && batch.phase !== "sent" && batch.phase !== "preparing") {
+        if (isWaiting(batch) && queue.ageMs(batch, nowMs) >= limitMs) {
           this.#giveUp(queue, batch, overdueError(queue, batch, limitMs));
         }
       }
       this.markDirty(queue);
     }
     if (this.#busy.size > 0) {
-      const pauseMs = isStalled ? STALLED_SWEEP_MS : SWEEP_MS;
+      const pauseMs = stalledTopics.size > 0 ? STALLED_SWEEP_MS : SWEEP_MS;
       this.#sweepTimer ??= this.#cluster.environment.timers.after(pauseMs, () => this.#sweep());
     }
   }
@@ -351,31 +372,13 @@ export class Sender {
     return this.#cluster.cache.topicError(topic)?.code === "UNKNOWN_TOPIC_OR_PARTITION";
   }
 
-  /**
-   * Refreshes the leaders of batches whose answer is overdue, and returns whether there are any.
-   * Stops waiting for such an answer when the partition has a new leader or a timeout has passed.
-   */
-  #checkStalled(nowMs: number): boolean {
-    const { cache } = this.#cluster;
-    const { deliveryTimeoutMs, sendTimeoutMs } = this.#settings;
-    const stalledTopics = new Set<string>();
-    for (const [brokerId, stream] of this.#streams) {
-      const answerTimeoutMs = sendTimeoutMs + stream.transferMs;
-      const isLate = ({ queue, batch }: SentBatch): boolean => {
-        const waitedMs = nowMs - batch.sentMs;
-        const isOld = nowMs - batch.createdMs >= deliveryTimeoutMs;
-        if (waitedMs < STALLED_MS && !isOld) return false;
-        stalledTopics.add(queue.topic);
-        this.#cluster.suspect(brokerId);
-        const leader = cache.leader(queue.topic, queue.partition);
-        const hasMoved = leader !== undefined && leader.brokerId !== brokerId;
-        return hasMoved || isOld || waitedMs >= answerTimeoutMs;
-      };
-      const error = new CodedError("REQUEST_TIMED_OUT", `broker ${brokerId} did not answer`);
-      stream.abandon(isLate, error);
-    }
-    for (const topic of stalledTopics) this.#search.refresh(topic);
-    return stalledTopics.size > 0;
+  /** Notes why a queue cannot send. If access is refused, its waiting batches fail at once. */
+  #onBlocked(queue: PartitionQueue, thrown: unknown): void {
+    const error = CodedError.from(thrown);
+    for (const batch of queue.lane.batches()) batch.lastError = error;
+    if (!isAccessError(error) || this.#scope.isClosed) return;
+    queue.closeOpen();
+    for (const batch of queue.lane.batches().filter(isWaiting)) this.#giveUp(queue, batch, error);
   }
 
   #giveUp(queue: PartitionQueue, batch: ProduceBatch, error: CodedError): void {

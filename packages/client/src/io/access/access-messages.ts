@@ -1,0 +1,92 @@
+// Converts between the SDK's types for access and the messages of AccessService.
+import { verifiersOf } from "@stratalog/access/scram-client";
+import { CodedError } from "@stratalog/base";
+import type { PasswordVerifier, QuotaLimits, TokenEntry, UserEntry } from "@stratalog/protocol";
+import type { OptionSetOf } from "../../core/options/option-check.ts";
+import { aText, listOf, objectWith, type OptionKind } from "../../core/options/option-kind.ts";
+import type {
+  Grant,
+  NewToken,
+  NewUser,
+  Quota,
+  TokenDescription,
+  UserDescription,
+} from "./access-types.ts";
+
+/** The wire would turn a fraction or NaN into 0, which removes a limit. */
+const count: OptionKind = {
+  allowed: "a whole number, 0 or more",
+  accepts: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+};
+const grantList = listOf(objectWith("a grant"), "a list of { right, resource, pattern }");
+
+/** The rules of a new user. */
+export const NEW_USER_OPTIONS: OptionSetOf<NewUser> = {
+  owner: "user",
+  code: "INVALID_REQUEST",
+  rules: {
+    name: { kind: aText, isRequired: true, otherWords: ["user", "username"] },
+    password: { kind: aText, isSecret: true },
+    grants: { kind: grantList, otherWords: ["rights"] },
+  },
+};
+
+/** The rules of a new token. */
+export const NEW_TOKEN_OPTIONS: OptionSetOf<NewToken> = {
+  owner: "createToken",
+  code: "INVALID_REQUEST",
+  rules: {
+    user: { kind: aText, otherWords: ["name", "username", "for"] },
+    label: { kind: aText },
+    lifetimeMs: { kind: count, otherWords: ["expires", "expiresIn", "ttl", "ttlMs"] },
+  },
+};
+
+/** The rules of a change of quota. */
+export const QUOTA_OPTIONS: OptionSetOf<Quota> = {
+  owner: "quota",
+  code: "INVALID_REQUEST",
+  rules: {
+    produce: { kind: count, otherWords: ["producerByteRate"] },
+    fetch: { kind: count, otherWords: ["consume", "consumerByteRate"] },
+    requests: { kind: count },
+    connections: { kind: count },
+  },
+};
+
+/** Throws INVALID_REQUEST for anything but a list. The broker checks each grant. */
+export function checkedGrants(grants: readonly Grant[]): readonly Grant[] {
+  if (grantList.accepts(grants)) return grants;
+  throw new CodedError("INVALID_REQUEST", `give rights as ${grantList.allowed}`);
+}
+
+/** What the cluster stores of a password. */
+export async function passwordToWire(password: string): Promise<readonly PasswordVerifier[]> {
+  if (typeof password === "string" && password !== "") return await verifiersOf(password);
+  throw new CodedError("INVALID_REQUEST", "a password is text of at least one character");
+}
+
+/** The limits that are set. */
+export function quotaFromWire(limits: QuotaLimits | null): Quota {
+  return Object.fromEntries(
+    Object.entries(limits ?? {}).filter(([, max]) => typeof max === "number"),
+  );
+}
+
+/** A token as the SDK shows it. */
+export function tokenFromWire({ id, label, createdMs, expiresMs }: TokenEntry): TokenDescription {
+  return { id, label, createdMs, expiresMs };
+}
+
+/** A user as the SDK shows it. */
+export function userFromWire(user: UserEntry): UserDescription {
+  return {
+    name: user.name,
+    isEnabled: user.enabled,
+    mechanisms: user.mechanisms,
+    // The cluster stores only valid grants.
+    grants: user.grants as readonly Required<Grant>[],
+    tokens: user.tokens.map(tokenFromWire),
+    quota: quotaFromWire(user.quota),
+  };
+}

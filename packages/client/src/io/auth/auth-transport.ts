@@ -1,0 +1,110 @@
+import { CodedError } from "@stratalog/base";
+import type { ServiceName } from "@stratalog/protocol";
+import type { TokenConnection } from "../../ports/token-connection.ts";
+import type {
+  CallLimits,
+  Connection,
+  MethodRequest,
+  MethodResponse,
+  OutgoingStream,
+  StreamListener,
+  StreamName,
+  Transport,
+  UnaryName,
+} from "../../ports/transport.ts";
+import { Scope } from "../scope.ts";
+import { LOG_IN_MS_MAX, SessionKeeper, type SessionKeeperOptions } from "./session-keeper.ts";
+import { WaitingStream } from "./waiting-stream.ts";
+
+/** The transport to wrap, and how to log in. */
+export interface AuthTransportOptions extends SessionKeeperOptions {
+  /** Why no token may be sent to an address; undefined when it may. */
+  readonly objectionTo: (address: string) => string | undefined;
+}
+
+/** A transport whose calls and streams carry the token of one user. Called by `connect`. */
+export function authTransport(options: AuthTransportOptions): Transport {
+  const keeper = new SessionKeeper(options);
+  return { connect: (address) => new AuthConnection(address, keeper, options) };
+}
+
+/**
+ * When a broker refuses the token, the connection logs in once more. If that succeeds, a call is
+ * repeated, and a stream ends with a retriable error so that its owner opens another.
+ */
+class AuthConnection implements Connection {
+  readonly address: string;
+  readonly scope: Scope;
+  readonly #keeper: SessionKeeper;
+  readonly #options: AuthTransportOptions;
+  readonly #inner: TokenConnection;
+
+  constructor(address: string, keeper: SessionKeeper, options: AuthTransportOptions) {
+    this.address = address;
+    this.scope = new Scope(`connection to ${address}`, options.timers);
+    this.#keeper = keeper;
+    this.#options = options;
+    this.#inner = options.transport.connect(address);
+  }
+
+  async call<S extends ServiceName, M extends UnaryName<S>>(
+    service: S,
+    method: M,
+    request: MethodRequest<S, M>,
+    { timeoutMs, signal }: CallLimits,
+  ): Promise<MethodResponse<S, M>> {
+    const { clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    const limits = (): CallLimits => ({
+      timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()),
+      signal,
+    });
+    const send = (token: string) =>
+      this.#inner.call(service, method, request, { ...limits(), token });
+    const token = await this.#token(limits());
+    try {
+      return await send(token);
+    } catch (thrown) {
+      const error = CodedError.from(thrown);
+      if (error.code !== "AUTHENTICATION_FAILED") throw error;
+      // The broker checks the token before it executes a call, so even a change may be repeated.
+      this.#keeper.discard(token);
+      return await send(await this.#token(limits()));
+    }
+  }
+
+  open<S extends ServiceName, M extends StreamName<S>>(
+    service: S,
+    method: M,
+    listener: StreamListener<MethodResponse<S, M>>,
+  ): OutgoingStream<MethodRequest<S, M>> {
+    const stream = new WaitingStream<MethodRequest<S, M>>();
+    const limits = { timeoutMs: LOG_IN_MS_MAX, signal: stream.signal };
+    const errorOf = (thrown: unknown): CodedError =>
+      stream.signal.aborted ? this.scope.closedError() : CodedError.from(thrown);
+    const openWith = (token: string): void => {
+      const onEnd = (error: CodedError): void => {
+        if (error.code !== "AUTHENTICATION_FAILED") return listener.onEnd(error);
+        this.#keeper.discard(token);
+        void this.#token(limits)
+          .then(() => new CodedError("BROKER_NOT_AVAILABLE", error.message), errorOf)
+          .then((end) => listener.onEnd(error.outcomeUnknown ? end.withOutcomeUnknown() : end));
+      };
+      const onMessage = (message: MethodResponse<S, M>): void => listener.onMessage(message);
+      stream.attach(this.#inner.open(service, method, { onMessage, onEnd }, token));
+    };
+    this.#token(limits).then(openWith, (thrown: unknown) => listener.onEnd(errorOf(thrown)));
+    return stream;
+  }
+
+  close(): void {
+    this.scope.close();
+    this.#inner.close();
+  }
+
+  async #token(limits: CallLimits): Promise<string> {
+    const objection = this.#options.objectionTo(this.address);
+    if (objection !== undefined) throw new CodedError("AUTHENTICATION_FAILED", objection);
+    return await this.#keeper.obtain(this, limits);
+  }
+}
