@@ -9,3 +9,4 @@ export type * from "./ports/log-storage.ts";
 export type * from "./ports/membership.ts";
 export type * from "./ports/peer-link.ts";
 export type * from "./ports/raft-group.ts";
+export type { Callers } from "./io/peer-calls.ts";

@@ -50,13 +50,15 @@ export interface BrokerSessionsOptions {
 
 /** Hands the heartbeats of brokers to the sessions of the replica that runs here now. */
 export function serveHeartbeats(calls: Calls, current: () => BrokerSessions | undefined): void {
-  calls.handle(CONTROLLER_HEARTBEAT, async (_from, body) => {
+  // A guest's heartbeat is answered as stale, which makes it register.
+  calls.handle(CONTROLLER_HEARTBEAT, "members-and-guests", async (from, body) => {
     const sessions = current();
     if (sessions === undefined) throw notVoter();
     const decoded = decodeJson(body, heartbeatShape);
     if (!decoded.ok) {
       throw new CodedError("INVALID_REQUEST", `${CONTROLLER_HEARTBEAT}: ${decoded.reason}`);
     }
+    if (decoded.value.brokerId !== from) calls.demandMember(from);
     return encodeJson({ status: await sessions.heartbeat(decoded.value) });
   });
 }

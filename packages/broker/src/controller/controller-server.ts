@@ -5,7 +5,7 @@ import {
   encodeJson,
   replicaIdentity,
 } from "@stratalog/base";
-import { controllerCommandShape } from "@stratalog/metadata";
+import { type ControllerCommand, controllerCommandShape } from "@stratalog/metadata";
 import type { ControllerReplica } from "./metadata-machine.ts";
 import type { Calls } from "./peer-calls.ts";
 
@@ -20,20 +20,32 @@ export const CONTROLLER_RELAY = "controller.relay";
 const RELAY_TIMEOUT_MS = 3_000;
 
 /**
- * Accepts commands from other brokers. `current` returns this broker's replica of the controller,
- * or undefined while it has none.
+ * Accepts commands from other brokers. One that is not a member yet may only register itself.
+ * `current` returns this broker's replica of the controller, or undefined while it has none.
  */
 export function serveController(calls: Calls, current: () => ControllerReplica | undefined): void {
-  calls.handle(CONTROLLER_SUBMIT, (_from, body) => {
+  const commandOf = (from: BrokerId, body: Uint8Array): ControllerCommand => {
+    const decoded = decodeJson(body, controllerCommandShape);
+    if (!decoded.ok) {
+      throw new CodedError("INVALID_REQUEST", `${CONTROLLER_SUBMIT}: ${decoded.reason}`);
+    }
+    const command = decoded.value;
+    if (command.type !== "register-broker" || command.brokerId !== from) calls.demandMember(from);
+    return command;
+  };
+  calls.handle(CONTROLLER_SUBMIT, "members-and-guests", async (from, body) => {
     const replica = current();
-    return replica === undefined ? Promise.reject(notVoter()) : submit(replica, body);
+    if (replica === undefined) throw notVoter();
+    return submit(replica, commandOf(from, body));
   });
-  calls.handle(CONTROLLER_RELAY, (_from, body) => {
+  calls.handle(CONTROLLER_RELAY, "members-and-guests", async (from, body) => {
     const replica = current();
-    if (replica === undefined) return Promise.reject(notVoter());
+    if (replica === undefined) throw notVoter();
+    // The sender is checked here, because the controller sees only the broker that relays.
+    const command = commandOf(from, body);
     const leader = controllerOf(replica);
     // With no known leader, the local replica rejects the command with NOT_CONTROLLER.
-    if (replica.isLeader || leader === undefined) return submit(replica, body);
+    if (replica.isLeader || leader === undefined) return submit(replica, command);
     return calls.call(leader, CONTROLLER_SUBMIT, body, { timeoutMs: RELAY_TIMEOUT_MS });
   });
 }
@@ -43,13 +55,9 @@ export function notVoter(): CodedError {
   return new CodedError("NOT_CONTROLLER", "this broker does not vote on the controller");
 }
 
-async function submit(replica: ControllerReplica, body: Uint8Array): Promise<Uint8Array> {
-  const command = decodeJson(body, controllerCommandShape);
-  if (!command.ok) {
-    throw new CodedError("INVALID_REQUEST", `${CONTROLLER_SUBMIT}: ${command.reason}`);
-  }
+async function submit(replica: ControllerReplica, command: ControllerCommand): Promise<Uint8Array> {
   try {
-    return encodeJson(await replica.submit(command.value));
+    return encodeJson(await replica.submit(command));
   } catch (error) {
     throw asControllerError(error, replica);
   }

@@ -85,7 +85,7 @@ export class MetadataFeed {
   }) {
     this.#gate = options.gate;
     this.#timers = options.timers;
-    options.calls.handle(METADATA_FETCH, (_from, body) => this.#answer(body));
+    options.calls.handle(METADATA_FETCH, "members-and-guests", (_from, body) => this.#answer(body));
   }
 
   get newest(): IndexedImage {

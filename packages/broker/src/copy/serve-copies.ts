@@ -30,7 +30,7 @@ export interface CopySources {
   readonly calls: Pick<PeerHub["calls"], "call" | "handle">;
   readonly memory: CopyMemory | undefined;
   readonly logs: LogStore;
-  /** Whether a broker is registered. The peer port also answers brokers that only want to join. */
+  /** Whether a broker is registered. For `calls`, a seed is a member even before that. */
   isMember(broker: BrokerId): boolean;
   runningReplica(group: GroupNumber): SourceReplica | undefined;
 }
@@ -55,7 +55,7 @@ export function serveCopies(
       source: ReturnType<typeof find>,
     ) => NoInfer<Answer> | Promise<NoInfer<Answer>>,
   ): void =>
-    sources.calls.handle(call.method, async (from, body) => {
+    sources.calls.handle(call.method, "members", async (from, body) => {
       const request = decodeBody(call.method, body, call.request);
       return encodeJson(await answer(request, find(sources, from, request.group)));
     });
@@ -84,7 +84,7 @@ export function serveCopies(
     return piece;
   };
   // The "copy" lane is a connection of its own, so large answers do not delay Raft's messages.
-  sources.calls.handle(READ.method, read, { lane: "copy" });
+  sources.calls.handle(READ.method, "members", read, { lane: "copy" });
 }
 
 function find(sources: CopySources, from: BrokerId, group: GroupNumber) {

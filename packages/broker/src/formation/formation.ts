@@ -92,7 +92,9 @@ export class Formation {
     const own = brokerId(identity.identity.brokerId);
     this.#seedIds = seeds.length === 0 ? [own] : seeds.map((seed) => brokerId(seed.brokerId));
     this.#seedTexts = seeds.map((seed) => `${seed.brokerId}@${seed.host}:${seed.port}`).toSorted();
-    calls.handle(FORMATION_STATUS, () => Promise.resolve(encodeFormationStatus(this.#status())));
+    calls.handle(FORMATION_STATUS, "members-and-guests", () =>
+      Promise.resolve(encodeFormationStatus(this.#status())),
+    );
   }
 
   /**

@@ -1,7 +1,7 @@
 import { type BrokerId, CodedError, decodeJson, encodeJson, type Shape } from "@stratalog/base";
 import type { Calls } from "../controller/peer-calls.ts";
 
-/** Both ends of a call between brokers whose request and answer are JSON. */
+/** Both ends of a call between members of the cluster whose request and answer are JSON. */
 export interface JsonCall<Request, Answer> {
   ask(calls: Calls, peer: BrokerId, request: Request, timeoutMs: number): Promise<Answer>;
   serve(calls: Calls, answer: (request: Request) => Answer | Promise<Answer>): void;
@@ -24,7 +24,7 @@ export function jsonCall<Request, Answer>(
       return answer.value;
     },
     serve(calls, answer) {
-      calls.handle(method, async (_from, body) => {
+      calls.handle(method, "members", async (_from, body) => {
         const request = decodeJson(body, requestShape);
         if (!request.ok) throw new CodedError("INVALID_REQUEST", `${method}: ${request.reason}`);
         return encodeJson(await answer(request.value));

@@ -54,7 +54,7 @@ export function serveNote(options: {
   readonly builds: KnownBuilds;
 }): void {
   const { calls, note, watch, builds } = options;
-  calls.handle(UPGRADE_NOTE, async (_from, body) => {
+  calls.handle(UPGRADE_NOTE, "members", async (_from, body) => {
     const request = decodeJson(body, requestShape);
     if (!request.ok) throw new CodedError("INVALID_REQUEST", `${UPGRADE_NOTE}: ${request.reason}`);
     builds.learn(request.value.builds);

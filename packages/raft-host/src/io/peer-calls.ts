@@ -20,6 +20,9 @@ import { type Lane, PEER_MESSAGE, type PeerLink, type LaneResult } from "../port
 /** Answers the calls of one method. A rejection is sent back as a CodedError. */
 export type CallHandler = (from: BrokerId, body: Uint8Array) => Promise<Uint8Array>;
 
+/** Who may call a method. A guest is a connected broker that is not a member of the cluster. */
+export type Callers = "members" | "members-and-guests";
+
 export interface CallOptions {
   readonly timeoutMs: number;
   readonly signal?: SleepSignal;
@@ -34,6 +37,8 @@ export interface PeerCallsOptions {
    * from matching a call of this one. Default 0.
    */
   readonly firstCorrelation?: number;
+  /** Whether another broker is a member of the cluster. Default: all are. */
+  readonly isMember?: (broker: BrokerId) => boolean;
 }
 
 interface Pending {
@@ -58,7 +63,10 @@ const SERVED_COUNT_MAX = 1000;
  */
 export class PeerCalls {
   readonly #options: PeerCallsOptions;
-  readonly #handlers = new Map<string, CallHandler>();
+  readonly #handlers = new Map<
+    string,
+    { readonly callers: Callers; readonly handler: CallHandler }
+  >();
   readonly #answerLanes = new Map<string, Lane>();
   /** This broker's unanswered calls, by correlation: the number that the response repeats. */
   readonly #pending = new Map<number, Pending>();
@@ -71,10 +79,21 @@ export class PeerCalls {
   }
 
   /** Sets the handler of a method. By default the size of an answer chooses its lane. */
-  handle(method: string, handler: CallHandler, options?: { readonly lane: Lane }): void {
+  handle(
+    method: string,
+    callers: Callers,
+    handler: CallHandler,
+    options?: { readonly lane: Lane },
+  ): void {
     assert(!this.#handlers.has(method), () => `two handlers for ${method}`);
-    this.#handlers.set(method, handler);
+    this.#handlers.set(method, { callers, handler });
     if (options !== undefined) this.#answerLanes.set(method, options.lane);
+  }
+
+  /** Throws for a guest. The error is retriable: its registration may be on the way here. */
+  demandMember(broker: BrokerId): void {
+    if (broker === this.#options.self || this.#options.isMember?.(broker) !== false) return;
+    throw new CodedError("BROKER_NOT_AVAILABLE", `broker ${broker} is not registered (yet)`);
   }
 
   /** Calls a method of a peer. Rejects with a CodedError. */
@@ -188,13 +207,14 @@ export class PeerCalls {
 
   /** Runs the handler; never rejects. */
   async #serve(from: BrokerId, method: string, body: Uint8Array): Promise<CallResponse["outcome"]> {
-    const handler = this.#handlers.get(method);
-    if (handler === undefined) {
+    const served = this.#handlers.get(method);
+    if (served === undefined) {
       const message = `broker ${this.#options.self} does not answer ${method} (yet)`;
       return { error: new CodedError("BROKER_NOT_AVAILABLE", message) };
     }
     try {
-      return { body: await handler(from, body) };
+      if (served.callers === "members") this.demandMember(from);
+      return { body: await served.handler(from, body) };
     } catch (error) {
       return { error: CodedError.from(error) };
     }

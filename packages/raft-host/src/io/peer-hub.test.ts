@@ -39,8 +39,8 @@ describe("PeerCalls", () => {
     const { time, first, second } = await createPair();
     const double = (_from: BrokerId, body: Uint8Array): Promise<Uint8Array> =>
       Promise.resolve(body.map((byte) => byte * 2));
-    first.calls.handle("double", double);
-    second.calls.handle("double", double);
+    first.calls.handle("double", "members", double);
+    second.calls.handle("double", "members", double);
     for (const peer of [FIRST, SECOND]) {
       const answer = first.calls.call(peer, "double", bytes(1, 2), { timeoutMs: 100 });
       await time.advanceAsync(10);
@@ -51,10 +51,10 @@ describe("PeerCalls", () => {
 
   it("return errors with code, message and details", async () => {
     const { time, first, second } = await createPair();
-    second.calls.handle("fail", () =>
+    second.calls.handle("fail", "members", () =>
       Promise.reject(new CodedError("NOT_LEADER", "ask broker 3", { details: { leader: 3 } })),
     );
-    second.calls.handle("bug", () => Promise.reject(new Error("oops")));
+    second.calls.handle("bug", "members", () => Promise.reject(new Error("oops")));
     const failed = expect(
       first.calls.call(SECOND, "fail", bytes(), { timeoutMs: 100 }),
     ).rejects.toMatchObject({
@@ -74,7 +74,7 @@ describe("PeerCalls", () => {
 
   it("end by their timeout, their signal, or the loss of the connection", async () => {
     const { time, network, first, second } = await createPair();
-    second.calls.handle("never", () => new Promise(() => {}));
+    second.calls.handle("never", "members", () => new Promise(() => {}));
     const abort = new AbortController();
     const call = (signal?: AbortSignal): Promise<Uint8Array> =>
       first.calls.call(SECOND, "never", bytes(), { timeoutMs: 50, ...(signal && { signal }) });
@@ -105,7 +105,7 @@ describe("PeerCalls", () => {
         return send(to, lane, kind, parts);
       };
     }
-    second.calls.handle("repeat", (_from, [count = 0]) =>
+    second.calls.handle("repeat", "members", (_from, [count = 0]) =>
       Promise.resolve(new Uint8Array(count * 100)),
     );
     const bodies = [new Uint8Array(2_000), bytes(20)];
@@ -122,8 +122,8 @@ describe("PeerCalls", () => {
   it("ignore responses to the previous process", async () => {
     const { time, network, first, second } = await createPair();
     const slow = deferred<Uint8Array>();
-    second.calls.handle("slow", () => slow.promise);
-    second.calls.handle("never", () => new Promise(() => {}));
+    second.calls.handle("slow", "members", () => slow.promise);
+    second.calls.handle("never", "members", () => new Promise(() => {}));
     const before = first.calls.call(SECOND, "slow", bytes(), { timeoutMs: 50 });
     await time.advanceAsync(5);
     const link = network.link(FIRST);
@@ -168,7 +168,7 @@ describe("PeerHub", () => {
     }
   });
 
-  it("drops Raft messages of brokers that are not members, and answers their calls", async () => {
+  it("takes from a guest only the calls that are declared for guests", async () => {
     const network = new MemoryPeerNetwork(new ManualTime());
     const heard: BrokerId[] = [];
     const hub = new PeerHub({
@@ -186,14 +186,26 @@ describe("PeerHub", () => {
     });
     await hub.start();
     const served: BrokerId[] = [];
-    hub.calls.handle("join", (from) => {
+    hub.calls.handle("join", "members-and-guests", (from) => {
       served.push(from);
       return Promise.resolve(bytes());
     });
     const handler = network.node(SECOND)?.handler;
     const third = brokerId(3);
+    hub.gossip.on("lead", (from) => heard.push(from));
+    hub.calls.handle("copy", "members", (from) => {
+      heard.push(from);
+      return Promise.resolve(bytes());
+    });
     for (const from of [FIRST, third]) {
       handler?.onMessage(from, "control", PEER_MESSAGE.raft, bytes(1));
+      handler?.onMessage(from, "control", PEER_MESSAGE.gossip, bytes(4, ...Buffer.from("lead")));
+      handler?.onMessage(
+        from,
+        "control",
+        PEER_MESSAGE.request,
+        bytes(2, 4, ...Buffer.from("copy")),
+      );
       handler?.onMessage(
         from,
         "control",
@@ -201,7 +213,7 @@ describe("PeerHub", () => {
         bytes(1, 4, ...Buffer.from("join")),
       );
     }
-    expect(heard).toEqual([third]);
+    expect(heard).toEqual([third, third, third]);
     expect(served).toEqual([FIRST, third]);
   });
 });

@@ -24,8 +24,8 @@ export interface PeerHubOptions {
    */
   readonly checkHello?: (hello: PeerHello) => string | undefined;
   /**
-   * Whether `broker` is a known member of the cluster. Raft messages of non-members are dropped.
-   * Their calls are answered, since a new broker joins by a call. Default: all are members.
+   * Whether `broker` is a known member of the cluster. Others are guests: their Raft messages and
+   * gossip are dropped, and they may call only the methods that allow it. Default: all are members.
    */
   readonly isMember?: (broker: BrokerId) => boolean;
 }
@@ -126,6 +126,7 @@ export class PeerHub {
         this.calls.handleResponse(from, payload);
         return;
       case PEER_MESSAGE.gossip:
+        if (this.#options.isMember?.(from) === false) return;
         this.gossip.handleMessage(from, payload);
         return;
       default:

@@ -23,7 +23,8 @@ export class FakeCallNetwork {
     const own = new Map<string, Handler>();
     this.#handlers.set(self, own);
     return {
-      handle: (method, handler) => own.set(method, handler),
+      handle: (method, _callers, handler) => own.set(method, handler),
+      demandMember: () => {},
       call: (peer, method, body, { timeoutMs }) => {
         return this.#call({ self, peer, method, timeoutMs }, body);
       },
