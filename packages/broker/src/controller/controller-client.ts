@@ -51,6 +51,7 @@ const SILENT: ReadonlySet<ErrorCode> = new Set(["BROKER_NOT_AVAILABLE", "REQUEST
 const NOT_REPEATABLE: ReadonlySet<ControllerCommand["type"]> = new Set([
   "delete-topic",
   "add-partitions",
+  "change-access",
 ]);
 
 export interface ControllerClientOptions {
