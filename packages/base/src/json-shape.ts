@@ -229,8 +229,10 @@ export function decodeJson<T>(bytes: Uint8Array, of: Shape<T>): JsonDecoding<T> 
     if (error instanceof ShapeError) {
       return { ok: false, reason: error.message, isLater: error.isLater };
     }
-    if (error instanceof SyntaxError) return { ok: false, reason: error.message };
-    throw error;
+    if (!(error instanceof SyntaxError)) throw error;
+    // The parser's message may quote the text, which may hold secrets.
+    const position = / at position \d+/.exec(error.message)?.[0] ?? "";
+    return { ok: false, reason: `not JSON${position}` };
   }
 }
 
