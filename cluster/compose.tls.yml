@@ -28,6 +28,8 @@ x-tls: &tls
     STRATALOG_LISTENERS_PEER_TLS_KEY_FILE: /certs/broker.key
     STRATALOG_LISTENERS_PEER_TLS_CA_FILE: /certs/ca.crt
     STRATALOG_LISTENERS_PEER_TLS_CLIENT_AUTH: required
+    # Clients have the same authority. With certificates of your own, name the brokers' here.
+    STRATALOG_LISTENERS_PEER_TLS_BROKER_NAMES: stratalog-broker,broker-1,broker-2,broker-3
     STRATALOG_LISTENERS_HTTP_TLS_CERT_FILE: /certs/broker.crt
     STRATALOG_LISTENERS_HTTP_TLS_KEY_FILE: /certs/broker.key
     STRATALOG_LISTENERS_HTTP_TLS_CA_FILE: /certs/ca.crt

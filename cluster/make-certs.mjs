@@ -1,10 +1,12 @@
 #!/usr/bin/env node
 // Certificates for development, made by openssl:
 //   node cluster/make-certs.mjs DIRECTORY [--host NAME-OR-ADDRESS]... [--days N] [--replace]
+//   node cluster/make-certs.mjs DIRECTORY --user NAME... [--days N] [--replace]
 // An authority (ca.crt, ca.key), one certificate for all brokers (broker.crt, broker.key), valid for
 // the hosts, and one for clients (client.crt, client.key). An authority that is there is used again, so
 // a second run with --replace renews the others under it. Not for production: keys are not encrypted
 // and are readable by all, so that a container's user can read them.
+// With --user it makes only user-NAME.crt and user-NAME.key, by which a client is that user.
 import { execFileSync } from "node:child_process";
 import {
   chmodSync,
@@ -21,6 +23,7 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 
 const HOSTS = ["localhost", "127.0.0.1", "::1", "broker-1", "broker-2", "broker-3"];
+const BROKER_NAME = "stratalog-broker";
 const CURVE = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
 
 function fail(message) {
@@ -43,6 +46,7 @@ function readArguments() {
       allowPositionals: true,
       options: {
         host: { type: "string", multiple: true, default: HOSTS },
+        user: { type: "string", multiple: true, default: [] },
         days: { type: "string", default: "90" },
         replace: { type: "boolean", default: false },
       },
@@ -61,9 +65,23 @@ for (const host of values.host) {
     fail(`"${host}" is neither a host name nor an address`);
   }
 }
+for (const user of values.user) {
+  // A common name has at most 64 characters (RFC 5280, appendix A).
+  if (!/^\w[\w.@-]{0,63}$/.test(user)) {
+    fail(
+      `"${user}" is no name for a user: 1 to 64 letters, digits and _ . @ -, with none of . @ - first`,
+    );
+  }
+  if ([BROKER_NAME, "anonymous", "default"].includes(user)) fail(`the name ${user} is reserved`);
+}
+const isForUsers = values.user.length > 0;
 const file = (name) => join(directory, name);
-if (existsSync(file("broker.crt")) && !values.replace) {
-  fail(`${file("broker.crt")} is there already; --replace renews it`);
+if (isForUsers && !existsSync(file("ca.key"))) {
+  fail(`${file("ca.key")} is missing: run this without --user first`);
+}
+for (const name of isForUsers ? values.user.map((user) => `user-${user}`) : ["broker"]) {
+  const path = file(`${name}.crt`);
+  if (existsSync(path) && !values.replace) fail(`${path} is there already; --replace renews it`);
 }
 mkdirSync(directory, { recursive: true });
 
@@ -125,11 +143,20 @@ function issue(name, subject, extensions) {
 
 const names = values.host.map((host) => `${isIP(host) === 0 ? "DNS" : "IP"}:${host}`);
 const common = ["basicConstraints=critical,CA:FALSE", "keyUsage=critical,digitalSignature"];
-issue("broker", "/CN=stratalog-broker", [
-  ...common,
-  // Brokers dial each other: each is a client of the others too.
-  "extendedKeyUsage=serverAuth,clientAuth",
-  `subjectAltName=${names.join(",")}`,
-]);
-issue("client", "/CN=stratalog-client", [...common, "extendedKeyUsage=clientAuth"]);
-process.stdout.write(`certificates for ${values.host.join(", ")} in ${directory}\n`);
+// The peer port refuses a certificate without the purpose serverAuth.
+const ofClient = [...common, "extendedKeyUsage=clientAuth"];
+if (isForUsers) {
+  for (const user of values.user) {
+    issue(`user-${user}`, `/CN=${user}`, ofClient);
+    process.stdout.write(`certificate for user ${user}: ${file(`user-${user}.crt`)}\n`);
+  }
+} else {
+  issue("broker", `/CN=${BROKER_NAME}`, [
+    ...common,
+    // Brokers dial each other: each is a client of the others too.
+    "extendedKeyUsage=serverAuth,clientAuth",
+    `subjectAltName=${names.join(",")}`,
+  ]);
+  issue("client", "/CN=stratalog-client", ofClient);
+  process.stdout.write(`certificates for ${values.host.join(", ")} in ${directory}\n`);
+}

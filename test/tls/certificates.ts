@@ -22,6 +22,12 @@ export function makeCertificates(directory: string, names: readonly string[] = L
   execFileSync(process.execPath, [program, directory, "--replace", ...hosts], { stdio: "pipe" });
 }
 
+/** Makes `user-NAME.crt` and its key under the authority of a directory. */
+export function makeUserCertificate(directory: string, user: string): void {
+  const program = join(repositoryRoot, "cluster/make-certs.mjs");
+  execFileSync(process.execPath, [program, directory, "--user", user], { stdio: "pipe" });
+}
+
 /** Replaces the brokers' certificate of a directory by one of the same authority. */
 export function replaceBrokerCertificate(
   directory: string,
@@ -50,7 +56,7 @@ export function pemOf(directory: string, name: string): string {
 export function tlsSettings(
   listener: "client" | "external" | "http" | "kafka" | "peer",
   directory: string,
-  clientAuth: "none" | "required",
+  clientAuth: "none" | "optional" | "required",
 ): Record<string, string> {
   const prefix = `listeners.${listener}.tls`;
   return {

@@ -119,6 +119,7 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
 
   it.each([
     ["for servers alone", { purposes: "serverAuth" }, /INVALID_PURPOSE.*serverAuth and clientAuth/],
+    ["for clients alone", { purposes: "clientAuth" }, /INVALID_PURPOSE.*serverAuth and clientAuth/],
     ["that has expired", { days: 0 }, /CERT_HAS_EXPIRED.*a clock is wrong/],
   ])("tells both sides why a certificate %s is refused", async (_name, changes, reason) => {
     const folder = join(directory, "../refused");
@@ -165,6 +166,24 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
     }
     expect(heard.events).toEqual([]);
     await link.stop();
+  });
+
+  it.each([
+    ["stratalog-broker", "welcome"],
+    ["localhost", "welcome"],
+    ["stratalog", "refusal"],
+  ])("with the broker name %s answers a broker's certificate by a %s", async (name, type) => {
+    const tls = { ...tlsOf(directory), brokerNames: ["other", name] };
+    const parts = { timers: machineTimers, random: machineRandom, logger: silentLogger };
+    const link = new TcpPeerLink({ ...parts, listen: { host: RIG_HOST, port: 0 }, tls });
+    link.setHello(testHello(FIRST));
+    const { port } = await link.start(new RecordingPeerHandler());
+    const socket = connectTls({ host: RIG_HOST, port, ...tls.current });
+    socket.write(encodeHandshake({ type: "hello", lane: "control", hello: testHello(SECOND) }));
+    const [answer] = (await once(socket, "data")) as [Buffer];
+    socket.destroy();
+    await link.stop();
+    expect(decodeHandshake(answer)).toMatchObject({ handshake: { type } });
   });
 
   it("names the host that it dials to whoever routes by it, and no address", async () => {

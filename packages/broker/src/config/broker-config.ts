@@ -7,8 +7,10 @@ export interface TlsConfig {
   readonly keyFile: string;
   /** Accepted authorities of the other side, PEM; undefined: those of the system. */
   readonly caFile: string | undefined;
-  /** Whether the other side must show a certificate signed by these authorities. */
-  readonly clientAuth: "none" | "required";
+  /** Whether the other side may, or must, show a certificate signed by these authorities. */
+  readonly clientAuth: "none" | "optional" | "required";
+  /** Only for the peer port: a broker's certificate has one of these names. Undefined: any. */
+  readonly brokerNames?: readonly string[] | undefined;
   /**
    * Host in the address that others connect to; the certificate must name it. Undefined when the
    * address is not advertised.

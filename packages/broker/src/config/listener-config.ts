@@ -74,7 +74,7 @@ export function listenerProblems(values: SettingValues): string[] {
       problems.push(`listeners.${listener}.${given.join(", ")} needs listeners.${listener}.port`);
     }
   }
-  problems.push(...addressProblems(values));
+  problems.push(...addressProblems(values), ...brokerNamesProblems(values));
   if (values.insecure) return problems;
   const exposed = exposedListeners(listenersOf(values)).map(
     ({ name, host }) =>
@@ -153,11 +153,22 @@ function tlsProblems(values: SettingValues, listener: TlsListener): string[] {
   if (cert === undefined) {
     return ca === undefined ? [] : [`${prefix}.ca.file needs ${prefix}.cert.file`];
   }
-  const asksForCertificates = values[`${prefix}.client.auth`] === "required";
+  const asksForCertificates = values[`${prefix}.client.auth`] !== "none";
   if (ca === undefined && (asksForCertificates || listener === "peer")) {
     return [`${prefix}.ca.file is missing: it says whose certificates are accepted`];
   }
   return [];
+}
+
+function brokerNamesProblems(values: SettingValues): string[] {
+  const isChecked = tlsOf(values, "peer", undefined)?.clientAuth === "required";
+  if (isChecked || brokerNamesOf(values) === undefined) return [];
+  return ["listeners.peer.tls.broker.names needs TLS on that listener, with client.auth: required"];
+}
+
+function brokerNamesOf(values: SettingValues): readonly string[] | undefined {
+  const names = values["listeners.peer.tls.broker.names"]?.split(",");
+  return names?.map((name) => name.trim()).filter((name) => name !== "");
 }
 
 /** Everything of a listener but its port, whose default differs between listeners. */
@@ -188,6 +199,7 @@ function tlsOf(
     keyFile,
     caFile: values[`listeners.${listener}.tls.ca.file`],
     clientAuth: values[`listeners.${listener}.tls.client.auth`],
+    ...(listener === "peer" && { brokerNames: brokerNamesOf(values) }),
     advertisedHost,
   };
 }

@@ -3,18 +3,35 @@ import { nonEmptyText, whole } from "./setting-types.ts";
 
 export const port = () => whole(0, 65_535);
 
-/** Whether clients of the listener must show a certificate. */
-export function clientAuth(fallback: "none" | "required") {
+/** Whether clients of the listener may, or must, show a certificate. */
+export function clientAuth() {
   return z
-    .enum(["none", "required"])
-    .default(fallback)
-    .describe("With TLS: whether clients must show a certificate.");
+    .enum(["none", "optional", "required"])
+    .default("none")
+    .describe("With TLS: whether clients may, or must, show a certificate. It names their user.");
 }
+
+/** Which certificates open the peer port. */
+export const peerCertificateSettings = {
+  "listeners.peer.tls.client.auth": z
+    .enum(["none", "required"])
+    .default("required")
+    .describe("With TLS: whether other brokers must show a certificate."),
+  "listeners.peer.tls.broker.names": z
+    .preprocess(
+      (value) => (Array.isArray(value) ? value.join() : value),
+      z.string().regex(/[^\s,]/),
+    )
+    .optional()
+    .describe(
+      "Common names or DNS names of the brokers' certificates, with commas between them. Set it " +
+        "when their authority signs for others too. Unset: any name.",
+    ),
+};
 
 const optionalPort = () => port().optional();
 const optionalText = () => nonEmptyText().optional();
 const loopback = () => nonEmptyText().default("127.0.0.1");
-const noClientAuth = () => clientAuth("none");
 
 type OptionalText = ReturnType<typeof optionalText>;
 
@@ -27,7 +44,7 @@ type OptionalListenerSettings<Name extends string> = {
   readonly [Key in
     | `listeners.${Name}.advertised.host`
     | `listeners.${Name}.tls.${"cert" | "key" | "ca"}.file`]: OptionalText;
-} & { readonly [Key in `listeners.${Name}.tls.client.auth`]: ReturnType<typeof noClientAuth> };
+} & { readonly [Key in `listeners.${Name}.tls.client.auth`]: ReturnType<typeof clientAuth> };
 
 /**
  * The schemas of `listeners.<name>.*`, for a listener that is closed unless its port is set.
@@ -51,7 +68,7 @@ export function optionalListener<Name extends string>(
     "tls.cert.file": optionalText().describe("Certificate chain, PEM; enables TLS."),
     "tls.key.file": optionalText().describe("Private key of the certificate, PEM."),
     "tls.ca.file": optionalText().describe("Authorities that sign clients' certificates, PEM."),
-    "tls.client.auth": noClientAuth(),
+    "tls.client.auth": clientAuth(),
   };
   const named = Object.entries(settings).map(([key, type]) => [`listeners.${name}.${key}`, type]);
   // The names are those of the type, which `Object.fromEntries` loses.

@@ -2,7 +2,12 @@ import { PARTITIONS_PER_TOPIC_MAX, TOPIC_CONFIG } from "@stratalog/metadata";
 import { z } from "zod";
 import { consoleSettings } from "./console-settings.ts";
 import { limitSettings } from "./limit-settings.ts";
-import { clientAuth, optionalListener, port } from "./listener-settings.ts";
+import {
+  clientAuth,
+  optionalListener,
+  peerCertificateSettings,
+  port,
+} from "./listener-settings.ts";
 import { parseSeed } from "./seed.ts";
 import { parseList, parseScalar, nonEmptyText, whole, wholeOrUnlimited } from "./setting-types.ts";
 
@@ -84,7 +89,7 @@ export const brokerSettings = z.object({
   "listeners.client.tls.ca.file": nonEmptyText()
     .optional()
     .describe("Authorities that sign clients' certificates, PEM."),
-  "listeners.client.tls.client.auth": clientAuth("none"),
+  "listeners.client.tls.client.auth": clientAuth(),
   ...optionalListener("external", {
     port: "Second port, for clients that reach the broker by another address. Unset: closed.",
     bind: "Address to bind for the external port.",
@@ -125,7 +130,7 @@ export const brokerSettings = z.object({
   "listeners.peer.tls.ca.file": nonEmptyText()
     .optional()
     .describe("Authorities that sign the brokers' certificates, PEM."),
-  "listeners.peer.tls.client.auth": clientAuth("required"),
+  ...peerCertificateSettings,
   "listeners.http.host": nonEmptyText()
     .default("127.0.0.1")
     .describe("Address to bind for the console, /healthz, /readyz and /metrics."),
@@ -141,7 +146,7 @@ export const brokerSettings = z.object({
   "listeners.http.tls.ca.file": nonEmptyText()
     .optional()
     .describe("Authorities that sign clients' certificates, PEM."),
-  "listeners.http.tls.client.auth": clientAuth("none"),
+  "listeners.http.tls.client.auth": clientAuth(),
   ...consoleSettings,
 
   "raft.heartbeat.ms": whole(10, 60_000)

@@ -50,7 +50,7 @@ export class BrokerConsole {
         return await hub.calls.call(peer, RELAY_METHOD, message, { timeoutMs });
       },
     });
-    hub.calls.handle(RELAY_METHOD, (from, message) => relay.answerPeer(from, message));
+    hub.calls.handle(RELAY_METHOD, "members", (from, message) => relay.answerPeer(from, message));
     this.#relay = relay;
   }
 }

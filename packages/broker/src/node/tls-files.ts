@@ -1,15 +1,9 @@
-import { readFileSync } from "node:fs";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import {
-  type Clock,
-  CodedError,
-  decodeTextFile,
-  type Logger,
-  type Timer,
-  type Timers,
-} from "@stratalog/base";
+import { type Clock, CodedError, type Logger, type Timer, type Timers } from "@stratalog/base";
 import type { TlsConfig } from "../config/broker-config.ts";
+import { hasPublicAuthority } from "./authorities.ts";
 import { type CertificatePurpose, certificateProblems } from "./certificate-problems.ts";
+import { readTextFile } from "./text-file.ts";
 
 const RELOAD_INTERVAL_MS = 2_000;
 
@@ -26,6 +20,7 @@ export class TlsFiles {
   readonly #reloadIntervalMs: number;
   readonly #callbacks = new Set<() => void>();
   #current: SecureContextOptions;
+  #trustsPublicAuthorities: boolean | undefined;
   /** Why the files were not usable at the last check; logged when it changes. */
   #problem: string | undefined;
   #timer: Timer | undefined;
@@ -54,6 +49,20 @@ export class TlsFiles {
   /** Options for new connections. */
   get current(): SecureContextOptions {
     return this.#current;
+  }
+
+  get clientAuth(): TlsConfig["clientAuth"] {
+    return this.#config.clientAuth;
+  }
+
+  get brokerNames(): TlsConfig["brokerNames"] {
+    return this.#config.brokerNames;
+  }
+
+  /** Whether the current authorities include one that signs for anyone. */
+  get trustsPublicAuthorities(): boolean {
+    this.#trustsPublicAuthorities ??= hasPublicAuthority(String(this.#current.ca ?? ""));
+    return this.#trustsPublicAuthorities;
   }
 
   /** Whether clients must show a certificate. */
@@ -102,6 +111,10 @@ export class TlsFiles {
     let hasChanged: boolean;
     try {
       const read = readMaterial(this.#config);
+      // A file that is being rewritten is empty for a moment, and Node would trust its own list.
+      if (read.ca === "" && this.#current.ca !== "") {
+        throw new CodedError("INVALID_CONFIG", `${this.#config.caFile} is empty`);
+      }
       hasChanged = !isSame(read, this.#current);
       if (hasChanged) this.#current = checked(read, this.#config);
     } catch (error) {
@@ -113,6 +126,7 @@ export class TlsFiles {
     }
     this.#problem = undefined;
     if (hasChanged) {
+      this.#trustsPublicAuthorities = undefined;
       this.#logger.info({ certFile }, "TLS files were loaded again");
       this.#warnOfProblems();
       for (const callback of this.#callbacks) callback();
@@ -133,15 +147,7 @@ function readMaterial(config: TlsConfig): SecureContextOptions {
 }
 
 function readPem(path: string): string {
-  try {
-    return decodeTextFile(readFileSync(path));
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new CodedError("INVALID_CONFIG", `cannot read a TLS file: ${reason}`, {
-      details: { path },
-      cause: error,
-    });
-  }
+  return readTextFile(path, "a TLS file");
 }
 
 function checked(material: SecureContextOptions, config: TlsConfig): SecureContextOptions {

@@ -207,7 +207,8 @@ export class KafkaPort implements ClientPort {
 }
 
 function principalOf(socket: Socket, { services, listener }: KafkaEnvironment): Principal {
-  const certificate = socket instanceof TLSSocket ? socket.getPeerCertificate() : undefined;
+  const certificate =
+    socket instanceof TLSSocket && socket.authorized ? socket.getPeerCertificate() : undefined;
   const peer = (socket.remoteAddress ?? "").replace(/^::ffff:/, "");
   return certificatePrincipal(services, certificate, { peer, listener });
 }

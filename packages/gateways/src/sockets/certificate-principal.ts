@@ -3,7 +3,7 @@ import { anonymousAt, type ClientOrigin, type Principal, type Services } from "@
 
 /**
  * The principal of a connection before any log-in: the common name of its certificate, or
- * anonymous. The caller passes only a certificate that TLS has verified.
+ * anonymous. The caller passes only the certificate of a socket that is `authorized`.
  */
 export function certificatePrincipal(
   { logIns }: Services,

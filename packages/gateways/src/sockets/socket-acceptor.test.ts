@@ -9,7 +9,8 @@ import { HANDSHAKES_MAX, SocketAcceptor } from "./socket-acceptor.ts";
 /** Without a certificate no handshake succeeds, but it begins. */
 const TLS: ListenerTls = {
   current: {},
-  requiresClientCertificate: false,
+  clientAuth: "none",
+  trustsPublicAuthorities: false,
   onChange: () => () => {},
 };
 

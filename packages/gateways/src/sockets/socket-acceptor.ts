@@ -67,6 +67,8 @@ export class SocketAcceptor {
       socket.once("close", () => this.#handshakes.delete(socket));
     });
     server.on("secureConnection", (socket) => {
+      // `followCertificates` has refused its certificate.
+      if (socket.destroyed) return;
       // Node does not link an encrypted socket to its plain one, so they are matched by the
       // client's address and port.
       for (const open of this.#handshakes) {

@@ -1,4 +1,8 @@
+import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
+
+/** Object identifier of the purpose serverAuth (RFC 5280, 4.2.1.12). */
+const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 
 /** Either the root CA is not trusted, or the certificate's file lacks an intermediate CA. */
 const UNKNOWN_AUTHORITY =
@@ -19,11 +23,34 @@ const ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** Why the certificate of a dialling peer is refused, in words for both sides. */
-export function certificateRefusal(socket: TLSSocket): string | undefined {
+export function certificateRefusal(
+  socket: TLSSocket,
+  brokerNames: readonly string[] | undefined,
+): string | undefined {
+  const certificate = socket.getPeerX509Certificate();
   // Checked first: a resumed session without a certificate counts as authorized.
-  if (socket.getPeerX509Certificate() === undefined) return "certificate refused: none was shown";
-  if (socket.authorized) return undefined;
-  return `certificate refused: ${explainCertificateError(String(socket.authorizationError))}`;
+  if (certificate === undefined) return refused("none was shown");
+  if (!socket.authorized)
+    return refused(explainCertificateError(String(socket.authorizationError)));
+  // TLS has checked only the purpose clientAuth, which the certificates of clients have too. A
+  // certificate that lists no purposes is valid for all.
+  if (certificate.keyUsage?.includes(SERVER_AUTH) === false) {
+    return refused(explainCertificateError("INVALID_PURPOSE"));
+  }
+  if (brokerNames === undefined || hasOneOf(certificate, brokerNames)) return undefined;
+  return refused("its name is not in the tls.broker.names of the broker that checks it");
+}
+
+function refused(why: string): string {
+  return `certificate refused: ${why}`;
+}
+
+function hasOneOf(certificate: X509Certificate, names: readonly string[]): boolean {
+  const commonName = certificate.toLegacyObject().subject?.CN;
+  const asDnsName = { subject: "never", wildcards: false } as const;
+  return names.some(
+    (name) => name === commonName || certificate.checkHost(name, asDnsName) === name,
+  );
 }
 
 /** The code and its advice. */

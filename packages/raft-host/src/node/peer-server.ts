@@ -57,7 +57,9 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
   server.on("secureConnection", (socket) => {
     // An encrypted socket has no reference to its TCP connection. Both have the same remote end.
     for (const open of handshakes) if (hasSameEnd(open, socket)) handshakes.delete(open);
-    const refusal = tls.requiresClientCertificate ? certificateRefusal(socket) : undefined;
+    const refusal = tls.requiresClientCertificate
+      ? certificateRefusal(socket, tls.brokerNames)
+      : undefined;
     if (refusal !== undefined) warn(refusal, socket.remoteAddress);
     accept(socket, refusal);
   });

@@ -55,6 +55,8 @@ export interface PeerTls {
   readonly current: SecureContextOptions;
   /** Whether a dialling peer must present a certificate of those authorities. */
   readonly requiresClientCertificate: boolean;
+  /** That certificate must have one of these as its common name or a DNS name. Default: any. */
+  readonly brokerNames?: readonly string[] | undefined;
   /** Calls back when `current` has changed; returns a function that stops this. */
   onChange(callback: () => void): () => void;
 }
