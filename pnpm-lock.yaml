@@ -42,6 +42,9 @@ catalogs:
     grpc-health-check:
       specifier: 2.1.0
       version: 2.1.0
+    jose:
+      specifier: 5.10.0
+      version: 5.10.0
     kafkajs:
       specifier: 2.2.4
       version: 2.2.4
@@ -134,6 +137,9 @@ importers:
       grpc-health-check:
         specifier: 2.1.0
         version: 2.1.0
+      jose:
+        specifier: 5.10.0
+        version: 5.10.0
       level:
         specifier: 10.0.0
         version: 10.0.0
@@ -341,6 +347,9 @@ importers:
       '@stratalog/state-machine':
         specifier: workspace:*
         version: link:../state-machine
+      jose:
+        specifier: 'catalog:'
+        version: 5.10.0
       level:
         specifier: 'catalog:'
         version: 10.0.0
@@ -386,6 +395,9 @@ importers:
       grpc-health-check:
         specifier: 2.1.0
         version: 2.1.0
+      jose:
+        specifier: 5.10.0
+        version: 5.10.0
       level:
         specifier: 10.0.0
         version: 10.0.0
@@ -666,6 +678,9 @@ importers:
       grpc-health-check:
         specifier: 2.1.0
         version: 2.1.0
+      jose:
+        specifier: 5.10.0
+        version: 5.10.0
       level:
         specifier: 10.0.0
         version: 10.0.0
@@ -2224,6 +2239,9 @@ packages:
     resolution: {integrity: sha512-AC/7JofJvZGrrneWNaEnJeOLUx+JlGt7tNa0wZiRPT4MY1wmfKjt2+6O2p2uz2+skll8OZZmJMNqeke7kKbNgQ==}
     hasBin: true
 
+  jose@5.10.0:
+    resolution: {integrity: sha512-s+3Al/p9g32Iq+oqXxkW//7jk2Vig6FF1CFqzVXoTUXt2qz89YWbL+OwS17NFYEvxC35n0FKeGO2LGYSxeM2Gg==}
+
   jsesc@3.1.0:
     resolution: {integrity: sha512-/sM3dO2FOzXjKQhJuo0Q173wf2KOo8t4I8vHy6lF9poUp7bKT0/NHE8fPX23PwfhnykfqnC2xRxOnVw5XuGIaA==}
     engines: {node: '>=6'}
@@ -3686,6 +3704,8 @@ snapshots:
   is-fullwidth-code-point@3.0.0: {}
 
   jiti@2.7.0: {}
+
+  jose@5.10.0: {}
 
   jsesc@3.1.0: {}
 

@@ -46,6 +46,7 @@ catalog:
   fast-check: 4.10.2
   fzstd: 0.1.1
   grpc-health-check: 2.1.0
+  jose: 5.10.0
   kafkajs: 2.2.4
   kafkajs-snappy: 1.1.0
   level: 10.0.0

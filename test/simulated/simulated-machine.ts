@@ -3,6 +3,7 @@ import {
   type FeatureLevels,
   type KeyValueStore,
   type Logger,
+  present,
   silentLogger,
 } from "@stratalog/base";
 import {
@@ -70,6 +71,10 @@ export class SimulatedMachine {
   aheadMs = 0;
   /** Settings as `name=value`, from the next start on. */
   settings: readonly string[] = [];
+  /** The texts of the files that settings name, by path. */
+  readonly textFiles = new Map<string, string>();
+  /** What `/metrics` would show. */
+  metricsText: (() => Promise<string>) | undefined;
   /** Called with each line of its log above the level debug. */
   onLine: ((fields: object, message: string) => void) | undefined;
   readonly #network: SimNetwork;
@@ -163,7 +168,12 @@ export class SimulatedMachine {
       openHttpPort: () => ({ start: () => Promise.resolve(0), stop: () => Promise.resolve() }),
       readConsoleFile: () => Promise.reject(new Error("a simulation has no browser")),
       openBatchRecoder: () => ({ recode: recodeBatch, stop: () => Promise.resolve() }),
-      measureProcess: () => () => {},
+      readTextFile: (path) => present(this.textFiles.get(path), path),
+      openTokenIssuer: () => ({ verify: () => Promise.resolve(undefined) }),
+      measureProcess: ({ registry }) => {
+        this.metricsText = () => registry.metrics();
+        return () => {};
+      },
       onFatal: (reason, error) => this.#end(`${reason}: ${messageOf(error)}`),
     };
   }

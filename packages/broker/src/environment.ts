@@ -22,13 +22,15 @@ import {
 import { type FileSystem, NodeFileSystem } from "@stratalog/log-store";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
-import type { BatchRecoder } from "@stratalog/services";
-import type { BrokerConfig, TlsConfig } from "./config/broker-config.ts";
+import type { BatchRecoder, TokenIssuer } from "@stratalog/services";
+import type { BrokerConfig, OAuthConfig, TlsConfig } from "./config/broker-config.ts";
 import type { CertificatePurpose } from "./node/certificate-problems.ts";
 import { readConsoleFile } from "./node/console-files.ts";
 import { LevelKeyValueStore } from "./node/level-key-value-store.ts";
 import { LogOutput } from "./node/log-output.ts";
+import { OAuthIssuer } from "./node/oauth-issuer.ts";
 import { createPinoLogger } from "./node/pino-logger.ts";
+import { readTextFile } from "./node/text-file.ts";
 import { ThreadedRecoder } from "./node/threaded-recoder.ts";
 import { TlsFiles } from "./node/tls-files.ts";
 import type { BrokerMetrics } from "./telemetry/broker-metrics.ts";
@@ -82,6 +84,10 @@ export interface Environment {
   readConsoleFile(name: string): Promise<Uint8Array>;
   /** Creates what decompresses batches for clients that do not know their codec. */
   openBatchRecoder(): BatchRecoder & { stop(): Promise<void> };
+  /** Reads a small file that a setting names. Throws INVALID_CONFIG, which calls the file `what`. */
+  readTextFile(path: string, what: string): string;
+  /** Creates what checks OAuth tokens. Throws INVALID_CONFIG for an unusable file of keys. */
+  openTokenIssuer(config: OAuthConfig): TokenIssuer;
   /** Adds metrics of the process. Returns a function that stops measuring. */
   measureProcess(metrics: BrokerMetrics): () => void;
   /**
@@ -181,6 +187,9 @@ export function nodeEnvironment(
     openHttpPort: ({ tls, ...parts }) => new HttpListener({ ...parts, tls: openTls(tls) }),
     readConsoleFile,
     openBatchRecoder: () => new ThreadedRecoder(logger.child({ part: "recoder" })),
+    readTextFile,
+    openTokenIssuer: (oauth) =>
+      new OAuthIssuer(oauth, machineTime.clock, logger.child({ part: "access" })),
     measureProcess: (metrics) => addProcessMetrics(metrics, () => output?.droppedLineCount ?? 0),
     onFatal: options.onFatal ?? endProcess,
   };

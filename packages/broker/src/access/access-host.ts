@@ -16,6 +16,7 @@ export function accessHost(parts: {
   return {
     logger: environment.logger.child({ part: "access" }),
     time: environment.steadyTime,
+    issuer: config.access.oauth && environment.openTokenIssuer(config.access.oauth),
     peerPortWeakness: () => {
       const { host, tls } = config.listeners.peer;
       if (isLoopback(host) || tls?.clientAuth === "required") return undefined;

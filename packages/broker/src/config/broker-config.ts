@@ -38,6 +38,15 @@ export interface Seed {
   readonly port: number;
 }
 
+/** The OAuth issuer whose tokens log users in. */
+export interface OAuthConfig {
+  readonly issuer: string;
+  readonly audience: string;
+  /** Where its public keys are, as a JSON Web Key Set. */
+  readonly keys: { readonly url: string } | { readonly file: string };
+  readonly userClaim: string;
+}
+
 /** Least important level that is logged. */
 type LogLevel = "debug" | "info" | "warn" | "error" | "silent";
 
@@ -181,6 +190,11 @@ export interface BrokerConfig {
     readonly "kafka.external": ListenerConfig | undefined;
     readonly peer: ListenerConfig;
     readonly http: ListenerConfig;
+  };
+  readonly access: {
+    /** Path of the file with the first administrator. */
+    readonly adminFile: string | undefined;
+    readonly oauth: OAuthConfig | undefined;
   };
   readonly raft: RaftConfig;
   readonly storage: StorageConfig;

@@ -1,4 +1,5 @@
 import { CodedError, nearestName } from "@stratalog/base";
+import { accessConfigOf, accessProblems } from "./access-config.ts";
 import type { BrokerConfig, LimitsConfig } from "./broker-config.ts";
 import {
   type ConfigFile,
@@ -92,7 +93,7 @@ function checkValue(key: SettingName, winner: GivenValue | undefined): string | 
 
 /** Problems between settings whose values are each valid alone. */
 function contradictions(values: SettingValues): string[] {
-  const problems: string[] = [];
+  const problems = accessProblems(values);
   const nodeId = values["node.id"];
   if (defaultPort("http", nodeId) > PORT_MAX) {
     for (const listener of ["client", "peer", "http"] as const) {
@@ -176,6 +177,7 @@ function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained"> 
       initialRebalanceDelayMs: values["group.initial.rebalance.delay.ms"],
       offsetsRetentionMs: values["offsets.retention.ms"],
     },
+    access: accessConfigOf(values),
     limits: limitsOf(values),
     autoCreateTopics: values["auto.create.topics.enable"],
   };

@@ -8,6 +8,7 @@ import {
   peerCertificateSettings,
   port,
 } from "./listener-settings.ts";
+import { accessSettings } from "./access-settings.ts";
 import { parseSeed } from "./seed.ts";
 import { parseList, parseScalar, nonEmptyText, whole, wholeOrUnlimited } from "./setting-types.ts";
 
@@ -293,6 +294,7 @@ export const brokerSettings = z.object({
         "offsets of topics that the group no longer reads.",
     ),
 
+  ...accessSettings,
   ...limitSettings,
   "shutdown.timeout.ms": whole(100, 600_000)
     .default(10 * SECOND_MS)

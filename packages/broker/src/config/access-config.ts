@@ -1,0 +1,52 @@
+import type { BrokerConfig } from "./broker-config.ts";
+import { isLoopback } from "./listener-config.ts";
+import type { SettingValues } from "./settings.ts";
+
+/** The settings `access.*`, once `accessProblems` has found nothing. */
+export function accessConfigOf(values: SettingValues): BrokerConfig["access"] {
+  const { issuer, audience = "", url, file = "", userClaim } = oauthValues(values);
+  const keys = url === undefined ? { file } : { url };
+  return {
+    adminFile: values["access.admin.file"],
+    oauth: issuer === undefined ? undefined : { issuer, audience, keys, userClaim },
+  };
+}
+
+/** Problems between the settings `access.*`, one line each. */
+export function accessProblems(values: SettingValues): string[] {
+  const { issuer, audience, url, file } = oauthValues(values);
+  if ((issuer ?? audience ?? url ?? file) === undefined) return [];
+  const problems: string[] = [];
+  if (issuer === undefined || audience === undefined) {
+    problems.push("OAuth needs both access.oauth.issuer and access.oauth.audience");
+  }
+  if ((url === undefined) === (file === undefined)) {
+    problems.push("OAuth needs either access.oauth.jwks.url or access.oauth.jwks.file");
+  }
+  if (url !== undefined && !isProtected(url)) {
+    problems.push(
+      "access.oauth.jwks.url must be https, or http on loopback, and hold no user or password",
+    );
+  }
+  return problems;
+}
+
+function oauthValues(values: SettingValues) {
+  return {
+    issuer: values["access.oauth.issuer"],
+    audience: values["access.oauth.audience"],
+    url: values["access.oauth.jwks.url"],
+    file: values["access.oauth.jwks.file"],
+    userClaim: values["access.oauth.user.claim"],
+  };
+}
+
+/** A key that is replaced on its way would sign tokens for every user. */
+function isProtected(url: string): boolean {
+  if (!URL.canParse(url)) return false;
+  const { protocol, hostname, username, password } = new URL(url);
+  if (username !== "" || password !== "") return false;
+  return (
+    protocol === "https:" || (protocol === "http:" && isLoopback(hostname.replace(/[[\]]/g, "")))
+  );
+}

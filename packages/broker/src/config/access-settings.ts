@@ -1,0 +1,19 @@
+import { nonEmptyText } from "./setting-types.ts";
+
+const optionalText = (meaning: string) => nonEmptyText().optional().describe(meaning);
+
+/** The settings of access control. Users, rights and the mode are metadata, not settings. */
+export const accessSettings = {
+  "access.admin.file": optionalText(
+    "The first administrator of a cluster that never had users, as `strata user hash` prints it.",
+  ),
+  "access.oauth.issuer": optionalText("Accepts OAuth tokens (JWT) whose claim `iss` is this."),
+  "access.oauth.audience": optionalText("What the claim `aud` of those tokens must contain."),
+  "access.oauth.jwks.url": optionalText(
+    "Where the issuer publishes its keys: https, or http on loopback.",
+  ),
+  "access.oauth.jwks.file": optionalText("The issuer's keys as a file, in place of the URL."),
+  "access.oauth.user.claim": nonEmptyText()
+    .default("sub")
+    .describe("The claim that names the user, who must exist in the cluster."),
+};
