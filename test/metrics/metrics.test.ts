@@ -70,7 +70,18 @@ describe("the metrics of a broker", () => {
   });
 
   it("have no label that grows with partitions or clients", () => {
-    const known = ["by", "code", "direction", "group", "method", "node", "state", "topic"];
+    const known = [
+      "by",
+      "code",
+      "direction",
+      "event",
+      "group",
+      "method",
+      "mode",
+      "node",
+      "state",
+      "topic",
+    ];
     expect([...new Set(families.flatMap(({ labels }) => labels))].toSorted()).toEqual(known);
     const lines = text.split("\n").filter((line) => line !== "" && !line.startsWith("#"));
     expect(lines.length).toBeLessThan(600);

@@ -9,12 +9,11 @@ import {
   type GroupNumber,
   sleep,
 } from "@stratalog/base";
-import { brokerStateOf, type MetadataImage } from "@stratalog/metadata";
+import { BrokerAccess } from "./access/broker-access.ts";
 import type { BrokerConfig } from "./config/broker-config.ts";
 import { StoredMetadata } from "./controller/stored-metadata.ts";
 import { countStart } from "./directory/start-count.ts";
 import type { Environment } from "./environment.ts";
-import { refuseForGood } from "./formation/directory-check.ts";
 import { Formation } from "./formation/formation.ts";
 import { BrokerConsole } from "./http/broker-console.ts";
 import type { BrokerParts } from "./lifecycle/broker-parts.ts";
@@ -28,6 +27,7 @@ import { hostReplicas } from "./lifecycle/host-replicas.ts";
 import { openHttpPort } from "./lifecycle/open-http-port.ts";
 import { openStorage, type Storage } from "./lifecycle/open-storage.ts";
 import { openUpgrade } from "./lifecycle/open-upgrade.ts";
+import { watchOwnDirectory } from "./lifecycle/own-directory.ts";
 import { Peers } from "./lifecycle/peers.ts";
 import { registrationOf } from "./lifecycle/registration.ts";
 import { STOP_ORDER, type StopStep } from "./lifecycle/stop-order.ts";
@@ -152,11 +152,13 @@ class RunningBroker implements Broker {
     const http = await openHttpPort(early, this.#status, this.#webConsole);
     this.#stops.add("exposure warning", warnOfExposure({ listeners, ...steadyTime, logger }));
     const peers = this.#createPeers(storage);
+    const own = { environment: this.#environment, config: this.#config, stops: this.#stops };
+    const access = new BrokerAccess({ ...own, storage, storedMetadata, peers }, this.#gate);
     const formation = this.#createFormation(storage, peers, storedMetadata);
     this.#formation = formation;
     const peer = await this.#startPeers(storage, peers, storedMetadata);
     // Until the cluster has formed, `#gate` answers the clients.
-    const clientPorts = await this.#openClientPorts(peers, http);
+    const clientPorts = await this.#openClientPorts(peers, access, http);
     this.#ports = { ...clientPorts, peer, http };
     logger.info({ ...this.#ports, dataDir }, "the broker is up");
     this.#join(formation, {
@@ -165,6 +167,7 @@ class RunningBroker implements Broker {
       storage,
       storedMetadata,
       peers,
+      access,
       leaders: this.#leaders,
     });
   }
@@ -208,6 +211,7 @@ class RunningBroker implements Broker {
     this.#gate.open({ metadata, controller: client, upgrade, ...hosted });
     this.#status.watch(() => (replicas.isComplete ? [] : ["replicas are being opened"]));
     node.start();
+    parts.access.awaitCatchUp(node);
     stops.add("announcement", () => node.announceStop());
     return () => this.#register(parts, node, cluster.clusterId);
   }
@@ -226,7 +230,7 @@ class RunningBroker implements Broker {
     await countStart(parts.storage.directory.keyValue);
     this.#refuseAfterStop();
     await node.register(registrationOf(parts, clusterId, this.#ports));
-    this.#gate.markCurrent();
+    await parts.access.admitClients(node);
     this.#refuseAfterStop();
     this.#status.enter("running");
     this.#environment.logger.info({ clusterId }, "ready");
@@ -265,22 +269,7 @@ class RunningBroker implements Broker {
     const { timers } = this.#environment.steadyTime;
     const stored = await StoredMetadata.open({ self: this.brokerId, incarnation, store, timers });
     this.#stops.add("stored metadata", () => stored.stop());
-    const refusalOf = (image: MetadataImage): CodedError | undefined => {
-      const why = refuseForGood(image, { ...identity, brokerId: this.brokerId });
-      return why === undefined ? undefined : new CodedError("DIRECTORY_UNUSABLE", why);
-    };
-    const known = refusalOf(stored.image);
-    if (known !== undefined) throw known;
-    let wasRegistered = false;
-    stored.onChange((image) => {
-      wasRegistered ||= stored.isCurrent;
-      const refusal = refusalOf(image);
-      if (refusal === undefined) return;
-      const end = (): void => this.#environment.onFatal(refusal.message, refusal);
-      // A decommissioned broker stops gracefully. Any other refusal is stored and then fatal.
-      if (wasRegistered && brokerStateOf(image, this.brokerId).status === "removed") this.#leave();
-      else stored.flush().then(end, end);
-    });
+    watchOwnDirectory(stored, identity, this.#environment, () => this.#leave());
     return stored;
   }
 
@@ -345,12 +334,16 @@ class RunningBroker implements Broker {
     });
   }
 
-  async #openClientPorts(peers: Peers, httpPort: number): Promise<OpenClientPorts> {
+  async #openClientPorts(
+    peers: Peers,
+    access: BrokerAccess,
+    httpPort: number,
+  ): Promise<OpenClientPorts> {
     const listener = new ClientPorts({
       environment: this.#environment,
       config: this.#config,
       cluster: this.#gate,
-      hub: peers.hub,
+      access,
       leaders: this.#leaders,
       metrics: this.#metrics,
       httpPort,

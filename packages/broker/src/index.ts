@@ -18,3 +18,4 @@ export {
   surveyDirectories,
 } from "./recover/recover-cluster.ts";
 export type { RecoveredLog, RecoveryReport } from "./recover/recovery-report.ts";
+export { readAdminFile } from "./access/admin-file.ts";

@@ -4,6 +4,7 @@ export type * from "./ports/access-host.ts";
 export type { Call } from "./call.ts";
 export type { BrokerLoad, TopicAnswer } from "./cluster/cluster-service.ts";
 export type { ConnectedClient } from "./cluster/connected-clients.ts";
+export { waitForChange } from "./cluster/metadata-wait.ts";
 export { type LedPartitionView, underReplicatedCount } from "./cluster/replication-view.ts";
 export {
   ConsumeSession,

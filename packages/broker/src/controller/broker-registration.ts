@@ -1,6 +1,7 @@
 import {
   brokerId,
   type BrokerId,
+  type Clock,
   CodedError,
   decodeJson,
   deferred,
@@ -28,6 +29,7 @@ export interface BrokerRegistrationOptions {
   readonly view: ClusterView;
   readonly voters: () => readonly BrokerId[];
   readonly calls: Calls;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly heartbeatIntervalMs: number;
@@ -49,6 +51,8 @@ const FINAL: ReadonlySet<ErrorCode> = new Set([
  * `ControllerNode`.
  */
 export class BrokerRegistrar {
+  /** When a heartbeat last showed that this broker has the controller's access state. Monotonic. */
+  accessConfirmedMs: number | undefined;
   readonly #options: BrokerRegistrationOptions;
   #fields: RegistrationFields | undefined;
   #brokerEpoch = 0;
@@ -160,7 +164,7 @@ export class BrokerRegistrar {
     readonly isStopping: boolean;
     readonly timeoutMs: number;
   }): Promise<"ok" | "stale"> {
-    const { calls } = this.#options;
+    const { calls, view, clock } = this.#options;
     const voters = this.#options.voters();
     const { isStopping, timeoutMs } = options;
     const { brokerId: id } = present(this.#fields, "registration");
@@ -175,7 +179,10 @@ export class BrokerRegistrar {
         });
         const decoded = decodeJson(answer, heartbeatAnswerShape);
         if (!decoded.ok) throw new CodedError("UNSUPPORTED_VERSION", decoded.reason);
-        return decoded.value.status;
+        const { status, accessRevision = 0 } = decoded.value;
+        if (view.image.access.revision >= accessRevision)
+          this.accessConfirmedMs = clock.monotonicMs();
+        return status;
       } catch (error) {
         const failure = CodedError.from(error);
         this.#controller = nextController(this.#controller, voters, failure);

@@ -27,8 +27,13 @@ const heartbeatShape = shape.object({
 });
 export type Heartbeat = Shaped<typeof heartbeatShape>;
 
-/** stale: the broker must register again. */
-export const heartbeatAnswerShape = shape.object({ status: shape.oneOf(["ok", "stale"]) });
+/** The controller's answer to a heartbeat. */
+export const heartbeatAnswerShape = shape.object({
+  /** stale: the broker must register again. */
+  status: shape.oneOf(["ok", "stale"]),
+  /** Revision of the controller's access state; absent while that is 0. */
+  accessRevision: shape.optional(shape.integer(1)),
+});
 
 const SCAN_MS = 500;
 /**
@@ -59,7 +64,9 @@ export function serveHeartbeats(calls: Calls, current: () => BrokerSessions | un
       throw new CodedError("INVALID_REQUEST", `${CONTROLLER_HEARTBEAT}: ${decoded.reason}`);
     }
     if (decoded.value.brokerId !== from) calls.demandMember(from);
-    return encodeJson({ status: await sessions.heartbeat(decoded.value) });
+    const { accessRevision } = sessions;
+    const status = await sessions.heartbeat(decoded.value);
+    return encodeJson({ status, ...(accessRevision > 0 && { accessRevision }) });
   });
 }
 
@@ -79,6 +86,10 @@ export class BrokerSessions {
   constructor(options: BrokerSessionsOptions) {
     this.#options = options;
     options.replica.onRoleChange(({ role }) => this.#becomeLeading(role === "leader"));
+  }
+
+  get accessRevision(): number {
+    return this.#options.replica.state.access.revision;
   }
 
   stop(): void {

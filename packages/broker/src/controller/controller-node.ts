@@ -86,7 +86,7 @@ export class ControllerNode {
       mark: options.levelMark,
       onFatal: (error) => options.onFatal(error),
     });
-    const shared = { self, voters, calls, timers, logger };
+    const shared = { self, voters, calls, clock, timers, logger };
     const feed = new MetadataFeed({ gate, timers, calls });
     this.#feed = feed;
     const isNeeded = (): boolean => !this.#isFedByRaft;
@@ -94,7 +94,7 @@ export class ControllerNode {
     const replica = (): ControllerReplica | undefined => this.#machine;
     serveController(calls, replica);
     serveHeartbeats(calls, () => this.#sessions);
-    this.client = new RetryingControllerClient({ ...shared, replica, clock });
+    this.client = new RetryingControllerClient({ ...shared, replica });
     this.#registrar = new BrokerRegistrar({ ...shared, ...liveness, client: this.client, view });
   }
 
@@ -156,6 +156,11 @@ export class ControllerNode {
     const { image, index } = this.#feed.newest;
     const isMember = machine.role.leader !== undefined && image.controller.wanted === undefined;
     return machine.isLeader || (isMember && machine.appliedIndex >= index);
+  }
+
+  /** When the controller last confirmed this broker's access state, by the monotonic clock. */
+  get accessConfirmedMs(): number | undefined {
+    return this.#registrar.accessConfirmedMs;
   }
 
   /** Whether this broker is the controller now. */

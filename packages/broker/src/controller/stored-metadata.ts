@@ -13,7 +13,7 @@ import type { ClusterView } from "./metadata-view.ts";
 /** Keys of the metadata that every broker stores. */
 export const STORED_METADATA_PREFIX = "metadata";
 
-/** Shortest delay before a change is written, unless it concerns brokers or the controller. */
+/** Shortest delay before a change is written, unless it concerns brokers, voters or access. */
 const DELAY_MS = 1_000;
 /** Limit of the average rate of delayed writes: a large image gets a longer delay. */
 const WRITTEN_BYTES_PER_MS = 50;
@@ -35,7 +35,7 @@ export interface StoredMetadataOptions {
 /**
  * The newest metadata that this broker has seen, kept across restarts. A starting broker needs it
  * before it reaches the controller: for the addresses of other brokers, the data directories to
- * refuse, and whether it votes. Clients are never answered from it. Nothing is stored below
+ * refuse, whether it votes, and the users and their rights. Nothing is stored below
  * `LEVEL.replicaChanges`, where those facts cannot change. Created by `startBroker`.
  */
 export class StoredMetadata {
@@ -75,9 +75,13 @@ export class StoredMetadata {
     return this.#hasThisStart(this.image);
   }
 
-  /** Calls back after each change of the image, which may not be durable yet. */
-  onChange(callback: (image: MetadataImage) => void): void {
+  /**
+   * Calls back after each change of the image, which may not be durable yet. Returns a function
+   * that removes the callback.
+   */
+  onChange(callback: (image: MetadataImage) => void): () => void {
     this.#callbacks.add(callback);
+    return () => void this.#callbacks.delete(callback);
   }
 
   /** Stores the view's images from now on, skipping those that are older than the stored one. */
@@ -115,6 +119,7 @@ export class StoredMetadata {
     // The store reports a failed write as fatal by itself.
     const write = (): void => void this.flush().catch(() => {});
     const isUrgent =
+      image.access !== previous.access ||
       image.brokers !== previous.brokers ||
       image.brokerStates !== previous.brokerStates ||
       image.controller !== previous.controller;

@@ -1,4 +1,5 @@
 import type { BrokerId } from "@stratalog/base";
+import type { BrokerAccess } from "../access/broker-access.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { StoredMetadata } from "../controller/stored-metadata.ts";
 import type { Environment } from "../environment.ts";
@@ -20,6 +21,7 @@ export interface BrokerParts {
   readonly storage: Storage;
   readonly storedMetadata: StoredMetadata;
   readonly peers: Peers;
+  readonly access: BrokerAccess;
   readonly leaders: LeaderTable;
   readonly metrics: BrokerMetrics;
   readonly stops: StopSequence<StopStep>;

@@ -6,14 +6,14 @@ import {
   type ListenerLimits,
 } from "@stratalog/gateways";
 import type { ClientListener, TopicConfigOverrides } from "@stratalog/metadata";
-import type { PeerHub } from "@stratalog/raft-host";
 import {
   type BatchRecoder,
   createServices,
   type Leaders,
   type Services,
 } from "@stratalog/services";
-import { accessHost } from "../access/access-host.ts";
+import { addAccessMetrics } from "../access/access-metrics.ts";
+import type { BrokerAccess } from "../access/broker-access.ts";
 import type { BrokerConfig, LimitsConfig } from "../config/broker-config.ts";
 import { advertised } from "../config/listener-config.ts";
 import type { Environment } from "../environment.ts";
@@ -39,7 +39,7 @@ export interface ClientPortParts {
   readonly environment: Environment;
   readonly config: BrokerConfig;
   readonly cluster: ClusterGate;
-  readonly hub: PeerHub;
+  readonly access: BrokerAccess;
   readonly leaders: Leaders;
   readonly metrics: BrokerMetrics;
   readonly httpPort: number;
@@ -78,6 +78,7 @@ export class ClientPorts {
       stalled: () => callMemory.stalledCount,
     });
     metrics.watchClients(() => services.clients.all());
+    addAccessMetrics(metrics, services, parts.access);
     for (const name of CLIENT_LISTENERS) {
       const listener = config.listeners[name];
       if (listener === undefined) continue;
@@ -156,7 +157,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     leaders,
     controller,
     coordinator,
-    accessHost: accessHost({ ...parts, metadata }),
+    accessHost: parts.access.host,
     brokerFacts: brokerFacts(config, environment.fileSystem, parts.httpPort),
     upgrade,
     drains,

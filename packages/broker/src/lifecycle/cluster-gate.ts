@@ -1,3 +1,4 @@
+import type { AccessState } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import { type ControllerCommand, emptyImage, type ControllerResponseOf } from "@stratalog/metadata";
 import type {
@@ -25,6 +26,14 @@ export interface ClusterServices {
   readonly repairs: Repairs;
 }
 
+/** What holds for clients until the broker has caught up with the controller. */
+export interface StartRestriction {
+  /** Whether the gate answers as if `open` had not been called. */
+  readonly isClosed: boolean;
+  /** Replaces the access state of the metadata, which may be older. */
+  readonly access: AccessState;
+}
+
 /**
  * Stands in for the cluster's services, because the client ports listen before those exist. Until
  * `open` is called, lookups find nothing and requests fail with CLUSTER_NOT_FORMED or
@@ -34,6 +43,7 @@ export interface ClusterServices {
 export class ClusterGate {
   #services: ClusterServices | undefined;
   #isCurrent = false;
+  #restriction: StartRestriction | undefined;
   readonly #callbacks = new Set<() => void>();
 
   readonly metadata: ClusterMetadata;
@@ -46,7 +56,9 @@ export class ClusterGate {
 
   constructor() {
     const empty = emptyImage();
-    const services = (): ClusterServices | undefined => this.#services;
+    const services = (): ClusterServices | undefined =>
+      this.#restriction?.isClosed === true ? undefined : this.#services;
+    const restriction = (): StartRestriction | undefined => this.#restriction;
     const formed = (): ClusterServices => {
       const current = services();
       if (current === undefined) throw notFormed();
@@ -56,7 +68,9 @@ export class ClusterGate {
     const callbacks = this.#callbacks;
     this.metadata = {
       get image() {
-        return services()?.metadata.image ?? empty;
+        const image = services()?.metadata.image ?? empty;
+        const access = restriction()?.access ?? image.access;
+        return access === image.access ? image : { ...image, access };
       },
       get appliedIndex() {
         return services()?.metadata.appliedIndex ?? 0;
@@ -105,16 +119,25 @@ export class ClusterGate {
   /** Passes requests on from now. Called once, when the cluster has formed. */
   open(services: ClusterServices): void {
     this.#services = services;
-    const notify = (): void => {
-      for (const callback of this.#callbacks) callback();
-    };
-    services.metadata.onChange(notify);
-    notify();
+    services.metadata.onChange(() => this.#notify());
+    this.#notify();
+  }
+
+  /** Sets what holds until `markCurrent`. */
+  restrict(restriction: StartRestriction): void {
+    this.#restriction = restriction;
+    this.#notify();
   }
 
   /** Marks the metadata as current: it has everything committed before this broker started. */
   markCurrent(): void {
     this.#isCurrent = true;
+    this.#restriction = undefined;
+    this.#notify();
+  }
+
+  #notify(): void {
+    for (const callback of this.#callbacks) callback();
   }
 }
 

@@ -242,9 +242,15 @@ export class ControllerGroup implements OpenController {
 function createNode(parts: BrokerParts, cluster: FormedCluster): ControllerNode {
   const { brokerId, environment, config, storage, storedMetadata, peers } = parts;
   const { clusterId, founders, featureLevel } = cluster;
+  const administrator = parts.access.adminFile;
   return new ControllerNode({
     brokerId,
-    formation: { clusterId, voters: founders, featureLevel },
+    formation: {
+      clusterId,
+      voters: founders,
+      featureLevel,
+      ...(administrator && { administrator }),
+    },
     voters: () => controllerVoters(storedMetadata.image, founders),
     peers: () => [...peers.hub.peersUp().keys()],
     store: storage.directory.keyValue,

@@ -21,7 +21,8 @@ export function warnOfExposure(options: {
   const warn = (): void => {
     logger.warn(
       { listeners: exposed },
-      "INSECURE: anyone who can reach these listeners can read and write all data, unencrypted",
+      "INSECURE: these listeners are not encrypted: anyone on their network can read and alter " +
+        "data and tokens, and can do everything unless the access mode is enforce",
     );
     timer = timers.after(REPEAT_MS, warn);
   };

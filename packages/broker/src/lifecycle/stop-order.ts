@@ -5,6 +5,7 @@
  */
 export const STOP_ORDER = [
   "announcement",
+  "access",
   "upgrade",
   "repairs",
   "preferred leaders",

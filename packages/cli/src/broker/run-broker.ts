@@ -6,6 +6,7 @@ import {
   EXIT_FATAL,
   loadBrokerConfig,
   nodeEnvironment,
+  readAdminFile,
   readConfigFile,
   startBroker,
   TlsFiles,
@@ -38,6 +39,7 @@ export async function runBroker(
   });
   if (options.check === true) {
     checkTls(config);
+    checkAccessFiles(config);
     context.output.line(`the settings of broker ${config.nodeId} are valid`);
     return EXIT.ok;
   }
@@ -72,6 +74,13 @@ function checkTls({ listeners }: BrokerConfig): void {
     // The constructor does the check.
     void new TlsFiles({ config: tls, purposes, ...machineTime, logger: clientWarnings });
   }
+}
+
+/** Reads the files of the settings `access.*`. Errors: INVALID_CONFIG when one is unusable. */
+function checkAccessFiles(config: BrokerConfig): void {
+  const environment = nodeEnvironment(config, { logger: clientWarnings });
+  readAdminFile(environment, config);
+  if (config.access.oauth !== undefined) environment.openTokenIssuer(config.access.oauth);
 }
 
 /** Stops the broker and resolves to the exit code. Gives up at a timeout or a second Ctrl-C. */

@@ -158,7 +158,7 @@ export function handleControllerCommand(
 ): CommandResult<ControllerResponse> {
   switch (command.type) {
     case "form-cluster":
-      return handleFormCluster(image, command);
+      return handleFormCluster(image, command, context);
     case "register-broker": {
       const { type: _, ...registration } = command;
       return handleRegisterBroker(image, registration);

@@ -18,6 +18,6 @@ export interface AccessHost {
   readonly issuer?: TokenIssuer | undefined;
   /** Why a client could pose as a broker on the peer port; undefined when it cannot. */
   peerPortWeakness(): string | undefined;
-  /** Resolves when the brokers in reach have this broker's metadata, or after about a second. */
+  /** Resolves when the brokers in reach have stored this broker's access state, or after a second. */
   spreadMetadata(): Promise<void>;
 }

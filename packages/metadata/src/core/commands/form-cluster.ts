@@ -1,8 +1,11 @@
+import { ACCESS_MODES, verifierShape } from "@stratalog/access";
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
+import { LEVEL } from "../feature-level.ts";
 import { brokerIdShape, clusterIdShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
-import type { CommandResult } from "./command-result.ts";
+import { handleChangeAccess } from "./change-access.ts";
+import type { CommandResult, ControllerContext } from "./command-result.ts";
 
 /** Writes the result of the cluster's formation as the first record of the log. */
 export const formClusterShape = shape.object({
@@ -11,6 +14,14 @@ export const formClusterShape = shape.object({
   voters: shape.list(brokerIdShape),
   /** The feature level to begin at; absent: the first one. */
   featureLevel: shape.optional(shape.integer(1)),
+  /** The first administrator and the mode. Ignored at a level without access control. */
+  administrator: shape.optional(
+    shape.object({
+      name: shape.text,
+      verifiers: shape.list(verifierShape),
+      mode: shape.oneOf(ACCESS_MODES),
+    }),
+  ),
 });
 export type FormCluster = Shaped<typeof formClusterShape>;
 
@@ -18,6 +29,7 @@ export type FormCluster = Shaped<typeof formClusterShape>;
 export function handleFormCluster(
   image: MetadataImage,
   command: FormCluster,
+  context: ControllerContext,
 ): CommandResult<{ readonly clusterId: string }> {
   const { clusterId, voters, featureLevel: level = image.featureLevel } = command;
   if (image.clusterId === clusterId) return accept([], { clusterId });
@@ -25,7 +37,13 @@ export function handleFormCluster(
     return refuse("CLUSTER_ID_MISMATCH", `this cluster is ${image.clusterId}, not ${clusterId}`);
   }
   const records: MetadataRecord[] = [{ type: "cluster-formed", clusterId, voters }];
-  // The level comes first, so that no image shows the formed cluster at a lower level.
+  // Access and level come first, so that no image shows the formed cluster without them.
+  if (command.administrator !== undefined && level >= LEVEL.accessControl) {
+    const change = { ...command.administrator, type: "init" } as const;
+    const decision = handleChangeAccess({ ...image, featureLevel: level }, { change }, context);
+    if (!decision.ok) return decision;
+    records.unshift(...decision.records);
+  }
   if (level > image.featureLevel) records.unshift({ type: "feature-level-raised", level });
   return accept(records, { clusterId });
 }

@@ -1,0 +1,49 @@
+import { ACCESS_MODES } from "@stratalog/access";
+import type { Services } from "@stratalog/services";
+import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
+import type { BrokerAccess } from "./broker-access.ts";
+
+/** Adds the metrics of access control. None names a user. Called by `ClientPorts`. */
+export function addAccessMetrics(
+  metrics: BrokerMetrics,
+  { metadata, audit, quotas }: Services,
+  access: BrokerAccess,
+): void {
+  metrics.addLabelledGauge({
+    name: "access_mode",
+    help: "1 for the mode that this broker applies: open, report or enforce.",
+    labels: ["mode"],
+    read: () =>
+      ACCESS_MODES.map((mode) => ({
+        labels: { mode },
+        value: Number(mode === metadata.image.access.mode),
+      })),
+  });
+  metrics.addLabelledCounter({
+    name: "access_events",
+    help: "Audited events: denied, reported (enforce would deny), log-in-failed, changed.",
+    labels: ["event"],
+    read: () =>
+      Object.entries(audit.counts).map(([event, value]) => ({ labels: { event }, value })),
+  });
+  metrics.addGauge({
+    name: "access_users",
+    help: "Users of the cluster.",
+    read: () => metadata.image.access.users.size,
+  });
+  metrics.addGauge({
+    name: "access_slowed_users",
+    help: "Users that a quota slows on this broker.",
+    read: () => quotas.usage().filter(({ isSlowed }) => isSlowed).length,
+  });
+  metrics.addGauge({
+    name: "access_age_seconds",
+    help: "Time since the controller confirmed this broker's users and rights, or since its start.",
+    read: () => access.ageMs / 1_000,
+  });
+  metrics.addGauge({
+    name: "access_peer_port_weak",
+    help: "1 while the mode is enforce and a client could pose as a broker on the peer port.",
+    read: () => Number(access.isPeerPortWeak),
+  });
+}

@@ -1,0 +1,47 @@
+import { checkUser, newUser, type Verifier, verifierShape } from "@stratalog/access";
+import { CodedError, decodeJson, encodeUtf8, shape } from "@stratalog/base";
+import type { BrokerConfig } from "../config/broker-config.ts";
+import type { Environment } from "../environment.ts";
+
+const fileShape = shape.exact({
+  name: shape.text,
+  verifiers: shape.list(verifierShape),
+  mode: shape.optional(shape.oneOf(["report", "enforce"])),
+  recover: shape.optional(shape.flag),
+});
+
+/** The content of `access.admin.file`. */
+export interface AdminFile {
+  readonly name: string;
+  readonly verifiers: readonly Verifier[];
+  /** The mode in which a new cluster begins. */
+  readonly mode: "report" | "enforce";
+  /** Whether to restore this administrator in a cluster that has users. */
+  readonly recover: boolean;
+}
+
+/** Undefined without the setting. Throws INVALID_CONFIG, which quotes no value of the file. */
+export function readAdminFile(
+  environment: Pick<Environment, "readTextFile">,
+  { access: { adminFile: path } }: BrokerConfig,
+): AdminFile | undefined {
+  if (path === undefined) return undefined;
+  const invalid = (why: string): CodedError =>
+    new CodedError(
+      "INVALID_CONFIG",
+      `access.admin.file ${path} is not as \`strata user hash\` prints it: ${why}`,
+    );
+  const decoded = decodeJson(
+    encodeUtf8(environment.readTextFile(path, "access.admin.file")),
+    fileShape,
+  );
+  if (!decoded.ok) throw invalid(decoded.reason);
+  const { name, verifiers, mode = "enforce", recover = false } = decoded.value;
+  if (verifiers.length === 0) throw invalid("it has no verifier, so its user could not log in");
+  if (new Set(verifiers.map(({ mechanism }) => mechanism)).size < verifiers.length) {
+    throw invalid("it has two verifiers for one mechanism");
+  }
+  const problem = checkUser({ ...newUser(name, 0), verifiers });
+  if (problem !== undefined) throw invalid(problem);
+  return { name, verifiers, mode, recover };
+}

@@ -1,0 +1,109 @@
+import type { AccessChange } from "@stratalog/access";
+import { type BrokerId, CodedError, type Logger, sleep, type Timers } from "@stratalog/base";
+import { LEVEL } from "@stratalog/metadata";
+import type { ControllerNode } from "../controller/controller-node.ts";
+import { firstAdministrator, restoredAdministrator } from "./admin-changes.ts";
+import type { AdminFile } from "./admin-file.ts";
+
+const SUBMIT_MS = 2_000;
+const RETRY_MS = 250;
+
+export interface AdminSetupOptions {
+  readonly self: BrokerId;
+  readonly file: AdminFile;
+  readonly node: ControllerNode;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly isStopped: () => boolean;
+}
+
+/**
+ * Applies `access.admin.file` once this broker has registered. A new cluster normally has its
+ * administrator by then, from the log entry that formed it. Created by `BrokerAccess`.
+ */
+export class AdminSetup {
+  readonly #options: AdminSetupOptions;
+
+  constructor(options: AdminSetupOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when the file has had its effect, or can have none now. Never rejects. */
+  async run(): Promise<void> {
+    const { node, file } = this.#options;
+    const { featureLevel, access } = node.view.image;
+    if (featureLevel < LEVEL.accessControl) return this.#createAfterUpgrade();
+    if (access.revision === 0) return this.#create();
+    if (file.recover) return this.#recover();
+    if (access.mode === "open") {
+      this.#warn("has no effect, because access was changed before: the cluster is in mode open");
+    }
+  }
+
+  #createAfterUpgrade(): void {
+    this.#warn("has no effect, and the cluster is open, until `strata cluster upgrade finish`");
+    const stopWatching = this.#options.node.view.onChange(({ featureLevel }) => {
+      if (featureLevel < LEVEL.accessControl) return;
+      stopWatching();
+      void this.#create();
+    });
+  }
+
+  async #create(): Promise<void> {
+    const { node, file } = this.#options;
+    // A refusal means that another broker was first; the loop then waits for its change.
+    while (!this.#options.isStopped()) {
+      const change = firstAdministrator(node.view.image, file);
+      if (change === undefined) break;
+      await this.#submit(change);
+    }
+    if (file.mode === "enforce" && node.view.image.access.mode === "report") {
+      this.#warn(
+        "asks for mode enforce, but the cluster is in mode report so that its clients go on: " +
+          "give them rights, then run `strata access mode enforce`",
+      );
+    }
+  }
+
+  async #recover(): Promise<void> {
+    const { self, node, file } = this.#options;
+    if (!node.voters.includes(self)) {
+      return this.#warn(`recovers only on a voter of the controller: ${node.voters.join(", ")}`);
+    }
+    this.#warn('restores its administrator at every start: take "recover" out once you can log in');
+    while (!this.#options.isStopped()) {
+      const change = restoredAdministrator(node.view.image, file);
+      const failure = change && (await this.#submit(change));
+      if (failure === undefined) return;
+      if (!failure.retriable && !failure.outcomeUnknown) {
+        return this.#warn(`could not restore its administrator: ${failure.message}`);
+      }
+    }
+  }
+
+  /** Resolves when this broker's metadata has the change, or after a pause with the failure. */
+  async #submit(change: AccessChange): Promise<CodedError | undefined> {
+    const { node, file, timers, logger, isStopped } = this.#options;
+    try {
+      const command = { type: "change-access", change } as const;
+      const { revision } = await node.client.submit(command, { timeoutMs: SUBMIT_MS });
+      const shown = { type: change.type, name: file.name };
+      logger.info(
+        { event: "changed", by: "access.admin.file", change: shown, outcome: "done" },
+        "access changed",
+      );
+      while (node.view.image.access.revision < revision && !isStopped())
+        await sleep(timers, RETRY_MS);
+      return undefined;
+    } catch (error) {
+      logger.debug({ error }, "access.admin.file is not applied yet");
+      await sleep(timers, RETRY_MS);
+      return CodedError.from(error);
+    }
+  }
+
+  #warn(text: string): void {
+    const { logger, file } = this.#options;
+    logger.warn({ user: file.name }, `access.admin.file ${text}`);
+  }
+}
