@@ -389,4 +389,18 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     beyond: "the connection is closed",
     proof: { file: PAGES, claim: "gives a request its time to come, and no more" },
   },
+  accessLimit("users of a cluster", "10,000"),
+  accessLimit("rights of a user", "1,000"),
+  accessLimit("tokens of a user", "20"),
+  accessLimit("rights and tokens of all users", "100,000"),
+  accessLimit(
+    "log-ins by password between their two calls, on one broker",
+    "10,000",
+    "the oldest must begin again: AUTHENTICATION_FAILED",
+  ),
 ];
+
+function accessLimit(what: string, bound: string, beyond = "INVALID_REQUEST"): OtherLimit {
+  const proof = { file: "test/limits/access-counts.test.ts", claim: `"${what}: ${bound}"` };
+  return { what, bound, beyond, proof };
+}

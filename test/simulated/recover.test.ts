@@ -1,8 +1,10 @@
+import { accessRecordsOf } from "@stratalog/access";
 import { type KeyValueStore, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { recoverCluster, surveyDirectories } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS, topicByName } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
+import { enforce } from "./administrator.ts";
 import { CALL } from "./changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 import { DATA_DIRECTORY } from "./simulated-machine.ts";
@@ -86,6 +88,16 @@ async function stoppedCluster(): Promise<OperatedCluster> {
 }
 
 describe("a recovery", () => {
+  it("keeps users, rights and the mode, and reports no secret", async () => {
+    using cluster = await OperatedCluster.found(3, 0);
+    await enforce(cluster);
+    const { access } = cluster.image;
+    for (const id of [1, 2, 3]) cluster.crash(id);
+    expect(JSON.stringify(await recover(cluster, [3]))).not.toContain(access.secret);
+    await cluster.start(3);
+    expect(accessRecordsOf(cluster.image.access)).toEqual(accessRecordsOf(access));
+  });
+
   it("from one of three says what is missing, serves the rest, and gets its copies back", async () => {
     using cluster = await stoppedCluster();
     const former = cluster.machine(1).services!.metadata.image;

@@ -54,7 +54,7 @@ export function pemOf(directory: string, name: string): string {
 
 /** Settings that encrypt a listener with a directory's certificates. */
 export function tlsSettings(
-  listener: "client" | "external" | "http" | "kafka" | "peer",
+  listener: "client" | "external" | "http" | "kafka" | "kafka.external" | "peer",
   directory: string,
   clientAuth: "none" | "optional" | "required",
 ): Record<string, string> {

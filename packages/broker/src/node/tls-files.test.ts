@@ -43,3 +43,27 @@ it("say once that a file is missing or wrong, and once that it is back", async (
   expect(files.current.cert).toBe("");
   stop();
 });
+
+it("keep their authorities while that file is empty", async () => {
+  const time = new ManualTime();
+  const caFile = join(directory, "ca.crt");
+  await writeFile(caFile, "an authority");
+  const config = {
+    certFile,
+    keyFile: certFile,
+    caFile,
+    clientAuth: "required",
+    advertisedHost: undefined,
+  } as const;
+  const files = new TlsFiles({
+    config,
+    purposes: [],
+    clock: time,
+    timers: time,
+    logger: silentLogger,
+  });
+  files.onChange(() => {});
+  await writeFile(caFile, "");
+  time.advance(60_000);
+  expect(files.current.ca).toBe("an authority");
+});

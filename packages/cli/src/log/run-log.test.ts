@@ -2,6 +2,7 @@
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError, silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
@@ -10,22 +11,26 @@ import type { CliContext } from "../commands/cli-context.ts";
 import { exitCodeOf } from "../output/exit-codes.ts";
 import { createProgram } from "../program.ts";
 
+const verifiers = await verifiersOf("a password");
+
 let scratch = "";
 let original = "";
 let directory = "";
 let interrupt = new AbortController();
 
-function environmentOf(data: string) {
+function environmentOf(data: string, ...settings: readonly string[]) {
   const free = ["client", "peer", "http"].map((name) => `listeners.${name}.port=0`);
   const flags = ["node.id=1", `data.dir=${data}`, "wal.file.bytes=1048576", ...free];
-  const config = loadBrokerConfig({ flags });
+  const config = loadBrokerConfig({ flags: [...flags, ...settings] });
   return { config, environment: nodeEnvironment(config, { logger: silentLogger }) };
 }
 
 beforeAll(async () => {
   scratch = await mkdtemp(join(tmpdir(), "stratalog-log-"));
   original = join(scratch, "original");
-  const { config, environment } = environmentOf(original);
+  const adminFile = join(scratch, "admin.json");
+  await writeFile(adminFile, JSON.stringify({ name: "ada", verifiers, mode: "report" }));
+  const { config, environment } = environmentOf(original, `access.admin.file=${adminFile}`);
   const broker = await startBroker(environment, config);
   await broker.ready;
   const client = connect({ brokers: [`127.0.0.1:${broker.ports.client}`] });
@@ -236,4 +241,15 @@ describe("strata log", () => {
       expect.stringContaining("DIRECTORY_IN_USE"),
     ]);
   });
+});
+
+it("no command prints the verifiers or the secret that the directory holds", async () => {
+  const stored = [...(await allBytes()).values()].map((bytes) => atob(bytes)).join("");
+  const secret = /"secret":"([\w-]{72})"/.exec(stored)?.[1] ?? "";
+  for (const command of [["inspect"], ["inspect", "-o", "json"], ["verify"], ["export"]]) {
+    const printed = JSON.stringify(await strata("log", ...command, directory));
+    for (const hidden of [secret, ...verifiers.map(({ storedKey }) => storedKey)]) {
+      expect([stored.includes(hidden), printed.includes(hidden)]).toEqual([true, false]);
+    }
+  }
 });

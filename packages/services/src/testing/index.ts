@@ -7,5 +7,5 @@ export { FakeRepairs } from "./fake-repairs.ts";
 export { FakeUpgrade } from "./fake-upgrade.ts";
 export { noServiceMetrics } from "./no-service-metrics.ts";
 export type { ServicesOptions } from "../services.ts";
-export { fakeAccessHost } from "./fake-access.ts";
+export { fakeAccessControl, fakeAccessHost } from "./fake-access.ts";
 export { grantsOf, SecuredCluster } from "./secured-cluster.ts";
