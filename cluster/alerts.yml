@@ -90,3 +90,19 @@ groups:
         annotations:
           summary: lag grows
           description: "Group {{ $labels.group }} lacks {{ $value }} records of {{ $labels.topic }}."
+      - alert: StratalogLogInsFail
+        expr: rate(stratalog_access_events_total{event="log-in-failed"}[5m]) > 0.1
+        for: 10m
+        annotations:
+          summary: log-ins fail
+          description: "{{ $labels.instance }} refuses {{ $value | humanize }} log-ins a second."
+      - alert: StratalogAccessOutdated
+        expr: stratalog_access_age_seconds > 60 and stratalog_access_users > 0
+        annotations:
+          summary: rights may be outdated
+          description: "{{ $labels.instance }} last had its rights confirmed {{ $value | humanizeDuration }} ago."
+      - alert: StratalogPeerPortWeak
+        expr: stratalog_access_peer_port_weak > 0
+        annotations:
+          summary: the peer port is weak
+          description: "A client could pose as a broker to {{ $labels.instance }}."
