@@ -6,6 +6,7 @@ import { kafkaRequestTarget } from "./kafka-requests.ts";
 import { assemblerTarget, handshakeTarget, peerCallTarget } from "./peer-streams.ts";
 import { raftBatchTarget } from "./raft-batches.ts";
 import { requestTarget } from "./requests.ts";
+import { saslMessageTarget } from "./sasl-messages.ts";
 
 /** Every decoder of bytes from strangers, as a pure function. */
 export async function decoderTargets(): Promise<readonly FuzzTarget[]> {
@@ -14,6 +15,7 @@ export async function decoderTargets(): Promise<readonly FuzzTarget[]> {
     frameTarget(),
     requestTarget(),
     kafkaRequestTarget(),
+    saslMessageTarget(),
     raftBatchTarget(),
     handshakeTarget(),
     assemblerTarget(),

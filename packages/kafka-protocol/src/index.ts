@@ -15,6 +15,7 @@ export {
   type RequestHeader,
   writeRequestHeader,
 } from "./headers.ts";
+export { readBearerMessage, readPlainMessage } from "./sasl-messages.ts";
 export { NO_UUID } from "./schema/kinds.ts";
 export { MalformedMessage, MessageReader } from "./schema/message-reader.ts";
 export { MessageWriter } from "./schema/message-writer.ts";

@@ -1,26 +1,14 @@
 import { api } from "../api.ts";
 import { array, int16, int32, int8, string } from "../schema/kinds.ts";
+import { aclEntry, aclFilter, patternType } from "./acl-fields.ts";
 
-/** A pattern that is matched literally. */
-const LITERAL = 3;
-
-const rule = { principal: string, host: string, operation: int8, permissionType: int8 };
-
-/** The rules of access that match a filter, in which null matches everything. */
+/** The ACLs that match a filter. */
 export const describeAclsApi = api({
   name: "DescribeAcls",
   key: 29,
   versions: [1, 3],
   flexibleSince: 2,
-  request: {
-    resourceTypeFilter: int8,
-    resourceNameFilter: string.nullable(),
-    patternTypeFilter: int8.default(LITERAL),
-    principalFilter: string.nullable(),
-    hostFilter: string.nullable(),
-    operation: int8,
-    permissionType: int8,
-  },
+  request: aclFilter,
   response: {
     throttleTimeMs: int32.default(0),
     errorCode: int16,
@@ -28,8 +16,8 @@ export const describeAclsApi = api({
     resources: array({
       resourceType: int8,
       resourceName: string,
-      patternType: int8.default(LITERAL),
-      acls: array(rule),
+      patternType,
+      acls: array(aclEntry),
     }),
   },
 });

@@ -28,6 +28,10 @@ export const int64 = primitive<number>(0, {
   read: (reader) => reader.int64(),
   write: (writer, value) => writer.int64(value),
 });
+export const float64 = primitive<number>(0, {
+  read: (reader) => reader.float64(),
+  write: (writer, value) => writer.float64(value),
+});
 export const boolean = primitive<boolean>(false, {
   read: (reader) => reader.int8() !== 0,
   write: (writer, value) => writer.int8(value ? 1 : 0),

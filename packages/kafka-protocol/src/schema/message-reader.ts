@@ -46,6 +46,10 @@ export class MessageReader {
     return this.#view.getInt32(position) * TWO_32 + this.#view.getUint32(position + 4);
   }
 
+  float64(): number {
+    return this.#view.getFloat64(this.#take(8));
+  }
+
   /** An unsigned integer of up to 32 bits, seven bits per byte, low bits first. */
   varint(): number {
     let value = 0;

@@ -43,6 +43,11 @@ export class MessageWriter {
     this.#view.setUint32(position + 4, value >>> 0);
   }
 
+  float64(value: number): void {
+    const position = this.#reserve(8);
+    this.#view.setFloat64(position, value);
+  }
+
   /** An unsigned integer of up to 32 bits, seven bits per byte, low bits first. */
   varint(value: number): void {
     let rest = value;

@@ -67,6 +67,12 @@ class DrawingReader extends MessageReader {
     return value;
   }
 
+  override float64(): number {
+    const value = this.#random.uint32() / 4;
+    this.#writer.float64(value);
+    return value;
+  }
+
   override varint(): number {
     const value = this.#small(0);
     this.#writer.varint(value);

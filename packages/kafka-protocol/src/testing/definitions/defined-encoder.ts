@@ -59,6 +59,7 @@ export function encodeDefined(
       return Buffer.concat([size(content.length, sizeBytes, isRigid), content]);
     }
     if (type === "uuid") return Buffer.from((value as string).replaceAll("-", ""), "hex");
+    if (type === "float64") return double(Number(value));
     return integer(Number(value), type === "bool" ? 1 : Number(type.slice(3)) / 8);
   }
 
@@ -73,6 +74,12 @@ function integer(value: number, bytes: number): Buffer {
   const buffer = Buffer.alloc(8);
   buffer.writeBigInt64BE(BigInt(value));
   return buffer.subarray(8 - bytes);
+}
+
+function double(value: number): Buffer {
+  const buffer = Buffer.alloc(8);
+  buffer.writeDoubleBE(value);
+  return buffer;
 }
 
 function varint(value: number): Buffer {

@@ -46,6 +46,7 @@ function drawnSingle({ fields, type }: DefinedField, version: number): fc.Arbitr
   if (type === "uuid") return fc.uuid();
   if (type === "bool") return fc.boolean();
   if (type === "int64") return fc.maxSafeInteger();
+  if (type === "float64") return fc.double({ noNaN: true });
   const half = 2 ** (Number(type.slice(3)) - 1);
   return fc.integer({ min: -half, max: half - 1 });
 }
