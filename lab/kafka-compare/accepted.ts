@@ -64,6 +64,11 @@ export const ACCEPTED: readonly Accepted[] = [
     },
   ]),
   {
+    api: "DescribeAcls",
+    path: "errorCode",
+    reason: "rights can be listed in every mode, and the compared Kafka has no authorizer",
+  },
+  {
     api: "DescribeLogDirs",
     path: "partitionSize",
     reason: "the size counts Raft's own entries, and records before their segment is written",

@@ -1,13 +1,17 @@
 import {
+  alterClientQuotasApi,
+  alterUserScramCredentialsApi,
   apiVersionsApi,
   createPartitionsApi,
   createTopicsApi,
   deleteRecordsApi,
   deleteTopicsApi,
   describeAclsApi,
+  describeClientQuotasApi,
   describeClusterApi,
   describeConfigsApi,
   describeLogDirsApi,
+  describeUserScramCredentialsApi,
   incrementalAlterConfigsApi,
   listPartitionReassignmentsApi,
   metadataApi,
@@ -157,6 +161,35 @@ export const administrationQuestions: readonly Question[] = [
     topics: [{ topic: "compare-nothing", partitions: [0] }],
   })),
   ask(listPartitionReassignmentsApi, "all", () => ({})),
+  ask(describeUserScramCredentialsApi, "an unknown user", () => ({ users: [{ name: "nothing" }] })),
+  ask(alterUserScramCredentialsApi, "an unknown user", () => ({
+    deletions: [{ name: "nothing", mechanism: 1 }],
+    upsertions: [],
+  })),
+  ask(alterUserScramCredentialsApi, "too few iterations", () => ({
+    deletions: [],
+    upsertions: [
+      {
+        name: "ada",
+        mechanism: 1,
+        iterations: 1,
+        salt: Buffer.alloc(8),
+        saltedPassword: Buffer.alloc(32),
+      },
+    ],
+  })),
+  ask(describeClientQuotasApi, "all", () => ({ components: [], strict: false })),
+  ...[1_000, 0.5, -1].map((value) =>
+    ask(alterClientQuotasApi, `a rate of ${value}`, () => ({
+      validateOnly: true,
+      entries: [
+        {
+          entity: [{ entityType: "user", entityName: "ada" }],
+          ops: [{ key: "producer_byte_rate", value, remove: false }],
+        },
+      ],
+    })),
+  ),
   ask(describeAclsApi, "all", () => ({
     resourceTypeFilter: 1,
     resourceNameFilter: null,

@@ -1,3 +1,4 @@
+export type { LogInListener } from "./access/access.ts";
 export * from "./access/principal.ts";
 export type { UserView } from "./access/user-service.ts";
 export type * from "./ports/access-host.ts";

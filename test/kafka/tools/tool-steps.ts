@@ -122,7 +122,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   { command: "kafka-log-dirs --describe --topic-list one,orders" },
   { command: "kafka-log-dirs --describe --topic-list nothing" },
   { command: "kafka-log-dirs --describe --broker-list 9" },
-  { command: "kafka-acls --list" },
+  { command: "kafka-acls --list", difference: "rights can be listed in every mode" },
   { command: "kafka-topics --delete --topic orders" },
   { command: "kafka-topics --delete --topic nothing" },
   { command: "kafka-topics --list --topic o.*" },

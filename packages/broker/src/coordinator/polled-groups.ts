@@ -5,6 +5,7 @@ import {
   type MemberIdentity,
   type OffsetsDeleted,
   type PlainAnswer,
+  type Subscription,
   type SyncAnswer,
   type SyncClassic,
 } from "@stratalog/groups";
@@ -96,6 +97,13 @@ export class RequestedGroups implements PolledGroups {
     const replica = this.#find(groupId);
     const memberId = poll.memberId || randomUuid(this.#random);
     return await this.#call(groupId, replica, replica.polls.answer({ ...poll, memberId }));
+  }
+
+  subscriptionOf(id: string, memberId: string): Subscription | undefined {
+    const groupId = id as GroupId;
+    return this.#find(groupId)
+      .machine.state.groups.get(groupId)
+      ?.members.get(memberId as MemberId);
   }
 
   async commitEach(commit: CommitEach): Promise<readonly OffsetOutcome[]> {

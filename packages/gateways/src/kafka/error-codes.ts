@@ -50,12 +50,22 @@ const ERRORS: Readonly<Partial<Record<ErrorCode, KafkaError>>> = {
   UNKNOWN_MEMBER: "UNKNOWN_MEMBER_ID",
   FENCED_MEMBER_EPOCH: "FENCED_MEMBER_EPOCH",
   FENCED_INSTANCE_ID: "FENCED_INSTANCE_ID",
+  USER_NOT_FOUND: "RESOURCE_NOT_FOUND",
+  LAST_ADMINISTRATOR: "POLICY_VIOLATION",
 };
+
+/** Kafka has an error for a denial on each kind of resource. */
+function denialOf({ details }: CodedError): KafkaError {
+  if (details["resource"] === "topic") return "TOPIC_AUTHORIZATION_FAILED";
+  if (details["resource"] === "group") return "GROUP_AUTHORIZATION_FAILED";
+  return "CLUSTER_AUTHORIZATION_FAILED";
+}
 
 /** Kafka's error code for a failed call. An error without a code is a bug and is logged. */
 export function kafkaErrorOf(error: unknown, { logger }: { readonly logger: Logger }): number {
   const isKnown = CodedError.is(error);
   if (!isKnown) logger.error({ err: error }, "a request failed because of a bug");
+  if (isKnown && error.code === "ACCESS_DENIED") return KAFKA_ERRORS[denialOf(error)];
   const name = isKnown ? ERRORS[error.code] : undefined;
   return KAFKA_ERRORS[name ?? "UNKNOWN_SERVER_ERROR"];
 }
@@ -91,6 +101,7 @@ const GROUP_ERRORS: Readonly<
   GROUP_MAX_SIZE_REACHED: "GROUP_MAX_SIZE_REACHED",
   FENCED_INSTANCE_ID: "FENCED_INSTANCE_ID",
   FENCED_MEMBER_EPOCH: "FENCED_MEMBER_EPOCH",
+  TOPIC_ACCESS_DENIED: "TOPIC_AUTHORIZATION_FAILED",
   STALE_MEMBER_EPOCH: "STALE_MEMBER_EPOCH",
   UNRELEASED_INSTANCE_ID: "UNRELEASED_INSTANCE_ID",
   UNSUPPORTED_ASSIGNOR: "UNSUPPORTED_ASSIGNOR",

@@ -10,7 +10,7 @@ const SHARED_BYTES_MAX = 2_048;
  * copied out of the socket's chunks, because its records stay in memory after it is answered.
  */
 export class FrameSplitter {
-  readonly #maxBytes: number;
+  readonly #maxBytes: () => number;
   readonly #onFrame: (frame: Uint8Array) => void;
   readonly #length = Buffer.alloc(LENGTH_BYTES);
   #lengthBytes = 0;
@@ -18,8 +18,8 @@ export class FrameSplitter {
   #frameBytes = 0;
 
   constructor(options: {
-    /** Largest request. */
-    readonly maxBytes: number;
+    /** Largest request; asked at the start of each frame. */
+    readonly maxBytes: () => number;
     readonly onFrame: (frame: Uint8Array) => void;
   }) {
     this.#maxBytes = options.maxBytes;
@@ -41,7 +41,7 @@ export class FrameSplitter {
         position += copied;
         if (this.#lengthBytes < LENGTH_BYTES) return undefined;
         const size = this.#length.readInt32BE(0);
-        if (size < 0 || size > this.#maxBytes) return problemOf(this.#length);
+        if (size < 0 || size > this.#maxBytes()) return problemOf(this.#length);
         this.#frame =
           size <= SHARED_BYTES_MAX ? Buffer.allocUnsafe(size) : Buffer.allocUnsafeSlow(size);
       }

@@ -1,3 +1,4 @@
+import type { Operation } from "@stratalog/access";
 import type { Clock, Logger, Timers } from "@stratalog/base";
 import type {
   Api,
@@ -7,6 +8,7 @@ import type {
   ResponseTo,
 } from "@stratalog/kafka-protocol";
 import type { Call, ConnectedClient, Services } from "@stratalog/services";
+import type { ConnectionLogIn } from "./sasl/connection-log-in.ts";
 
 /** One connection of a client, the same object for all of its requests. */
 export interface KafkaClient extends ConnectedClient {
@@ -21,8 +23,13 @@ export interface KafkaClient extends ConnectedClient {
 const TOPICS_MAX = 1_000;
 
 /** Notes that a client reads or writes a topic, so that operators can list the topic's clients. */
-export function noteTopic({ topics }: KafkaClient, name: string): void {
-  if (topics.size < TOPICS_MAX) topics.add(name);
+export function noteTopic(
+  { client: { topics }, services, principal }: KafkaCall,
+  operation: "produce" | "fetch",
+  name: string,
+): void {
+  if (topics.has(name) || topics.size >= TOPICS_MAX) return;
+  if (services.access.allows(principal, operation, name)) topics.add(name);
 }
 
 /**
@@ -40,6 +47,13 @@ export interface KafkaCall extends Call {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
+  readonly logIn: ConnectionLogIn;
+  /** Whether the request has waited as long as it may, and its user is still over a quota. */
+  readonly isOverQuota: boolean;
+  /** How long the client should wait before its next request. */
+  throttleMs(): number;
+  /** Makes this request the connection's last, and logs why. Its answer is still sent. */
+  closeAfterAnswer(reason: string): void;
   /** Closes the connection: the only way to report an error to a client that expects no answer. */
   disconnect(): void;
   /** Calls back once the answer is sent or dropped, so that its memory can be used again. */
@@ -49,6 +63,8 @@ export interface KafkaCall extends Call {
 /** Handles the requests of one API. */
 export interface KafkaHandler {
   readonly api: Api;
+  /** Decides whether a request needs a log-in, and which quotas slow it. */
+  readonly operation: Operation;
   /** First version that ApiVersions names. Default: the first that is served. */
   readonly listedSince?: number;
   /**
@@ -71,6 +87,7 @@ export type ResponseWriter = (writer: MessageWriter) => void;
  */
 export function kafkaHandler<A extends Api>(
   api: A,
+  operation: Operation,
   answer: (
     request: RequestOf<A>,
     call: KafkaCall,
@@ -80,11 +97,14 @@ export function kafkaHandler<A extends Api>(
   return {
     ...options,
     api,
+    operation,
     handle: async (reader, call) => {
       const { version } = call;
       const response = await answer(api.readRequest(reader, version) as RequestOf<A>, call);
       if (response === undefined) return undefined;
-      return (writer) => api.writeResponse(writer, version, response);
+      const throttleTimeMs = call.throttleMs();
+      const sent = throttleTimeMs === 0 ? response : { ...response, throttleTimeMs };
+      return (writer) => api.writeResponse(writer, version, sent);
     },
   };
 }

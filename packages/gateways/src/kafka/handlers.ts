@@ -1,3 +1,6 @@
+import { aclHandlers } from "./access/acl-handlers.ts";
+import { clientQuotaHandlers } from "./access/client-quota-handlers.ts";
+import { scramCredentialHandlers } from "./access/scram-credential-handlers.ts";
 import { adminHandlers } from "./admin/admin-handlers.ts";
 import { apiVersionsHandler } from "./cluster/api-versions-handler.ts";
 import { metadataHandler } from "./cluster/metadata-handler.ts";
@@ -7,6 +10,7 @@ import { fetchHandler } from "./records/fetch-handler.ts";
 import { initProducerIdHandler } from "./records/init-producer-id-handler.ts";
 import { listOffsetsHandler } from "./records/list-offsets-handler.ts";
 import { produceHandler } from "./records/produce-handler.ts";
+import { saslHandlers } from "./sasl/sasl-handlers.ts";
 
 /** Settings that only Kafka's clients know. */
 export interface KafkaSettings {
@@ -24,6 +28,10 @@ export function kafkaHandlers(settings: KafkaSettings): readonly KafkaHandler[] 
     initProducerIdHandler,
     ...groupHandlers,
     ...adminHandlers(settings),
+    ...saslHandlers,
+    ...aclHandlers,
+    ...scramCredentialHandlers,
+    ...clientQuotaHandlers,
   ];
   return [apiVersionsHandler(handlers), ...handlers];
 }

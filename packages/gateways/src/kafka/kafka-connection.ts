@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Clock, Logger, Timers } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import {
   encodeResponse,
   MalformedMessage,
@@ -7,42 +7,29 @@ import {
   readRequestHeader,
   type RequestHeader,
 } from "@stratalog/kafka-protocol";
-import type { Principal, Services } from "@stratalog/services";
+import type { Principal } from "@stratalog/services";
 import type { CallGuard } from "../sockets/call-guard.ts";
 import { FrameSplitter } from "./frame-splitter.ts";
 import type { KafkaCall, KafkaClient, KafkaHandler } from "./handler.ts";
-
-/** Counts requests. `api` comes from a fixed set of names, so it is safe as a label. */
-export interface KafkaMetrics {
-  kafkaAnswered(api: string, durationMs: number): void;
-}
-
-/** Parts that all connections of a listener share. */
-export interface KafkaEnvironment {
-  readonly listener: string;
-  readonly handlers: ReadonlyMap<number, KafkaHandler>;
-  readonly services: Services;
-  /** The clock for timestamps and expiry, which a test may move. */
-  readonly clock: Clock;
-  readonly timers: Timers;
-  /** The machine's own clock, for durations of requests and connections. */
-  readonly steadyClock: Clock;
-  readonly logger: Logger;
-  readonly metrics: KafkaMetrics;
-  readonly requestBytesMax: number;
-  readonly timeoutMs: number;
-  /** Reports a client that was disconnected for what it sent. */
-  refuse(client: KafkaClient, reason: string): void;
-}
+import type { KafkaEnvironment } from "./kafka-environment.ts";
+import { QuotaGate } from "./quota-gate.ts";
+import { RequestMemory } from "./request-memory.ts";
+import { ConnectionLogIn } from "./sasl/connection-log-in.ts";
+import { bareMessageHandler, encodeBareMessage } from "./sasl/sasl-handlers.ts";
 
 /** Reading pauses when a connection has this many unanswered requests. */
 const REQUESTS_MAX = 128;
+/** Largest request of a client that has yet to log in. It leaves room for a long token. */
+const LOG_IN_BYTES_MAX = 64 * 1024;
 
 interface Request {
-  readonly header: RequestHeader;
+  /** Undefined for a bare message of SASL, which follows version 0 of SaslHandshake. */
+  readonly header: RequestHeader | undefined;
   readonly reader: MessageReader;
   readonly handler: KafkaHandler;
   readonly bytes: number;
+  /** Set once, so that a request which waits for a quota is not audited again. */
+  isAdmitted?: true;
 }
 
 /** An answer that waits for those before it. */
@@ -61,7 +48,8 @@ interface Answer {
 export class KafkaConnection {
   readonly client: KafkaClient;
   readonly #socket: Socket;
-  readonly #principal: Principal;
+  readonly #logIn: ConnectionLogIn;
+  readonly #gate: QuotaGate;
   /** Counts this connection's memory against the limits, and closes it when its client stalls. */
   readonly #guard: CallGuard;
   readonly #environment: KafkaEnvironment;
@@ -71,8 +59,7 @@ export class KafkaConnection {
   readonly #closedOrDraining = new AbortController();
   readonly #requests: Request[] = [];
   readonly #answers: Answer[] = [];
-  /** Bytes of the requests that are not answered. */
-  #heldBytes = 0;
+  readonly #memory: RequestMemory;
   #runningCount = 0;
   /** Whether the last request that was started belongs to a pipelined API. */
   #isPipelining = false;
@@ -89,8 +76,15 @@ export class KafkaConnection {
   }) {
     const { socket, environment } = options;
     this.#socket = socket;
-    this.#principal = options.principal;
+    this.#logIn = new ConnectionLogIn(options.principal, environment, {
+      onRevoked: (error) => this.#refuse(error.message),
+      onExpired: () => this.drain(),
+    });
+    this.#gate = new QuotaGate(environment.services.quotas, environment.steadyTime, () =>
+      this.#pump(),
+    );
     this.#guard = options.guard;
+    this.#memory = new RequestMemory(options.guard);
     this.#environment = environment;
     this.client = {
       address: (socket.remoteAddress ?? "").replace(/^::ffff:/, ""),
@@ -99,23 +93,16 @@ export class KafkaConnection {
       topics: new Set(),
       closed: this.#closed.signal,
     };
-    this.#lastRequestMs = environment.steadyClock.monotonicMs();
+    this.#lastRequestMs = environment.steadyTime.clock.monotonicMs();
     this.#splitter = new FrameSplitter({
-      maxBytes: environment.requestBytesMax,
+      maxBytes: () =>
+        Math.min(environment.requestBytesMax, this.#logIn.isRequired ? LOG_IN_BYTES_MAX : Infinity),
       onFrame: (frame) => this.#receive(frame),
     });
-    socket.on("data", (chunk) => {
-      const problem = this.#splitter.push(chunk);
-      if (problem !== undefined) {
-        this.#refuse(`it sent ${problem}`);
-      } else if (!this.#guard.setRequestBytes(this.#splitter.heldBytes) && this.isIdle) {
-        // With requests in flight the connection pauses instead: their answers make room.
-        this.#refuse("requests that are not whole yet take all room");
-      } else {
-        this.#pump();
-      }
-    });
+    socket.on("data", (chunk) => this.#read(chunk));
     socket.on("drain", () => this.#pump());
+    // A producer with acks=0 may leave while its last requests wait for a quota.
+    socket.once("end", () => this.#hurry());
     socket.once("close", () => this.#close());
   }
 
@@ -132,11 +119,29 @@ export class KafkaConnection {
   drain(): void {
     this.#isDraining = true;
     this.#closedOrDraining.abort();
-    this.#endWhenIdle();
+    this.#hurry();
+  }
+
+  #hurry(): void {
+    this.#gate.hurry();
+    this.#pump();
   }
 
   #endWhenIdle(): void {
     if (this.#isDraining && this.isIdle && !this.#socket.writableEnded) this.#socket.end();
+  }
+
+  #read(chunk: Buffer): void {
+    const problem = this.#splitter.push(chunk);
+    const hasRoom = this.#memory.endRead(this.#splitter.heldBytes);
+    if (problem !== undefined) {
+      this.#refuse(`it sent ${problem}`);
+    } else if (!hasRoom && this.isIdle) {
+      // With requests in flight the connection pauses instead: their answers make room.
+      this.#refuse("requests that are not whole yet take all room");
+    } else {
+      this.#pump();
+    }
   }
 
   #receive(frame: Uint8Array): void {
@@ -144,6 +149,11 @@ export class KafkaConnection {
     const { handlers } = this.#environment;
     try {
       const reader = new MessageReader(frame);
+      const bytes = frame.length;
+      if (this.#logIn.expectsBareMessage) {
+        this.#enqueue({ header: undefined, reader, handler: bareMessageHandler, bytes });
+        return;
+      }
       const header = readRequestHeader(reader, (key) => handlers.get(key)?.api);
       this.client.clientId = header.clientId ?? "";
       const handler = handlers.get(header.apiKey);
@@ -155,14 +165,18 @@ export class KafkaConnection {
         const served = `${versions[0]} to ${versions[1]} are served`;
         this.#refuse(`it asked for ${name} in version ${apiVersion}; ${served}`);
       } else {
-        const bytes = frame.length;
-        this.#lastRequestMs = this.#environment.steadyClock.monotonicMs();
-        this.#requests.push({ header, reader, handler, bytes });
-        this.#heldBytes += bytes;
+        this.#enqueue({ header, reader, handler, bytes });
       }
     } catch (error) {
       this.#fail(error);
     }
+  }
+
+  #enqueue(request: Request): void {
+    this.#lastRequestMs = this.#environment.steadyTime.clock.monotonicMs();
+    this.#requests.push(request);
+    this.#memory.addRequest(request.bytes);
+    this.#gate.noteQueued(request.handler.operation);
   }
 
   /** Starts queued requests, in order, until one has to wait. */
@@ -174,43 +188,64 @@ export class KafkaConnection {
       if (this.#socket.writableNeedDrain) break;
       const isPipelined = next.handler.isPipelined === true;
       if (this.#runningCount > 0 && !(this.#isPipelining && isPipelined)) break;
+      if (!this.#admit(next)) break;
+      const verdict = this.#gate.pass(this.#logIn.principal, next.handler.operation);
+      if (verdict === "wait") break;
       this.#requests.shift();
       this.#isPipelining = isPipelined;
-      this.#start(next);
+      this.#start(next, verdict === "over-quota");
     }
     this.#pace();
     this.#endWhenIdle();
   }
 
-  #start({ header, reader, handler, bytes }: Request): void {
-    const { steadyClock: clock, metrics } = this.#environment;
+  /** Kafka's answers have no error for a missing log-in, so a refusal closes the connection. */
+  #admit(request: Request): boolean {
+    try {
+      if (!request.isAdmitted) this.#logIn.admit(request.handler.operation);
+      request.isAdmitted = true;
+    } catch (error) {
+      this.#refuse(`${request.handler.api.name} was refused: ${CodedError.from(error).message}`);
+    }
+    return request.isAdmitted === true;
+  }
+
+  #start(request: Request, isOverQuota: boolean): void {
+    const { header, reader, handler, bytes } = request;
+    const { clock } = this.#environment.steadyTime;
+    const { metrics } = this.#environment;
     const startMs = clock.monotonicMs();
     const answer: Answer = { pieces: undefined, isReady: false, sentCallbacks: [] };
     this.#answers.push(answer);
     this.#runningCount++;
     handler
-      .handle(reader, this.#callOf(header, answer))
+      .handle(reader, this.#callOf(request, answer, isOverQuota))
       .then((write) => {
-        if (write !== undefined) answer.pieces = encodeResponse(handler.api, header, write);
+        if (write !== undefined) {
+          answer.pieces = header
+            ? encodeResponse(handler.api, header, write)
+            : encodeBareMessage(write);
+        }
         metrics.kafkaAnswered(handler.api.name, clock.monotonicMs() - startMs);
       })
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
         answer.isReady = true;
-        this.#heldBytes -= bytes;
+        this.#memory.removeRequest(bytes);
         this.#runningCount--;
         this.#send();
         this.#pump();
       });
   }
 
-  #callOf({ apiVersion }: RequestHeader, answer: Answer): KafkaCall {
+  #callOf({ header, handler }: Request, answer: Answer, isOverQuota: boolean): KafkaCall {
+    const { principal } = this.#logIn;
     const { services, listener, clock, timers, logger, timeoutMs } = this.#environment;
     return {
-      principal: this.#principal,
+      principal,
       timeoutMs,
       signal: this.#closedOrDraining.signal,
-      version: apiVersion,
+      version: header?.apiVersion ?? 0,
       clientId: this.client.clientId,
       client: this.client,
       listener,
@@ -218,6 +253,10 @@ export class KafkaConnection {
       clock,
       timers,
       logger,
+      logIn: this.#logIn,
+      isOverQuota,
+      throttleMs: () => this.#gate.throttleMs(principal, handler.operation),
+      closeAfterAnswer: (reason) => this.#refuseAfterAnswer(reason),
       disconnect: () => this.#socket.destroy(),
       onSent: (callback) => answer.sentCallbacks.push(callback),
     };
@@ -273,38 +312,30 @@ export class KafkaConnection {
         this.#pace();
       });
     }
-    this.#reportMemory();
     const isFull =
       this.#requests.length + this.#answers.length >= REQUESTS_MAX ||
       (this.#guard.isCrowded && !this.isIdle) ||
       this.#socket.writableNeedDrain ||
+      this.#gate.stopsReading(this.#memory.unansweredBytes) ||
       lacksBudget;
     if (isFull === this.#socket.isPaused()) return;
     if (isFull) this.#socket.pause();
     else this.#socket.resume();
-    this.#guard.setRequestBytes(isFull ? 0 : this.#splitter.heldBytes);
-    this.#reportMemory();
-  }
-
-  /**
-   * Reports held memory to the guard. While this side pauses reading, an incomplete request counts
-   * as state bytes: as request bytes it would make the guard close the connection as stalled.
-   */
-  #reportMemory(): void {
-    const pausedBytes = this.#socket.isPaused() ? this.#splitter.heldBytes : 0;
-    this.#guard.setStateBytes(this.#heldBytes + pausedBytes);
+    this.#memory.setPaused(isFull);
   }
 
   #fail(error: unknown): void {
-    if (this.#closedOrDraining.signal.aborted) {
-      // The request only waited, and its client gets no answer from this broker.
-      this.#socket.destroy();
-    } else if (error instanceof MalformedMessage) {
+    if (error instanceof MalformedMessage) {
       this.#refuse(`a request is malformed: ${error.message}`);
-    } else {
-      this.#environment.logger.error({ err: error }, "a request failed because of a bug");
-      this.#socket.destroy();
+      return;
     }
+    // A handler that was waiting may throw when the connection closes or drains.
+    const { aborted, reason } = this.#closedOrDraining.signal;
+    const isExpected = aborted && (error === reason || CodedError.is(error));
+    if (!isExpected) {
+      this.#environment.logger.error({ err: error }, "a request failed because of a bug");
+    }
+    this.#socket.destroy();
   }
 
   #refuse(reason: string): void {
@@ -313,7 +344,16 @@ export class KafkaConnection {
     this.#socket.destroy();
   }
 
+  #refuseAfterAnswer(reason: string): void {
+    this.#environment.refuse(this.client, reason);
+    this.#requests.length = 0;
+    this.#isDraining = true;
+    this.#socket.once("finish", () => this.#socket.destroy());
+  }
+
   #close(): void {
+    this.#logIn.close();
+    this.#gate.close();
     this.#requests.length = 0;
     this.#closed.abort();
     this.#closedOrDraining.abort();

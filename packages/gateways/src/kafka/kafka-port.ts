@@ -12,7 +12,8 @@ import type { ListenerTls } from "../sockets/listener-tls.ts";
 import { SocketAcceptor } from "../sockets/socket-acceptor.ts";
 import type { KafkaClient } from "./handler.ts";
 import { kafkaHandlers, type KafkaSettings } from "./handlers.ts";
-import { KafkaConnection, type KafkaEnvironment, type KafkaMetrics } from "./kafka-connection.ts";
+import { KafkaConnection } from "./kafka-connection.ts";
+import type { KafkaEnvironment, KafkaMetrics } from "./kafka-environment.ts";
 
 /** Metrics of a listener for Kafka's clients. */
 export interface KafkaPortMetrics extends KafkaMetrics {
@@ -84,11 +85,12 @@ export class KafkaPort implements ClientPort {
     const handlers = kafkaHandlers(options);
     this.#environment = {
       listener: options.name,
+      isEncrypted: options.tls !== undefined,
       handlers: new Map(handlers.map((handler) => [handler.api.key, handler])),
       services: options.services,
       clock: options.clock,
       timers: options.timers,
-      steadyClock: options.steadyTime.clock,
+      steadyTime: options.steadyTime,
       logger: options.logger,
       metrics: options.metrics,
       requestBytesMax: options.limits.messageBytes,

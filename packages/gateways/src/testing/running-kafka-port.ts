@@ -4,9 +4,14 @@ import {
   machineRandom,
   machineTime,
   silentLogger,
+  type Time,
 } from "@stratalog/base";
-import type { Services } from "@stratalog/services";
-import type { FakeCluster, FakeCoordinator } from "@stratalog/services/testing";
+import type { Services, TokenIssuer } from "@stratalog/services";
+import {
+  fakeAccessHost,
+  type FakeCluster,
+  type FakeCoordinator,
+} from "@stratalog/services/testing";
 import { KafkaPort, type KafkaPortOptions } from "../kafka/kafka-port.ts";
 import { CallMemory } from "../sockets/call-memory.ts";
 import { fakeServices } from "./running-port.ts";
@@ -26,9 +31,15 @@ export interface RunningKafkaPort extends AsyncDisposable {
 /** Starts a port whose listener has the name that the brokers of `FakeCluster` have addresses for. */
 export async function startKafkaPort(
   options: Partial<KafkaPortOptions["limits"]> &
-    Pick<Partial<KafkaPortOptions>, "autoCreateTopics" | "callMemory"> = {},
+    Pick<Partial<KafkaPortOptions>, "autoCreateTopics" | "callMemory"> & {
+      /** The time of quotas, tokens and connections. */
+      readonly time?: Time;
+      readonly issuer?: TokenIssuer;
+    } = {},
 ): Promise<RunningKafkaPort> {
-  const { cluster, coordinator, services } = await fakeServices();
+  const { time = machineTime, issuer } = options;
+  const accessHost = { ...fakeAccessHost, time, issuer };
+  const { cluster, coordinator, services } = await fakeServices({ accessHost });
   const warnings: LogFields[] = [];
   const logger: Logger = {
     ...silentLogger,
@@ -42,7 +53,7 @@ export async function startKafkaPort(
     name: "client",
     host: "127.0.0.1",
     port: 0,
-    steadyTime: machineTime,
+    steadyTime: time,
     random: machineRandom,
     services,
     logger,

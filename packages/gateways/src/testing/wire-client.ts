@@ -24,14 +24,16 @@ export class WireClient implements Disposable {
   readonly answered: number[] = [];
   readonly closed: Promise<unknown>;
   #lastId = 0;
+  #onBareFrame: ((frame: Uint8Array) => void) | undefined;
 
   private constructor(socket: Socket) {
     this.#socket = socket;
     this.closed = once(socket, "close");
     socket.on("error", () => {});
     const splitter = new FrameSplitter({
-      maxBytes: ANSWER_BYTES_MAX,
-      onFrame: (frame) => this.#take(new MessageReader(frame)),
+      maxBytes: () => ANSWER_BYTES_MAX,
+      onFrame: (frame) =>
+        this.#onBareFrame ? this.#onBareFrame(frame) : this.#take(new MessageReader(frame)),
     });
     socket.on("data", (chunk) => splitter.push(chunk));
   }
@@ -72,6 +74,19 @@ export class WireClient implements Disposable {
     length.writeInt32BE(writer.size);
     this.sendBytes(Buffer.concat([length, ...writer.finish()]));
     return correlationId;
+  }
+
+  /** Sends a frame without a header and resolves with the next one; undefined: closed instead. */
+  async callBare(message: string): Promise<string | undefined> {
+    const answer = new Promise<string>((resolve) => {
+      this.#onBareFrame = (frame) => resolve(Buffer.from(frame).toString());
+    });
+    const length = Buffer.alloc(4);
+    length.writeInt32BE(Buffer.byteLength(message));
+    this.sendBytes(Buffer.concat([length, Buffer.from(message)]));
+    const reply = await Promise.race([answer, this.closed.then(() => undefined)]);
+    this.#onBareFrame = undefined;
+    return reply;
   }
 
   sendBytes(bytes: Uint8Array): void {

@@ -56,6 +56,11 @@ export class Quotas {
     this.#bucketOf(principal, rate)?.charge(amount, this.#clock.monotonicMs());
   }
 
+  /** The user's limit per second; infinite without one. */
+  perSecond(principal: Principal, rate: Rate): number {
+    return this.#limitOf(principal, rate) ?? Infinity;
+  }
+
   /** Charges one request, unless the operation is one that is never slowed. */
   chargeRequest(principal: Principal, operation: Operation): void {
     if (NEEDS[operation].slowedBy.includes("requests")) this.charge(principal, "requests", 1);

@@ -22,7 +22,9 @@ import type {
   PolledGroups,
   SyncAnswer,
 } from "../ports/polled-groups.ts";
+import { reachOfExpression } from "./expression-reach.ts";
 import { checkGroupId } from "./group-service.ts";
+import { visibleConsumers } from "./visible-consumers.ts";
 
 type Caller = Pick<Call, "principal">;
 
@@ -43,12 +45,16 @@ export class PolledGroupService {
 
   /** JoinGroup. Waits for the next generation; the call's signal ends the wait. */
   async join(groupId: string, request: JoinClassicGroup, call: Call): Promise<JoinAnswer> {
-    return await this.#for(groupId, "joinGroup", call).join(groupId, request, call.signal);
+    return await this.#whileAllowed(groupId, call, (polled, signal) =>
+      polled.join(groupId, request, signal),
+    );
   }
 
   /** SyncGroup. Waits for the leader's assignment; the call's signal ends the wait. */
   async sync(groupId: string, request: SyncClassic, call: Call): Promise<SyncAnswer> {
-    return await this.#for(groupId, "joinGroup", call).sync(groupId, request, call.signal);
+    return await this.#whileAllowed(groupId, call, (polled, signal) =>
+      polled.sync(groupId, request, signal),
+    );
   }
 
   async heartbeat(groupId: string, member: ClassicCommitter, call: Caller): Promise<PlainAnswer> {
@@ -63,14 +69,26 @@ export class PolledGroupService {
     return await this.#for(groupId, "joinGroup", call).leave(groupId, members);
   }
 
-  /** The heartbeat of a member to which the coordinator assigns partitions. */
+  /**
+   * The heartbeat of a member to which the coordinator assigns partitions. Each one needs the right
+   * to read all that the subscription can reach, so no hidden topic is ever assigned.
+   */
   async poll(poll: MemberPoll, call: Caller): Promise<PollAnswer> {
-    return await this.#for(poll.groupId, "joinGroup", call).poll(poll);
+    const polled = this.#for(poll.groupId, "joinGroup", call);
+    if (poll.step !== "leave" && poll.step !== "pause") {
+      for (const topic of subscribedBy(poll, polled))
+        this.#access.demand(call.principal, "fetch", topic);
+    }
+    return await polled.poll(poll);
   }
 
   /** Commits offsets; each one succeeds or is refused independently. */
   async commitEach(commit: CommitEach, call: Caller): Promise<readonly OffsetOutcome[]> {
-    return await this.#for(commit.groupId, "commitOffsets", call).commitEach(commit);
+    const polled = this.#for(commit.groupId, "commitOffsets", call);
+    const { allowed: offsets, denied } = this.#byRight(commit.offsets, "fetch", call);
+    const refused = denied.map(({ topic, partition }) => deniedOutcome(topic, partition));
+    if (offsets.length === 0 && refused.length > 0) return refused;
+    return [...(await polled.commitEach({ ...commit, offsets })), ...refused];
   }
 
   async fetchOffsets(query: OffsetQuery, call: Caller): Promise<OffsetsRead> {
@@ -78,7 +96,14 @@ export class PolledGroupService {
     const polled = this.#for(groupId, "fetchOffsets", call);
     const code = member && polled.refuseReader(groupId, member);
     if (code !== undefined) return { ok: false, code };
-    return { ok: true, offsets: await this.#coordinator.fetchOffsets(groupId, partitions) };
+    const named =
+      partitions === "all" ? undefined : this.#byRight(partitions, "describeTopic", call);
+    const offsets = await this.#coordinator.fetchOffsets(groupId, named?.allowed ?? "all");
+    return {
+      ok: true,
+      offsets: offsets.filter(({ topic }) => this.#sees(topic, call)),
+      deniedTopics: new Set(named?.denied.map(({ topic }) => topic)),
+    };
   }
 
   async deleteOffsets(
@@ -86,7 +111,12 @@ export class PolledGroupService {
     partitions: readonly NamedPartitions[],
     call: Caller,
   ): Promise<readonly OffsetOutcome[]> {
-    return await this.#for(groupId, "deleteOffsets", call).deleteOffsets(groupId, partitions);
+    const polled = this.#for(groupId, "deleteOffsets", call);
+    const { allowed, denied } = this.#byRight(partitions, "fetch", call);
+    const refused = denied.flatMap(({ topic, partitions: numbers }) =>
+      numbers.map((partition) => deniedOutcome(topic, partition)),
+    );
+    return [...(await polled.deleteOffsets(groupId, allowed)), ...refused];
   }
 
   /**
@@ -94,7 +124,58 @@ export class PolledGroupService {
    * is no such group, or the coordinator assigns its partitions.
    */
   async describeClassic(groupId: string, call: Caller): Promise<ClassicDetails | undefined> {
-    return await this.#for(groupId, "describeGroup", call).describeClassic(groupId);
+    const group = await this.#for(groupId, "describeGroup", call).describeClassic(groupId);
+    const hasConsumers = group?.protocolType === "consumer" && group.members.length > 0;
+    if (!hasConsumers || this.#sees("*", call)) return group;
+    const decoded = await this.#coordinator.describeGroup(groupId);
+    return visibleConsumers(group, decoded, (topic) => this.#sees(topic, call));
+  }
+
+  /** Runs a request that waits for other members, and refuses it when the caller loses the group. */
+  async #whileAllowed<Answer>(
+    groupId: string,
+    call: Call,
+    wait: (polled: PolledGroups, signal: AbortSignal) => Promise<Answer>,
+  ): Promise<Answer> {
+    const polled = this.#for(groupId, "joinGroup", call);
+    const waiting = new AbortController();
+    const abort = (): void => waiting.abort();
+    const hasLostRight = (): boolean => !this.#access.allows(call.principal, "joinGroup", groupId);
+    const stopListening = this.#access.onChange(() => {
+      if (hasLostRight()) abort();
+    });
+    call.signal.addEventListener("abort", abort);
+    if (call.signal.aborted) abort();
+    try {
+      return await wait(polled, waiting.signal);
+    } finally {
+      stopListening();
+      call.signal.removeEventListener("abort", abort);
+      // The denial replaces whatever the aborted wait has returned or thrown.
+      if (hasLostRight()) this.#access.deny(call.principal, "joinGroup", groupId);
+    }
+  }
+
+  /** Divides the parts of a request by the caller's right on their topics. */
+  #byRight<Part extends { readonly topic: string }>(
+    parts: readonly Part[],
+    operation: Operation,
+    { principal }: Caller,
+  ): { readonly allowed: readonly Part[]; readonly denied: readonly Part[] } {
+    const deniedTopics = new Set<string>();
+    for (const topic of new Set(parts.map((part) => part.topic))) {
+      const refusal = this.#access.refusal(principal, operation, topic);
+      if (refusal?.retriable) throw refusal;
+      if (refusal !== undefined) deniedTopics.add(topic);
+    }
+    return {
+      allowed: parts.filter(({ topic }) => !deniedTopics.has(topic)),
+      denied: parts.filter(({ topic }) => deniedTopics.has(topic)),
+    };
+  }
+
+  #sees(topic: string, { principal }: Caller): boolean {
+    return this.#access.allows(principal, "describeTopic", topic);
   }
 
   /** Checks the group's name and the caller's right, then returns the coordinator's interface. */
@@ -103,4 +184,19 @@ export class PolledGroupService {
     this.#access.demand(principal, operation, groupId);
     return this.#coordinator.polled;
   }
+}
+
+/** A member's topics as names and `prefix*`. A heartbeat leaves out what has not changed. */
+function subscribedBy(poll: MemberPoll, polled: PolledGroups): readonly string[] {
+  const stored = polled.subscriptionOf(poll.groupId, poll.memberId);
+  const expression = poll.topicPattern ?? stored?.pattern ?? "";
+  return [
+    ...(poll.topics ?? stored?.topics ?? []),
+    ...(stored?.prefixes ?? []).map((prefix) => `${prefix}*`),
+    ...(expression === "" ? [] : reachOfExpression(expression)),
+  ];
+}
+
+function deniedOutcome(topic: string, partition: number): OffsetOutcome {
+  return { topic, partition, refusal: "TOPIC_ACCESS_DENIED" };
 }

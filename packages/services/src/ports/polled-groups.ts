@@ -7,6 +7,7 @@ import type {
   JoinClassic,
   MemberIdentity,
   PlainAnswer,
+  Subscription,
   SyncAnswer,
   SyncClassic,
   TopicPartitionList,
@@ -82,6 +83,7 @@ export type PollAnswer =
 export type OffsetRefusalCode =
   | ClassicRefusal["code"]
   | "STALE_MEMBER_EPOCH"
+  | "TOPIC_ACCESS_DENIED"
   | "UNKNOWN_TOPIC_OR_PARTITION"
   | "OFFSET_METADATA_TOO_LARGE"
   | "GROUP_SUBSCRIBED_TO_TOPIC";
@@ -111,7 +113,12 @@ export interface OffsetQuery {
 
 /** The offsets of a query. */
 export type OffsetsRead =
-  | { readonly ok: true; readonly offsets: readonly GroupOffset[] }
+  | {
+      readonly ok: true;
+      readonly offsets: readonly GroupOffset[];
+      /** Topics of the query that the caller may not see. */
+      readonly deniedTopics: ReadonlySet<string>;
+    }
   | { readonly ok: false; readonly code: OffsetRefusalCode };
 
 /** A group with classic members, as its clients see it. */
@@ -147,6 +154,11 @@ export interface PolledGroups {
   leave(groupId: string, members: readonly MemberIdentity[]): Promise<readonly PlainAnswer[]>;
   /** The heartbeat of a member to which the coordinator assigns partitions. */
   poll(request: MemberPoll): Promise<PollAnswer>;
+  /** What a member of `poll` has subscribed to so far. Undefined: there is no such member. */
+  subscriptionOf(
+    groupId: string,
+    memberId: string,
+  ): Pick<Subscription, "topics" | "prefixes" | "pattern"> | undefined;
   commitEach(commit: CommitEach): Promise<readonly OffsetOutcome[]>;
   /** Checks a member's id and epoch before it reads offsets. Undefined: the member may read. */
   refuseReader(groupId: string, member: ClassicCommitter): OffsetRefusalCode | undefined;

@@ -21,6 +21,7 @@ export function fakePolledGroups(
     heartbeat: answer("heartbeat"),
     leave: answer("leave"),
     poll: answer("poll"),
+    subscriptionOf: answers.subscriptionOf ?? (() => undefined),
     commitEach: answer("commitEach"),
     refuseReader: answers.refuseReader ?? (() => undefined),
     deleteOffsets: answer("deleteOffsets"),

@@ -1,6 +1,5 @@
 import type { KafkaHandler } from "../handler.ts";
 import type { KafkaSettings } from "../handlers.ts";
-import { describeAclsHandler } from "./absent-feature-handlers.ts";
 import { alterConfigsHandler, incrementalAlterConfigsHandler } from "./alter-configs-handlers.ts";
 import { createPartitionsHandler } from "./create-partitions-handler.ts";
 import { createTopicsHandler } from "./create-topics-handler.ts";
@@ -29,7 +28,6 @@ export function adminHandlers(settings: KafkaSettings): readonly KafkaHandler[] 
     describeLogDirsHandler,
     alterPartitionReassignmentsHandler,
     listPartitionReassignmentsHandler,
-    describeAclsHandler,
     offsetForLeaderEpochHandler,
   ];
 }

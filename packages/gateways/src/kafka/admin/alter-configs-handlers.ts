@@ -15,18 +15,23 @@ interface Resource {
 const EDITS: readonly SettingEdit["kind"][] = ["set", "reset", "append", "subtract"];
 
 /** Replaces all settings of topics. Used by `adminHandlers`. */
-export const alterConfigsHandler = kafkaHandler(alterConfigsApi, async (request, call) => ({
-  responses: await changeEach(request.resources, call, ({ resourceName, configs }) => {
-    const set = configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value]]));
-    const config = Object.fromEntries(set);
-    const replacement = { name: resourceName, config, isDryRun: request.validateOnly };
-    return call.services.topicConfig.replace(replacement, call);
+export const alterConfigsHandler = kafkaHandler(
+  alterConfigsApi,
+  "alterTopic",
+  async (request, call) => ({
+    responses: await changeEach(request.resources, call, ({ resourceName, configs }) => {
+      const set = configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value]]));
+      const config = Object.fromEntries(set);
+      const replacement = { name: resourceName, config, isDryRun: request.validateOnly };
+      return call.services.topicConfig.replace(replacement, call);
+    }),
   }),
-}));
+);
 
 /** Changes some settings of topics. Used by `adminHandlers`. */
 export const incrementalAlterConfigsHandler = kafkaHandler(
   incrementalAlterConfigsApi,
+  "alterTopic",
   async (request, call) => ({
     responses: await changeEach(request.resources, call, ({ resourceName, configs }) => {
       const edits = configs.map(({ name, value, configOperation }) => {

@@ -12,24 +12,28 @@ type Wanted = RequestOf<typeof createTopicsApi>["topics"][number];
 type Created = ResponseTo<typeof createTopicsApi>["topics"][number];
 
 /** Creates topics. Used by `adminHandlers`. */
-export const createTopicsHandler = kafkaHandler(createTopicsApi, async (request, call) => {
-  const limited = limitedBy(call, request.timeoutMs);
-  const refuse = ({ name }: Wanted, error: unknown): Created => {
-    return { name, topicId: NO_UUID, ...failure(error, call) };
-  };
-  const topics = await answerEach(request.topics, {
-    key: ({ name }) => name,
-    refuse,
-    answer: async (wanted) => {
-      try {
-        return await create(wanted, request.validateOnly, limited);
-      } catch (error) {
-        return refuse(wanted, error);
-      }
-    },
-  });
-  return { topics };
-});
+export const createTopicsHandler = kafkaHandler(
+  createTopicsApi,
+  "createTopic",
+  async (request, call) => {
+    const limited = limitedBy(call, request.timeoutMs);
+    const refuse = ({ name }: Wanted, error: unknown): Created => {
+      return { name, topicId: NO_UUID, ...failure(error, call) };
+    };
+    const topics = await answerEach(request.topics, {
+      key: ({ name }) => name,
+      refuse,
+      answer: async (wanted) => {
+        try {
+          return await create(wanted, request.validateOnly, limited);
+        } catch (error) {
+          return refuse(wanted, error);
+        }
+      },
+    });
+    return { topics };
+  },
+);
 
 async function create(wanted: Wanted, isDryRun: boolean, call: KafkaCall): Promise<Created> {
   const { name, numPartitions, replicationFactor, assignments, configs } = wanted;

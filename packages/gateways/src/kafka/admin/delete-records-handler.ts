@@ -7,23 +7,27 @@ import { limitedBy } from "./resource-calls.ts";
 const END = -1;
 
 /** Deletes the first records of partitions. Used by `adminHandlers`. */
-export const deleteRecordsHandler = kafkaHandler(deleteRecordsApi, async (request, call) => {
-  const limited = limitedBy(call, request.timeoutMs);
-  const topics = request.topics.map(async ({ name, partitions }) => {
-    const deletions = partitions.map(({ partitionIndex, offset }) => ({
-      topic: name,
-      partition: partitionIndex,
-      before: offset === END ? ("end" as const) : offset,
-    }));
-    const answers = await call.services.offsets.deleteRecords(deletions, limited);
-    return {
-      name,
-      partitions: answers.map((answer, at) => ({
-        partitionIndex: partitions[at]?.partitionIndex ?? -1,
-        lowWatermark: answer.ok ? answer.result : -1,
-        errorCode: answer.ok ? KAFKA_ERRORS.NONE : kafkaErrorOf(answer.error, call),
-      })),
-    };
-  });
-  return { topics: await Promise.all(topics) };
-});
+export const deleteRecordsHandler = kafkaHandler(
+  deleteRecordsApi,
+  "deleteRecords",
+  async (request, call) => {
+    const limited = limitedBy(call, request.timeoutMs);
+    const topics = request.topics.map(async ({ name, partitions }) => {
+      const deletions = partitions.map(({ partitionIndex, offset }) => ({
+        topic: name,
+        partition: partitionIndex,
+        before: offset === END ? ("end" as const) : offset,
+      }));
+      const answers = await call.services.offsets.deleteRecords(deletions, limited);
+      return {
+        name,
+        partitions: answers.map((answer, at) => ({
+          partitionIndex: partitions[at]?.partitionIndex ?? -1,
+          lowWatermark: answer.ok ? answer.result : -1,
+          errorCode: answer.ok ? KAFKA_ERRORS.NONE : kafkaErrorOf(answer.error, call),
+        })),
+      };
+    });
+    return { topics: await Promise.all(topics) };
+  },
+);

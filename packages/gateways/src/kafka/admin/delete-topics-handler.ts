@@ -1,6 +1,6 @@
 import { deleteTopicsApi, KAFKA_ERRORS, NO_UUID, type ResponseTo } from "@stratalog/kafka-protocol";
-import type { TopicId } from "@stratalog/base";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
+import { visibleTopicName } from "../visible-topic.ts";
 import { answerEach, type PartOutcome, outcomeOf, limitedBy } from "./resource-calls.ts";
 
 type Deleted = ResponseTo<typeof deleteTopicsApi>["responses"][number];
@@ -12,29 +12,33 @@ interface Wanted {
 }
 
 /** Deletes topics by name or id. Used by `adminHandlers`. */
-export const deleteTopicsHandler = kafkaHandler(deleteTopicsApi, async (request, call) => {
-  const limited = limitedBy(call, request.timeoutMs);
-  const named = request.topicNames.map((name) => ({ name, topicId: NO_UUID }));
-  const responses = await answerEach<Wanted, Deleted>([...named, ...request.topics], {
-    key: ({ name, topicId }) => name ?? topicId,
-    refuse: (wanted, error) => ({
-      ...wanted,
-      errorCode: KAFKA_ERRORS.INVALID_REQUEST,
-      errorMessage: error.message,
-    }),
-    answer: (wanted) => deleteTopic(wanted, limited),
-  });
-  return { responses };
-});
+export const deleteTopicsHandler = kafkaHandler(
+  deleteTopicsApi,
+  "deleteTopic",
+  async (request, call) => {
+    const limited = limitedBy(call, request.timeoutMs);
+    const named = request.topicNames.map((name) => ({ name, topicId: NO_UUID }));
+    const responses = await answerEach<Wanted, Deleted>([...named, ...request.topics], {
+      key: ({ name, topicId }) => name ?? topicId,
+      refuse: (wanted, error) => ({
+        ...wanted,
+        errorCode: KAFKA_ERRORS.INVALID_REQUEST,
+        errorMessage: error.message,
+      }),
+      answer: (wanted) => deleteTopic(wanted, limited),
+    });
+    return { responses };
+  },
+);
 
 async function deleteTopic({ name, topicId }: Wanted, call: KafkaCall): Promise<Deleted> {
-  const { topics, metadata } = call.services;
+  const { topics, metadata, access } = call.services;
   if (name !== null) {
-    const knownId = metadata.image.topicIds.get(name) ?? NO_UUID;
+    const isVisible = access.allows(call.principal, "describeTopic", name);
+    const knownId = isVisible ? (metadata.image.topicIds.get(name) ?? NO_UUID) : NO_UUID;
     return { name, topicId: knownId, ...(await outcomeOf(topics.delete({ name }, call), call)) };
   }
-  // The cast is safe: a malformed id finds no topic.
-  const knownName = metadata.image.topics.get(topicId as TopicId)?.name ?? null;
+  const knownName = visibleTopicName(topicId, call) ?? null;
   const outcome = await outcomeOf(topics.delete({ topicId }, call), call);
   return { name: knownName, topicId, ...aboutId(outcome) };
 }

@@ -1,5 +1,6 @@
 import { describeClusterApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { addressOn } from "../../leader-address.ts";
+import { authorizedOperations } from "../access/authorized-operations.ts";
 import { kafkaHandler } from "../handler.ts";
 import { failure } from "./resource-calls.ts";
 
@@ -7,29 +8,36 @@ import { failure } from "./resource-calls.ts";
 const BROKERS = 1;
 
 /** Describes the cluster. Used by `adminHandlers`. */
-export const describeClusterHandler = kafkaHandler(describeClusterApi, (request, call) => {
-  const { endpointType } = request;
-  const none = { endpointType, clusterId: "", brokers: [] };
-  if (endpointType !== BROKERS) {
-    const errorMessage = "this is the address of a broker";
-    return { ...none, errorCode: KAFKA_ERRORS.MISMATCHED_ENDPOINT_TYPE, errorMessage };
-  }
-  try {
-    const { clusterId = "", brokers } = call.services.cluster.describe(call);
-    return {
-      errorCode: KAFKA_ERRORS.NONE,
-      endpointType,
-      clusterId,
-      // This broker names itself, since every broker forwards requests to the real controller.
-      controllerId: call.services.brokerId,
-      brokers: brokers.flatMap(({ registration }) => {
-        const address = addressOn(registration, call.listener);
-        if (address === undefined || registration.isFenced) return [];
-        const { host, port } = address;
-        return [{ brokerId: registration.brokerId, host, port, rack: registration.rack ?? null }];
-      }),
-    };
-  } catch (error) {
-    return { ...none, ...failure(error, call) };
-  }
-});
+export const describeClusterHandler = kafkaHandler(
+  describeClusterApi,
+  "findBrokers",
+  (request, call) => {
+    const { endpointType } = request;
+    const none = { endpointType, clusterId: "", brokers: [] };
+    if (endpointType !== BROKERS) {
+      const errorMessage = "this is the address of a broker";
+      return { ...none, errorCode: KAFKA_ERRORS.MISMATCHED_ENDPOINT_TYPE, errorMessage };
+    }
+    try {
+      const { clusterId = "", brokers } = call.services.cluster.describe(call);
+      return {
+        errorCode: KAFKA_ERRORS.NONE,
+        endpointType,
+        clusterId,
+        // This broker names itself, since every broker forwards requests to the real controller.
+        controllerId: call.services.brokerId,
+        brokers: brokers.flatMap(({ registration }) => {
+          const address = addressOn(registration, call.listener);
+          if (address === undefined || registration.isFenced) return [];
+          const { host, port } = address;
+          return [{ brokerId: registration.brokerId, host, port, rack: registration.rack ?? null }];
+        }),
+        ...(request.includeClusterAuthorizedOperations && {
+          clusterAuthorizedOperations: authorizedOperations(call, "cluster"),
+        }),
+      };
+    } catch (error) {
+      return { ...none, ...failure(error, call) };
+    }
+  },
+);

@@ -13,7 +13,7 @@ type Setting = ResponseTo<typeof describeConfigsApi>["results"][number]["configs
 
 /** Describes the settings of topics and of this broker. Called by `adminHandlers`. */
 export function describeConfigsHandler(settings: KafkaSettings): KafkaHandler {
-  return kafkaHandler(describeConfigsApi, (request, call) => ({
+  return kafkaHandler(describeConfigsApi, "describeTopic", (request, call) => ({
     results: distinct(request.resources, keyOf).map((resource) => {
       const { resourceType, resourceName, configurationKeys } = resource;
       const asked = { resourceType, resourceName };

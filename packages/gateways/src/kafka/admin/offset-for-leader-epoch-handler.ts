@@ -5,6 +5,7 @@ import { kafkaHandler } from "../handler.ts";
 /** Finds where leader epochs end. Used by `adminHandlers`. */
 export const offsetForLeaderEpochHandler = kafkaHandler(
   offsetForLeaderEpochApi,
+  "describeTopic",
   async (request, call) => {
     const topics = request.topics.map(async ({ topic, partitions }) => {
       const queries = partitions.map(({ partition, leaderEpoch, currentLeaderEpoch }) => ({

@@ -16,11 +16,13 @@ const NOT_MOVING: PartOutcome = {
 /** Lists the partitions whose replicas change, for whatever reason. Used by `adminHandlers`. */
 export const listPartitionReassignmentsHandler = kafkaHandler(
   listPartitionReassignmentsApi,
+  "describeCluster",
   (request, call) => {
     const asked = new Map(
       request.topics?.map((topic) => [topic.name, new Set(topic.partitionIndexes)]),
     );
     try {
+      call.services.access.demand(call.principal, "describeCluster");
       const topics = call.services.cluster.routing("all", call).topics.flatMap((answer) => {
         const { name } = answer;
         const partitions = ("topic" in answer ? answer.topic.partitions : [])
@@ -38,7 +40,16 @@ export const listPartitionReassignmentsHandler = kafkaHandler(
 /** Begins and cancels moves; the replication factor stays. Used by `adminHandlers`. */
 export const alterPartitionReassignmentsHandler = kafkaHandler(
   alterPartitionReassignmentsApi,
+  "manageCluster",
   async (request, call) => {
+    const { access } = call.services;
+    // Each move checks the right too, but Kafka's clients expect one denial for the whole request.
+    if (!access.allows(call.principal, "manageCluster")) {
+      return {
+        ...failure(access.refusal(call.principal, "manageCluster", "move"), call),
+        responses: [],
+      };
+    }
     const limited = limitedBy(call, request.timeoutMs);
     const responses = [];
     for (const { name, partitions: parts } of request.topics) {

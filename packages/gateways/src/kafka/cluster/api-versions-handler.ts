@@ -8,6 +8,7 @@ const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 export function apiVersionsHandler(others: readonly KafkaHandler[]): KafkaHandler {
   const self: KafkaHandler = {
     api: apiVersionsApi,
+    operation: "connect",
     answersAnyVersion: true,
     handle: async (reader, { version, client }) => {
       if (!apiVersionsApi.serves(version)) {

@@ -1,4 +1,4 @@
-import { CodedError, type TopicId } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import {
   KAFKA_ERRORS,
   metadataApi,
@@ -9,10 +9,12 @@ import {
 import type { BrokerRegistration, PartitionImage, TopicImage } from "@stratalog/metadata";
 import { isInternal, partitionView } from "@stratalog/services";
 import { addressOn } from "../../leader-address.ts";
+import { authorizedOperations } from "../access/authorized-operations.ts";
 import { distinct } from "../distinct.ts";
 import { kafkaErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
 import type { KafkaSettings } from "../handlers.ts";
+import { visibleTopicName } from "../visible-topic.ts";
 
 type Response = ResponseTo<typeof metadataApi>;
 type Topic = Response["topics"][number];
@@ -29,7 +31,7 @@ const CREATION_MS_MAX = 5_000;
 
 /** Answers with the brokers and the leaders of partitions. Called by `kafkaHandlers`. */
 export function metadataHandler({ autoCreateTopics }: KafkaSettings): KafkaHandler {
-  return kafkaHandler(metadataApi, async (request, call): Promise<Response> => {
+  return kafkaHandler(metadataApi, "describeTopic", async (request, call): Promise<Response> => {
     const { services } = call;
     const wanted = wantedTopics(request, call);
     const brokers = [...services.metadata.image.brokers.values()].toSorted(
@@ -53,7 +55,12 @@ export function metadataHandler({ autoCreateTopics }: KafkaSettings): KafkaHandl
       clusterId: services.metadata.image.clusterId ?? null,
       // This broker names itself, since every broker forwards requests to the real controller.
       controllerId: services.brokerId,
-      topics,
+      topics: request.includeTopicAuthorizedOperations
+        ? topics.map((topic) => withOperations(topic, call))
+        : topics,
+      ...(request.includeClusterAuthorizedOperations && {
+        clusterAuthorizedOperations: authorizedOperations(call, "cluster"),
+      }),
     };
   });
 }
@@ -73,9 +80,7 @@ async function answerTopic(
   mayCreate: boolean,
   call: KafkaCall,
 ): Promise<Topic> {
-  const { image } = call.services.metadata;
-  // The cast is safe: a malformed id finds no topic.
-  const wantedName = name ?? image.topics.get(topicId as TopicId)?.name;
+  const wantedName = name ?? visibleTopicName(topicId, call);
   if (wantedName === undefined) {
     return failedTopic({ name: null, topicId, errorCode: KAFKA_ERRORS.UNKNOWN_TOPIC_ID });
   }
@@ -116,6 +121,11 @@ async function createTopic(name: string, call: KafkaCall): Promise<Topic> {
   // The new topic has not reached this broker's metadata yet. Clients retry after this error.
   const errorCode = KAFKA_ERRORS.LEADER_NOT_AVAILABLE;
   return failedTopic({ name, topicId: NO_UUID, errorCode });
+}
+
+function withOperations(topic: Topic, call: KafkaCall): Topic {
+  if (topic.name === null) return topic;
+  return { ...topic, topicAuthorizedOperations: authorizedOperations(call, "topic", topic.name) };
 }
 
 function failedTopic(topic: Pick<Topic, "name" | "topicId" | "errorCode">): Topic {

@@ -8,6 +8,7 @@ import {
 } from "@stratalog/kafka-protocol";
 import { topicByName } from "@stratalog/metadata";
 import type { GroupDetails, MemberPoll, NamedPartitions } from "@stratalog/services";
+import { withGroupOperations } from "../access/authorized-operations.ts";
 import { distinct } from "../distinct.ts";
 import { coordinatorErrorOf, groupErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
@@ -31,6 +32,7 @@ const ASSIGNED_MEMBER = 1;
  */
 export const consumerGroupHeartbeatHandler = kafkaHandler(
   consumerGroupHeartbeatApi,
+  "joinGroup",
   async (request, call) => {
     const nothing = { memberEpoch: 0, heartbeatIntervalMs: 0 };
     try {
@@ -51,6 +53,7 @@ export const consumerGroupHeartbeatHandler = kafkaHandler(
 /** Describes groups whose partitions the coordinator assigns. Used by `groupHandlers`. */
 export const consumerGroupDescribeHandler = kafkaHandler(
   consumerGroupDescribeApi,
+  "describeGroup",
   async (request, call) => {
     const groups = distinct(request.groupIds).map(async (groupId): Promise<Described> => {
       try {
@@ -65,7 +68,7 @@ export const consumerGroupDescribeHandler = kafkaHandler(
         return withoutMembers(groupId, failure(error, call));
       }
     });
-    return { groups: await Promise.all(groups) };
+    return { groups: withGroupOperations(await Promise.all(groups), request, call) };
   },
 );
 

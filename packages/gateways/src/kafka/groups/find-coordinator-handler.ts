@@ -20,17 +20,21 @@ interface Answer {
 }
 
 /** Finds the broker that coordinates a group. Used by `groupHandlers`. */
-export const findCoordinatorHandler = kafkaHandler(findCoordinatorApi, async (request, call) => {
-  const { key, keyType, coordinatorKeys } = request;
-  if (call.version < LIST_SINCE) {
-    const answer = await find(key, keyType, call);
-    return { ...answer, errorMessage: answer.errorMessage ?? "NONE" };
-  }
-  const coordinators = coordinatorKeys.map(async (each) => {
-    return { key: each, ...(await find(each, keyType, call)) };
-  });
-  return { coordinators: await Promise.all(coordinators) };
-});
+export const findCoordinatorHandler = kafkaHandler(
+  findCoordinatorApi,
+  "findCoordinator",
+  async (request, call) => {
+    const { key, keyType, coordinatorKeys } = request;
+    if (call.version < LIST_SINCE) {
+      const answer = await find(key, keyType, call);
+      return { ...answer, errorMessage: answer.errorMessage ?? "NONE" };
+    }
+    const coordinators = coordinatorKeys.map(async (each) => {
+      return { key: each, ...(await find(each, keyType, call)) };
+    });
+    return { coordinators: await Promise.all(coordinators) };
+  },
+);
 
 async function find(groupId: string, keyType: number, call: KafkaCall): Promise<Answer> {
   if (keyType !== GROUP_KEY) {

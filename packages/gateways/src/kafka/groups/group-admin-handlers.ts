@@ -6,6 +6,7 @@ import {
   type ResponseTo,
 } from "@stratalog/kafka-protocol";
 import type { ClassicDetails, GroupListing } from "@stratalog/services";
+import { withGroupOperations } from "../access/authorized-operations.ts";
 import { distinct } from "../distinct.ts";
 import { coordinatorErrorOf } from "../error-codes.ts";
 import { kafkaHandler } from "../handler.ts";
@@ -25,49 +26,61 @@ const PHASES = {
 } as const;
 
 /** Lists the groups that this broker coordinates. Used by `groupHandlers`. */
-export const listGroupsHandler = kafkaHandler(listGroupsApi, async (request, call) => {
-  const states = new Set(request.statesFilter.map((state) => state.toLowerCase()));
-  const types = new Set(request.typesFilter.map((type) => type.toLowerCase()));
-  try {
-    const listed = (await call.services.groups.list(call)).map(listingToWire);
-    const groups = listed.filter(({ groupState, groupType }) => {
-      const matchesState = states.size === 0 || states.has(groupState.toLowerCase());
-      return matchesState && (types.size === 0 || types.has(groupType));
-    });
-    return { errorCode: KAFKA_ERRORS.NONE, groups };
-  } catch (error) {
-    return { errorCode: coordinatorErrorOf(error, call), groups: [] };
-  }
-});
+export const listGroupsHandler = kafkaHandler(
+  listGroupsApi,
+  "describeGroup",
+  async (request, call) => {
+    const states = new Set(request.statesFilter.map((state) => state.toLowerCase()));
+    const types = new Set(request.typesFilter.map((type) => type.toLowerCase()));
+    try {
+      const listed = (await call.services.groups.list(call)).map(listingToWire);
+      const groups = listed.filter(({ groupState, groupType }) => {
+        const matchesState = states.size === 0 || states.has(groupState.toLowerCase());
+        return matchesState && (types.size === 0 || types.has(groupType));
+      });
+      return { errorCode: KAFKA_ERRORS.NONE, groups };
+    } catch (error) {
+      return { errorCode: coordinatorErrorOf(error, call), groups: [] };
+    }
+  },
+);
 
 /** Describes classic groups. Used by `groupHandlers`. */
-export const describeGroupsHandler = kafkaHandler(describeGroupsApi, async (request, call) => {
-  const groups = distinct(request.groups).map(async (groupId): Promise<DescribedGroup> => {
-    try {
-      const details = await call.services.polledGroups.describeClassic(groupId, call);
-      // A group that is unknown or not classic is reported as "Dead", without an error.
-      return details === undefined
-        ? withoutMembers(groupId, "Dead", KAFKA_ERRORS.NONE)
-        : detailsToWire(details);
-    } catch (error) {
-      return withoutMembers(groupId, "", coordinatorErrorOf(error, call));
-    }
-  });
-  return { groups: await Promise.all(groups) };
-});
+export const describeGroupsHandler = kafkaHandler(
+  describeGroupsApi,
+  "describeGroup",
+  async (request, call) => {
+    const groups = distinct(request.groups).map(async (groupId): Promise<DescribedGroup> => {
+      try {
+        const details = await call.services.polledGroups.describeClassic(groupId, call);
+        // A group that is unknown or not classic is reported as "Dead", without an error.
+        return details === undefined
+          ? withoutMembers(groupId, "Dead", KAFKA_ERRORS.NONE)
+          : detailsToWire(details);
+      } catch (error) {
+        return withoutMembers(groupId, "", coordinatorErrorOf(error, call));
+      }
+    });
+    return { groups: withGroupOperations(await Promise.all(groups), request, call) };
+  },
+);
 
 /** Deletes groups without members. Used by `groupHandlers`. */
-export const deleteGroupsHandler = kafkaHandler(deleteGroupsApi, async (request, call) => {
-  const results = request.groupsNames.map(async (groupId) => {
-    try {
-      await call.services.groups.delete(groupId, call);
-      return { groupId, errorCode: KAFKA_ERRORS.NONE };
-    } catch (error) {
-      return { groupId, errorCode: coordinatorErrorOf(error, call) };
-    }
-  });
-  return { results: await Promise.all(results) };
-});
+export const deleteGroupsHandler = kafkaHandler(
+  deleteGroupsApi,
+  "deleteGroup",
+  async (request, call) => {
+    const results = request.groupsNames.map(async (groupId) => {
+      try {
+        await call.services.groups.delete(groupId, call);
+        return { groupId, errorCode: KAFKA_ERRORS.NONE };
+      } catch (error) {
+        return { groupId, errorCode: coordinatorErrorOf(error, call) };
+      }
+    });
+    return { results: await Promise.all(results) };
+  },
+);
 
 function listingToWire({ groupId, state, classic }: GroupListing) {
   return {

@@ -17,7 +17,7 @@ const NO_PROTOCOL_SINCE = 7;
  * Adds a member to a classic group (one whose leading member assigns the partitions), and waits for
  * the group's next generation. Used by `groupHandlers`.
  */
-export const joinGroupHandler = kafkaHandler(joinGroupApi, async (request, call) => {
+export const joinGroupHandler = kafkaHandler(joinGroupApi, "joinGroup", async (request, call) => {
   const { version, client, clientId } = call;
   const { groupId, protocolType, sessionTimeoutMs, rebalanceTimeoutMs } = request;
   const join = {

@@ -11,7 +11,7 @@ const LIST_SINCE = 3;
  * Keeps a member in a classic group. During a rebalance the error code tells the member to join
  * again. Used by `groupHandlers`.
  */
-export const heartbeatHandler = kafkaHandler(heartbeatApi, async (request, call) => {
+export const heartbeatHandler = kafkaHandler(heartbeatApi, "joinGroup", async (request, call) => {
   const member = { ...memberIdentity(request), generation: request.generationId };
   try {
     const answer = await call.services.polledGroups.heartbeat(request.groupId, member, call);
@@ -22,7 +22,7 @@ export const heartbeatHandler = kafkaHandler(heartbeatApi, async (request, call)
 });
 
 /** Takes members out of a classic group. Used by `groupHandlers`. */
-export const leaveGroupHandler = kafkaHandler(leaveGroupApi, async (request, call) => {
+export const leaveGroupHandler = kafkaHandler(leaveGroupApi, "joinGroup", async (request, call) => {
   const isList = call.version >= LIST_SINCE;
   const named = isList ? request.members : [{ memberId: request.memberId, groupInstanceId: null }];
   try {

@@ -10,42 +10,50 @@ interface NamedTopic {
 }
 
 /** Stores how far a group has read. Used by `groupHandlers`. */
-export const offsetCommitHandler = kafkaHandler(offsetCommitApi, async (request, call) => {
-  const { groupId, generationIdOrMemberEpoch: generation, topics } = request;
-  const offsets = topics.flatMap(({ name, partitions }) =>
-    partitions.map((partition) => ({
-      topic: name,
-      partition: partition.partitionIndex,
-      offset: partition.committedOffset,
-      ...(partition.committedLeaderEpoch < 0
-        ? {}
-        : { leaderEpoch: partition.committedLeaderEpoch }),
-      metadata: partition.committedMetadata ?? "",
-    })),
-  );
-  try {
-    const commit = { groupId, committer: { ...memberIdentity(request), generation }, offsets };
-    const outcomes = await call.services.polledGroups.commitEach(commit, call);
-    return { topics: outcomesToWire(topics, outcomes) };
-  } catch (error) {
-    return { topics: allToWire(topics, coordinatorErrorOf(error, call)) };
-  }
-});
+export const offsetCommitHandler = kafkaHandler(
+  offsetCommitApi,
+  "commitOffsets",
+  async (request, call) => {
+    const { groupId, generationIdOrMemberEpoch: generation, topics } = request;
+    const offsets = topics.flatMap(({ name, partitions }) =>
+      partitions.map((partition) => ({
+        topic: name,
+        partition: partition.partitionIndex,
+        offset: partition.committedOffset,
+        ...(partition.committedLeaderEpoch < 0
+          ? {}
+          : { leaderEpoch: partition.committedLeaderEpoch }),
+        metadata: partition.committedMetadata ?? "",
+      })),
+    );
+    try {
+      const commit = { groupId, committer: { ...memberIdentity(request), generation }, offsets };
+      const outcomes = await call.services.polledGroups.commitEach(commit, call);
+      return { topics: outcomesToWire(topics, outcomes) };
+    } catch (error) {
+      return { topics: allToWire(topics, coordinatorErrorOf(error, call)) };
+    }
+  },
+);
 
 /** Forgets a group's offsets in topics that no member reads. Used by `groupHandlers`. */
-export const offsetDeleteHandler = kafkaHandler(offsetDeleteApi, async (request, call) => {
-  const { groupId, topics } = request;
-  const wanted = topics.map(({ name, partitions }) => ({
-    topic: name,
-    partitions: partitions.map(({ partitionIndex }) => partitionIndex),
-  }));
-  try {
-    const outcomes = await call.services.polledGroups.deleteOffsets(groupId, wanted, call);
-    return { errorCode: KAFKA_ERRORS.NONE, topics: outcomesToWire(topics, outcomes) };
-  } catch (error) {
-    return { errorCode: coordinatorErrorOf(error, call), topics: [] };
-  }
-});
+export const offsetDeleteHandler = kafkaHandler(
+  offsetDeleteApi,
+  "deleteOffsets",
+  async (request, call) => {
+    const { groupId, topics } = request;
+    const wanted = topics.map(({ name, partitions }) => ({
+      topic: name,
+      partitions: partitions.map(({ partitionIndex }) => partitionIndex),
+    }));
+    try {
+      const outcomes = await call.services.polledGroups.deleteOffsets(groupId, wanted, call);
+      return { errorCode: KAFKA_ERRORS.NONE, topics: outcomesToWire(topics, outcomes) };
+    } catch (error) {
+      return { errorCode: coordinatorErrorOf(error, call), topics: [] };
+    }
+  },
+);
 
 function outcomesToWire(topics: readonly NamedTopic[], outcomes: readonly OffsetOutcome[]) {
   const codes = new Map(

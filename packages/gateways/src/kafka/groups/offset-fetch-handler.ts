@@ -19,21 +19,25 @@ const GROUP_ERROR_SINCE = 2;
 const LIST_SINCE = 8;
 
 /** Returns the committed offsets of groups. Used by `groupHandlers`. */
-export const offsetFetchHandler = kafkaHandler(offsetFetchApi, async (request, call) => {
-  if (call.version < LIST_SINCE) {
-    const query = { groupId: request.groupId, topics: request.topics };
-    const { topics, errorCode } = await fetchGroup(query, call);
-    if (call.version >= GROUP_ERROR_SINCE || errorCode === KAFKA_ERRORS.NONE) {
-      return { topics, errorCode };
+export const offsetFetchHandler = kafkaHandler(
+  offsetFetchApi,
+  "fetchOffsets",
+  async (request, call) => {
+    if (call.version < LIST_SINCE) {
+      const query = { groupId: request.groupId, topics: request.topics };
+      const { topics, errorCode } = await fetchGroup(query, call);
+      if (call.version >= GROUP_ERROR_SINCE || errorCode === KAFKA_ERRORS.NONE) {
+        return { topics, errorCode };
+      }
+      // These versions have no field for the group's error, so each partition carries it.
+      return { topics: failedTopics(request.topics, errorCode) };
     }
-    // These versions have no field for the group's error, so each partition carries it.
-    return { topics: failedTopics(request.topics, errorCode) };
-  }
-  const groups = distinct(request.groups, ({ groupId }) => groupId).map(async (group) => {
-    return { groupId: group.groupId, ...(await fetchGroup(group, call)) };
-  });
-  return { groups: await Promise.all(groups) };
-});
+    const groups = distinct(request.groups, ({ groupId }) => groupId).map(async (group) => {
+      return { groupId: group.groupId, ...(await fetchGroup(group, call)) };
+    });
+    return { groups: await Promise.all(groups) };
+  },
+);
 
 /**
  * The request for one group's offsets. Only members whose partitions the coordinator assigns send
@@ -58,7 +62,9 @@ async function fetchGroup(
       call,
     );
     if (!answer.ok) return { topics: [], errorCode: groupErrorOf(answer.code) };
-    return { topics: topicsToWire(answer.offsets), errorCode: KAFKA_ERRORS.NONE };
+    const denied = (topics ?? []).filter(({ name }) => answer.deniedTopics.has(name));
+    const refused = failedTopics(denied, KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED);
+    return { topics: [...topicsToWire(answer.offsets), ...refused], errorCode: KAFKA_ERRORS.NONE };
   } catch (error) {
     return { topics: [], errorCode: coordinatorErrorOf(error, call) };
   }

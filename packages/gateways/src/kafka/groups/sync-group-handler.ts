@@ -5,7 +5,7 @@ import { kafkaHandler } from "../handler.ts";
 import { fromBase64, memberIdentity, toBase64 } from "./member-fields.ts";
 
 /** Hands over the leader's assignment, and waits for the member's part. Used by `groupHandlers`. */
-export const syncGroupHandler = kafkaHandler(syncGroupApi, async (request, call) => {
+export const syncGroupHandler = kafkaHandler(syncGroupApi, "joinGroup", async (request, call) => {
   const { groupId, generationId: generation, protocolType, protocolName } = request;
   const sync = {
     ...memberIdentity(request),

@@ -1,9 +1,9 @@
-import type { TopicId } from "@stratalog/base";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseTo } from "@stratalog/kafka-protocol";
 import { compressionTypeOf } from "@stratalog/record-batch";
 import type { PolledResult } from "@stratalog/services";
 import { partitionErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
+import { visibleTopicName } from "../visible-topic.ts";
 import { FetchSessions, TOPIC_IDS_SINCE } from "./fetch-session.ts";
 
 type Response = ResponseTo<typeof fetchApi>;
@@ -19,14 +19,25 @@ const READ_COMMITTED = 1;
 /** Reads records, and waits for them. Called by `kafkaHandlers`. */
 export function fetchHandler() {
   const sessions = new FetchSessions();
-  return kafkaHandler(fetchApi, async (request, call): Promise<Response> => {
+  return kafkaHandler(fetchApi, "fetch", async (request, call): Promise<Response> => {
     // A turn is this request's use of a session, which remembers partitions between requests.
     const turn = sessions.begin(request, call);
     if ("errorCode" in turn) return { errorCode: turn.errorCode, responses: [] };
     try {
+      if (call.isOverQuota) {
+        // Clients accept an answer without partitions only when it has a throttle time.
+        return {
+          errorCode: KAFKA_ERRORS.NONE,
+          sessionId: turn.sessionId,
+          responses: [],
+          throttleTimeMs: 1,
+        };
+      }
+      // An answer holds at most a second of the quota, so that records flow without long gaps.
+      const quotaBytes = call.services.quotas.perSecond(call.principal, "fetch");
       const limits = {
         minBytes: request.minBytes,
-        maxBytes: Math.min(request.maxBytes, ANSWER_BYTES_MAX),
+        maxBytes: Math.min(request.maxBytes, ANSWER_BYTES_MAX, quotaBytes),
         maxWaitMs: request.maxWaitMs,
         signal: call.signal,
       };
@@ -92,7 +103,6 @@ function failedPartition({ partition }: PolledResult, errorCode: number): Partit
 
 function errorOf({ topicId }: PolledResult, error: unknown, call: KafkaCall): number {
   const isById = call.version >= TOPIC_IDS_SINCE;
-  // The cast is safe: a malformed id finds no topic.
-  const isKnown = call.services.metadata.image.topics.has(topicId as TopicId);
+  const isKnown = visibleTopicName(topicId, call) !== undefined;
   return isById && !isKnown ? KAFKA_ERRORS.UNKNOWN_TOPIC_ID : partitionErrorOf(error, call);
 }

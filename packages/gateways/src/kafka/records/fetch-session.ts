@@ -1,7 +1,7 @@
-import type { TopicId } from "@stratalog/base";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type RequestOf } from "@stratalog/kafka-protocol";
-import type { PollSession } from "@stratalog/services";
+import type { PollSession, Principal } from "@stratalog/services";
 import { type KafkaCall, type KafkaClient, noteTopic } from "../handler.ts";
+import { visibleTopicName } from "../visible-topic.ts";
 
 type Request = RequestOf<typeof fetchApi>;
 
@@ -27,6 +27,8 @@ export interface FetchTurn {
 
 interface Session {
   readonly id: number;
+  /** The log-in whose rights `poll` checks. A client that renews its log-in needs a new session. */
+  readonly principal: Principal;
   readonly usesTopicIds: boolean;
   readonly poll: PollSession;
   /** Listens for the end of the connection. */
@@ -50,26 +52,27 @@ export class FetchSessions {
    */
   begin(request: Request, call: KafkaCall): FetchTurn | { readonly errorCode: number } {
     const { sessionId, sessionEpoch } = request;
-    const { client } = call;
+    const { client, principal } = call;
     if (sessionEpoch > 0) return this.#continue(request, call);
     if (sessionId !== 0) this.#close(client, sessionId);
-    const poll = call.services.fetch.openPollSession(call.principal);
+    const poll = call.services.fetch.openPollSession(principal);
     update(poll, request, call);
-    if (sessionEpoch < 0 || poll.partitionCount > SESSION_PARTITIONS_MAX) {
+    // Clients take an empty first answer, which a user over its quota gets, to open no session.
+    if (sessionEpoch < 0 || call.isOverQuota || poll.partitionCount > SESSION_PARTITIONS_MAX) {
       return { poll, sessionId: 0, answer: "all", end: () => poll.close() };
     }
     this.#close(client);
     const id = this.#nextId();
     const usesTopicIds = call.version >= TOPIC_IDS_SINCE;
     const onClosed = (): void => this.#close(client);
-    this.#byClient.set(client, { id, usesTopicIds, poll, onClosed, nextEpoch: 1 });
+    this.#byClient.set(client, { id, principal, usesTopicIds, poll, onClosed, nextEpoch: 1 });
     client.closed.addEventListener("abort", onClosed);
     return { poll, sessionId: id, answer: "all", end: () => {} };
   }
 
   #continue(request: Request, call: KafkaCall): FetchTurn | { readonly errorCode: number } {
     const session = this.#byClient.get(call.client);
-    if (session === undefined || session.id !== request.sessionId) {
+    if (session?.id !== request.sessionId || session.principal !== call.principal) {
       return { errorCode: KAFKA_ERRORS.FETCH_SESSION_ID_NOT_FOUND };
     }
     if (session.nextEpoch !== request.sessionEpoch) {
@@ -103,15 +106,13 @@ export class FetchSessions {
 }
 
 /** Applies the partitions that a request adds, changes or forgets to the session. */
-function update(poll: PollSession, request: Request, { client, services }: KafkaCall): void {
+function update(poll: PollSession, request: Request, call: KafkaCall): void {
   for (const { topic, topicId, partitions } of request.forgottenTopicsData) {
     for (const partition of partitions) poll.remove({ ...nameOf(topic, topicId), partition });
   }
   for (const { topic, topicId, partitions } of request.topics) {
     const name = nameOf(topic, topicId);
-    // The cast is safe: a malformed id finds no topic.
-    const { name: used = topic } = services.metadata.image.topics.get(topicId as TopicId) ?? {};
-    noteTopic(client, used);
+    noteTopic(call, "fetch", visibleTopicName(topicId, call) ?? topic);
     for (const wanted of partitions) {
       const { partition, fetchOffset, partitionMaxBytes, currentLeaderEpoch } = wanted;
       poll.set({

@@ -18,22 +18,26 @@ const NEWEST_SINCE = 7;
 const NOT_AVAILABLE_SINCE = 5;
 
 /** Finds offsets by time, and the ends of partitions. Used by `kafkaHandlers`. */
-export const listOffsetsHandler = kafkaHandler(listOffsetsApi, async (request, call) => {
-  const topics = request.topics.map(async ({ name, partitions }) => {
-    const answers = partitions.map(async (asked): Promise<Partition> => {
-      const { partitionIndex, timestamp, currentLeaderEpoch: leaderEpoch } = asked;
-      const at = timestamp >= 0 ? { timestampMs: timestamp } : TARGETS[timestamp];
-      if (at === undefined || (at === "newest" && call.version < NEWEST_SINCE)) {
-        return { partitionIndex, errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION };
-      }
-      const query = { topic: name, partition: partitionIndex, at, leaderEpoch };
-      const [answer] = await call.services.offsets.list([query], call.principal);
-      return { partitionIndex, ...answerToWire(answer, at, call) };
+export const listOffsetsHandler = kafkaHandler(
+  listOffsetsApi,
+  "describeTopic",
+  async (request, call) => {
+    const topics = request.topics.map(async ({ name, partitions }) => {
+      const answers = partitions.map(async (asked): Promise<Partition> => {
+        const { partitionIndex, timestamp, currentLeaderEpoch: leaderEpoch } = asked;
+        const at = timestamp >= 0 ? { timestampMs: timestamp } : TARGETS[timestamp];
+        if (at === undefined || (at === "newest" && call.version < NEWEST_SINCE)) {
+          return { partitionIndex, errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION };
+        }
+        const query = { topic: name, partition: partitionIndex, at, leaderEpoch };
+        const [answer] = await call.services.offsets.list([query], call.principal);
+        return { partitionIndex, ...answerToWire(answer, at, call) };
+      });
+      return { name, partitions: await Promise.all(answers) };
     });
-    return { name, partitions: await Promise.all(answers) };
-  });
-  return { topics: await Promise.all(topics) };
-});
+    return { topics: await Promise.all(topics) };
+  },
+);
 
 function answerToWire(
   answer: OffsetAnswer | undefined,

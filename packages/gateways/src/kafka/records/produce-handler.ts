@@ -28,9 +28,10 @@ const ZSTD_SINCE = 7;
  */
 export const produceHandler = kafkaHandler(
   produceApi,
+  "produce",
   async (request, call) => {
     const topics = request.topicData.map(async ({ name, partitionData }) => {
-      noteTopic(call.client, name);
+      noteTopic(call, "produce", name);
       const partitions = partitionData.map(({ index, records }) => {
         return append({ request, topic: name, partition: index, records }, call);
       });
