@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import {
-  type AccessState,
+  OPEN_ACCESS,
   challengeScram,
   newUser,
   type ScramChallenge,
@@ -85,13 +85,7 @@ describe("a session", () => {
 /** A broker that has ada's password for SHA-512 alone. */
 async function scramBroker(forgedFinal?: string) {
   const user = { ...newUser("ada", 1), verifiers: (await verifiersOf(ada.password)).slice(1) };
-  const state: AccessState = {
-    revision: 1,
-    mode: "enforce",
-    secret: "s",
-    defaultQuota: {},
-    users: new Map([["ada", user]]),
-  };
+  const state = { ...OPEN_ACCESS, users: OPEN_ACCESS.users.with("ada", user) };
   const tried: string[] = [];
   let challenge: ScramChallenge | undefined;
   type Request = { mechanism: ScramMechanism; clientFirst: string; clientFinal: string };
