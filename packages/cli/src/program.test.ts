@@ -58,6 +58,10 @@ describe("the command line", () => {
     [["cluster", "decommission", "4", "--cancel", "--dry-run"], "cannot be used with"],
     [["cluster", "add", "4", "--host", "log-4:9095"], "without a port"],
     [["topic", "alter", "orders", "--set", "retention.ms=1", "--dry-run"], "belongs to"],
+    [["topic", "list", "--password=s3cret"], "unknown option '--password'"],
+    [["access", "grant", "shop"], "name a right"],
+    [["quota", "set", "shop"], "name a limit"],
+    [["user", "delete", "shop"], "confirm with --yes"],
     [["broker", "--bogus"], "unknown option"],
   ])("refuses %j before doing anything", async (args, expected) => {
     const { root, errors } = program();
@@ -68,6 +72,7 @@ describe("the command line", () => {
 
 describe("completion", () => {
   it.each([
+    [["access", "gr"], "grant"],
     [["topic", "cr"], "create"],
     [["topic", "create", "--part"], "--partitions"],
     [["topic", "list", "--output", ""], "json"],

@@ -1,4 +1,5 @@
 import { type Command, Help, type Option } from "commander";
+import { addAccessCommand } from "./commands/access-command.ts";
 import { addBenchCommand } from "./commands/bench-command.ts";
 import { addBrokerCommand } from "./commands/broker-command.ts";
 import type { CliContext } from "./commands/cli-context.ts";
@@ -13,8 +14,11 @@ import { addGroupCommand } from "./commands/group-command.ts";
 import { addLogCommand } from "./commands/log-command.ts";
 import { addProduceCommand } from "./commands/produce-command.ts";
 import { addProfileCommand } from "./commands/profile-command.ts";
+import { addQuotaCommand } from "./commands/quota-command.ts";
 import { addReplayCommand } from "./commands/replay-command.ts";
+import { addTokenCommand } from "./commands/token-command.ts";
 import { addTopicCommand } from "./commands/topic-command.ts";
+import { addUserCommand } from "./commands/user-command.ts";
 
 const VERSION = "0.1.0";
 
@@ -33,10 +37,12 @@ that \`strata dev\` runs over .stratalog in this directory or a parent, else
 Every flag has an environment variable: STRATA, the command and the flag, as in
 STRATA_TOPIC_CREATE_PARTITIONS. Connection flags have one for all commands:
 STRATALOG_BROKERS, STRATALOG_PROFILE, STRATALOG_TLS, STRATALOG_TLS_CA and so on.
+STRATALOG_USER with STRATALOG_PASSWORD, or STRATALOG_TOKEN, logs in.
 The variable of a repeatable flag has one value a line.
 
 Exit codes: 0 done, 1 failed, 2 wrong command line, 3 not found, 4 no broker
-answered, 6 exists or in use, 10 not healthy, 130 interrupted.`;
+answered, 5 not logged in or not allowed, 6 exists or in use, 10 not healthy,
+130 interrupted.`;
 
 /**
  * The tree of commands. A command imports its code when it runs, so that help is quick. Called by
@@ -55,6 +61,7 @@ function createTree(context: CliContext): Command {
     .addHelpText("after", AFTER_HELP)
     .showSuggestionAfterError()
     .configureHelp({ optionDescription: plainDescription })
+    .configureOutput({ outputError: (text, write) => write(withoutValue(text)) })
     .exitOverride();
   addDevCommand(program, context);
   addBrokerCommand(program, context);
@@ -66,6 +73,10 @@ function createTree(context: CliContext): Command {
   addDlqCommand(program, context);
   addConsoleCommand(program, context);
   addClusterCommand(program, context);
+  addAccessCommand(program, context);
+  addUserCommand(program, context);
+  addTokenCommand(program, context);
+  addQuotaCommand(program, context);
   addBenchCommand(program, context);
   addLogCommand(program, context);
   addProfileCommand(program, context);
@@ -85,4 +96,9 @@ function plainDescription(option: Option): string {
   });
   // The object inherits all other fields from the option.
   return new Help().optionDescription(plain as Option);
+}
+
+/** Commander quotes an unknown option whole, and that may be `--password=SECRET`. */
+function withoutValue(message: string): string {
+  return message.replace(/(unknown option '[^=']*)=.*'/s, "$1'");
 }

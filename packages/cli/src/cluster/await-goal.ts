@@ -1,5 +1,6 @@
 import { type Clock, CodedError, sleep, type Timers } from "@stratalog/base";
 import type { Admin, Repair } from "@stratalog/client";
+import { unlessDenied } from "../access/unless-denied.ts";
 import type { Output } from "../output/output.ts";
 import { ChangeProgress } from "./change-progress.ts";
 import { stepOf } from "./repairs-text.ts";
@@ -91,8 +92,9 @@ export async function awaitGoal(goal: Goal, parts: WaitParts): Promise<WaitEnd> 
 
 async function pollGoal(goal: Goal, { admin, signal }: WaitParts): Promise<Poll> {
   try {
-    const all = await admin.describeRepairs({ signal });
-    const repairs = all.repairs.filter((repair) => goal.includes(repair));
+    // A user who manages only a topic sees no repairs, but the goal can still be checked.
+    const all = await unlessDenied(admin.describeRepairs({ signal }));
+    const repairs = (all?.repairs ?? []).filter((repair) => goal.includes(repair));
     const state = await goal.check(repairs);
     const isBlocked = repairs.length > 0 && repairs.every((repair) => repair.state === "blocked");
     return { state: state === "pending" && isBlocked ? "blocked" : state, repairs };

@@ -1,12 +1,13 @@
 import type { Stratalog } from "@stratalog/client";
 import { type Command, Option } from "commander";
+import { type AuthOptions, withAuthOptions } from "./auth-options.ts";
 import type { CliContext } from "./cli-context.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { clusterAddresses } from "./cluster-address.ts";
 import { CLUSTER_GROUP, readTls, type TlsOptions, withTlsOptions } from "./tls-options.ts";
 
 /** Options of every command that connects to a cluster. */
-export interface ConnectionOptions extends TlsOptions {
+export interface ConnectionOptions extends TlsOptions, AuthOptions {
   readonly brokers?: string;
   /** Name of the saved profile that supplies the options that are not given. */
   readonly profile?: string;
@@ -18,7 +19,7 @@ export interface FormatOptions extends ConnectionOptions {
 }
 
 /**
- * Adds `--brokers`, `--profile` and the flags for TLS. Called by `addTopicCommand`,
+ * Adds `--brokers`, `--profile` and the flags for TLS and log-in. Called by `addTopicCommand`,
  * `addConsumeCommand` and others.
  */
 export function withClusterOption(command: Command): Command {
@@ -27,7 +28,7 @@ export function withClusterOption(command: Command): Command {
     new Option("--profile <name>", "cluster to ask, by its name in `strata profile list`"),
   ];
   for (const option of options) command.addOption(option.helpGroup(CLUSTER_GROUP));
-  return withTlsOptions(command);
+  return withAuthOptions(withTlsOptions(command));
 }
 
 /** Adds `-o` and its short form `--json`. */
@@ -48,12 +49,15 @@ export async function useClient<T>(
   action: (client: Stratalog) => Promise<T>,
   clientId = "strata",
 ): Promise<T> {
-  const cluster = await withProfile(options);
+  const profile = await profileFor(options);
+  const cluster = { ...profile, ...options };
   const brokers = await clusterAddresses(cluster.brokers);
   const { connect } = await import("@stratalog/client");
   const tls = await readTls(cluster);
+  const { readAuth } = await import("../access/read-auth.ts");
+  const auth = await readAuth(options, process.env, profile);
   const logger = clientWarnings;
-  const client = connect({ brokers, clientId, logger, ...(tls === undefined ? {} : { tls }) });
+  const client = connect({ brokers, clientId, logger, ...(tls && { tls }), ...(auth && { auth }) });
   try {
     return await action(client);
   } finally {
@@ -62,15 +66,15 @@ export async function useClient<T>(
 }
 
 /**
- * Completes the options from the named profile, else from the default one. With `--brokers` the
- * default profile is ignored: its certificates must not go to another cluster.
+ * The options of the named profile, else of the default one. With `--brokers` the default profile
+ * is ignored: its certificates and tokens must not go to another cluster.
  */
-async function withProfile(options: ConnectionOptions): Promise<ConnectionOptions> {
-  if (options.profile === undefined && options.brokers !== undefined) return options;
+async function profileFor(options: ConnectionOptions): Promise<ConnectionOptions> {
+  if (options.profile === undefined && options.brokers !== undefined) return {};
   const { profileNamed, profilePath, readProfiles } = await import("../profile/profile-file.ts");
   const content = await readProfiles(profilePath(process.env));
   const name = options.profile ?? content.current;
-  return name === undefined ? options : { ...profileNamed(content, name), ...options };
+  return name === undefined ? {} : profileNamed(content, name);
 }
 
 /** A subcommand that deletes an object after `--yes`. */

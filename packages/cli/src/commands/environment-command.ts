@@ -9,7 +9,10 @@ const CONNECTION_FLAGS = new Set([
   "tls-cert",
   "tls-key",
   "tls-server-name",
+  "auth-insecure",
 ]);
+/** `readAuth` reads the variables of these, because one flag overrides those of the others too. */
+const LOG_IN_FLAGS = new Set(["user", "password-file", "token-file"]);
 /** Commands whose `--brokers` is a count. */
 const STARTING_COMMANDS = new Set(["dev", "broker"]);
 const OFF = new Set(["", "0", "false", "no"]);
@@ -45,12 +48,13 @@ function pathOf(command: Command): readonly string[] {
 /**
  * The variable of a flag: STRATA_TOPIC_CREATE_PARTITIONS for `--partitions` of `strata topic
  * create`; STRATALOG_BROKERS for `--brokers`, a flag of the connection. Undefined for a flag of the
- * root, or without a long name.
+ * root or of the log-in, or without a long name.
  */
 function variableOf(path: readonly string[], option: Option): string | undefined {
   const command = path[0];
   if (command === undefined || option.long === undefined || option.long === null) return undefined;
   const flag = option.long.slice("--".length);
+  if (LOG_IN_FLAGS.has(flag)) return undefined;
   const isConnection = CONNECTION_FLAGS.has(flag) && !STARTING_COMMANDS.has(command);
   const words = isConnection ? ["stratalog", flag] : ["strata", ...path, flag];
   return words.join("_").replaceAll("-", "_").toUpperCase();

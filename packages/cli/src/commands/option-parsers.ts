@@ -14,17 +14,28 @@ export function wholeNumber(min: number, max: number): (text: string) => number 
   };
 }
 
-const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
+const DAY_MS = 86_400_000;
+const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: DAY_MS };
 
-/** A commander parser for a duration such as 90s, 30m or 2h, in milliseconds. */
+/** A commander parser for a duration such as 90s, 30m, 2h or 7d, in milliseconds. */
 export function duration(maxMs: number): (text: string) => number {
   return (text) => {
-    const [, count = "", unit = ""] = /^(\d+)([smh])$/.exec(text) ?? [];
+    const [, count = "", unit = ""] = /^(\d+)([smhd])$/.exec(text) ?? [];
     const durationMs = Number(count) * (UNITS_MS[unit] ?? 0);
     if (durationMs > 0 && durationMs <= maxMs) return durationMs;
-    const hours = maxMs / 3_600_000;
-    throw new InvalidArgumentError(`Write it like 90s, 30m or 2h, at most ${hours}h.`);
+    const most = maxMs > DAY_MS ? `${maxMs / DAY_MS}d` : `${maxMs / 3_600_000}h`;
+    throw new InvalidArgumentError(`Write it like 90s, 30m or 2h, at most ${most}.`);
   };
+}
+
+/** Parses bytes per second, such as 10MB/s or 512KiB. A small b would be bits, and is refused. */
+export function byteRate(text: string): number {
+  const [, count, prefix, binary] =
+    /^(\d+(?:\.\d+)?) ?(?:([kKMG])(i)?)?B?(?:\/s)?$/.exec(text) ?? [];
+  const power = prefix === undefined ? 0 : "KMG".indexOf(prefix.toUpperCase()) + 1;
+  const bytes = Math.round(Number(count) * (binary === undefined ? 1_000 : 1_024) ** power);
+  if (Number.isSafeInteger(bytes) && bytes > 0) return bytes;
+  throw new InvalidArgumentError("Write more than 0 bytes a second, like 500kB/s or 10MiB/s.");
 }
 
 /**

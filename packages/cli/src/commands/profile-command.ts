@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { withAuthOptions } from "./auth-options.ts";
 import { type FormatOptions, withOutputOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { addressList } from "./option-parsers.ts";
@@ -9,7 +10,7 @@ export function addProfileCommand(program: Command, context: CliContext): void {
   const profile = program
     .command("profile")
     .summary("name clusters, with their addresses and TLS files")
-    .description("Stores addresses and TLS options of clusters by name.")
+    .description("Stores addresses, TLS options and log-ins of clusters by name.")
     .addHelpText(
       "after",
       `
@@ -45,7 +46,7 @@ Examples:
 }
 
 function addAdd(profile: Command, context: CliContext): void {
-  withTlsOptions(profile.command("add <name>"))
+  withAuthOptions(withTlsOptions(profile.command("add <name>")))
     .description("Adds or replaces a profile.")
     .requiredOption(
       "--brokers <list>",
@@ -60,7 +61,7 @@ Examples:
   strata profile add production --brokers log-1:9095,log-2:9095 --tls-ca ca.pem
 
 Profiles are stored in stratalog/profiles.json under XDG_CONFIG_HOME, else ~/.config. They contain
-the paths of keys and certificates, not the files.`,
+the paths of keys, certificates, passwords and tokens, not the files.`,
     )
     .action(async (name: string, options: TlsOptionsWithBrokers) => {
       const { addProfile } = await import("../profile/run-profile.ts");

@@ -6,6 +6,9 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   UNKNOWN_BROKER: "`strata cluster status` shows the brokers",
   REASSIGNMENT_IN_PROGRESS: "`strata cluster repairs` shows how far it is",
   GROUP_NOT_FOUND: "`strata group list` shows the groups",
+  USER_NOT_FOUND: "`strata user list` shows the users",
+  TOKEN_NOT_FOUND: "`strata token list` shows the ids",
+  ACCESS_DENIED: "an administrator gives rights by `strata access grant`",
   BROKER_NOT_AVAILABLE: "`strata dev` starts one; --brokers names another",
   REQUEST_TIMED_OUT: "`strata cluster status` shows which brokers answer",
   TOPIC_ALREADY_EXISTS: "`strata topic describe` shows it",
@@ -19,6 +22,10 @@ const ADVICE_BY_MESSAGE: readonly (readonly [ErrorCode, RegExp, string])[] = [
   ["BROKER_NOT_AVAILABLE", /or one with TLS/, "--tls encrypts; --brokers names another cluster"],
   ["BROKER_NOT_AVAILABLE", /^broker \d+ does/, "`strata cluster status` shows who takes part"],
   ["INVALID_CONFIG", /configuration key|; it must be/, "`strata broker --settings` lists them all"],
+  ["INVALID_CONFIG", /auth\.insecure/, "here --tls, or --auth-insecure"],
+  ["AUTHENTICATION_FAILED", /auth\.insecure/, "here --tls, or --auth-insecure"],
+  ["AUTHENTICATION_FAILED", /requires a log-in/, "--user or --token-file logs in"],
+  ["ACCESS_DENIED", /^user anonymous /, "--user or --token-file logs in"],
   ["DIRECTORY_UNUSABLE", /cannot be used/, "choose one that this user may create and write to"],
 ];
 

@@ -11,6 +11,8 @@ export const EXIT = {
   notFound: 3,
   /** No broker answered, or not in time. */
   unreachable: 4,
+  /** Not logged in, or not allowed. */
+  denied: 5,
   /** The object to create exists, or is in use. */
   conflict: 6,
   /** The command ran and found the cluster unhealthy. */
@@ -23,11 +25,17 @@ const OF_CODE: Partial<Record<ErrorCode, number>> = {
   UNKNOWN_TOPIC_OR_PARTITION: EXIT.notFound,
   UNKNOWN_BROKER: EXIT.notFound,
   GROUP_NOT_FOUND: EXIT.notFound,
+  USER_NOT_FOUND: EXIT.notFound,
+  TOKEN_NOT_FOUND: EXIT.notFound,
+  AUTHENTICATION_FAILED: EXIT.denied,
+  ACCESS_DENIED: EXIT.denied,
   BROKER_NOT_AVAILABLE: EXIT.unreachable,
   REQUEST_TIMED_OUT: EXIT.unreachable,
   CLUSTER_NOT_FORMED: EXIT.unreachable,
   CONTROLLER_NOT_AVAILABLE: EXIT.unreachable,
   TOPIC_ALREADY_EXISTS: EXIT.conflict,
+  USER_ALREADY_EXISTS: EXIT.conflict,
+  LAST_ADMINISTRATOR: EXIT.conflict,
   REASSIGNMENT_IN_PROGRESS: EXIT.conflict,
   GROUP_NOT_EMPTY: EXIT.conflict,
   WRONG_EXPECTED_OFFSET: EXIT.conflict,

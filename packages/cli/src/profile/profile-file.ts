@@ -10,9 +10,13 @@ const PROFILE = shape.object({
   tlsCert: shape.optional(shape.text),
   tlsKey: shape.optional(shape.text),
   tlsServerName: shape.optional(shape.text),
+  user: shape.optional(shape.text),
+  passwordFile: shape.optional(shape.text),
+  tokenFile: shape.optional(shape.text),
+  authInsecure: shape.optional(shape.flag),
 });
 
-/** Addresses and TLS options of a cluster. Paths are absolute. */
+/** Addresses, TLS options and log-in of a cluster, without secrets. Paths are absolute. */
 export type Profile = Shaped<typeof PROFILE>;
 
 const CONTENT = shape.object({

@@ -1,4 +1,6 @@
 import { resolve } from "node:path";
+import { readSecret } from "../access/secret-input.ts";
+import type { AuthOptions } from "../commands/auth-options.ts";
 import { type FormatOptions, printFacts } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import type { TlsOptions } from "../commands/tls-options.ts";
@@ -11,7 +13,7 @@ import {
 } from "./profile-file.ts";
 
 /** Options of `strata profile add`. */
-export interface ProfileOptions extends TlsOptions {
+export interface ProfileOptions extends TlsOptions, AuthOptions {
   readonly brokers: string;
 }
 
@@ -21,12 +23,13 @@ export async function listProfiles(options: FormatOptions, context: CliContext):
   const rows = [...profiles].toSorted(([a], [b]) => (a < b ? -1 : 1));
   await printFacts(context, options, {
     json: rows.map(([name, profile]) => ({ name, isCurrent: name === current, ...profile })),
-    headings: ["profile", "used", "brokers", "tls"],
+    headings: ["profile", "used", "brokers", "tls", "log-in"],
     rows: rows.map(([name, profile]) => [
       name,
       name === current ? "yes" : "",
       profile.brokers,
       tlsText(profile),
+      profile.user ?? (profile.tokenFile === undefined ? "" : "token"),
     ]),
   });
 }
@@ -45,6 +48,10 @@ export async function addProfile(
   const path = profilePath(process.env);
   const content = await readProfiles(path);
   const { brokers, tls, tlsCa, tlsCert, tlsKey, tlsServerName } = options;
+  const { user, passwordFile, tokenFile, authInsecure } = options;
+  // A secret that was given in place of its file must not be stored.
+  if (passwordFile !== undefined) await readSecret(passwordFile, "--password-file");
+  if (tokenFile !== undefined) await readSecret(tokenFile, "--token-file");
   const profile: Profile = {
     brokers,
     ...(tls === undefined ? {} : { tls }),
@@ -52,6 +59,10 @@ export async function addProfile(
     ...(tlsCert === undefined ? {} : { tlsCert: resolve(tlsCert) }),
     ...(tlsKey === undefined ? {} : { tlsKey: resolve(tlsKey) }),
     ...(tlsServerName === undefined ? {} : { tlsServerName }),
+    ...(user === undefined ? {} : { user }),
+    ...(passwordFile === undefined ? {} : { passwordFile: resolve(passwordFile) }),
+    ...(tokenFile === undefined ? {} : { tokenFile: resolve(tokenFile) }),
+    ...(authInsecure === undefined ? {} : { authInsecure }),
   };
   const current = content.current ?? name;
   await writeProfiles(path, { current, profiles: new Map([...content.profiles, [name, profile]]) });

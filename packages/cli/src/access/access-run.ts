@@ -1,0 +1,51 @@
+// What the commands for users, rights, tokens and quotas share.
+import { ANONYMOUS_USER } from "@stratalog/access";
+import { CodedError } from "@stratalog/base";
+import type { AccessActivity, AccessAdmin, UserDescription } from "@stratalog/client";
+import type { CliContext } from "../commands/cli-context.ts";
+import { type FormatOptions, useClient } from "../commands/client-command.ts";
+
+/** Runs an action on the cluster's access control. */
+export function useAccess<T>(
+  options: FormatOptions,
+  action: (access: AccessAdmin) => Promise<T>,
+): Promise<T> {
+  return useClient(options, (client) => action(client.access()));
+}
+
+/** Prints `json` with `-o json`, and else the lines. */
+export function printResult(
+  { output }: CliContext,
+  options: FormatOptions,
+  json: unknown,
+  lines: readonly string[],
+): void {
+  if (options.output === "json") output.line(JSON.stringify(json, undefined, 2));
+  else for (const line of lines) output.line(line);
+}
+
+/** Describes a user. The cluster has `anonymous` only once it got a right or a quota. */
+export async function findUser(
+  access: AccessAdmin,
+  name: string | undefined,
+  context: CliContext,
+): Promise<UserDescription> {
+  try {
+    return await access.describeUser(name, context);
+  } catch (error) {
+    if (name !== ANONYMOUS_USER || CodedError.from(error).code !== "USER_NOT_FOUND") throw error;
+    return { name, isEnabled: true, mechanisms: [], grants: [], tokens: [], quota: {} };
+  }
+}
+
+/** Warns of brokers whose part of a report is missing. */
+export function noteSilent({ output }: CliContext, { silentBrokers }: AccessActivity): void {
+  for (const { brokerId, reason } of silentBrokers) {
+    output.note(`strata: broker ${brokerId} is missing from this report: ${reason}`);
+  }
+}
+
+/** A time in UTC, to the second. */
+export function timeText(wallMs: number): string {
+  return new Date(wallMs).toISOString().replace(/\.\d+Z$/, "Z");
+}

@@ -1,0 +1,67 @@
+import { CodedError, machineClock } from "@stratalog/base";
+import type { CliContext } from "../commands/cli-context.ts";
+import { type FormatOptions, printFacts } from "../commands/client-command.ts";
+import type { TokenOptions } from "../commands/token-command.ts";
+import { printResult, timeText, useAccess } from "./access-run.ts";
+import { unlessDenied } from "./unless-denied.ts";
+
+/** Runs `strata token create`. The token is alone on standard output, so `>` can save it. */
+export async function createToken(
+  name: string | undefined,
+  options: TokenOptions,
+  context: CliContext,
+): Promise<void> {
+  const { label, expires: lifetimeMs } = options;
+  // An unset variable in a script must not give the administrator's own token.
+  if (name === "") throw new CodedError("INVALID_REQUEST", "the user's name is empty");
+  const created = await useAccess(options, async (access) => {
+    const user = name ?? (await access.describe(context)).user;
+    return { user, ...(await access.createToken({ user, label, lifetimeMs }, context)) };
+  });
+  const { id, user, expiresMs, token } = created;
+  context.output.note(
+    `token ${id} of ${user}, expires ${expiryText(expiresMs)}; it is shown only now`,
+  );
+  printResult(context, options, created, [token]);
+}
+
+/** Runs `strata token list`. Without a name, administrators see all tokens and others their own. */
+export async function listTokens(
+  name: string | undefined,
+  options: FormatOptions,
+  context: CliContext,
+): Promise<void> {
+  const users = await useAccess(options, async (access) => {
+    const all = name === undefined ? await unlessDenied(access.listUsers(context)) : undefined;
+    return all ?? [await access.describeUser(name, context)];
+  });
+  const tokens = users.flatMap((user) =>
+    user.tokens.map((token) => ({ user: user.name, ...token })),
+  );
+  await printFacts(context, options, {
+    json: tokens,
+    headings: ["id", "user", "created", "expires", "label"],
+    rows: tokens.map(({ id, user, createdMs, expiresMs, label }) => [
+      id,
+      user,
+      timeText(createdMs),
+      expiryText(expiresMs),
+      label,
+    ]),
+  });
+}
+
+/** Runs `strata token revoke`. */
+export async function revokeToken(
+  id: string,
+  options: FormatOptions,
+  context: CliContext,
+): Promise<void> {
+  await useAccess(options, (access) => access.revokeToken(id, context));
+  printResult(context, options, { id, state: "revoked" }, [`revoked token ${id}`]);
+}
+
+function expiryText(expiresMs: number | undefined): string {
+  if (expiresMs === undefined) return "never";
+  return timeText(expiresMs) + (expiresMs <= machineClock.wallMs() ? " (expired)" : "");
+}

@@ -1,0 +1,111 @@
+import { ADMINISTRATION, checkUser, grantText, isAdministration, newUser } from "@stratalog/access";
+import { verifiersOf } from "@stratalog/access/scram-client";
+import { CodedError } from "@stratalog/base";
+import type { UserDescription } from "@stratalog/client";
+import type { NewPasswordOptions } from "../commands/access-subcommand.ts";
+import type { CliContext } from "../commands/cli-context.ts";
+import { type FormatOptions, printFacts } from "../commands/client-command.ts";
+import { formatCounted } from "../output/figures.ts";
+import { findUser, printResult, useAccess } from "./access-run.ts";
+import { newPassword, storePassword } from "./new-password.ts";
+import { quotaText } from "./run-quota.ts";
+
+/** Runs `strata access init`. */
+export async function initAccess(
+  name: string,
+  options: NewPasswordOptions,
+  context: CliContext,
+): Promise<void> {
+  await storePassword(options, context, {
+    name,
+    store: (access, password) => access.init({ name, password }, context),
+    doneText: `${name} is the administrator, and the mode is report`,
+  });
+}
+
+/** Runs `strata user create`. */
+export async function createUser(
+  name: string,
+  options: NewPasswordOptions,
+  context: CliContext,
+): Promise<void> {
+  await storePassword(options, context, {
+    name,
+    store: (access, password) => access.createUser({ name, password }, context),
+    doneText: `created ${name}, without rights`,
+  });
+}
+
+/** Runs `strata user passwd`. */
+export async function setPassword(
+  name: string,
+  options: NewPasswordOptions,
+  context: CliContext,
+): Promise<void> {
+  await storePassword(options, context, {
+    name,
+    store: (access, password = "") => access.setPassword(name, password, context),
+    doneText: `${name} has a new password, and its tokens stay valid`,
+  });
+}
+
+/** Runs `strata user hash`. */
+export async function hashUser(
+  name: string,
+  options: NewPasswordOptions,
+  { output }: CliContext,
+): Promise<void> {
+  const problem = checkUser({ ...newUser(name, 0), grants: [ADMINISTRATION] });
+  if (problem !== undefined) throw new CodedError("INVALID_REQUEST", problem);
+  const { password, isGenerated } = await newPassword(name, options);
+  output.line(JSON.stringify({ name, verifiers: await verifiersOf(password) }, undefined, 2));
+  if (isGenerated) output.note(`password of ${name}, shown only now: ${password}`);
+}
+
+/** Runs `strata user disable`, `enable` and `delete`. */
+export async function changeUser(
+  verb: "disable" | "enable" | "delete",
+  name: string,
+  options: FormatOptions,
+  context: CliContext,
+): Promise<void> {
+  await useAccess(options, (access) => access[`${verb}User`](name, context));
+  printResult(context, options, { name, state: `${verb}d` }, [`${verb}d ${name}`]);
+}
+
+/** Runs `strata user list`. */
+export async function listUsers(options: FormatOptions, context: CliContext): Promise<void> {
+  const users = await useAccess(options, (access) => access.listUsers(context));
+  await printFacts(context, options, {
+    json: users,
+    headings: ["user", "state", "password", "tokens", "rights"],
+    rows: users.map((user) => [
+      user.name,
+      stateOf(user),
+      user.mechanisms.length > 0 ? "yes" : "no",
+      user.tokens.length,
+      user.grants.some(isAdministration) ? "administrator" : String(user.grants.length),
+    ]),
+  });
+}
+
+/** Runs `strata user describe`. */
+export async function describeUser(
+  name: string | undefined,
+  options: FormatOptions,
+  context: CliContext,
+): Promise<void> {
+  const user = await useAccess(options, (access) => findUser(access, name, context));
+  const { mechanisms, tokens, quota, grants } = user;
+  const password = mechanisms.length > 0 ? `password (${mechanisms.join(", ")})` : "no password";
+  printResult(context, options, user, [
+    `${user.name}: ${stateOf(user)}, ${password}, ${formatCounted(tokens.length, "token")}`,
+    `own quota: ${quotaText(quota)}`,
+    grants.length > 0 ? "rights:" : "rights: none",
+    ...grants.map((grant) => `  ${grantText(grant)}`),
+  ]);
+}
+
+function stateOf({ isEnabled }: UserDescription): string {
+  return isEnabled ? "enabled" : "disabled";
+}

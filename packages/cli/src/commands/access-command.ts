@@ -1,0 +1,180 @@
+import type { AccessMode, Grant } from "@stratalog/client";
+import { Argument, type Command, InvalidArgumentError, Option } from "commander";
+import {
+  addSubcommand,
+  examples,
+  type NewPasswordOptions,
+  withNewCredential,
+} from "./access-subcommand.ts";
+import type { CliContext } from "./cli-context.ts";
+import type { FormatOptions } from "./client-command.ts";
+import { collect } from "./option-parsers.ts";
+
+type Thing = Omit<Required<Grant>, "right">;
+
+/** The flags of `grant` and `revoke`, with the right that each stands for. */
+const RIGHT_FLAGS = [
+  ["--read <topic>", "read", "topic", "read its records"],
+  ["--write <topic>", "write", "topic", "append records"],
+  ["--describe <topic>", "describe", "topic", "see its partitions, offsets and settings"],
+  ["--manage <topic>", "manage", "topic", "create, alter and delete it"],
+  ["--group <group>", "read", "group", "join it and commit offsets"],
+  ["--describe-group <group>", "describe", "group", "see its members and lag"],
+  ["--manage-group <group>", "manage", "group", "delete it"],
+  ["--describe-cluster", "describe", "cluster", "see status, health and repairs"],
+  ["--admin", "manage", "cluster", "do everything"],
+] as const;
+
+const PATTERNS = "A topic or group is a name, 'prefix*' or '*'. Each flag may be given again.";
+
+/** Adds `strata access`. Called by `createProgram`. */
+export function addAccessCommand(program: Command, context: CliContext): void {
+  const access = program
+    .command("access")
+    .summary("turn access control on; grant and revoke rights")
+    .description("Turns access control on, and says who may do what.")
+    .addHelpText(
+      "after",
+      examples([
+        "access init --admin ada > ada.password",
+        "access grant shop --write orders --user ada",
+        "access status --user ada",
+        "access mode enforce --user ada",
+      ]),
+    );
+  addModes(access, context);
+  addRights(access, context);
+  addCheck(access, context);
+}
+
+function addModes(access: Command, context: CliContext): void {
+  addSubcommand(
+    access,
+    "status",
+    "Shows the mode, and what the brokers refuse or would refuse.",
+    examples(
+      ["access status", "access status -o json"],
+      "Only administrators see refusals. Each broker counts since its start.",
+    ),
+  ).action(async (options: FormatOptions) => {
+    const { showAccess } = await import("../access/access-status.ts");
+    await showAccess(options, context);
+  });
+  const init = addSubcommand(
+    access,
+    "init",
+    "Creates the first administrator, and goes to mode report.",
+    examples(
+      ["access init --admin ada > ada.password", "access init --admin ada --ask"],
+      "A generated password is printed once. Running clients are not affected.",
+    ),
+  ).requiredOption("--admin <name>", "name of the new user");
+  withNewCredential(init).action(
+    async (options: NewPasswordOptions & { readonly admin: string }) => {
+      const { initAccess } = await import("../access/run-user.ts");
+      await initAccess(options.admin, options, context);
+    },
+  );
+  addSubcommand(
+    access,
+    "mode",
+    "Sets the mode.",
+    examples(
+      ["access mode enforce --user ada", "access mode report --user ada"],
+      "open allows everything. report does too, and records what enforce would refuse.",
+    ),
+  )
+    .addArgument(new Argument("<mode>", "the new mode").choices(["open", "report", "enforce"]))
+    .option("--trust-peer-network", "only brokers can reach the peer port")
+    .action(async (mode: AccessMode, options: FormatOptions) => {
+      const { setMode } = await import("../access/access-status.ts");
+      await setMode(mode, options, context);
+    });
+}
+
+function addRights(access: Command, context: CliContext): void {
+  const grant = addSubcommand(
+    access,
+    "grant <user>",
+    "Gives rights to a user, and shows what they match now.",
+    examples(
+      [
+        "access grant shop --write orders",
+        "access grant billing --read 'orders*' --group billing",
+        "access grant anonymous --read prices",
+      ],
+      PATTERNS,
+    ),
+  );
+  const granted = addRightFlags(grant);
+  grant.action(async (user: string, options: FormatOptions) => {
+    const { runGrant } = await import("../access/run-rights.ts");
+    await runGrant(user, granted(), options, context);
+  });
+  const revoke = addSubcommand(
+    access,
+    "revoke <user>",
+    "Takes rights away, as they were granted.",
+    examples(
+      ["access revoke shop --write orders", "access revoke shop --all"],
+      `${PATTERNS}\nExit code 3 when the user has no such grant.`,
+    ),
+  );
+  const revoked = addRightFlags(revoke);
+  revoke.addOption(new Option("--all", "all its rights").helpGroup("Rights:"));
+  revoke.action(async (user: string, options: FormatOptions & { readonly all?: boolean }) => {
+    const { runRevoke } = await import("../access/run-rights.ts");
+    await runRevoke(user, options.all === true ? "all" : revoked(), options, context);
+  });
+}
+
+/** Returns a function that gives the rights on the parsed command line, which must have one. */
+function addRightFlags(command: Command): () => readonly Required<Grant>[] {
+  const flags = RIGHT_FLAGS.map(([flag, right, resource, meaning]) => {
+    const option = new Option(flag, meaning).helpGroup("Rights:");
+    command.addOption(resource === "cluster" ? option : option.argParser(collect));
+    return { key: option.attributeName(), right, resource };
+  });
+  return () => {
+    const values = command.opts<Record<string, true | readonly string[] | undefined>>();
+    const grants = flags.flatMap(({ key, right, resource }) => {
+      const given = values[key] ?? [];
+      return (given === true ? [""] : given).map((pattern) => ({ right, resource, pattern }));
+    });
+    if (grants.length === 0) command.error("error: name a right, such as --read orders");
+    return grants;
+  };
+}
+
+function addCheck(access: Command, context: CliContext): void {
+  addSubcommand(
+    access,
+    "check",
+    "Says whether mode enforce allows something, and by which grant.",
+    examples(
+      [
+        "access check shop write orders",
+        "access check billing read group:billing",
+        "access check ada manage cluster",
+      ],
+      "Exit code 5 when it does not.",
+    ),
+  )
+    .argument("<user>", "name of the user")
+    .addArgument(
+      new Argument("<right>", "what it wants").choices(["describe", "read", "write", "manage"]),
+    )
+    .argument("<thing>", "a topic, topic:NAME, group:NAME or cluster", parseThing)
+    .action(async (user: string, right: Grant["right"], thing: Thing, options: FormatOptions) => {
+      const { runCheck } = await import("../access/run-rights.ts");
+      await runCheck(user, { right, ...thing }, options, context);
+    });
+}
+
+function parseThing(text: string): Thing {
+  if (text === "cluster") return { resource: "cluster", pattern: "" };
+  if (text.startsWith("group:")) return { resource: "group", pattern: text.slice("group:".length) };
+  const pattern = text.replace(/^topic:/, "");
+  if (!pattern.includes(":")) return { resource: "topic", pattern };
+  throw new InvalidArgumentError("Write a topic, topic:NAME, group:NAME or cluster.");
+}

@@ -1,0 +1,60 @@
+import type { Quota } from "@stratalog/client";
+import type { Command } from "commander";
+import { addSubcommand, examples } from "./access-subcommand.ts";
+import type { CliContext } from "./cli-context.ts";
+import type { FormatOptions } from "./client-command.ts";
+import { byteRate, wholeNumber } from "./option-parsers.ts";
+
+const LIMITS = ["produce", "fetch", "requests", "connections"] as const;
+const count = wholeNumber(1, 1_000_000_000);
+const load = () => import("../access/run-quota.ts");
+
+/** Adds `strata quota`. Called by `createProgram`. */
+export function addQuotaCommand(program: Command, context: CliContext): void {
+  const quota = program
+    .command("quota")
+    .summary("limit what users take of each broker")
+    .description("Limits what users take of each broker. A user over a rate is slowed.")
+    .addHelpText("after", examples(["quota set shop --produce 10MB/s", "quota list"]));
+  addSubcommand(
+    quota,
+    "set <user>",
+    "Sets limits of a user; its other limits stay.",
+    examples(
+      ["quota set shop --produce 10MB/s --requests 500/s", "quota set default --fetch 50MiB/s"],
+      "The limits of `default` hold for each user who has none of its own.",
+    ),
+  )
+    .option("--produce <rate>", "bytes appended, as in 10MB/s", byteRate)
+    .option("--fetch <rate>", "bytes read", byteRate)
+    .option("--requests <rate>", "calls, as in 500/s", (text) => count(text.replace(/\/s$/, "")))
+    .option("--connections <count>", "open connections; a client takes up to 6", count)
+    .action(async (user: string, options: FormatOptions & Quota, command: Command) => {
+      const given = LIMITS.filter((limit) => limit in options);
+      if (given.length === 0) command.error("error: name a limit, such as --produce 10MB/s");
+      const change = Object.fromEntries(given.map((limit) => [limit, options[limit]]));
+      await (await load()).changeQuota(user, change, options, context);
+    });
+  addSubcommand(
+    quota,
+    "list [user]",
+    "Lists limits, with the use on the busiest broker.",
+    examples(["quota list", "quota list shop -o json"]),
+  ).action(async (user: string | undefined, options: FormatOptions) =>
+    (await load()).listQuotas(user, options, context),
+  );
+  const remove = addSubcommand(
+    quota,
+    "remove <user>",
+    "Removes the named limits of a user, or all.",
+    examples(["quota remove shop", "quota remove default --fetch"]),
+  );
+  for (const limit of LIMITS) remove.option(`--${limit}`, "remove this limit");
+  remove.action(async (user: string, options: FormatOptions) => {
+    const given = LIMITS.filter((limit) => limit in options);
+    const change = Object.fromEntries(
+      (given.length > 0 ? given : LIMITS).map((limit) => [limit, 0]),
+    );
+    await (await load()).changeQuota(user, change, options, context);
+  });
+}
