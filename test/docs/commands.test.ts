@@ -131,7 +131,7 @@ describe("the commands that the pages tell", () => {
 
 /** Commands that have commands below them. */
 function hasParts(name: string): boolean {
-  return ["topic", "group", "dlq", "cluster", "bench", "log", "profile"].includes(name);
+  return /^(?:topic|group|dlq|cluster|bench|log|profile|access|user|token|quota)$/.test(name);
 }
 
 describe("the guide to operations", () => {
