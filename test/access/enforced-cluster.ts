@@ -1,5 +1,11 @@
 import { CodedError, silentLogger } from "@stratalog/base";
-import type { AccessAdmin, ClientAuth, ConnectOptions, Grant, Stratalog } from "@stratalog/client";
+import type {
+  AccessAdmin,
+  ClientAuth,
+  ConnectOptions,
+  UserGrant,
+  Stratalog,
+} from "@stratalog/client";
 import { startTestCluster, type TestCluster, type TestClusterOptions } from "@stratalog/testing";
 import { onTestFinished } from "vitest";
 
@@ -57,10 +63,10 @@ export async function startEnforced(
 }
 
 /** Grants from texts such as "read topic orders". */
-export function grants(...texts: readonly string[]): readonly Grant[] {
+export function grants(...texts: readonly string[]): readonly UserGrant[] {
   return texts.map((text) => {
     const [right, resource, pattern = ""] = text.split(" ");
-    return { right, resource, pattern } as Grant;
+    return { right, resource, pattern } as UserGrant;
   });
 }
 

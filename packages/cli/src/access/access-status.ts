@@ -1,5 +1,5 @@
-import { ANONYMOUS_USER, GrantIndex, RESOURCES, RIGHTS } from "@stratalog/access";
-import type { AccessMode, AccessRefusal, UserDescription } from "@stratalog/client";
+import { type AccessMode, ANONYMOUS_USER, GrantIndex, RESOURCES, RIGHTS } from "@stratalog/access";
+import type { AccessRefusal, UserDescription } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
 import type { FormatOptions } from "../commands/client-command.ts";
 import { formatTable } from "../output/table.ts";

@@ -1,5 +1,5 @@
 import { formatBytes } from "@stratalog/base";
-import type { Quota, QuotaUsage } from "@stratalog/client";
+import type { UserQuota, UsageOnBroker } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
 import { type FormatOptions, printFacts } from "../commands/client-command.ts";
 import { formatCount } from "../output/figures.ts";
@@ -12,7 +12,7 @@ const DEFAULT = "default";
 /** Runs `strata quota set` and `remove`, and prints the limits that result. */
 export async function changeQuota(
   user: string,
-  change: Quota,
+  change: UserQuota,
   options: FormatOptions,
   context: CliContext,
 ): Promise<void> {
@@ -66,22 +66,22 @@ export async function listQuotas(
 }
 
 /** The limits that are set, in words. */
-export function quotaText(quota: Quota): string {
+export function quotaText(quota: UserQuota): string {
   const parts = LIMITS.flatMap((limit) =>
     quota[limit] === undefined ? [] : [`${limit} ${amountText(limit, quota[limit])}`],
   );
   return parts.join(", ") || "none";
 }
 
-function hasLimits({ quota }: { readonly quota: Quota }): boolean {
+function hasLimits({ quota }: { readonly quota: UserQuota }): boolean {
   return Object.keys(quota).length > 0;
 }
 
 /** Limits hold on each broker, so the use that counts is that on the busiest. */
 function useText(
-  limit: keyof Quota,
+  limit: keyof UserQuota,
   max: number | undefined,
-  usage: readonly QuotaUsage[],
+  usage: readonly UsageOnBroker[],
 ): string {
   if (max === undefined) return "-";
   if (usage.length === 0) return amountText(limit, max);
@@ -89,7 +89,7 @@ function useText(
   return `${amountText(limit, most)} of ${amountText(limit, max)}`;
 }
 
-function amountText(limit: keyof Quota, amount: number): string {
+function amountText(limit: keyof UserQuota, amount: number): string {
   if (limit === "connections") return formatCount(amount);
   return `${limit === "requests" ? formatCount(amount) : formatBytes(amount)}/s`;
 }

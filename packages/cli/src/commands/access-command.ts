@@ -1,4 +1,5 @@
-import type { AccessMode, Grant } from "@stratalog/client";
+import type { AccessMode } from "@stratalog/access";
+import type { UserGrant } from "@stratalog/client";
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import {
   addSubcommand,
@@ -10,7 +11,7 @@ import type { CliContext } from "./cli-context.ts";
 import type { FormatOptions } from "./client-command.ts";
 import { collect } from "./option-parsers.ts";
 
-type Thing = Omit<Required<Grant>, "right">;
+type Thing = Omit<Required<UserGrant>, "right">;
 
 /** The flags of `grant` and `revoke`, with the right that each stands for. */
 const RIGHT_FLAGS = [
@@ -129,7 +130,7 @@ function addRights(access: Command, context: CliContext): void {
 }
 
 /** Returns a function that gives the rights on the parsed command line, which must have one. */
-function addRightFlags(command: Command): () => readonly Required<Grant>[] {
+function addRightFlags(command: Command): () => readonly Required<UserGrant>[] {
   const flags = RIGHT_FLAGS.map(([flag, right, resource, meaning]) => {
     const option = new Option(flag, meaning).helpGroup("Rights:");
     command.addOption(resource === "cluster" ? option : option.argParser(collect));
@@ -165,10 +166,12 @@ function addCheck(access: Command, context: CliContext): void {
       new Argument("<right>", "what it wants").choices(["describe", "read", "write", "manage"]),
     )
     .argument("<thing>", "a topic, topic:NAME, group:NAME or cluster", parseThing)
-    .action(async (user: string, right: Grant["right"], thing: Thing, options: FormatOptions) => {
-      const { runCheck } = await import("../access/run-rights.ts");
-      await runCheck(user, { right, ...thing }, options, context);
-    });
+    .action(
+      async (user: string, right: UserGrant["right"], thing: Thing, options: FormatOptions) => {
+        const { runCheck } = await import("../access/run-rights.ts");
+        await runCheck(user, { right, ...thing }, options, context);
+      },
+    );
 }
 
 function parseThing(text: string): Thing {

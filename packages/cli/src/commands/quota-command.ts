@@ -1,4 +1,4 @@
-import type { Quota } from "@stratalog/client";
+import type { UserQuota } from "@stratalog/client";
 import type { Command } from "commander";
 import { addSubcommand, examples } from "./access-subcommand.ts";
 import type { CliContext } from "./cli-context.ts";
@@ -29,7 +29,7 @@ export function addQuotaCommand(program: Command, context: CliContext): void {
     .option("--fetch <rate>", "bytes read", byteRate)
     .option("--requests <rate>", "calls, as in 500/s", (text) => count(text.replace(/\/s$/, "")))
     .option("--connections <count>", "open connections; a client takes up to 6", count)
-    .action(async (user: string, options: FormatOptions & Quota, command: Command) => {
+    .action(async (user: string, options: FormatOptions & UserQuota, command: Command) => {
       const given = LIMITS.filter((limit) => limit in options);
       if (given.length === 0) command.error("error: name a limit, such as --produce 10MB/s");
       const change = Object.fromEntries(given.map((limit) => [limit, options[limit]]));

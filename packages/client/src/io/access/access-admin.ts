@@ -19,14 +19,15 @@ import {
 import type {
   AccessActivity,
   AccessDescription,
-  AccessMode,
   CreatedToken,
-  Grant,
+  UserGrant,
   NewToken,
   NewUser,
-  Quota,
+  UserQuota,
   UserDescription,
 } from "./access-types.ts";
+
+type AccessMode = AccessDescription["mode"];
 
 /** More pages than the users of a cluster can fill. */
 const PAGES_MAX = 100;
@@ -135,7 +136,7 @@ export class AccessAdmin {
   /** Adds rights. Those of "anonymous" hold for clients without a log-in. */
   async grant(
     name: string,
-    grants: readonly Grant[],
+    grants: readonly UserGrant[],
     options: AdminCallOptions = {},
   ): Promise<void> {
     await this.#call("changeUser", { name, granted: checkedGrants(grants) }, options);
@@ -144,7 +145,7 @@ export class AccessAdmin {
   /** Takes rights away, exactly as they were granted. One that the user lacks is ignored. */
   async revoke(
     name: string,
-    grants: readonly Grant[] | "all",
+    grants: readonly UserGrant[] | "all",
     options: AdminCallOptions = {},
   ): Promise<void> {
     const change = grants === "all" ? { revokeAll: true } : { revoked: checkedGrants(grants) };
@@ -164,7 +165,7 @@ export class AccessAdmin {
   }
 
   /** Changes limits of a user, or with the name "default" those of users without their own. */
-  async setQuota(name: string, limits: Quota, options: AdminCallOptions = {}): Promise<void> {
+  async setQuota(name: string, limits: UserQuota, options: AdminCallOptions = {}): Promise<void> {
     const quota = this.#checked(QUOTA_OPTIONS, limits);
     if (name === "default") await this.#call("changeDefaultQuota", { quota }, options);
     else await this.#call("changeUser", { name, quota }, options);

@@ -5,10 +5,10 @@ import type { PasswordVerifier, QuotaLimits, TokenEntry, UserEntry } from "@stra
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { aText, listOf, objectWith, type OptionKind } from "../../core/options/option-kind.ts";
 import type {
-  Grant,
+  UserGrant,
   NewToken,
   NewUser,
-  Quota,
+  UserQuota,
   TokenDescription,
   UserDescription,
 } from "./access-types.ts";
@@ -43,7 +43,7 @@ export const NEW_TOKEN_OPTIONS: OptionSetOf<NewToken> = {
 };
 
 /** The rules of a change of quota. */
-export const QUOTA_OPTIONS: OptionSetOf<Quota> = {
+export const QUOTA_OPTIONS: OptionSetOf<UserQuota> = {
   owner: "quota",
   code: "INVALID_REQUEST",
   rules: {
@@ -55,7 +55,7 @@ export const QUOTA_OPTIONS: OptionSetOf<Quota> = {
 };
 
 /** Throws INVALID_REQUEST for anything but a list. The broker checks each grant. */
-export function checkedGrants(grants: readonly Grant[]): readonly Grant[] {
+export function checkedGrants(grants: readonly UserGrant[]): readonly UserGrant[] {
   if (grantList.accepts(grants)) return grants;
   throw new CodedError("INVALID_REQUEST", `give rights as ${grantList.allowed}`);
 }
@@ -67,7 +67,7 @@ export async function passwordToWire(password: string): Promise<readonly Passwor
 }
 
 /** The limits that are set. */
-export function quotaFromWire(limits: QuotaLimits | null): Quota {
+export function quotaFromWire(limits: QuotaLimits | null): UserQuota {
   return Object.fromEntries(
     Object.entries(limits ?? {}).filter(([, max]) => typeof max === "number"),
   );
@@ -85,7 +85,7 @@ export function userFromWire(user: UserEntry): UserDescription {
     isEnabled: user.enabled,
     mechanisms: user.mechanisms,
     // The cluster stores only valid grants.
-    grants: user.grants as readonly Required<Grant>[],
+    grants: user.grants as readonly Required<UserGrant>[],
     tokens: user.tokens.map(tokenFromWire),
     quota: quotaFromWire(user.quota),
   };

@@ -1,8 +1,5 @@
-/** "report" allows everything as "open" does, and records what "enforce" would refuse. */
-export type AccessMode = "open" | "report" | "enforce";
-
 /** One right of a user. Each includes `describe`; `manage` of the cluster includes everything. */
-export interface Grant {
+export interface UserGrant {
   readonly right: "describe" | "read" | "write" | "manage";
   readonly resource: "topic" | "group" | "cluster";
   /** A name, `prefix*` or `*`. Empty or absent for the cluster. */
@@ -10,7 +7,7 @@ export interface Grant {
 }
 
 /** Limits of a user on each broker. In a change, an absent limit stays and 0 removes one. */
-export interface Quota {
+export interface UserQuota {
   /** Bytes per second. */
   readonly produce?: number;
   /** Bytes per second. */
@@ -22,13 +19,14 @@ export interface Quota {
 
 /** The cluster's mode, and who the client is. */
 export interface AccessDescription {
-  readonly mode: AccessMode;
+  /** "report" allows everything as "open" does, and records what "enforce" would refuse. */
+  readonly mode: "open" | "report" | "enforce";
   /** "anonymous" without a log-in. */
   readonly user: string;
   /** How the client proved it: "none", "certificate", "password", "token" or "issuer". */
   readonly credential: string;
   /** The limits of users who have none of their own. */
-  readonly defaultQuota: Quota;
+  readonly defaultQuota: UserQuota;
 }
 
 /** A user to create. */
@@ -36,7 +34,7 @@ export interface NewUser {
   readonly name: string;
   /** Absent for a user who logs in by certificate or token. Only its SCRAM verifiers are sent. */
   readonly password?: string | undefined;
-  readonly grants?: readonly Grant[];
+  readonly grants?: readonly UserGrant[];
 }
 
 /** A user, without secrets. */
@@ -45,9 +43,9 @@ export interface UserDescription {
   readonly isEnabled: boolean;
   /** The SCRAM mechanisms for which it has a password. */
   readonly mechanisms: readonly string[];
-  readonly grants: readonly Required<Grant>[];
+  readonly grants: readonly Required<UserGrant>[];
   readonly tokens: readonly TokenDescription[];
-  readonly quota: Quota;
+  readonly quota: UserQuota;
 }
 
 /** A token to create. */
@@ -88,11 +86,11 @@ export interface AccessRefusal {
 }
 
 /** What one user takes of one broker. */
-export interface QuotaUsage {
+export interface UsageOnBroker {
   readonly brokerId: number;
   readonly user: string;
   /** Open connections, and those rates of the last seconds that have a limit. */
-  readonly used: Quota;
+  readonly used: UserQuota;
   /** Whether a quota has slowed the user within the last minute. */
   readonly isSlowed: boolean;
 }
@@ -101,7 +99,7 @@ export interface QuotaUsage {
 export interface AccessActivity {
   /** Summed over the brokers, the newest first. */
   readonly refusals: readonly AccessRefusal[];
-  readonly usage: readonly QuotaUsage[];
+  readonly usage: readonly UsageOnBroker[];
   /** Brokers whose part is missing, with the reason. */
   readonly silentBrokers: readonly { readonly brokerId: number; readonly reason: string }[];
 }

@@ -4,14 +4,14 @@ import type { TokenConnection } from "../../ports/token-connection.ts";
 import type { ClientAuth, PasswordAuth, TokenAuth } from "./client-auth.ts";
 
 /** A token that a broker has accepted. */
-export interface Session {
+export interface AcceptedToken {
   readonly token: string;
   /** Infinity when it is not known. */
   readonly lifetimeMs: number;
 }
 
 /** Logs in at one broker. */
-export type LogIn = (connection: TokenConnection) => Promise<Session>;
+export type LogIn = (connection: TokenConnection) => Promise<AcceptedToken>;
 
 type Mechanism = Parameters<typeof beginScram>[0];
 
@@ -51,7 +51,7 @@ async function runScram(
   connection: TokenConnection,
   mechanism: Mechanism,
   auth: PasswordAuth,
-): Promise<Session> {
+): Promise<AcceptedToken> {
   const scram = beginScram(mechanism, auth);
   const first = { mechanism, clientFirst: scram.clientFirst };
   const challenge = await connection.call("AccessService", "beginLogIn", first, LIMITS);
