@@ -7,6 +7,9 @@ import {
   type Violation,
 } from "../source-tree.ts";
 
+/** An entry of its own, because browsers cannot load the rest of that package. */
+const WEB_ENTRY = "@stratalog/access/scram-client";
+
 type Layers = Readonly<Record<string, readonly string[]>>;
 
 interface Manifest {
@@ -121,7 +124,7 @@ function checkImports(tree: SourceTree, layers: Layers): readonly Violation[] {
       const target = npmNames.get(root ?? "");
       if (target === undefined || target === from) return [];
       const rest = specifier.slice((root ?? "").length);
-      if (rest !== "" && rest !== "/testing") {
+      if (rest !== "" && rest !== "/testing" && specifier !== WEB_ENTRY) {
         return [
           {
             path: file.path,

@@ -22,8 +22,8 @@ export function mayChange(state: AccessState, actor: Identity, change: AccessCha
 }
 
 /**
- * Users revoke their own tokens. To make a token or a password they log in by password: a credential
- * that expires, or that another system revokes, must not buy one that outlasts it.
+ * Users revoke their own tokens. To make a token or a password they log in by password: a
+ * credential that expires, or that another system revokes, must not buy one that outlasts it.
  */
 function isOwnCredential(user: User, actor: Identity, change: AccessChange): boolean {
   if (change.type === "revoke-token") return user.tokens.some(({ id }) => id === change.id);

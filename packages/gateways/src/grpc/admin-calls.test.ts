@@ -12,6 +12,7 @@ describe("the admin service", () => {
   it("creates a topic and describes it as soon as it answers", async () => {
     await using api = await startPort();
     const client = api.client("AdminService");
+    const { listenerCount } = api.cluster;
     const create = client.createTopic.bind(client);
     const config = [{ name: "retention.ms", value: "1000" }];
     const request = { name: "new", partitionCount: 3, replicationFactor: 2, config };
@@ -24,7 +25,7 @@ describe("the admin service", () => {
     expect(segment).toMatchObject({ value: "1073741824", source: "CONFIG_SOURCE_DEFAULT" });
     const again = callUnary(create, request, options());
     await expect(again).rejects.toMatchObject({ code: "TOPIC_ALREADY_EXISTS" });
-    expect(api.cluster.listenerCount).toBe(0);
+    expect(api.cluster.listenerCount).toBe(listenerCount);
   });
 
   it("answers for a new topic, and for new partitions, once they have leaders", async () => {
