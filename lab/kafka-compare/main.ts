@@ -43,7 +43,9 @@ async function main(): Promise<void> {
   const options = toolOptions({ api: String });
   // Unknown topics must stay unknown after the first question about them.
   const settings = { "auto.create.topics.enable": "false" };
-  await using reference = await ApacheKafka.start(await kafkaJars(), { settings });
+  // The records have old timestamps, so Kafka's first check of retention would delete them.
+  const keeping = { ...settings, "log.initial.task.delay.ms": "3600000" };
+  await using reference = await ApacheKafka.start(await kafkaJars(), { settings: keeping });
   await using cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true, settings });
   using kafka = await Side.open("Apache Kafka", reference.bootstrap);
   using stratalog = await Side.open("Stratalog", cluster.kafkaAddresses.join());
