@@ -171,6 +171,6 @@ function viewOf({ name, isEnabled, grants, quota, verifiers, tokens }: User): Us
     grants,
     quota,
     passwords: verifiers.map(({ mechanism, iterations }) => ({ mechanism, iterations })),
-    tokens: tokens.map(({ hash: _, ...shown }) => shown),
+    tokens: tokens.map(({ hash: _hash, ...shown }) => shown),
   };
 }
