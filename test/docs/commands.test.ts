@@ -36,6 +36,7 @@ const RUN_ELSEWHERE: readonly (readonly [RegExp, file: string, claim: string])[]
   [/^strata log verify/, "packages/cli/src/log/run-log.test.ts", "verify"],
   [/\bkcat /, "test/kafka/scenarios/readme.test.ts", 'example("console")'],
   [/^strata log export/, "packages/cli/src/log/run-log.test.ts", "export"],
+  [/\| strata produce sales /, "test/access/guide.test.ts", "docs/access.md"],
 ];
 
 /** What is wrong with a command, or undefined. */
