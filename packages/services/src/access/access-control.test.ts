@@ -106,6 +106,13 @@ describe("a log-in", () => {
     );
   });
 
+  it("by a plain password takes the newest one", async () => {
+    const { logIns, secured } = await setUp();
+    await secured.user("billing", { verifiers: (await verifiersOf("newer")).slice(1) });
+    await expect(logIns.byPassword("billing", PASSWORD, origin)).rejects.toMatchObject(failed);
+    expect(await logIns.byPassword("billing", "newer", origin)).toMatchObject({ user: "billing" });
+  });
+
   it("takes a proof once, and not after a new password", async () => {
     const { sessions, prove, secured } = await setUp();
     const [first, second] = [await prove("billing", PASSWORD), await prove("billing", PASSWORD)];

@@ -100,7 +100,8 @@ export class LogIns {
       return this.#accept(principal, principal.user === name, "token");
     }
     const state = this.#options.metadata.image.access;
-    const mechanism = state.users.get(name)?.verifiers[0]?.mechanism ?? "SCRAM-SHA-256";
+    // Kafka's tools change the password of one mechanism at a time, and the last one is the newest.
+    const mechanism = state.users.get(name)?.verifiers.at(-1)?.mechanism ?? "SCRAM-SHA-512";
     const { verifier, identity } = storedPassword(state, validName(name), mechanism);
     const isRight = await this.#plain.matches(verifier, password);
     return await this.#acceptPassword(principalOf(identity, origin), isRight);
