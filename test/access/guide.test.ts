@@ -46,7 +46,7 @@ it("the guide leads from open to enforced", async () => {
     "verifiers",
   ]);
   const visible = terminal + (await saved("stratalog/profiles.json"));
-  for (const file of ["ada.password", "shop.password", "billing.token"]) {
+  for (const file of ["ops.password", "shop.password", "billing.token"]) {
     expect(visible).not.toContain(await saved(file));
   }
 

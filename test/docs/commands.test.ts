@@ -35,6 +35,7 @@ const RUN_ELSEWHERE: readonly (readonly [RegExp, file: string, claim: string])[]
   [/^strata broker --config/, "test/integration/broker-process.ts", '"broker", "--config"'],
   [/^strata log verify/, "packages/cli/src/log/run-log.test.ts", "verify"],
   [/\bkcat /, "test/kafka/scenarios/readme.test.ts", 'example("console")'],
+  [/^kafka-(?:configs|acls) /, "test/kafka/access/other-log-ins.test.ts", "--producer"],
   [/^strata log export/, "packages/cli/src/log/run-log.test.ts", "export"],
   [/\| strata produce sales /, "test/access/guide.test.ts", "docs/access.md"],
 ];

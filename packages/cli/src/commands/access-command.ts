@@ -37,10 +37,10 @@ export function addAccessCommand(program: Command, context: CliContext): void {
     .addHelpText(
       "after",
       examples([
-        "access init --admin ada > ada.password",
-        "access grant shop --write orders --user ada",
-        "access status --user ada",
-        "access mode enforce --user ada",
+        "access init --admin ops > ops.password",
+        "access grant shop --write orders --user ops",
+        "access status --user ops",
+        "access mode enforce --user ops",
       ]),
     );
   addModes(access, context);
@@ -66,7 +66,7 @@ function addModes(access: Command, context: CliContext): void {
     "init",
     "Creates the first administrator, and goes to mode report.",
     examples(
-      ["access init --admin ada > ada.password", "access init --admin ada --ask"],
+      ["access init --admin ops > ops.password", "access init --admin ops --ask"],
       "A generated password is printed once. Running clients are not affected.",
     ),
   ).requiredOption("--admin <name>", "name of the new user");
@@ -81,7 +81,7 @@ function addModes(access: Command, context: CliContext): void {
     "mode",
     "Sets the mode.",
     examples(
-      ["access mode enforce --user ada", "access mode report --user ada"],
+      ["access mode enforce --user ops", "access mode report --user ops"],
       "open allows everything. report does too, and records what enforce would refuse.",
     ),
   )
@@ -156,7 +156,7 @@ function addCheck(access: Command, context: CliContext): void {
       [
         "access check shop write orders",
         "access check billing read group:billing",
-        "access check ada manage cluster",
+        "access check ops manage cluster",
       ],
       "Exit code 5 when it does not.",
     ),

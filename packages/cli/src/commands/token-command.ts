@@ -27,7 +27,7 @@ export function addTokenCommand(program: Command, context: CliContext): void {
     "Creates a token, by default your own, and prints it once.",
     examples([
       "token create billing --expires 90d --label deploy > billing.token",
-      "token create --user ada --expires 8h",
+      "token create --user ops --expires 8h",
     ]),
   )
     .option("--expires <duration>", "as in 8h or 90d; default: never", duration(CENTURY_MS))

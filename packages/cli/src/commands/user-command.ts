@@ -80,7 +80,7 @@ function addPasswordCommands(user: Command, context: CliContext): void {
     user,
     "passwd <name>",
     "Sets a password, and ends the log-ins by the old one.",
-    examples(["user passwd shop > new.password", "user passwd ada --ask --user ada"], GENERATED),
+    examples(["user passwd shop > new.password", "user passwd ops --ask --user ops"], GENERATED),
   );
   withNewPassword(passwd).action(async (name: string, options: NewPasswordOptions) =>
     (await load()).setPassword(name, options, context),
@@ -90,7 +90,7 @@ function addPasswordCommands(user: Command, context: CliContext): void {
     .addHelpText(
       "after",
       examples(
-        ["user hash ada --new-password-file ada.password > admin.json"],
+        ["user hash ops --new-password-file ops.password > admin.json"],
         "Without a flag for it, a password is generated and printed on standard error.",
       ),
     )
