@@ -69,12 +69,22 @@ export function serviceDefinition(name: ServiceName): ServiceDefinition {
   return definition as ServiceDefinition;
 }
 
+const SMALL_BYTES = 16 * 1024;
+const sizes = new WeakMap<object, number>();
+
+/** The uncompressed size of a unary request that a server has decoded; 0 for one of up to 16 KiB. */
+export function largeRequestBytes(request: object): number {
+  return sizes.get(request) ?? 0;
+}
+
 /** The definition for our servers: a malformed request becomes a {@link Malformed} value. */
 export function serverDefinition(name: ServiceName): ServiceDefinition {
   const methods = Object.entries(serviceDefinition(name)).map(([key, method]) => {
     const requestDeserialize = (bytes: Buffer): unknown => {
       try {
-        return method.requestDeserialize(bytes);
+        const request = method.requestDeserialize(bytes) as object;
+        if (!method.requestStream && bytes.length > SMALL_BYTES) sizes.set(request, bytes.length);
+        return request;
       } catch (error) {
         return new Malformed(error instanceof Error ? error.message : String(error));
       }

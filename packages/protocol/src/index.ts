@@ -1,4 +1,5 @@
 export {
+  largeRequestBytes,
   messageCodec,
   PROTOBUF_PACKAGE,
   reflectionDefinition,

@@ -1,11 +1,17 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import { NEEDS } from "@stratalog/access";
+import { ByteBudget } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import { bidi } from "./bidi.ts";
 import type { CallEnvironment } from "./call-environment.ts";
 import { ConnectionPrincipals } from "./connection-principals.ts";
 import { type ContractMethods, mapMethods } from "./methods/contract-methods.ts";
 import { unary } from "./unary.ts";
+
+/** Memory for the large unary requests of one listener that are not answered yet. */
+const REQUEST_BYTES_MAX = 256 * 1024 * 1024;
+/** The same for log-ins, apart from that, so that strangers cannot use up the memory of users. */
+const LOG_IN_BYTES_MAX = 1024 * 1024;
 
 /** Handlers by service. */
 export type ServiceImplementations = Readonly<Record<ServiceName, UntypedServiceImplementation>>;
@@ -16,10 +22,12 @@ export function bindMethods(
   methods: ContractMethods,
 ): ServiceImplementations {
   const principals = new ConnectionPrincipals(environment);
+  const ofUsers = { identify: principals.withToken, memory: new ByteBudget(REQUEST_BYTES_MAX) };
+  const ofLogIns = { identify: principals.withoutToken, memory: new ByteBudget(LOG_IN_BYTES_MAX) };
   return mapMethods(methods, (method, operation) => {
-    const identify = NEEDS[operation].isPublic ? principals.withoutToken : principals.withToken;
+    const { identify, memory } = NEEDS[operation].isPublic ? ofLogIns : ofUsers;
     return method.kind === "unary"
-      ? unary(environment, identify, method.answer)
+      ? unary(environment, identify, method.answer, memory)
       : bidi(environment, identify, method.serve);
   });
 }

@@ -1,5 +1,6 @@
 import type { handleUnaryCall, ServerUnaryCall } from "@grpc/grpc-js";
-import { type Input, invalidRequest, Malformed } from "@stratalog/protocol";
+import { type ByteBudget, CodedError } from "@stratalog/base";
+import { type Input, invalidRequest, largeRequestBytes, Malformed } from "@stratalog/protocol";
 import type { Call } from "@stratalog/services";
 import { type CallEnvironment, failure } from "./call-environment.ts";
 import type { Identify } from "./connection-principals.ts";
@@ -17,6 +18,7 @@ export function unary<Request, Response>(
   environment: CallEnvironment,
   identify: Identify,
   answer: Answer<Request, Response>,
+  requestMemory: ByteBudget,
 ): handleUnaryCall<Request | Malformed, Input<Response>> {
   return (call, callback) => {
     const method = call.getPath();
@@ -28,7 +30,7 @@ export function unary<Request, Response>(
     call.once("cancelled", () => controller.abort());
     const forget = environment.calls.add({ end: () => controller.abort() });
     const limits = { timeoutMs: timeLeftMs(environment, call), signal: controller.signal };
-    run(call, identify, answer, limits).then(
+    holding(requestMemory, call.request as object, () => run(call, identify, answer, limits)).then(
       (response) => {
         forget();
         count("OK");
@@ -44,6 +46,20 @@ export function unary<Request, Response>(
       },
     );
   };
+}
+
+/** Counts a large request until its work has ended, which may be after the client has cancelled. */
+async function holding<T>(memory: ByteBudget, request: object, work: () => Promise<T>): Promise<T> {
+  const bytes = largeRequestBytes(request);
+  if (bytes > 0 && memory.isExhausted) {
+    throw new CodedError("THROTTLED", "too many large requests wait on this broker; retry");
+  }
+  memory.take(bytes);
+  try {
+    return await work();
+  } finally {
+    memory.release(bytes);
+  }
 }
 
 /** Async, so that an exception becomes a rejection. */
