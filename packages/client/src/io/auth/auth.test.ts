@@ -43,6 +43,17 @@ function setUp(logIn: LogIn) {
 }
 
 describe("a session", () => {
+  it("may be tried again when a token function fails that has worked before", async () => {
+    const tokens = ["first"];
+    const token = async () => tokens.pop() ?? Promise.reject(new Error("the issuer is away"));
+    const logIn = logInBy({ token }, new ManualTime());
+    const connection = {
+      call: async () => ({ credential: "issuer" }),
+    } as unknown as TokenConnection;
+    await logIn(connection);
+    await expect(logIn(connection)).rejects.toMatchObject({ retriable: true });
+  });
+
   it("is shared, renewed in the background at two thirds, and never used after its end", async () => {
     let count = 0;
     const { time, call } = setUp(async () => ({ token: `t${++count}`, lifetimeMs: 3_000 }));

@@ -81,8 +81,14 @@ function unprovedBroker({ address }: TokenConnection): CodedError {
  * whether its token counts, so that it never works as `anonymous` unnoticed.
  */
 function tokenLogIn({ token: source }: TokenAuth, clock: Clock): LogIn {
+  let hasWorked = false;
   return async (connection) => {
-    const token = await readToken(source);
+    // A function that has given a token before has probably lost its issuer only for a moment.
+    const token = await readToken(
+      source,
+      hasWorked ? "BROKER_NOT_AVAILABLE" : "AUTHENTICATION_FAILED",
+    );
+    hasWorked = true;
     const answer = await connection
       .call("AccessService", "describeAccess", {}, { ...LIMITS, token })
       .catch((thrown: unknown) => {
@@ -99,14 +105,17 @@ function tokenLogIn({ token: source }: TokenAuth, clock: Clock): LogIn {
   };
 }
 
-async function readToken(source: TokenAuth["token"]): Promise<string> {
+async function readToken(
+  source: TokenAuth["token"],
+  codeOfThrow: CodedError["code"],
+): Promise<string> {
   let given: unknown;
   try {
     given = typeof source === "string" ? source : await source();
   } catch (error) {
     // Only the kind is shown: errors of HTTP libraries contain their request, with its secrets.
     const kind = error instanceof Error ? (Reflect.get(error, "code") ?? error.name) : typeof error;
-    throw new CodedError("AUTHENTICATION_FAILED", `the function auth.token threw ${String(kind)}`);
+    throw new CodedError(codeOfThrow, `the function auth.token threw ${String(kind)}`);
   }
   const token = typeof given === "string" ? given.trim() : "";
   // The gRPC library would quote an invalid header in its error.
