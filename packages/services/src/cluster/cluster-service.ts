@@ -152,6 +152,7 @@ export class ClusterService {
   /** Progress of the followers of all partitions that this broker leads. */
   replication({ principal }: Pick<Call, "principal">): ReplicationView {
     this.#options.access.demand(principal, "describeCluster");
+    checkFormed(this.#options.metadata);
     return replicationView(this.#options);
   }
 

@@ -52,7 +52,8 @@ export function checkFormed(metadata: Pick<ClusterMetadata, "image">): void {
   if (metadata.image.clusterId !== undefined) return;
   throw new CodedError(
     "CLUSTER_NOT_FORMED",
-    "the cluster has not formed yet: for that all brokers of `seeds` must run",
+    "this broker is starting, or the cluster has not formed yet: for that all brokers of " +
+      "`seeds` must run",
   );
 }
 

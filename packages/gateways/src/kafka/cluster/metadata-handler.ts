@@ -31,38 +31,47 @@ const CREATION_MS_MAX = 5_000;
 
 /** Answers with the brokers and the leaders of partitions. Called by `kafkaHandlers`. */
 export function metadataHandler({ autoCreateTopics }: KafkaSettings): KafkaHandler {
-  return kafkaHandler(metadataApi, "describeTopic", async (request, call): Promise<Response> => {
-    const { services } = call;
-    const wanted = wantedTopics(request, call);
-    const brokers = [...services.metadata.image.brokers.values()].toSorted(
-      (a, b) => a.brokerId - b.brokerId,
-    );
-    const topics =
-      wanted === "all"
-        ? services.cluster
-            .routing("all", call)
-            .topics.flatMap((answer) =>
-              "topic" in answer ? [topicToWire(answer.topic, call)] : [],
-            )
-        : await Promise.all(
-            wanted.map((topic) => {
-              const mayCreate = autoCreateTopics && request.allowAutoTopicCreation;
-              return answerTopic(topic, mayCreate, call);
-            }),
-          );
-    return {
-      brokers: brokers.flatMap((broker) => brokerToWire(broker, call.listener)),
-      clusterId: services.metadata.image.clusterId ?? null,
-      // This broker names itself, since every broker forwards requests to the real controller.
-      controllerId: services.brokerId,
-      topics: request.includeTopicAuthorizedOperations
-        ? topics.map((topic) => withOperations(topic, call))
-        : topics,
-      ...(request.includeClusterAuthorizedOperations && {
-        clusterAuthorizedOperations: authorizedOperations(call, "cluster"),
-      }),
-    };
-  });
+  return kafkaHandler(
+    metadataApi,
+    "describeTopic",
+    async (request, call): Promise<Response | undefined> => {
+      const { services } = call;
+      if (services.metadata.image.clusterId === undefined) {
+        // An answer cannot say that this broker is starting. A closed connection sends clients on.
+        call.disconnect();
+        return undefined;
+      }
+      const wanted = wantedTopics(request, call);
+      const brokers = [...services.metadata.image.brokers.values()].toSorted(
+        (a, b) => a.brokerId - b.brokerId,
+      );
+      const topics =
+        wanted === "all"
+          ? services.cluster
+              .routing("all", call)
+              .topics.flatMap((answer) =>
+                "topic" in answer ? [topicToWire(answer.topic, call)] : [],
+              )
+          : await Promise.all(
+              wanted.map((topic) => {
+                const mayCreate = autoCreateTopics && request.allowAutoTopicCreation;
+                return answerTopic(topic, mayCreate, call);
+              }),
+            );
+      return {
+        brokers: brokers.flatMap((broker) => brokerToWire(broker, call.listener)),
+        clusterId: services.metadata.image.clusterId ?? null,
+        // This broker names itself, since every broker forwards requests to the real controller.
+        controllerId: services.brokerId,
+        topics: request.includeTopicAuthorizedOperations
+          ? topics.map((topic) => withOperations(topic, call))
+          : topics,
+        ...(request.includeClusterAuthorizedOperations && {
+          clusterAuthorizedOperations: authorizedOperations(call, "cluster"),
+        }),
+      };
+    },
+  );
 }
 
 function wantedTopics(
