@@ -13,4 +13,4 @@ export * from "./core/verifier.ts";
 export { PlainPasswords } from "./node/plain-passwords.ts";
 export { challengeScram, type ScramChallenge } from "./node/scram-server.ts";
 export { storedPassword, verifierOfSalted } from "./node/stored-password.ts";
-export { isClusterToken, mintToken, readToken, signSession } from "./node/tokens.ts";
+export { isClusterToken, isTokenId, mintToken, readToken, signSession } from "./node/tokens.ts";

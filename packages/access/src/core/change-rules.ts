@@ -46,8 +46,12 @@ export function refuseLockout(
     const why = "that would leave no administrator who can log in: make another one first";
     return refuse("LAST_ADMINISTRATOR", why);
   }
-  if (after.mode === "open" || hasUser(after, isAdministrator)) return undefined;
-  return refuse("INVALID_REQUEST", "the cluster has no administrator: run `strata access init`");
+  const leavesOpen = before.mode === "open" && after.mode !== "open";
+  // A broker's configuration, or a log-in as an administrator, is a way in by itself.
+  if (!leavesOpen || actor === undefined || isAdministrator(userOf(after, actor))) return undefined;
+  if (hasUser(after, (user) => isUsableAdministrator(user, actor))) return undefined;
+  const remedy = "run `strata access init` with a password, or with that user's certificate";
+  return refuse("INVALID_REQUEST", `no administrator could log in: ${remedy}`);
 }
 
 /** The cluster knows of a certificate or an issuer's token only when the actor has just used it. */

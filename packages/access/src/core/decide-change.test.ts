@@ -62,6 +62,14 @@ describe("the mode", () => {
     expect(answers).toEqual(["ACCESS_DENIED", "ACCESS_DENIED", "ok"]);
   });
 
+  it("stays open for an administrator without a password, unless its certificate asks", () => {
+    const cluster = new Cluster();
+    cluster.state = OPEN_ACCESS;
+    const init = { type: "init", name: "admin", verifiers: [], mode: "report" } as const;
+    expect(cluster.ask(anonymous, init)).toBe("INVALID_REQUEST");
+    expect(cluster.ask({ user: "admin", credential: { type: "certificate" } }, init)).toBe("ok");
+  });
+
   it("stays open without an administrator", () => {
     const cluster = new Cluster();
     cluster.state = OPEN_ACCESS;

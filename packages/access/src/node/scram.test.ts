@@ -141,16 +141,21 @@ describe("the client of SCRAM", () => {
 describe("plain passwords", () => {
   it("match only when right, also after a right one", async () => {
     const plain = new PlainPasswords();
-    const tries = ["", "pencil", "pen", "pencil", ""].map((each) => plain.matches(verifier, each));
+    const tries = ["", "pencil", "pen", "pencil", ""].map((each) =>
+      plain.matches(verifier, each, "127.0.0.1"),
+    );
     expect(await Promise.all(tries)).toEqual([false, true, false, true, false]);
   });
 
-  it("wait in a bounded queue, which a known password passes", async () => {
+  it("wait in a bounded queue, which one address cannot fill", async () => {
     const plain = new PlainPasswords();
-    await plain.matches(verifier, "pencil");
+    await plain.matches(verifier, "pencil", "127.0.0.1");
     const cheap = { ...verifier, iterations: 1 };
-    const flood = Promise.allSettled(Array.from({ length: 300 }, () => plain.matches(cheap, "x")));
-    expect(await plain.matches(verifier, "pencil")).toBe(true);
+    const flood = Promise.allSettled(
+      Array.from({ length: 300 }, () => plain.matches(cheap, "x", "127.0.0.1")),
+    );
+    expect(await plain.matches(verifier, "pencil", "127.0.0.1")).toBe(true);
+    expect(await plain.matches({ ...verifier }, "pencil", "127.0.0.2")).toBe(true);
     expect((await flood).at(-1)).toMatchObject({ reason: { code: "THROTTLED" } });
   });
 });

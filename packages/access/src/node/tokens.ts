@@ -25,6 +25,11 @@ export function isClusterToken(text: string): boolean {
   return text.startsWith(STORED_PREFIX) || text.startsWith(SESSION_PREFIX);
 }
 
+/** Whether a text has the form of a token's id. */
+export function isTokenId(text: string): boolean {
+  return text.length === 2 * ID_BYTES && /^[\da-f]+$/.test(text);
+}
+
 /** A new token of a user, and the id and hash to store for it. */
 export function mintToken(
   user: string,

@@ -191,6 +191,14 @@ describe("anonymous clients", () => {
 });
 
 describe("a broker that has just started", () => {
+  it("manages without the controller in a cluster that never had users", () => {
+    const cluster = FakeCluster.formed();
+    cluster.isCurrent = false;
+    expect(
+      fakeAccessControl(cluster).access.refusal(ANONYMOUS, "deleteGroup", "a"),
+    ).toBeUndefined();
+  });
+
   it("allows what it knows, and lets clients retry the rest and all that manages", async () => {
     const { access, cluster, billing, asAdmin, logIn } = await setUp();
     cluster.isCurrent = false;
@@ -223,6 +231,13 @@ describe("the audit", () => {
     expect([lines.length, audit.refusals().length, audit.counts.denied]).toEqual([
       101, 1_000, 3_000,
     ]);
+  });
+
+  it("leaves out a token that stands in the place of its id", async () => {
+    const { audit, asAdmin, mint, lines } = await setUp();
+    const { token } = await mint();
+    audit.changed(asAdmin.principal, { type: "revoke-token", id: token }, "unknown");
+    expect(JSON.stringify(lines)).not.toContain(token);
   });
 
   it("says who changed what, without keys and tokens", async () => {
@@ -291,6 +306,35 @@ describe("a quota", () => {
     await secured.user("billing", { quota: { produce: 0 } });
     await time.advanceAsync(500);
     expect(pauses.map(({ isOn }) => isOn)).toEqual([false, false, false]);
+  });
+
+  it("lets few calls of a user wait", async () => {
+    const { quotas, secured, billing } = await setUp();
+    await secured.user("billing", { quota: { produce: 10 } });
+    quotas.charge(billing, "produce", 30);
+    const send = () =>
+      quotas.run(
+        { principal: billing, timeoutMs: 300_000, signal: new AbortController().signal },
+        "produce",
+        () => {},
+      );
+    for (let count = 0; count < 64; count++) void send();
+    expect(send).toThrow("over its quota");
+  });
+
+  it("of connections does not keep out the administrator who could remove it", async () => {
+    const { quotas, secured, asAdmin } = await setUp();
+    await secured.change({ type: "change-default-quota", quota: { connections: 1 } });
+    quotas.connect(asAdmin.principal);
+    expect(() => quotas.connect(asAdmin.principal)).not.toThrow();
+  });
+
+  it("holds for changes of one's own credentials without being set", async () => {
+    const { users, logIns, logIn } = await setUp();
+    const call = { principal: await logIns.byToken(await logIn(), origin), timeoutMs: 1_000 };
+    const mint = () => users.createToken({ name: "billing", label: "", lifetimeMs: 1 }, call);
+    for (let count = 0; count < 5; count++) await mint();
+    await expect(mint()).rejects.toMatchObject({ code: "THROTTLED" });
   });
 
   it("counts connections", async () => {

@@ -195,6 +195,31 @@ describe("a hidden topic", () => {
 });
 
 describe("a right that is taken away", () => {
+  it("takes the members of Kafka's clients out of their groups", async () => {
+    const { services, secured, coordinator } = await enforcing(
+      "read topic orders",
+      "read group billing",
+    );
+    const left: string[] = [];
+    coordinator.polled = {
+      ...coordinator.polled,
+      subscriptionOf: () => ({ topics: ["orders"], prefixes: [] }) as never,
+      heartbeat: async () => ({ ok: true }),
+      leave: async (_group, [member]) => [{ ok: left.push(`${member?.memberId}`) > 0 } as never],
+      poll: async ({ memberId, step }) => {
+        if (step === "leave") left.push(memberId);
+        return { ok: true, memberId, memberEpoch: 1, heartbeatIntervalMs: 1, assigned: [] };
+      },
+    };
+    await services.polledGroups.heartbeat("billing", { memberId: "classic" } as never, call);
+    const client = { groupId: "billing", clientId: "", clientAddress: "" };
+    await services.polledGroups.poll({ ...client, memberId: "consumer", step: 1 }, call);
+    await secured.user("billing", { revoked: grantsOf("read topic orders") });
+    expect(left).toEqual(["consumer"]);
+    await secured.user("billing", { isEnabled: false });
+    expect(left).toEqual(["consumer", "classic"]);
+  });
+
   it("ends a poll that waits", async () => {
     const { services, secured } = await enforcing("read topic orders");
     const session = services.fetch.openPollSession(principal);

@@ -8,7 +8,7 @@ import {
   userOf,
 } from "@stratalog/access";
 import { CodedError, type Time, type Timer } from "@stratalog/base";
-import { checkCurrent } from "../cluster/metadata-wait.ts";
+import { checkCurrent, checkFormed } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import {
   accessDenied,
@@ -66,7 +66,7 @@ export class Access {
   admit(principal: Principal, operation: Operation): void {
     if (NEEDS[operation].isPublic) return;
     if (this.#isExpired(principal)) throw tokenExpired();
-    if (this.#isLockedOut(principal)) {
+    if (this.isLockedOut(principal)) {
       checkCurrent(this.#metadata);
       this.#audit.refused("denied", principal, operation, "a log-in");
       throw notLoggedIn(principal);
@@ -79,7 +79,7 @@ export class Access {
   /**
    * Throws ACCESS_DENIED when the principal lacks the right for an operation on `name`. A broker
    * that has just started may have outdated rights. It throws a retriable error in place of a
-   * denial, and for every operation that needs `manage`.
+   * denial, and for all that needs `manage` unless the cluster has never had users.
    */
   demand(principal: Principal, operation: Operation, name = ""): void {
     const { mode } = this.#state;
@@ -88,7 +88,8 @@ export class Access {
       this.#audit.refused("reported", principal, operation, needText(operation, name));
     }
     if (NEEDS[operation].right !== "manage") return;
-    checkCurrent(this.#metadata);
+    if (this.#state.revision === 0) checkFormed(this.#metadata);
+    else checkCurrent(this.#metadata);
     if (mode !== "open") this.#audit.managed(principal, operation, resourceText(operation, name));
   }
 
@@ -131,7 +132,7 @@ export class Access {
       stopListening();
     };
     const stopListening = this.onChange(() => {
-      if (!this.#isLockedOut(principal)) return;
+      if (!this.isLockedOut(principal)) return;
       stop();
       listener.onRevoked(notLoggedIn(principal));
     });
@@ -157,7 +158,7 @@ export class Access {
   }
 
   /** A log-in must be valid in every mode. Other clients need a user only in `enforce`. */
-  #isLockedOut(principal: Principal): boolean {
+  isLockedOut(principal: Principal): boolean {
     const needsUser = this.#state.mode === "enforce" || hasLoggedIn(principal);
     return needsUser && this.#rightsOf(principal) === null;
   }

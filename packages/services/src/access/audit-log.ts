@@ -1,4 +1,10 @@
-import { type AccessChange, grantText, type Operation, RateBucket } from "@stratalog/access";
+import {
+  type AccessChange,
+  grantText,
+  isTokenId,
+  type Operation,
+  RateBucket,
+} from "@stratalog/access";
 import type { Clock, LogFields, Logger } from "@stratalog/base";
 import type { AccessHost } from "../ports/access-host.ts";
 import type { Principal } from "./principal.ts";
@@ -126,6 +132,8 @@ function shown(change: AccessChange): LogFields {
     ...change,
     ...("verifiers" in change && { verifiers: change.verifiers.map(({ mechanism }) => mechanism) }),
     ...("token" in change && { token: change.token.id }),
+    // People paste the token in place of its id.
+    ...("id" in change && !isTokenId(change.id) && { id: "(malformed)" }),
     ...("granted" in change && { granted: change.granted.map(grantText) }),
     ...("revoked" in change && { revoked: change.revoked.map(grantText) }),
   };

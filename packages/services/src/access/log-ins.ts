@@ -103,7 +103,7 @@ export class LogIns {
     // Kafka's tools change the password of one mechanism at a time, and the last one is the newest.
     const mechanism = state.users.get(name)?.verifiers.at(-1)?.mechanism ?? "SCRAM-SHA-512";
     const { verifier, identity } = storedPassword(state, validName(name), mechanism);
-    const isRight = await this.#plain.matches(verifier, password);
+    const isRight = await this.#plain.matches(verifier, password, origin.peer);
     return await this.#acceptPassword(principalOf(identity, origin), isRight);
   }
 

@@ -1,5 +1,6 @@
 import {
   ANONYMOUS_USER,
+  managesAccess,
   NEEDS,
   type Operation,
   type Quota,
@@ -16,6 +17,9 @@ import { QuotaPause, RECHECK_MS } from "./quota-pause.ts";
 /** A user counts as slowed for this long after a wait. */
 const SLOWED_MS = 60_000;
 
+/** Calls of one user that may wait for its quota. Each holds its request in memory. */
+const WAITING_CALLS_MAX = 64;
+
 /** What one user takes of this broker. A rate is measured only while it has a limit. */
 export interface QuotaUsage {
   readonly user: string;
@@ -26,6 +30,8 @@ export interface QuotaUsage {
 interface Account {
   readonly buckets: Map<Rate, RateBucket>;
   connections: number;
+  /** Calls that wait in `run`. */
+  waitingCount: number;
   slowedMs: number;
 }
 
@@ -86,14 +92,12 @@ export class Quotas {
     operation: Operation,
     work: (leftMs: number) => Result | Promise<Result>,
   ): Result | Promise<Result> {
-    const { principal, timeoutMs, signal } = call;
+    const { principal, timeoutMs } = call;
     const startMs = this.#clock.monotonicMs();
     const costsBytes = NEEDS[operation].slowedBy.some((rate) => rate !== "requests");
     const after = (waitMs: number, next: (waitedMs: number) => Result | Promise<Result>) =>
-      sleep(this.#timers, waitMs, signal).then(
-        () => next(Math.min(timeoutMs, this.#clock.monotonicMs() - startMs)),
-        () =>
-          Promise.reject(new CodedError("ABORTED", "the call ended while it waited for its quota")),
+      this.#wait(call, waitMs).then(() =>
+        next(Math.min(timeoutMs, this.#clock.monotonicMs() - startMs)),
       );
     const attempt = (waitedMs: number): Result | Promise<Result> => {
       const waitMs = this.waitMs(principal, operation);
@@ -101,7 +105,8 @@ export class Quotas {
         this.chargeRequest(principal, operation);
         return work(timeoutMs - waitedMs);
       }
-      if (waitedMs + waitMs > timeoutMs / 2) {
+      const isQueueFull = this.#accountOf(principal).waitingCount >= WAITING_CALLS_MAX;
+      if (isQueueFull || waitedMs + waitMs > timeoutMs / 2) {
         const message = `user ${principal.user} is over its quota; try again in ${waitMs} ms`;
         throw new CodedError("THROTTLED", message, { details: { retryAfterMs: waitMs } });
       }
@@ -122,11 +127,15 @@ export class Quotas {
     return pause;
   }
 
-  /** Counts a connection until the returned function is called, once. Throws THROTTLED. */
+  /**
+   * Counts a connection until the returned function is called, once. Throws THROTTLED, but not for
+   * a client that manages access: it needs a connection to remove the limit.
+   */
   connect(principal: Principal): () => void {
     const account = this.#accountOf(principal);
     const limit = this.#limitOf(principal, "connections");
-    if (limit !== undefined && account.connections >= limit) {
+    const isFull = limit !== undefined && account.connections >= limit;
+    if (isFull && !managesAccess(this.#metadata.image.access, principal)) {
       this.#noteSlowed(principal, "connections");
       const message = `user ${principal.user} has its quota of ${limit} connections to this broker`;
       throw new CodedError("THROTTLED", message, { details: { retryAfterMs: 1_000 } });
@@ -155,6 +164,18 @@ export class Quotas {
     }
   }
 
+  async #wait({ principal, signal }: Call, waitMs: number): Promise<void> {
+    const account = this.#accountOf(principal);
+    account.waitingCount++;
+    try {
+      await sleep(this.#timers, waitMs, signal);
+    } catch {
+      throw new CodedError("ABORTED", "the call ended while it waited for its quota");
+    } finally {
+      account.waitingCount--;
+    }
+  }
+
   #limitOf(principal: Principal, limit: keyof Quota): number | undefined {
     const { revision, users, defaultQuota } = this.#metadata.image.access;
     if (revision === 0) return undefined;
@@ -167,7 +188,7 @@ export class Quotas {
     const name = this.#metadata.image.access.users.has(user) ? user : ANONYMOUS_USER;
     let account = this.#accounts.get(name);
     if (account === undefined) {
-      account = { buckets: new Map(), connections: 0, slowedMs: -Infinity };
+      account = { buckets: new Map(), connections: 0, waitingCount: 0, slowedMs: -Infinity };
       this.#accounts.set(name, account);
     }
     return account;

@@ -7,6 +7,7 @@ import {
   mintToken,
   noSuchUser,
   type Quota,
+  RateBucket,
   type StoredToken,
   type User,
   userOf,
@@ -22,6 +23,9 @@ import type { Access } from "./access.ts";
 import type { RefusalTally } from "./audit-log.ts";
 import type { LogInsOptions } from "./log-ins.ts";
 import type { Quotas, QuotaUsage } from "./quotas.ts";
+
+/** Every change makes all brokers store their metadata, so ordinary users may make only a few. */
+const OWN_CHANGES_PER_SECOND = 2;
 
 type Caller = Pick<Call, "principal">;
 type TimedCaller = Pick<Call, "principal" | "timeoutMs">;
@@ -51,6 +55,7 @@ export interface UserServiceOptions extends LogInsOptions {
  */
 export class UserService {
   readonly #options: UserServiceOptions;
+  readonly #ownChanges = new Map<string, RateBucket>();
 
   constructor(options: UserServiceOptions) {
     this.#options = options;
@@ -147,10 +152,23 @@ export class UserService {
       access.deny(principal, "manageAccess");
   }
 
+  #chargeOwnChange(user: string): void {
+    const nowMs = this.#options.host.time.clock.monotonicMs();
+    const bucket = this.#ownChanges.get(user) ?? new RateBucket(OWN_CHANGES_PER_SECOND, nowMs);
+    this.#ownChanges.set(user, bucket);
+    const retryAfterMs = bucket.waitMs(nowMs);
+    if (retryAfterMs > 0) {
+      const message = `user ${user} changes its credentials too often; try again`;
+      throw new CodedError("THROTTLED", message, { details: { retryAfterMs } });
+    }
+    bucket.charge(1, nowMs);
+  }
+
   async #commit(change: AccessChange, call: TimedCaller): Promise<void> {
     const { controller, metadata, audit, host } = this.#options;
     const { principal, timeoutMs } = call;
     this.#authorize(change, call);
+    if (!managesAccess(metadata.image.access, principal)) this.#chargeOwnChange(principal.user);
     const actor = { user: principal.user, credential: principal.credential };
     const submitting = controller.submit({ type: "change-access", change, actor }, { timeoutMs });
     const { revision } = await submitting.catch((error: unknown) => {

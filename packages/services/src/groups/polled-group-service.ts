@@ -22,8 +22,8 @@ import type {
   PolledGroups,
   SyncAnswer,
 } from "../ports/polled-groups.ts";
-import { reachOfExpression } from "./expression-reach.ts";
 import { checkGroupId } from "./group-service.ts";
+import { PolledMembers, subscribedBy } from "./polled-members.ts";
 import { visibleConsumers } from "./visible-consumers.ts";
 
 type Caller = Pick<Call, "principal">;
@@ -37,17 +37,21 @@ type Caller = Pick<Call, "principal">;
 export class PolledGroupService {
   readonly #access: Access;
   readonly #coordinator: GroupCoordinator;
+  readonly #members: PolledMembers;
 
   constructor(options: { readonly access: Access; readonly coordinator: GroupCoordinator }) {
     this.#access = options.access;
     this.#coordinator = options.coordinator;
+    this.#members = new PolledMembers(options.access, options.coordinator);
   }
 
   /** JoinGroup. Waits for the next generation; the call's signal ends the wait. */
   async join(groupId: string, request: JoinClassicGroup, call: Call): Promise<JoinAnswer> {
-    return await this.#whileAllowed(groupId, call, (polled, signal) =>
+    const answer = await this.#whileAllowed(groupId, call, (polled, signal) =>
       polled.join(groupId, request, signal),
     );
+    if (answer.ok) this.#note(groupId, answer, call, "classic");
+    return answer;
   }
 
   /** SyncGroup. Waits for the leader's assignment; the call's signal ends the wait. */
@@ -58,7 +62,9 @@ export class PolledGroupService {
   }
 
   async heartbeat(groupId: string, member: ClassicCommitter, call: Caller): Promise<PlainAnswer> {
-    return await this.#for(groupId, "joinGroup", call).heartbeat(groupId, member);
+    const answer = await this.#for(groupId, "joinGroup", call).heartbeat(groupId, member);
+    if (answer.ok) this.#note(groupId, member, call, "classic");
+    return answer;
   }
 
   async leave(
@@ -79,7 +85,9 @@ export class PolledGroupService {
       for (const topic of subscribedBy(poll, polled))
         this.#access.demand(call.principal, "fetch", topic);
     }
-    return await polled.poll(poll);
+    const answer = await polled.poll(poll);
+    if (answer.ok) this.#note(poll.groupId, answer, call, "consumer");
+    return answer;
   }
 
   /** Commits offsets; each one succeeds or is refused independently. */
@@ -174,6 +182,15 @@ export class PolledGroupService {
     };
   }
 
+  #note(
+    groupId: string,
+    { memberId }: { readonly memberId: string },
+    { principal }: Caller,
+    protocol: "classic" | "consumer",
+  ): void {
+    this.#members.note({ groupId, memberId, principal, isClassic: protocol === "classic" });
+  }
+
   #sees(topic: string, { principal }: Caller): boolean {
     return this.#access.allows(principal, "describeTopic", topic);
   }
@@ -184,17 +201,6 @@ export class PolledGroupService {
     this.#access.demand(principal, operation, groupId);
     return this.#coordinator.polled;
   }
-}
-
-/** A member's topics as names and `prefix*`. A heartbeat leaves out what has not changed. */
-function subscribedBy(poll: MemberPoll, polled: PolledGroups): readonly string[] {
-  const stored = polled.subscriptionOf(poll.groupId, poll.memberId);
-  const expression = poll.topicPattern ?? stored?.pattern ?? "";
-  return [
-    ...(poll.topics ?? stored?.topics ?? []),
-    ...(stored?.prefixes ?? []).map((prefix) => `${prefix}*`),
-    ...(expression === "" ? [] : reachOfExpression(expression)),
-  ];
 }
 
 function deniedOutcome(topic: string, partition: number): OffsetOutcome {
