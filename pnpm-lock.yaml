@@ -445,6 +445,9 @@ importers:
 
   packages/console:
     dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base

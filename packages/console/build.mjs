@@ -1,9 +1,11 @@
-// How rolldown builds the pages: two scripts, one style sheet, and the files of `src/static`.
+// How rolldown builds the pages: three scripts, one style sheet, and the files of `src/static`.
 import { cpSync, readdirSync, readFileSync } from "node:fs";
 
 const source = `${import.meta.dirname}/src`;
 /** In the order of the cascade. */
 const STYLES = ["tokens", "elements", "shell", "parts", "cluster", "records"];
+/** A script of its own, which the page loads at a log-in by password. */
+const SCRAM = "@stratalog/access/scram-client";
 
 const assets = {
   name: "console-assets",
@@ -38,13 +40,17 @@ export function consoleBuilds([dir, ...others]) {
   const script = (name, path, ...plugins) => ({
     input: { [name]: `${source}/${path}` },
     platform: "browser",
-    external: [/^node:/, /^@(?:grpc|node-rs|bokuweb)\//, "@stratalog/protocol"],
+    external: [/^node:/, /^@(?:grpc|node-rs|bokuweb)\//, "@stratalog/protocol", SCRAM],
     resolve: { conditionNames: ["@stratalog/source", "browser", "import", "default"] },
     treeshake: { moduleSideEffects: (id) => id.includes("preact") },
     tsconfig: false,
     transform: { jsx: { runtime: "automatic", importSource: "preact" } },
     plugins: [browserOnly, ...plugins],
-    output: { dir, minify: true },
+    output: { dir, minify: true, paths: { [SCRAM]: "./scram-client.js" } },
   });
-  return [script("worker", "worker/main.ts"), script("console", "main.tsx", assets, copies)];
+  return [
+    script("scram-client", "../../access/src/web/scram-client.ts"),
+    script("worker", "worker/main.ts"),
+    script("console", "main.tsx", assets, copies),
+  ];
 }

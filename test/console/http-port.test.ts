@@ -1,39 +1,11 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { type IncomingMessage, request } from "node:http";
-import { buffer } from "node:stream/consumers";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { repositoryRoot } from "../skips.ts";
+import { ask, CALLS, codesOf, OWN } from "./http-requests.ts";
 
-const OWN = { "content-type": "application/json", "stratalog-console": "1" };
-const CALLS = "POST /api/v1/calls";
 const KIB = 1024;
 
 let cluster: TestCluster;
 let url: string;
-
-/** By `node:http`, because `fetch` rewrites Host and Origin. */
-async function ask(
-  base: string,
-  line: string,
-  headers: object = {},
-  body: unknown = { calls: [] },
-) {
-  const [method, path] = line.split(" ");
-  const sent = request(base, { method, path, headers: { ...headers }, agent: false });
-  sent.end(method === "POST" ? JSON.stringify(body) : undefined);
-  const [response] = (await once(sent, "response")) as [IncomingMessage];
-  return { status: response.statusCode, headers: response.headers, body: await buffer(response) };
-}
-
-/** The error code of each call, or "OK". */
-async function codesOf(base: string, body: object, headers = {}): Promise<string[]> {
-  const { outcomes } = JSON.parse(
-    String((await ask(base, CALLS, { ...OWN, ...headers }, body)).body),
-  );
-  return outcomes.map(({ error }: { error?: { code: string } }) => error?.code ?? "OK");
-}
 
 const create = (name: string) => ({ method: "createTopic", request: { name } });
 
@@ -67,6 +39,8 @@ describe("the console's HTTP port", () => {
     [CALLS, { ...OWN, "content-type": "text/plain" }, 403],
     [CALLS, { ...OWN, "transfer-encoding": "chunked" }, 411],
     [CALLS, { ...OWN, "content-length": 24 * KIB * KIB + 1 }, 413],
+    ["POST /api/v1/log-in", {}, 403],
+    ["POST /api/v1/log-in", { ...OWN, "content-length": 4 * KIB + 1 }, 413],
     ["POST /api/v1/batches", {}, 403],
     ["POST /api/v1/batches", OWN, 400],
   ])("answers %s with %j by %i, without CORS or cookies", async (line, headers, status) => {
@@ -125,28 +99,5 @@ describe("the console's HTTP port", () => {
     expect(
       await codesOf(other.consoleUrls[0]!, { calls: [create("a"), { method: "listTopics" }] }),
     ).toEqual(["INVALID_REQUEST", "OK"]);
-  });
-
-  it("is served by `strata console`, for the holder of its key, where the broker's is off", async () => {
-    await using other = await startTestCluster({ settings: { "console.mode": "off" } });
-    expect((await ask(other.consoleUrls[0]!, CALLS, OWN)).status).toBe(405);
-    const child = spawn(process.execPath, [
-      `${repositoryRoot}packages/cli/bin/strata.js`,
-      "console",
-      "--brokers",
-      other.addresses.join(),
-    ]);
-    try {
-      const [local = "", key] = String(await once(child.stdout, "data"))
-        .trim()
-        .split("#/?token=");
-      const body = { calls: [create("a"), { method: "describeBroker", broker: 1 }] };
-      expect((await ask(local, "GET /")).status).toBe(200);
-      expect(await codesOf(local, body)).not.toContain("OK");
-      expect(await codesOf(local, body, { authorization: `Bearer ${key}` })).toEqual(["OK", "OK"]);
-    } finally {
-      child.kill("SIGINT");
-      await once(child, "exit");
-    }
   });
 });

@@ -4,7 +4,7 @@ export { managesAccess, mayChange } from "./core/change-rules.ts";
 export { decideAccessChange, noSuchUser } from "./core/decide-change.ts";
 export * from "./core/grant.ts";
 export { GrantIndex } from "./core/grant-index.ts";
-export { type Identity, userOf } from "./core/identity.ts";
+export { type Identity, identityShape, userOf } from "./core/identity.ts";
 export { NEEDS, type Operation } from "./core/needs.ts";
 export type { Quota, Rate } from "./core/quota.ts";
 export { RateBucket } from "./core/rate-bucket.ts";

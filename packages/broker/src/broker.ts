@@ -9,6 +9,7 @@ import {
   type GroupNumber,
   sleep,
 } from "@stratalog/base";
+import { HttpDoor } from "@stratalog/gateways";
 import { BrokerAccess } from "./access/broker-access.ts";
 import type { BrokerConfig } from "./config/broker-config.ts";
 import { StoredMetadata } from "./controller/stored-metadata.ts";
@@ -90,6 +91,7 @@ class RunningBroker implements Broker {
   readonly #status = new BrokerStatus();
   readonly #metrics = new BrokerMetrics();
   readonly #leaders: LeaderTable;
+  readonly #httpDoor = new HttpDoor();
   readonly #webConsole: BrokerConsole;
   readonly #gate = new ClusterGate();
   readonly #ready: Deferred<void> = deferred();
@@ -110,7 +112,7 @@ class RunningBroker implements Broker {
     this.brokerId = brokerId(config.nodeId);
     this.#config = config;
     this.#leaders = new LeaderTable(environment.steadyTime.clock);
-    this.#webConsole = new BrokerConsole(environment, config);
+    this.#webConsole = new BrokerConsole(environment, config, this.#httpDoor);
     this.#stops = new StopSequence(STOP_ORDER, environment.logger);
     this.#environment = {
       ...environment,
@@ -149,7 +151,7 @@ class RunningBroker implements Broker {
       metrics: this.#metrics,
       stops: this.#stops,
     };
-    const http = await openHttpPort(early, this.#status, this.#webConsole);
+    const http = await openHttpPort(early, this.#status, this.#webConsole, this.#httpDoor);
     this.#stops.add("exposure warning", warnOfExposure({ listeners, ...steadyTime, logger }));
     const peers = this.#createPeers(storage);
     const own = { environment: this.#environment, config: this.#config, stops: this.#stops };
@@ -350,6 +352,7 @@ class RunningBroker implements Broker {
     });
     this.#clientPorts = listener;
     this.#webConsole.open(listener.services, peers);
+    this.#httpDoor.open(listener.services);
     const graceMs = this.#config.limits.shutdownTimeoutMs * CALL_GRACE_SHARE;
     // Added before the start: the second port may fail to bind after the first was bound.
     this.#stops.add("client port", () => listener.stop(graceMs));

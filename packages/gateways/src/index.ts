@@ -6,12 +6,14 @@ export type { CallMetrics } from "./grpc/call-environment.ts";
 export { CallMemory } from "./sockets/call-memory.ts";
 export { LISTENER_LIMITS, type ListenerLimits } from "./grpc/grpc-listener.ts";
 export { createGrpcPort, type GrpcPortOptions } from "./grpc/grpc-port.ts";
+export { HttpDoor } from "./http/http-door.ts";
 export {
   HttpListener,
   type HttpListenerOptions,
   type Page,
   type Pages,
   plain,
+  type Site,
 } from "./http/http-listener.ts";
 export {
   KafkaPort,

@@ -165,6 +165,8 @@ export interface LimitsConfig {
 
 /** A web console that is on. */
 export interface ConsoleConfig {
+  /** Whether it is served only while the cluster is in mode `enforce`. */
+  readonly needsEnforce: boolean;
   readonly isReadOnly: boolean;
   readonly url: string | undefined;
   /** Host names besides those of loopback, in lower case. */

@@ -9,7 +9,7 @@ const mutualTls = (listener: string) =>
   );
 
 describe("the console's configuration", () => {
-  it("is on by itself on loopback alone", () => {
+  it("is on by itself without TLS on loopback alone", () => {
     const exposed = ["insecure=true", "listeners.http.host=0.0.0.0"];
     expect(consoleOf()).toBeDefined();
     expect(consoleOf(...exposed)).toBeUndefined();
@@ -21,6 +21,14 @@ describe("the console's configuration", () => {
   it("does not open a way around the certificates that clients must show", () => {
     expect(consoleOf(...mutualTls("client"))).toBeUndefined();
     expect(consoleOf(...mutualTls("client"), ...mutualTls("http"))).toBeDefined();
+  });
+
+  it("waits for mode enforce beyond loopback", () => {
+    const exposed = ["listeners.http.host=0.0.0.0", ...mutualTls("http").slice(0, 2)];
+    expect(consoleOf()?.needsEnforce).toBe(false);
+    expect(consoleOf(...exposed)?.needsEnforce).toBe(true);
+    expect(consoleOf(...exposed, "console.mode=on")?.needsEnforce).toBe(false);
+    expect(consoleOf(...exposed, "listeners.kafka.port=1", ...mutualTls("kafka"))).toBeUndefined();
   });
 
   it("refuses an address that is no web address", () => {

@@ -6,13 +6,14 @@ import type { SettingValues } from "./settings.ts";
 export function consoleConfigOf(values: SettingValues): ConsoleConfig | undefined {
   const { "console.mode": mode, "console.url": url, "console.hosts": names = "" } = values;
   const listeners = listenersOf(values);
-  if (mode === "off" || (mode === "auto" && !opensNothing(listeners))) return undefined;
+  if (mode === "off" || (mode === "auto" && !suitsAuto(listeners))) return undefined;
   const hosts = [
     ...names.split(",").map((name) => name.trim()),
     urlHost(listeners.http.host),
     url === undefined ? "" : new URL(url).hostname,
   ];
   return {
+    needsEnforce: mode === "auto" && !isLoopback(listeners.http.host),
     isReadOnly: mode === "read-only",
     url,
     hosts: hosts.filter((host) => host !== "").map((host) => host.toLowerCase()),
@@ -33,11 +34,15 @@ export function consoleUrlOf(config: BrokerConfig, boundPort: number): string | 
   return config.webConsole.url ?? (isWildcard(host) ? undefined : bound);
 }
 
-/** Whether every user of the console could reach the same data through the client port. */
-function opensNothing({ http, client }: BrokerConfig["listeners"]): boolean {
-  const skipsCertificate =
-    client.tls?.clientAuth === "required" && http.tls?.clientAuth !== "required";
-  return isLoopback(http.host) && !skipsCertificate;
+/**
+ * Whether `auto` may serve the console. It must be no way around the certificates that clients have
+ * to show. Beyond loopback it needs TLS, because tokens and the log-in page cross the network.
+ */
+function suitsAuto({ http, peer: _peer, ...forClients }: BrokerConfig["listeners"]): boolean {
+  if (http.tls?.clientAuth === "required") return true;
+  if (isLoopback(http.host)) return forClients.client.tls?.clientAuth !== "required";
+  const ports = Object.values(forClients);
+  return http.tls !== undefined && ports.every((port) => port?.tls?.clientAuth !== "required");
 }
 
 /** A bound host as it stands in a URL; empty for a wildcard. */

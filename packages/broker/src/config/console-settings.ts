@@ -7,8 +7,9 @@ export const consoleSettings = {
     .enum(["auto", "on", "read-only", "off"])
     .default("auto")
     .describe(
-      "The web console on the HTTP port. auto: on if that port is bound to loopback, unless " +
-        "clients must show a certificate and browsers need not.",
+      "The web console on the HTTP port. auto: on if that port is bound to loopback, or has " +
+        "TLS while the cluster enforces access; off if clients must show a certificate and " +
+        "browsers need not.",
     ),
   "console.url": nonEmptyText()
     .optional()

@@ -1,5 +1,12 @@
-import { CodedError, FIRST_FEATURE_LEVELS } from "@stratalog/base";
-import { ConsoleRelay, ConsoleSite, type Pages, plain } from "@stratalog/gateways";
+import { CodedError, FIRST_FEATURE_LEVELS, present } from "@stratalog/base";
+import {
+  ConsoleRelay,
+  ConsoleSite,
+  type HttpDoor,
+  type Pages,
+  plain,
+  type Site,
+} from "@stratalog/gateways";
 import type { Services } from "@stratalog/services";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { Environment } from "../environment.ts";
@@ -7,31 +14,33 @@ import type { Peers } from "../lifecycle/peers.ts";
 
 const RELAY_METHOD = "console.call";
 const IS_OFF = "the console is off on this broker: set console.mode, or run `strata console`";
+const AWAITS_ENFORCE =
+  "the console is off until the cluster enforces access: set console.mode, or run `strata console`";
 
-/**
- * The web console of a broker. The HTTP port opens before the services exist, so calls fail until
- * `open`. Created by `startBroker`.
- */
+/** The web console of a broker. Created by `startBroker`. */
 export class BrokerConsole {
   /** Undefined when the console is off. */
-  readonly site: ConsoleSite | undefined;
+  readonly site: Site | undefined;
   /** A page that stands in for a console that is off. */
   readonly pages: Pages;
   readonly #environment: Environment;
   #relay: ConsoleRelay | undefined;
+  #services: Services | undefined;
 
-  constructor(environment: Environment, { webConsole }: BrokerConfig) {
+  constructor(environment: Environment, { webConsole }: BrokerConfig, door: HttpDoor) {
     this.#environment = environment;
     this.pages = webConsole === undefined ? { "/": () => plain(404, IS_OFF) } : {};
-    this.site =
-      webConsole &&
-      new ConsoleSite({
-        ...webConsole,
-        readFile: (name) => environment.readConsoleFile(name),
-        target: (broker, call) =>
-          this.#relay?.call(broker, call) ??
-          Promise.reject(new CodedError("BROKER_NOT_AVAILABLE", "the broker is starting")),
-      });
+    if (webConsole === undefined) return;
+    const site = new ConsoleSite({
+      ...webConsole,
+      readFile: (name) => environment.readConsoleFile(name),
+      admit: async (request, operation) => {
+        const principal = await door.admit(request, operation);
+        const relay = present(this.#relay, "the console opens before the door");
+        return (broker, call) => relay.call(principal, broker, call);
+      },
+    });
+    this.site = webConsole.needsEnforce ? this.#whileEnforced(site) : site;
   }
 
   /** Answers calls from now on. A broker answers for the consoles of others even without its own. */
@@ -52,5 +61,15 @@ export class BrokerConsole {
     });
     hub.calls.handle(RELAY_METHOD, "members", (from, message) => relay.answerPeer(from, message));
     this.#relay = relay;
+    this.#services = services;
+  }
+
+  #whileEnforced(site: Site): Site {
+    return {
+      answer: (...request) =>
+        this.#services?.metadata.image.access.mode === "enforce"
+          ? site.answer(...request)
+          : Promise.resolve(plain(404, AWAITS_ENFORCE)),
+    };
   }
 }

@@ -12,7 +12,14 @@ afterEach(async () => {
 });
 
 async function serve(pages: Pages): Promise<string> {
-  const listener = new HttpListener({ host: "127.0.0.1", port: 0, pages, logger: silentLogger });
+  const door = { demand: () => Promise.resolve() };
+  const listener = new HttpListener({
+    host: "127.0.0.1",
+    port: 0,
+    pages,
+    door,
+    logger: silentLogger,
+  });
   stops.push(() => listener.stop());
   return `http://127.0.0.1:${await listener.start()}`;
 }

@@ -1,3 +1,4 @@
+import type { HttpDoor } from "@stratalog/gateways";
 import type { BrokerConsole } from "../http/broker-console.ts";
 import { type BrokerHealth, brokerPages } from "../http/broker-pages.ts";
 import type { BrokerParts } from "./broker-parts.ts";
@@ -7,6 +8,7 @@ export async function openHttpPort(
   parts: Pick<BrokerParts, "environment" | "config" | "metrics" | "stops">,
   health: BrokerHealth,
   webConsole: BrokerConsole,
+  door: HttpDoor,
 ): Promise<number> {
   const { environment, config, metrics, stops } = parts;
   const { host, port, tls } = config.listeners.http;
@@ -16,6 +18,7 @@ export async function openHttpPort(
     port,
     tls,
     pages: { ...brokerPages(health, metrics), ...webConsole.pages },
+    door,
     site: webConsole.site,
     logger: environment.logger.child({ part: "http" }),
     connectionsMax: config.limits.httpConnections,

@@ -23,7 +23,10 @@ export function runConsole(options: ConsoleCommandOptions, context: CliContext):
       logger: clientWarnings,
       pages: {},
       site: new ConsoleSite({
-        target: clientTarget(client, key),
+        admit: ({ headers }) => {
+          checkKey(headers.authorization, key);
+          return clientTarget(client);
+        },
         readFile: readConsoleFile,
         hosts: [],
         isReadOnly: options.readOnly === true,
@@ -44,16 +47,15 @@ export function runConsole(options: ConsoleCommandOptions, context: CliContext):
 }
 
 /** Calls have the client's rights, so other users of this machine must not make them without `key`. */
-function clientTarget(client: Stratalog, key: string): CallTarget {
+function checkKey(authorization: string | undefined, key: string): void {
   const digest = (text = ""): Buffer => createHash("sha256").update(text).digest();
-  const expected = digest(`Bearer ${key}`);
-  return async (brokerId, { method, request, credentials, timeoutMs }) => {
-    if (!timingSafeEqual(digest(credentials.authorization), expected)) {
-      throw new CodedError(
-        "INVALID_REQUEST",
-        "open the whole address that `strata console` printed",
-      );
-    }
+  if (timingSafeEqual(digest(authorization), digest(`Bearer ${key}`))) return;
+  const message = "open the whole address that `strata console` printed";
+  throw new CodedError("AUTHENTICATION_FAILED", message, { details: { needsKey: true } });
+}
+
+function clientTarget(client: Stratalog): CallTarget {
+  return async (brokerId, { method, request, timeoutMs }) => {
     const connection = await client.connection({ brokerId });
     const message: unknown = method.codec.requestDeserialize(request);
     // The method is known only at run time; its own codec has decoded the message.

@@ -1,26 +1,17 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsoleMethod } from "./console-methods.ts";
 
-/** What an HTTP request shows of its caller. The broker that answers a call derives the principal. */
-export interface HttpCredentials {
-  /** The request's Authorization header. */
-  readonly authorization?: string | undefined;
-  /** Subject of the client certificate that the HTTP port has verified. */
-  readonly subject?: string | undefined;
-}
-
 /** One call of a page. */
 export interface ConsoleCall {
   readonly method: ConsoleMethod;
   /** The request as protobuf. */
   readonly request: Buffer;
-  readonly credentials: HttpCredentials;
   readonly timeoutMs: number;
 }
 
 /**
- * Makes a call at a broker, or at the nearest one for undefined. Resolves with the decoded
- * response.
+ * Makes a call for the sender of one HTTP request: at a broker, or at the nearest one for
+ * undefined. Resolves with the decoded response.
  */
 export type CallTarget = (broker: number | undefined, call: ConsoleCall) => Promise<unknown>;
 

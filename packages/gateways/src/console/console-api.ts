@@ -1,6 +1,6 @@
 import { CodedError, decodeJson, type Shape, type Shaped, shape } from "@stratalog/base";
 import { type FetchResponse, invalidRequest } from "@stratalog/protocol";
-import { type CallTarget, callLeader, type HttpCredentials } from "./call-target.ts";
+import { type CallTarget, callLeader } from "./call-target.ts";
 import { type ConsoleMethod, consoleMethod } from "./console-methods.ts";
 import { joinEnvelope } from "./envelope.ts";
 
@@ -18,6 +18,7 @@ const CALL = shape.object({
   timeoutMs: shape.optional(shape.integer(1, TIMEOUT_MS)),
 });
 const CALLS = shape.object({ calls: shape.list(CALL), inOrder: shape.optional(shape.flag) });
+const LOG_IN = shape.object({ method: shape.text, request: unchecked });
 const READ = shape.object({
   topic: shape.text,
   partition: shape.integer(0, 2 ** 31 - 1),
@@ -28,7 +29,7 @@ const READ = shape.object({
 type Failure = { readonly error: Pick<CodedError, "code" | "message" | "details"> };
 type Outcome = { readonly response: unknown } | Failure;
 
-/** The two requests of the pages, from body to body. Created by `ConsoleSite`. */
+/** Answers one admitted request of the pages, from body to body. Created by `ConsoleSite`. */
 export class ConsoleApi {
   readonly #target: CallTarget;
   readonly #isReadOnly: boolean;
@@ -43,7 +44,7 @@ export class ConsoleApi {
    * by one up to the first failure, even if the page closes meanwhile: a redrive relies on that to
    * commit what it has sent.
    */
-  async calls(body: Uint8Array, credentials: HttpCredentials): Promise<string> {
+  async calls(body: Uint8Array): Promise<string> {
     const { calls, inOrder } = decoded(body, CALLS);
     if (calls.length > CONSOLE_CALLS_MAX) {
       throw invalidRequest(`a request may have ${CONSOLE_CALLS_MAX} calls`);
@@ -52,7 +53,7 @@ export class ConsoleApi {
       throw invalidRequest("records are read from api/v1/batches");
     }
     const settle = (call: Shaped<typeof CALL>): Promise<Outcome> =>
-      this.#call(call, credentials).then((response) => ({ response }), failureAsJson);
+      this.#call(call).then((response) => ({ response }), failureAsJson);
     const outcomes = await (inOrder === true
       ? oneByOne(calls, settle)
       : Promise.all(calls.map(settle)));
@@ -60,10 +61,10 @@ export class ConsoleApi {
   }
 
   /** Reads one partition: a line with its offsets, then the batches as they are stored. */
-  async batches(body: Uint8Array, credentials: HttpCredentials): Promise<Buffer> {
+  async batches(body: Uint8Array): Promise<Buffer> {
     const request = { ...decoded(body, READ), wholeBatches: true };
     // The method's codec has decoded the response.
-    const response = (await this.#call({ method: "fetch", request }, credentials)) as FetchResponse;
+    const response = (await this.#call({ method: "fetch", request })) as FetchResponse;
     const { records, batches, nextOffset, highWatermark, logStartOffset } = response;
     if (records.length > 0) {
       throw new CodedError("UNSUPPORTED_VERSION", "the partition's leader runs an earlier release");
@@ -71,14 +72,24 @@ export class ConsoleApi {
     return joinEnvelope({ nextOffset, highWatermark, logStartOffset }, batches);
   }
 
-  async #call(call: Shaped<typeof CALL>, credentials: HttpCredentials): Promise<unknown> {
+  /** Makes one step of a log-in by password, at this broker. */
+  async logIn(body: Uint8Array): Promise<string> {
+    const step = decoded(body, LOG_IN);
+    const method = consoleMethod(step.method);
+    if (method.effect !== "log-in") throw invalidRequest(`${method.name} is no step of a log-in`);
+    const call = { method, request: encoded(method, step.request), timeoutMs: TIMEOUT_MS };
+    return JSON.stringify(await this.#target(undefined, call));
+  }
+
+  async #call(call: Shaped<typeof CALL>): Promise<unknown> {
     const { broker, timeoutMs = TIMEOUT_MS } = call;
     const method = consoleMethod(call.method);
+    if (method.effect === "log-in") throw invalidRequest("a log-in goes to api/v1/log-in");
     if (this.#isReadOnly && method.effect === "change") {
       throw invalidRequest("this console is read-only");
     }
     const request = encoded(method, call.request);
-    return await callLeader(this.#target, broker, { method, request, credentials, timeoutMs });
+    return await callLeader(this.#target, broker, { method, request, timeoutMs });
   }
 }
 

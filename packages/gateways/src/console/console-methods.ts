@@ -1,7 +1,7 @@
 import { CodedError, present } from "@stratalog/base";
 import { type Contract, type ServiceName, serviceDefinition } from "@stratalog/protocol";
 
-type Effect = "read" | "change";
+type Effect = "read" | "change" | "log-in";
 
 /** The unary methods of the contract that the console may call. */
 const EFFECTS = {
@@ -24,6 +24,12 @@ const EFFECTS = {
     listGroups: "read",
     commitOffsets: "change",
     deleteGroup: "change",
+  },
+  AccessService: {
+    beginLogIn: "log-in",
+    finishLogIn: "log-in",
+    describeAccess: "read",
+    describeUser: "read",
   },
 } satisfies { [Service in ServiceName]?: { [Name in keyof Contract[Service]]?: Effect } };
 

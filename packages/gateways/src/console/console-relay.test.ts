@@ -1,5 +1,6 @@
 import { brokerId, CodedError, machineTime, silentLogger } from "@stratalog/base";
-import type { Principal } from "@stratalog/services";
+import { ANONYMOUS } from "@stratalog/services";
+import { grantsOf, SecuredCluster } from "@stratalog/services/testing";
 import { describe, expect, it } from "vitest";
 import { fakeServices } from "../testing/running-port.ts";
 import { callLeader } from "./call-target.ts";
@@ -10,45 +11,38 @@ const method = consoleMethod("fetch");
 const CALL = {
   method,
   request: method.codec.requestSerialize({ topic: "orders", wholeBatches: true }),
-  credentials: { authorization: "Bearer abc", subject: "CN=viewer" },
   timeoutMs: 1_000,
 };
 
 /** A relay whose messages come back to it as those of broker `from`. */
 async function loopedRelay(from: number) {
-  const asked: [Principal, string][] = [];
-  const messages: string[] = [];
-  const { services } = await fakeServices({
-    access: {
-      allows: () => true,
-      demand: (principal, right) => void asked.push([principal, right]),
-    },
-  });
+  const { services, cluster } = await fakeServices();
   const relay: ConsoleRelay = new ConsoleRelay({
     ...machineTime,
     listener: "client",
     logger: silentLogger,
     services,
-    send: (_peer, message) => {
-      messages.push(Buffer.from(message).toString());
-      return relay.answerPeer(brokerId(from), message);
-    },
+    send: (_peer, message) => relay.answerPeer(brokerId(from), message),
   });
-  return { relay, asked, messages };
+  return { relay, services, secured: await SecuredCluster.of(cluster) };
 }
 
 describe("a call of the console", () => {
-  it("is checked for the caller of its HTTP request, here and when relayed", async () => {
-    const { relay, asked, messages } = await loopedRelay(1);
-    expect(await relay.call(2, CALL)).toEqual(await relay.call(undefined, CALL));
-    const check = [{ kind: "certificate", subject: "CN=viewer" }, "read"];
-    expect(asked).toEqual([check, check]);
-    expect(messages).toEqual([expect.stringContaining("Bearer abc")]);
+  it.each([1, 2])("has the rights and the address of its caller at broker %i", async (broker) => {
+    const { relay, services, secured } = await loopedRelay(1);
+    const user = await secured.user("viewer", { granted: grantsOf("read topic orders") });
+    const call = () => relay.call({ ...user, peer: "127.0.0.7" }, broker, CALL);
+    expect(await call()).toMatchObject({ nextOffset: 0 });
+    await secured.user("viewer", { revokesAll: true });
+    await expect(call()).rejects.toMatchObject({ code: "ACCESS_DENIED" });
+    expect(services.audit.refusals()).toMatchObject([{ user: "viewer", peer: "127.0.0.7" }]);
+    await secured.user("viewer", { isEnabled: false });
+    await expect(call()).rejects.toMatchObject({ code: "AUTHENTICATION_FAILED" });
   });
 
   it("is not taken from a broker that has not registered", async () => {
     const { relay } = await loopedRelay(99);
-    await expect(relay.call(2, CALL)).rejects.toMatchObject({ code: "UNKNOWN_BROKER" });
+    await expect(relay.call(ANONYMOUS, 2, CALL)).rejects.toMatchObject({ code: "UNKNOWN_BROKER" });
   });
 
   it.each([

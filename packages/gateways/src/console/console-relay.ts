@@ -1,3 +1,4 @@
+import { identityShape } from "@stratalog/access";
 import {
   type BrokerId,
   brokerId,
@@ -7,7 +8,7 @@ import {
   shape,
 } from "@stratalog/base";
 import { invalidRequest } from "@stratalog/protocol";
-import { ANONYMOUS } from "@stratalog/services";
+import type { Principal } from "@stratalog/services";
 import { type ContractMethods, contractMethods } from "../grpc/methods/contract-methods.ts";
 import type { Answer, MethodEnvironment } from "../grpc/methods/method.ts";
 import type { ConsoleCall } from "./call-target.ts";
@@ -24,16 +25,15 @@ export interface ConsoleRelayOptions extends MethodEnvironment {
 const HEAD = shape.object({
   method: shape.text,
   timeoutMs: shape.integer(1),
-  credentials: shape.object({
-    authorization: shape.optional(shape.text),
-    subject: shape.optional(shape.text),
-  }),
+  identity: identityShape,
+  peer: shape.text,
+  listener: shape.text,
 });
 
 /**
  * Answers the console's calls by the methods that gRPC uses, on this broker or on another one. A
- * relayed call carries the credentials of its HTTP request and never acts as a broker. Created by
- * `BrokerConsole` (broker).
+ * relayed call carries its caller's identity and address, but no token. The answering broker checks
+ * that identity against its own users and rights. Created by `BrokerConsole` (broker).
  */
 export class ConsoleRelay {
   readonly #options: ConsoleRelayOptions;
@@ -44,14 +44,20 @@ export class ConsoleRelay {
     this.#methods = contractMethods(options);
   }
 
-  /** A `CallTarget`. */
-  async call(broker: number | undefined, call: ConsoleCall): Promise<unknown> {
+  /** The `CallTarget` of a principal. */
+  async call(
+    principal: Principal,
+    broker: number | undefined,
+    call: ConsoleCall,
+  ): Promise<unknown> {
     const { services, send } = this.#options;
-    const { method, request, credentials, timeoutMs } = call;
+    const { method, request, timeoutMs } = call;
     if (broker === undefined || broker === services.brokerId) {
-      return method.codec.responseDeserialize(await this.#answer(call));
+      return method.codec.responseDeserialize(await this.#answer(principal, call));
     }
-    const message = joinEnvelope({ method: method.name, credentials, timeoutMs }, [request]);
+    const { user, credential, peer, listener } = principal;
+    const head = { method: method.name, timeoutMs, identity: { user, credential }, peer, listener };
+    const message = joinEnvelope(head, [request]);
     const { buffer, byteOffset, length } = await send(brokerId(broker), message, timeoutMs);
     return method.codec.responseDeserialize(Buffer.from(buffer, byteOffset, length));
   }
@@ -65,25 +71,21 @@ export class ConsoleRelay {
     const { head, body: request } = splitEnvelope(message);
     const decoded = decodeJson(head, HEAD);
     if (!decoded.ok) throw invalidRequest(`a relayed call is malformed: ${decoded.reason}`);
-    const method = consoleMethod(decoded.value.method);
-    return await this.#answer({ ...decoded.value, method, request });
+    const { method, timeoutMs, identity, peer, listener } = decoded.value;
+    const call = { method: consoleMethod(method), request, timeoutMs };
+    return await this.#answer({ ...identity, peer, listener }, call);
   }
 
-  async #answer({ method, request, timeoutMs }: ConsoleCall): Promise<Buffer> {
+  async #answer(
+    principal: Principal,
+    { method, request, timeoutMs }: ConsoleCall,
+  ): Promise<Buffer> {
     const { service, name, codec } = method;
     const { answer }: { answer: Answer<unknown, unknown> } = Reflect.get(
       this.#methods[service],
       name,
     );
-    const controller = new AbortController();
-    const call = {
-      principal: ANONYMOUS,
-      timeoutMs,
-      // A getter, because few methods need a signal and Node takes long to create one.
-      get signal() {
-        return controller.signal;
-      },
-    };
+    const call = { principal, timeoutMs, signal: new AbortController().signal };
     try {
       return codec.responseSerialize(await answer(codec.requestDeserialize(request), call));
     } catch (error) {

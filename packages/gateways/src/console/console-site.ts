@@ -1,15 +1,21 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { TLSSocket } from "node:tls";
+import { NEEDS, type Operation } from "@stratalog/access";
 import { ByteBudget, CodedError } from "@stratalog/base";
+import { failureStatus } from "../http/failure-status.ts";
 import { type Page, plain, type Site } from "../http/http-listener.ts";
-import type { CallTarget, HttpCredentials } from "./call-target.ts";
+import { type HttpPath, isPathOf, PATH_OPERATIONS } from "../http/path-operations.ts";
+import type { CallTarget } from "./call-target.ts";
 import { ConsoleApi, failureAsJson } from "./console-api.ts";
 import { GUARD_HEADERS, refuseForeignCall, refuseHost } from "./request-guard.ts";
 import { StaticFiles } from "./static-files.ts";
 
 /** Where a console gets its files and answers, and whom it serves. */
 export interface ConsoleSiteOptions {
-  readonly target: CallTarget;
+  /** Checks who sends a request, and gives a target with that sender's rights. Throws CodedErrors. */
+  readonly admit: (
+    request: IncomingMessage,
+    operation: Operation,
+  ) => CallTarget | Promise<CallTarget>;
   readonly readFile: (name: string) => Promise<Uint8Array>;
   /** Host names besides those of loopback, in lower case. */
   readonly hosts: readonly string[];
@@ -23,54 +29,64 @@ export const CONSOLE_BODY_BYTES_MAX = 24 * MIB;
 const MEMORY_BYTES = 128 * MIB;
 /** Stands for an answer whose size is not known yet; it also bounds the number of open requests. */
 const ANSWER_RESERVE_BYTES = 2 * MIB;
-const CALLS_PATH = "/api/v1/calls";
-const BATCHES_PATH = "/api/v1/batches";
+/** Room for one message of SCRAM. */
+const LOG_IN_BYTES_MAX = 4 * 1024;
+
+/** For each path that takes a POST: the method of `ConsoleApi`, and the type of its answer. */
+const ROUTES = {
+  "/api/v1/log-in": { method: "logIn", contentType: "application/json" },
+  "/api/v1/calls": { method: "calls", contentType: "application/json" },
+  "/api/v1/batches": { method: "batches", contentType: "application/octet-stream" },
+} as const satisfies { [Path in HttpPath]?: object };
+
+type ApiPath = keyof typeof ROUTES;
 
 /**
- * The web console on an HTTP port: its guards, its files and its two requests. Created by
+ * The web console on an HTTP port: its guards, its files and its API. Created by
  * `BrokerConsole` (broker) and `runConsole` (cli).
  */
 export class ConsoleSite implements Site {
-  readonly #hosts: readonly string[];
+  readonly #options: ConsoleSiteOptions;
   readonly #files: StaticFiles;
-  readonly #api: ConsoleApi;
   readonly #memory = new ByteBudget(MEMORY_BYTES);
 
   constructor(options: ConsoleSiteOptions) {
-    this.#hosts = options.hosts;
+    this.#options = options;
     this.#files = new StaticFiles(options.readFile);
-    this.#api = new ConsoleApi(options);
   }
 
   async answer(path: string, request: IncomingMessage, response: ServerResponse): Promise<Page> {
-    const refusal = refuseHost(request.headers, this.#hosts);
+    const refusal = refuseHost(request.headers, this.#options.hosts);
     const page = refusal ?? (await this.#route(path, request, response));
     return { ...page, headers: { ...GUARD_HEADERS, ...page.headers } };
   }
 
   #route(path: string, request: IncomingMessage, response: ServerResponse): Page | Promise<Page> {
     const { method = "", headers } = request;
-    const isCall = path === CALLS_PATH || path === BATCHES_PATH;
+    const isCall = isPathOf(ROUTES, path);
     const allowed = isCall ? ["POST"] : ["GET", "HEAD"];
     if (!allowed.includes(method)) {
       return { ...plain(405, `only ${allowed[0]}`), headers: { allow: allowed.join(", ") } };
     }
     if (!isCall) return this.#files.answer(path, headers);
-    return refuseForeignCall(headers) ?? this.#admit(path, request, response);
+    return refuseForeignCall(headers) ?? this.#admit(path, request, response).catch(failurePage);
   }
 
-  /** Answers a call if there is memory for it, which it holds until its answer has left. */
-  async #admit(path: string, request: IncomingMessage, response: ServerResponse): Promise<Page> {
+  /** Answers a call if its size, its sender and the free memory allow it; reads no body before. */
+  async #admit(path: ApiPath, request: IncomingMessage, response: ServerResponse): Promise<Page> {
+    const operation = PATH_OPERATIONS[path];
+    const { isPublic } = NEEDS[operation];
+    const bytesMax = isPublic ? LOG_IN_BYTES_MAX : CONSOLE_BODY_BYTES_MAX;
     const bodyBytes = Number(request.headers["content-length"]);
     if (Number.isNaN(bodyBytes)) return plain(411, "a call needs a content-length");
-    if (bodyBytes > CONSOLE_BODY_BYTES_MAX) {
-      return plain(413, `a call may have ${CONSOLE_BODY_BYTES_MAX} bytes`);
-    }
-    if (this.#memory.isExhausted) {
-      return failurePage(new CodedError("THROTTLED", "the console is busy; try again"));
-    }
+    if (bodyBytes > bytesMax) return plain(413, `a call may have ${bytesMax} bytes`);
+    const target = await this.#options.admit(request, operation);
+    // Clients that have not logged in must not use up the memory of those that have.
+    if (isPublic) return await this.#call(path, request, target);
+    if (this.#memory.isExhausted)
+      throw new CodedError("THROTTLED", "the console is busy; try again");
     this.#memory.take(bodyBytes + ANSWER_RESERVE_BYTES);
-    const page = await this.#call(path, request).catch(failurePage);
+    const page = await this.#call(path, request, target).catch(failurePage);
     this.#memory.release(bodyBytes + ANSWER_RESERVE_BYTES);
     this.#holdUntilSent(page.body.length, request, response);
     return page;
@@ -89,27 +105,18 @@ export class ConsoleSite implements Site {
     response.on("finish", release);
   }
 
-  async #call(path: string, request: IncomingMessage): Promise<Page> {
-    const credentials = credentialsOf(request);
-    const sent = await bodyOf(request);
-    if (path === CALLS_PATH) {
-      const body = await this.#api.calls(sent, credentials);
-      return { status: 200, contentType: "application/json", body };
-    }
-    const body = await this.#api.batches(sent, credentials);
-    return { status: 200, contentType: "application/octet-stream", body };
+  async #call(path: ApiPath, request: IncomingMessage, target: CallTarget): Promise<Page> {
+    const { method, contentType } = ROUTES[path];
+    const api = new ConsoleApi({ target, isReadOnly: this.#options.isReadOnly });
+    return { status: 200, contentType, body: await api[method](await bodyOf(request)) };
   }
-}
-
-function credentialsOf({ headers, socket }: IncomingMessage): HttpCredentials {
-  const isVerified = socket instanceof TLSSocket && socket.authorized;
-  const subject = isVerified ? socket.getPeerX509Certificate()?.subject : undefined;
-  return { authorization: headers.authorization, subject };
 }
 
 /** Node ends a body at its content-length, which bounds the chunks. */
 function bodyOf(request: IncomingMessage): Promise<Buffer> {
   return new Promise((resolve, reject) => {
+    // A request that broke while its token was checked emits no further event.
+    if (request.destroyed) reject(new CodedError("ABORTED", "the connection has closed"));
     const chunks: Buffer[] = [];
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
     request.on("end", () => resolve(Buffer.concat(chunks)));
@@ -118,6 +125,6 @@ function bodyOf(request: IncomingMessage): Promise<Buffer> {
 }
 
 function failurePage(error: unknown): Page {
-  const status = CodedError.from(error).retriable ? 503 : 400;
-  return { status, contentType: "application/json", body: JSON.stringify(failureAsJson(error)) };
+  const body = JSON.stringify(failureAsJson(error));
+  return { ...failureStatus(CodedError.from(error)), contentType: "application/json", body };
 }

@@ -3,15 +3,17 @@ import type { IncomingHttpHeaders } from "node:http";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { type Page, plain } from "../http/http-listener.ts";
+import { isPathOf, type PublicPath } from "../http/path-operations.ts";
 
 /** The built files by path. No other name reaches the file system. */
-const FILES = new Map([
-  ["/", { name: "index.html", type: "text/html" }],
-  ["/console.js", { name: "console.js", type: "text/javascript" }],
-  ["/worker.js", { name: "worker.js", type: "text/javascript" }],
-  ["/console.css", { name: "console.css", type: "text/css" }],
-  ["/icon.svg", { name: "icon.svg", type: "image/svg+xml" }],
-]);
+const FILES = {
+  "/": { name: "index.html", type: "text/html" },
+  "/console.js": { name: "console.js", type: "text/javascript" },
+  "/worker.js": { name: "worker.js", type: "text/javascript" },
+  "/scram-client.js": { name: "scram-client.js", type: "text/javascript" },
+  "/console.css": { name: "console.css", type: "text/css" },
+  "/icon.svg": { name: "icon.svg", type: "image/svg+xml" },
+} satisfies { [Path in PublicPath]?: object };
 
 interface LoadedFile {
   readonly bytes: Uint8Array;
@@ -32,8 +34,8 @@ export class StaticFiles {
   }
 
   async answer(path: string, request: IncomingHttpHeaders): Promise<Page> {
-    const file = FILES.get(path);
-    if (file === undefined) return plain(404, "no such page");
+    if (!isPathOf(FILES, path)) return plain(404, "no such page");
+    const file = FILES[path];
     const { bytes, gzipped, etag } = this.#loaded.get(file.name) ?? (await this.#load(file.name));
     const takesGzip = request["accept-encoding"]?.includes("gzip") === true;
     return {

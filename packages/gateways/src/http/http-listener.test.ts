@@ -36,7 +36,7 @@ function raw(url: string, bytes: string): Promise<string> {
 describe("HttpListener", () => {
   const pages: Pages = {
     "/": () => ({ status: 200, contentType: "text/plain", body: "hello" }),
-    "/bug": () => {
+    "/readyz": () => {
       throw new TypeError("secret");
     },
   };
@@ -49,7 +49,7 @@ describe("HttpListener", () => {
     expect((await fetch(url, { method: "POST", body: "x".repeat(100_000) })).status).toBe(405);
     expect((await fetch(`${url}/../etc/passwd`)).status).toBe(404);
     expect((await fetch(`${url}/__proto__`)).status).toBe(404);
-    const broken = await fetch(`${url}/bug`);
+    const broken = await fetch(`${url}/readyz`);
     expect([broken.status, await broken.text()]).toEqual([500, "internal error\n"]);
   });
 

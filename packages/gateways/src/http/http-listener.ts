@@ -7,9 +7,13 @@ import {
   type ServerResponse,
 } from "node:http";
 import { createServer as createTlsServer } from "node:https";
-import type { Logger } from "@stratalog/base";
+import { NEEDS } from "@stratalog/access";
+import { CodedError, type Logger, present } from "@stratalog/base";
 import { bindListener } from "../sockets/bind-listener.ts";
 import { followCertificates, type ListenerTls, tlsServerOptions } from "../sockets/listener-tls.ts";
+import { failureStatus } from "./failure-status.ts";
+import type { HttpDoor } from "./http-door.ts";
+import { type HttpPath, isPathOf, PATH_OPERATIONS } from "./path-operations.ts";
 
 /** Response of a page. */
 export interface Page {
@@ -25,7 +29,7 @@ export interface Site {
 }
 
 /** Pages by path, for example "/healthz". An exception is logged and answered with status 500. */
-export type Pages = Readonly<Record<string, () => Page | Promise<Page>>>;
+export type Pages = { readonly [Path in HttpPath]?: () => Page | Promise<Page> };
 
 /** Address and pages of a listener. */
 export interface HttpListenerOptions {
@@ -33,6 +37,8 @@ export interface HttpListenerOptions {
   /** 0: any free port. */
   readonly port: number;
   readonly pages: Pages;
+  /** Without a door, pages that need a right fail. */
+  readonly door?: Pick<HttpDoor, "demand">;
   /** Default: other paths are not found. */
   readonly site?: Site | undefined;
   readonly logger: Logger;
@@ -66,16 +72,14 @@ function boundsOf(requestMs: number): ServerOptions {
 /** The port for operators: a few pages, and the console. Created by `nodeEnvironment` (broker). */
 export class HttpListener {
   readonly #options: HttpListenerOptions;
-  readonly #pages: ReadonlyMap<string, Pages[string]>;
   readonly #server: Server;
   #stopFollowingCertificates: () => void = () => {};
 
   constructor(options: HttpListenerOptions) {
     this.#options = options;
-    this.#pages = new Map(Object.entries(options.pages));
     const answer = (request: IncomingMessage, response: ServerResponse): void => {
       this.#answer(request, response).catch((error: unknown) => {
-        options.logger.error({ err: error, path: request.url }, "a page failed");
+        options.logger.error({ err: error, path: pathOf(request) }, "a page failed");
         if (!response.headersSent) respond(response, plain(500, "internal error"));
         else response.destroy();
       });
@@ -114,22 +118,40 @@ export class HttpListener {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // Discards the body, which no page reads.
-    const path = request.url?.split("?", 1)[0] ?? "/";
-    const page = this.#pages.get(path);
-    const { site } = this.#options;
-    if (page === undefined && site !== undefined) {
+    const path = pathOf(request);
+    const { pages, site } = this.#options;
+    const isPage = isPathOf(pages, path);
+    if (!isPage && site !== undefined) {
       respond(response, await site.answer(path, request, response));
       return;
     }
+    // Discards the body, which no page reads.
     request.resume();
     if (request.method !== "GET" && request.method !== "HEAD") {
       response.setHeader("allow", "GET, HEAD");
       respond(response, plain(405, "only GET"));
       return;
     }
-    respond(response, page === undefined ? plain(404, "no such page") : await page());
+    respond(response, isPage ? await this.#page(path, request) : plain(404, "no such page"));
   }
+
+  async #page(path: HttpPath, request: IncomingMessage): Promise<Page> {
+    const { pages, door } = this.#options;
+    const operation = PATH_OPERATIONS[path];
+    try {
+      if (!NEEDS[operation].isPublic)
+        await present(door, "there is a door").demand(request, operation);
+    } catch (error) {
+      if (!CodedError.is(error)) throw error;
+      const failure = failureStatus(error);
+      return { ...plain(failure.status, error.message), ...failure };
+    }
+    return await present(pages[path], "the path has a page")();
+  }
+}
+
+function pathOf({ url = "/" }: IncomingMessage): string {
+  return url.split("?", 1)[0] ?? url;
 }
 
 /** A page of one line of text. */
