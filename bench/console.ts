@@ -38,9 +38,10 @@ await using cluster = await ProcessCluster.start({
 await using log = connect({ brokers: cluster.addresses });
 const url = `http://127.0.0.1:${cluster.broker(1).plan.httpPort}/`;
 const meter = new CpuMeter(cluster.brokers);
-const agent = new Agent({ keepAlive: true });
+const agent = new Agent({ keepAlive: true, maxSockets: options.clients });
 const recorded: { readonly url: string; readonly body: string | null }[] = [];
 let sentCount = 0;
+let failedCount = 0;
 
 async function useBrowser(): Promise<void> {
   await using browser = await launchChromium();
@@ -72,7 +73,7 @@ function repeatRequests(clientCount: number): Disposable {
     while (sentCount - startCount < dueCount) {
       const next = recorded[sentCount++ % recorded.length]!;
       request(next.url, { method: "POST", headers: HEADERS, agent }, (response) => {
-        if (response.resume().statusCode !== 200) throw new Error(`status ${response.statusCode}`);
+        if (response.resume().statusCode !== 200) failedCount++;
       }).end(next.body);
     }
   }, 10);
@@ -102,6 +103,7 @@ async function termSum(): Promise<number> {
 
 async function compareWindows(): Promise<void> {
   for (let run = 0; run < 4; run++) await measure(10 * options.clients);
+  await measure(0);
   const termsBefore = await termSum();
   const pairs = [];
   for (let pair = 0; pair < options.pairs; pair++) {
@@ -118,7 +120,7 @@ async function compareWindows(): Promise<void> {
   console.log(
     `records a second: ${changeText(pairs.map(({ open, closed }) => closed.seconds / open.seconds))}`,
   );
-  console.log(`elections: ${(await termSum()) - termsBefore}`);
+  console.log(`elections: ${(await termSum()) - termsBefore}; refused requests: ${failedCount}`);
 }
 
 await seedShop(log);
