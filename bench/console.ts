@@ -21,9 +21,9 @@ import { percentilesOf } from "./canonical/task.ts";
 import { CpuMeter } from "./process-cpu.ts";
 
 const MIB = 1024 * 1024;
-/** The longest interval at which a page asks. */
-const RECORDING_MS = 15_000;
-const LOAD = { topic: "load", valueBytes: 1_024, totalBytes: 128 * MIB };
+/** Several intervals of a page that is merely open. */
+const RECORDING_MS = 30_000;
+const LOAD = { topic: "load", valueBytes: 1_024, totalBytes: 64 * MIB };
 const HEADERS = { "content-type": "application/json", "stratalog-console": "1" };
 const ROW_WATCH = `window.firstRowMs = new Promise((resolve) => {
   const look = () => document.querySelector("[role=cell]") && requestAnimationFrame(() => resolve(performance.now()));
@@ -39,7 +39,7 @@ await using log = connect({ brokers: cluster.addresses });
 const url = `http://127.0.0.1:${cluster.broker(1).plan.httpPort}/`;
 const meter = new CpuMeter(cluster.brokers);
 const agent = new Agent({ keepAlive: true, maxSockets: options.clients });
-const recorded: { readonly url: string; readonly body: string | null }[] = [];
+const recorded: { readonly url: string; readonly body: string | undefined }[] = [];
 let sentCount = 0;
 let failedCount = 0;
 
@@ -60,8 +60,12 @@ async function useBrowser(): Promise<void> {
   if (options.pairs === 0) return;
   const page = await browser.newPage();
   await page.goto(`${url}#/${options.page}`);
-  await delay(1_000);
-  page.on("request", (sent) => recorded.push({ url: sent.url(), body: sent.postData() }));
+  await delay(1_500);
+  page.on("request", (sent) => {
+    // A long poll must end in the window that began it.
+    const body = sent.postData()?.replace(/"maxWaitMs":\d+/, '"maxWaitMs":10');
+    recorded.push({ url: sent.url(), body });
+  });
   await delay(RECORDING_MS);
 }
 
@@ -81,11 +85,13 @@ function repeatRequests(clientCount: number): Disposable {
 }
 
 async function measure(clientCount: number) {
+  const termsBefore = await termSum();
   using _clients = repeatRequests(clientCount);
   const [before, startMs] = [await meter.read(), performance.now()];
   await produceLoad(log, LOAD);
   const cpu = CpuMeter.between(before, await meter.read()).brokersSeconds;
-  return { cpu, seconds: (performance.now() - startMs) / 1_000 };
+  const seconds = (performance.now() - startMs) / 1_000;
+  return { cpu, seconds, electionCount: (await termSum()) - termsBefore };
 }
 
 /** The geometric mean of ratios as a change, with its standard error. */
@@ -97,14 +103,13 @@ function changeText(ratios: readonly number[]): string {
 }
 
 async function termSum(): Promise<number> {
-  const { partitions } = await log.admin().describeReplication();
+  const { partitions } = await log.admin().describeTopic(LOAD.topic);
   return partitions.reduce((sum, { leaderEpoch }) => sum + leaderEpoch, 0);
 }
 
 async function compareWindows(): Promise<void> {
-  for (let run = 0; run < 4; run++) await measure(10 * options.clients);
+  for (let run = 0; run < 4; run++) await measure(200);
   await measure(0);
-  const termsBefore = await termSum();
   const pairs = [];
   for (let pair = 0; pair < options.pairs; pair++) {
     // A fixed order would fall into step with segments and checkpoints.
@@ -120,7 +125,15 @@ async function compareWindows(): Promise<void> {
   console.log(
     `records a second: ${changeText(pairs.map(({ open, closed }) => closed.seconds / open.seconds))}`,
   );
-  console.log(`elections: ${(await termSum()) - termsBefore}; refused requests: ${failedCount}`);
+  for (const side of ["open", "closed"] as const) {
+    const windows = pairs.map((pair) => pair[side]);
+    const sum = (name: keyof (typeof windows)[number]) =>
+      windows.reduce((all, each) => all + each[name], 0);
+    console.log(
+      `pages ${side}: ${sum("cpu").toFixed(1)} s of processor time in ${sum("seconds").toFixed(1)} s, ${sum("electionCount")} elections`,
+    );
+  }
+  console.log(`refused requests: ${failedCount}`);
 }
 
 await seedShop(log);

@@ -49,7 +49,12 @@ describe.skipIf(!isAsked)("the console with large data", () => {
     // The SDK's producer stops at 15 MiB, and the batch needs room for its header.
     const records = [{ value: Buffer.alloc(16 * MIB - 1_024, "some words ") }];
     const leader = await log.connection({ brokerId: partitions[0]?.leader });
-    await leader.call("ProduceService", "produce", { topic: "large", records }, { timeoutMs: 60_000 });
+    await leader.call(
+      "ProduceService",
+      "produce",
+      { topic: "large", records },
+      { timeoutMs: 60_000 },
+    );
     await using tab = await openTab(partitions[0]?.leader === 1 ? 2 : 1);
     await tab.go("topics/large", { record: "0-0" });
     await timed("a value of 16 MiB", () => tab.sees("Part 1 of 683"));

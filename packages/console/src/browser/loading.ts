@@ -1,5 +1,6 @@
 import { CodedError, sleep } from "@stratalog/base";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { isAttended } from "./attention.ts";
 import { browserClock, browserTimers } from "./browser-time.ts";
 import { Observable, useObserved } from "./observable.ts";
 
@@ -13,6 +14,8 @@ export interface Loaded<T> {
 const PAUSE_FACTOR = 5;
 const PAUSE_MS_MAX = 5_000;
 const RETRY_MS = 1_000;
+/** A page that is merely open pauses this many times as long. */
+const UNATTENDED_FACTOR = 4;
 
 /** Counts the changes that this page has made; what is polled loads again after each. */
 const changeCount = new Observable(0);
@@ -25,11 +28,15 @@ export async function pauseInView(pauseMs: number): Promise<void> {
   }
 }
 
-/** Loads whenever one of `inputs` changes, and with `everyMs` again and again. */
+/**
+ * Loads whenever one of `inputs` changes, and with `everyMs` again and again. `untilDue` may prolong
+ * each pause, and must not reject.
+ */
 export function useLoaded<T>(
   load: () => Promise<T>,
   inputs: readonly unknown[],
   everyMs?: number,
+  untilDue?: () => Promise<void>,
 ): Loaded<T> {
   const state = useMemo(() => new Observable<Loaded<T>>({}), inputs);
   const changes = useObserved(changeCount);
@@ -45,10 +52,12 @@ export function useLoaded<T>(
         );
         if (isOver) return;
         state.set(next);
-        const pauseMs = next.error?.retriable === true ? RETRY_MS : everyMs;
+        const factor = isAttended() || untilDue !== undefined ? 1 : UNATTENDED_FACTOR;
+        const pauseMs = next.error?.retriable === true ? RETRY_MS : everyMs && factor * everyMs;
         if (pauseMs === undefined) return;
         const restMs = PAUSE_FACTOR * (browserClock.monotonicMs() - startMs);
         await pauseInView(Math.max(pauseMs, Math.min(restMs, PAUSE_MS_MAX)));
+        if (!isOver) await untilDue?.();
       }
     };
     void run();

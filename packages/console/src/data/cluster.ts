@@ -4,6 +4,7 @@ import type {
   DescribeClusterResponse,
   TopicSummary,
 } from "@stratalog/protocol";
+import { isAttended } from "../browser/attention.ts";
 import { browserClock } from "../browser/browser-time.ts";
 import { Observable } from "../browser/observable.ts";
 import {
@@ -19,6 +20,9 @@ import { answered, callApi } from "./api.ts";
 const EVENTS_MAX = 100;
 /** A broker that takes longer counts as down. */
 const TIMEOUT_MS = 2_000;
+const CALM_WAIT_MS = 8_000;
+/** Replicas catch up and brokers return for a while after an event, without an election. */
+const UNREST_MS = 15_000;
 
 /** What changes slowly, and what every page may need. */
 export interface BrokerRoster {
@@ -83,6 +87,17 @@ export async function watchCluster(): Promise<ClusterWatch> {
       : extendTrend(watch.rate, atMs, recordRate(before, [...partitions.values()], atMs));
   watch = { picture, refusal, before, rate, events: events.slice(0, EVENTS_MAX) };
   return watch;
+}
+
+let electionMark = 0;
+
+/** Waits until another picture is worth its cost: some seconds in a calm cluster, or an election. */
+export async function untilPictureDue(): Promise<void> {
+  if (isAttended() || browserClock.wallMs() - (watch?.events[0]?.atMs ?? 0) < UNREST_MS) return;
+  const [answer] = await answered([
+    callApi("describeCluster", { electionMark, maxWaitMs: CALM_WAIT_MS }),
+  ]);
+  electionMark = answer?.electionMark ?? 0;
 }
 
 /** One request, unless the metadata names a broker that is not `known`. */

@@ -22,7 +22,7 @@ import { SettingsPage } from "./settings-page.tsx";
 import { TopicPage } from "./topics/topic-page.tsx";
 import { TopicsPage } from "./topics/topics-page.tsx";
 
-const ROSTER_MS = 15_000;
+const ROSTER_MS = 7_500;
 
 /** The frame around every page. All pages render again when route, roster or preferences change. */
 export function Shell() {

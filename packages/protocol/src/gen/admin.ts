@@ -312,6 +312,13 @@ export interface AlterTopicConfigResponse {
 
 /** Asks for the cluster. */
 export interface DescribeClusterRequest {
+  /**
+   * Milliseconds to wait for an election after election_mark. Default 0: answer immediately. At most
+   * 30,000. The first release does not wait.
+   */
+  readonly maxWaitMs: number;
+  /** From the same broker's last answer. 0: there was none, so answer immediately. */
+  readonly electionMark: number;
 }
 
 /** The cluster. */
@@ -330,6 +337,8 @@ export interface DescribeClusterResponse {
   readonly answeringBrokerId: number;
   /** Numbers of decommissioned brokers, which cannot be used again. */
   readonly removedBrokerIds: readonly number[];
+  /** With max_wait_ms: a number that changes when the answering broker learns of a new leader. */
+  readonly electionMark: number;
 }
 
 /** One broker. */

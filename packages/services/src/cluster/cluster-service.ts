@@ -1,4 +1,10 @@
-import { type BrokerId, type ClusterId, type CodedError, CONTROLLER_GROUP } from "@stratalog/base";
+import {
+  type BrokerId,
+  type ClusterId,
+  type CodedError,
+  CONTROLLER_GROUP,
+  type Timers,
+} from "@stratalog/base";
 import {
   awaitsDirectory,
   type BrokerRegistration,
@@ -10,7 +16,7 @@ import {
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
-import type { Call } from "../call.ts";
+import { ANSWER_SHARE, type Call } from "../call.ts";
 import type { ClusterMetadata, Leaders } from "../ports/cluster.ts";
 import type { ClusterUpgrade, UpgradeCommand, UpgradeView } from "../ports/cluster-upgrade.ts";
 import type { Drains } from "../ports/drains.ts";
@@ -19,6 +25,7 @@ import type { ProducerIds } from "../produce/producer-ids.ts";
 import { unknownTopic } from "../topics/partition-finder.ts";
 import { holdersOf, isInternal } from "../topics/topic-view.ts";
 import type { ConnectedClient, ConnectedClients } from "./connected-clients.ts";
+import { ElectionWatch } from "./election-watch.ts";
 import { checkFormed } from "./metadata-wait.ts";
 import { replicationView, type ReplicationView } from "./replication-view.ts";
 
@@ -76,6 +83,7 @@ export interface ClusterServiceOptions {
   readonly clients: ConnectedClients;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
+  readonly timers: Timers;
 }
 
 /**
@@ -84,9 +92,11 @@ export interface ClusterServiceOptions {
  */
 export class ClusterService {
   readonly #options: ClusterServiceOptions;
+  readonly #elections: ElectionWatch;
 
   constructor(options: ClusterServiceOptions) {
     this.#options = options;
+    this.#elections = new ElectionWatch(options);
   }
 
   /** The brokers and the named topics. "all" leaves out the cluster's internal topics. */
@@ -147,6 +157,13 @@ export class ClusterService {
       topicCount: clientTopics.length,
       partitionCount: clientTopics.reduce((sum, topic) => sum + topic.partitions.length, 0),
     };
+  }
+
+  /** Waits for an election after the one that `mark` stands for, and resolves with the new mark. */
+  async awaitElection(mark: number, maxWaitMs: number, call: Call): Promise<number> {
+    this.#options.access.demand(call.principal, "findBrokers");
+    const timeoutMs = Math.min(maxWaitMs, call.timeoutMs * ANSWER_SHARE);
+    return await this.#elections.after(mark, { timeoutMs, signal: call.signal });
   }
 
   /** Progress of the followers of all partitions that this broker leads. */

@@ -9,7 +9,7 @@ import {
   keptBy,
 } from "../../core/cluster-picture.ts";
 import { countText, plural, totalOf } from "../../core/count-text.ts";
-import { type ClusterWatch, watchCluster } from "../../data/cluster.ts";
+import { type ClusterWatch, untilPictureDue, watchCluster } from "../../data/cluster.ts";
 import { PageHead, Stat, TrendLine } from "../../parts/layout.tsx";
 import { Badge, Callout, LoadNote } from "../../parts/notes.tsx";
 import { ClusterMap } from "./cluster-map.tsx";
@@ -18,7 +18,7 @@ import { PartitionPanel } from "./partition-panel.tsx";
 const WATCH_MS = 1_000;
 
 export function ClusterPage() {
-  const loaded = useLoaded(watchCluster, [], WATCH_MS);
+  const loaded = useLoaded(watchCluster, [], WATCH_MS, untilPictureDue);
   const watch = loaded.data;
   const chosen = watch?.picture.partitions.get(parameter("partition"));
   return (

@@ -32,13 +32,14 @@ const DELETIONS = { name: "deletions", min: 1, max: 1_000 };
 const MOVED_KEYS =
   "from now on most keys go to another partition than before, so the records of one key are no " +
   "longer in one partition, nor in one order";
+const ELECTION_WAIT_MS = { name: "max_wait_ms", absent: 0, min: 0, max: 30_000 };
 const PAGE_TOPICS = { name: "page_size", absent: 1_000, min: 1, max: 1_000 };
 
 /** The methods of stratalog.v1.AdminService. Called by `contractMethods`. */
 export function adminMethods(
   environment: MethodEnvironment,
 ): ServiceMethods<Contract["AdminService"]> {
-  const { services, listener } = environment;
+  const { services } = environment;
   const { topics, cluster, brokerId: answeringBrokerId } = services;
   return {
     createTopic: unary(async (request, call) => ({
@@ -66,14 +67,7 @@ export function adminMethods(
       return { topic: topicToWire(await topics.alterConfig(change, call)) };
     }),
     deleteRecords: recordDeletion(environment),
-    describeCluster: unary((_request, call) => {
-      const { brokers, ...description } = cluster.describe(call);
-      return {
-        ...description,
-        brokers: brokers.map((broker) => loadToWire(broker, listener)),
-        answeringBrokerId,
-      };
-    }),
+    describeCluster: clusterDescription(environment),
     describeBroker: unary((request, call) => services.broker.describe(request, call)),
     describeReplication: unary((_request, call) => {
       const { partitions, damagedReplicaCount } = cluster.replication(call);
@@ -95,6 +89,25 @@ export function adminMethods(
       producerEpoch: 0,
     })),
   };
+}
+
+function clusterDescription({
+  services,
+  listener,
+}: MethodEnvironment): ServiceMethods<Contract["AdminService"]>["describeCluster"] {
+  const { cluster, brokerId: answeringBrokerId } = services;
+  return unary(async (request, call) => {
+    const waitMs = numberFromWire(request.maxWaitMs, ELECTION_WAIT_MS);
+    const electionMark =
+      waitMs === 0 ? 0 : await cluster.awaitElection(request.electionMark, waitMs, call);
+    const { brokers, ...description } = cluster.describe(call);
+    return {
+      ...description,
+      brokers: brokers.map((broker) => loadToWire(broker, listener)),
+      answeringBrokerId,
+      electionMark,
+    };
+  });
 }
 
 function progressToWire({ followers, ...partition }: LedPartitionView): Input<LedPartition> {

@@ -1,0 +1,35 @@
+import type { Timers } from "@stratalog/base";
+import type { Call } from "../call.ts";
+import type { Leaders } from "../ports/cluster.ts";
+import { waitForChange } from "./metadata-wait.ts";
+
+/**
+ * Lets a client wait for the next election, so that it need not ask often to see one soon. Created
+ * by `ClusterService`.
+ */
+export class ElectionWatch {
+  readonly #leaders: Leaders;
+  readonly #timers: Timers;
+  /** Changes with each election; 0 until a client first waits. */
+  #mark = 0;
+
+  constructor(options: { readonly leaders: Leaders; readonly timers: Timers }) {
+    this.#leaders = options.leaders;
+    this.#timers = options.timers;
+  }
+
+  /** Resolves with the mark once it differs from `known`, or when the call ends. */
+  async after(known: number, { timeoutMs, signal }: Omit<Call, "principal">): Promise<number> {
+    if (this.#mark === 0) {
+      this.#mark = 1;
+      this.#leaders.onChange(() => this.#mark++);
+    }
+    const onChange = (callback: () => void): (() => void) => {
+      signal.addEventListener("abort", callback, { once: true });
+      return this.#leaders.onChange(callback);
+    };
+    const isDone = (): boolean => this.#mark !== known || signal.aborted;
+    await waitForChange({ onChange }, isDone, { timers: this.#timers, timeoutMs });
+    return this.#mark;
+  }
+}
