@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import type { Browser, Locator, Page } from "playwright-core";
+import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { expect } from "vitest";
 import { canRun } from "../skips.ts";
 import { chromiumPath } from "./chromium.ts";
@@ -23,11 +23,16 @@ export class ConsoleTab implements AsyncDisposable {
   readonly complaints: string[] = [];
   readonly #url: string;
 
-  static async open(browser: Browser, url: string): Promise<ConsoleTab> {
+  static async open(
+    browser: Browser,
+    url: string,
+    options: BrowserContextOptions = {},
+  ): Promise<ConsoleTab> {
     const page = await browser.newPage({
       viewport: { width: 1_440, height: 900 },
       reducedMotion: "reduce",
       permissions: ["clipboard-read", "clipboard-write"],
+      ...options,
     });
     const tab = new ConsoleTab(page, url);
     await page.goto(url);
@@ -39,8 +44,9 @@ export class ConsoleTab implements AsyncDisposable {
     this.#url = new URL(url).origin;
     page.on("pageerror", (error) => this.complaints.push(String(error.stack)));
     page.on("console", (message) => {
-      // The browser also logs each request to a broker that a test has killed.
-      if (!/net::ERR_|status of 503/.test(message.text())) this.complaints.push(message.text());
+      // The browser also logs each request to a broker that a test has killed, or that refuses it.
+      if (!/net::ERR_|status of (?:401|403|503)/.test(message.text()))
+        this.complaints.push(message.text());
     });
     page.on("request", (request) => {
       if (

@@ -86,6 +86,16 @@ describe("the HTTP port in mode enforce", () => {
     const calls = Array.from({ length: 50 }, () => ({ method: "listTopics", timeoutMs: 1 }));
     expect(new Set(await codesOf(url, { calls }, greedy))).toEqual(new Set(["OK", "THROTTLED"]));
   });
+
+  it("guards the metrics of a broker that starts without its cluster", async () => {
+    const scraper = await bearer("scraper", "describe cluster");
+    await Promise.all([1, 2, 3].map((id) => rig.cluster.killBroker(id)));
+    const starting = rig.cluster.startBroker(1);
+    await expect.poll(() => statusOf("GET /healthz")).toBe(200);
+    const statuses = [await statusOf("GET /metrics"), await statusOf("GET /metrics", scraper)];
+    await Promise.all([starting, rig.cluster.startBroker(2)]);
+    expect(statuses).toEqual([503, 200]);
+  });
 });
 
 describe("strata console", () => {

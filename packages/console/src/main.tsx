@@ -1,16 +1,17 @@
 import { render } from "preact";
-import { parameter, setParameters } from "./browser/route.ts";
+import { route } from "./browser/route.ts";
+import { storedToken, takeCommandKey } from "./browser/stored-token.ts";
 import { apiSession } from "./data/api.ts";
-import { Shell } from "./pages/shell.tsx";
+import { refreshSession } from "./data/session.ts";
+import { App } from "./pages/app.tsx";
 
-const TOKEN_KEY = "stratalog.token";
+takeCommandKey();
+// An address that is pasted into this tab may differ by its fragment alone.
+route.listen(() => {
+  if (takeCommandKey()) location.reload();
+});
+const token = storedToken();
+if (token !== undefined) apiSession.authorization = `Bearer ${token}`;
+apiSession.onRefusal = () => void refreshSession();
 
-// Session storage belongs to one port. A cookie would go to every server on the same host.
-if (parameter("token") !== "") {
-  sessionStorage.setItem(TOKEN_KEY, parameter("token"));
-  setParameters({ token: undefined });
-}
-const token = sessionStorage.getItem(TOKEN_KEY);
-if (token !== null) apiSession.authorization = `Bearer ${token}`;
-
-render(<Shell />, document.body);
+render(<App />, document.body);

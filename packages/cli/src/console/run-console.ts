@@ -50,17 +50,26 @@ export function runConsole(options: ConsoleCommandOptions, context: CliContext):
 function checkKey(authorization: string | undefined, key: string): void {
   const digest = (text = ""): Buffer => createHash("sha256").update(text).digest();
   if (timingSafeEqual(digest(authorization), digest(`Bearer ${key}`))) return;
-  const message = "open the whole address that `strata console` printed";
-  throw new CodedError("AUTHENTICATION_FAILED", message, { details: { needsKey: true } });
+  throw refusal("this tab lacks the key of this console");
+}
+
+/** The detail makes the page point to the terminal, because a log-in of its own would not help. */
+function refusal(message: string): CodedError {
+  return new CodedError("AUTHENTICATION_FAILED", message, { details: { isByCommand: true } });
 }
 
 function clientTarget(client: Stratalog): CallTarget {
   return async (brokerId, { method, request, timeoutMs }) => {
-    const connection = await client.connection({ brokerId });
-    const message: unknown = method.codec.requestDeserialize(request);
-    // The method is known only at run time; its own codec has decoded the message.
-    return await connection.call(method.service, method.name as never, message as never, {
-      timeoutMs,
-    });
+    try {
+      const connection = await client.connection({ brokerId });
+      const message: unknown = method.codec.requestDeserialize(request);
+      // The method is known only at run time; its own codec has decoded the message.
+      return await connection.call(method.service, method.name as never, message as never, {
+        timeoutMs,
+      });
+    } catch (error) {
+      const { code, message } = CodedError.from(error);
+      throw code === "AUTHENTICATION_FAILED" ? refusal(message) : error;
+    }
   };
 }

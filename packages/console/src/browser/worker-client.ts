@@ -13,7 +13,8 @@ const pending = new Map<number, Deferred<unknown>>();
 let nextId = 0;
 let failure: CodedError | undefined;
 
-worker.addEventListener("message", ({ data }: MessageEvent<WorkerAnswer>) => {
+worker.addEventListener("message", ({ data }: MessageEvent<WorkerAnswer | "refused">) => {
+  if (data === "refused") return apiSession.onRefusal();
   if ("error" in data) pending.get(data.id)?.reject(errorFromJson(data.error));
   else pending.get(data.id)?.resolve(data.result);
   pending.delete(data.id);

@@ -2,7 +2,8 @@ import { CodedError, type Deferred, decodeUtf8, deferred } from "@stratalog/base
 import type { Contract, FetchResponse, Input } from "@stratalog/protocol";
 import { browserTimers } from "../browser/browser-time.ts";
 
-type Methods = Contract["AdminService"] &
+type Methods = Contract["AccessService"] &
+  Contract["AdminService"] &
   Contract["FetchService"] &
   Contract["GroupService"] &
   Contract["MetadataService"] &
@@ -37,7 +38,9 @@ export const apiSession: {
   authorization: string | undefined;
   isReadOnly: boolean;
   onContact: (isReached: boolean) => void;
-} = { authorization: undefined, isReadOnly: false, onContact: () => {} };
+  /** Called when a broker refuses the log-in or misses a right. */
+  onRefusal: () => void;
+} = { authorization: undefined, isReadOnly: false, onContact: () => {}, onRefusal: () => {} };
 
 const queue: { readonly call: object; readonly answer: Deferred<unknown> }[] = [];
 
@@ -73,6 +76,14 @@ export async function callInOrder(calls: readonly ApiCall[]): Promise<void> {
   if (last !== undefined && "error" in last) throw errorFromJson(last.error);
 }
 
+/** Makes a step of a log-in by password, which needs no token. */
+export async function callLogInStep<Name extends "beginLogIn" | "finishLogIn">(
+  method: Name,
+  request: ApiRequest<Name>,
+): Promise<Methods[Name]["response"]> {
+  return JSON.parse(decodeUtf8(await post("log-in", { method, request })));
+}
+
 /** Stored batches of a partition, one after the other. */
 export async function fetchStoredBatches(read: {
   topic: string;
@@ -91,7 +102,21 @@ export async function fetchStoredBatches(read: {
 /** The results of the calls that succeed, for views that go on without a broker. */
 export async function answered<T>(calls: readonly Promise<T>[]): Promise<readonly T[]> {
   const outcomes = await Promise.allSettled(calls);
+  for (const outcome of outcomes) {
+    if (outcome.status === "fulfilled") continue;
+    // A broker that refuses or slows the viewer must not look as if it were down.
+    const error = CodedError.from(outcome.reason);
+    if (isRefusal(error) || error.code === "THROTTLED") throw error;
+  }
   return outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : []));
+}
+
+function isRefusal({ code }: ErrorJson): boolean {
+  return code === "AUTHENTICATION_FAILED" || code === "ACCESS_DENIED";
+}
+
+function noteRefusal(outcome: Outcome): void {
+  if ("error" in outcome && isRefusal(outcome.error)) apiSession.onRefusal();
 }
 
 export function errorFromJson({ code, message, details }: ErrorJson): CodedError {
@@ -103,6 +128,7 @@ async function postCalls(body: object): Promise<readonly Outcome[]> {
     decodeUtf8(await post("calls", body)),
   );
   apiSession.isReadOnly = answer.readOnly;
+  for (const outcome of answer.outcomes) noteRefusal(outcome);
   return answer.outcomes;
 }
 
@@ -117,7 +143,11 @@ async function post(path: string, body: object): Promise<Uint8Array> {
   apiSession.onContact(true);
   if (response.ok) return bytes;
   const text = decodeUtf8(bytes);
-  if (text.startsWith('{"error":{')) throw errorFromJson(JSON.parse(text).error);
+  if (text.startsWith('{"error":{')) {
+    const failure: { error: ErrorJson } = JSON.parse(text);
+    noteRefusal(failure);
+    throw errorFromJson(failure.error);
+  }
   // A guard has answered, or a proxy.
   const code = response.status >= 500 ? "REQUEST_TIMED_OUT" : "INVALID_REQUEST";
   throw new CodedError(code, `status ${response.status}: ${text.slice(0, 200)}`);

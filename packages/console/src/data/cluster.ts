@@ -16,6 +16,7 @@ import {
 } from "../core/cluster-picture.ts";
 import { extendTrend, type Trend } from "../core/trend.ts";
 import { answered, callApi } from "./api.ts";
+import { may } from "./session.ts";
 
 const EVENTS_MAX = 100;
 /** A broker that takes longer counts as down. */
@@ -36,8 +37,8 @@ export const roster = new Observable<BrokerRoster | undefined>(undefined);
 export async function refreshRoster(): Promise<void> {
   const cluster = await callApi("describeCluster", {});
   const details = new Map(roster.value?.details);
-  for (const each of await describeBrokers(cluster.brokers, false))
-    details.set(each.brokerId, each);
+  const asked = may("describeCluster") ? cluster.brokers : [];
+  for (const each of await describeBrokers(asked, false)) details.set(each.brokerId, each);
   roster.set({ cluster, details });
 }
 
@@ -94,9 +95,9 @@ let electionMark = 0;
 /** Waits until another picture is worth its cost: some seconds in a calm cluster, or an election. */
 export async function untilPictureDue(): Promise<void> {
   if (isAttended() || browserClock.wallMs() - (watch?.events[0]?.atMs ?? 0) < UNREST_MS) return;
-  const [answer] = await answered([
-    callApi("describeCluster", { electionMark, maxWaitMs: CALM_WAIT_MS }),
-  ]);
+  const waiting = callApi("describeCluster", { electionMark, maxWaitMs: CALM_WAIT_MS });
+  // The next picture meets the same error, and reports it.
+  const answer = await waiting.catch(() => undefined);
   electionMark = answer?.electionMark ?? 0;
 }
 

@@ -8,6 +8,7 @@ import { type ApiCall, CALLS_PER_REQUEST, callApi, callInOrder } from "./api.ts"
 import { membersInTheWay } from "./groups.ts";
 import { lookUpBounds, placesOf } from "./offsets.ts";
 import { recordInRequest } from "./sending.ts";
+import { may, type Wish } from "./session.ts";
 
 /** A letter takes two calls. */
 const CHUNK_LETTERS = CALLS_PER_REQUEST / 2;
@@ -25,12 +26,24 @@ export interface Mailbox {
   readonly leaderlessCount: number;
   readonly waitingCount: number;
   readonly sentCount: number;
+  /** False without a right on the group of the redrive. All letters then count as waiting. */
+  readonly isProgressKnown: boolean;
   /** Set while a redrive of the command line runs. */
   readonly obstacle: CodedError | undefined;
 }
 
+/** What sending letters back takes. Without the commit, each try would send a letter once more. */
+export function redriveWishes(topic: string, origin?: string): readonly Wish[] {
+  const produce: Wish = origin === undefined ? ["produce"] : ["produce", origin];
+  return [["fetch", topic], ["commitOffsets", redriveGroupOf(topic)], produce];
+}
+
 export async function loadMailbox(topic: string): Promise<Mailbox> {
-  const [places, group] = await Promise.all([placesOf([topic]), redriveGroup(topic)]);
+  const isProgressKnown = may("describeGroup", redriveGroupOf(topic));
+  const [places, group] = await Promise.all([
+    placesOf([topic]),
+    isProgressKnown ? redriveGroup(topic) : undefined,
+  ]);
   if (places.length === 0)
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", `there is no topic ${topic}`);
   const [startOf, endOf] = await lookUpBounds(places);
@@ -49,6 +62,7 @@ export async function loadMailbox(topic: string): Promise<Mailbox> {
     leaderlessCount: places.length - partitions.length,
     waitingCount: totalOf(partitions, ({ next, end }) => end - next),
     sentCount: totalOf(partitions, ({ start, next }) => next - start),
+    isProgressKnown,
     obstacle: group && membersInTheWay(group),
   };
 }
@@ -71,6 +85,9 @@ export function nextLetter({ partitions }: Mailbox, partition: number): number |
 async function currentProgress(topic: string, partition: number): Promise<number> {
   const mailbox = await loadMailbox(topic);
   const next = nextLetter(mailbox, partition);
+  if (!mailbox.isProgressKnown) {
+    throw new CodedError("ACCESS_DENIED", `the right on group ${redriveGroupOf(topic)} is gone`);
+  }
   if (mailbox.obstacle !== undefined) throw mailbox.obstacle;
   if (next !== undefined) return next;
   throw new CodedError("LEADER_NOT_AVAILABLE", `${topic}/${partition} has no leader`);

@@ -5,7 +5,7 @@ import { listAllTopics } from "../data/cluster.ts";
 import { listAllGroups } from "../data/groups.ts";
 import { SearchBox } from "../parts/controls.tsx";
 import { closeDialog, Dialog } from "../parts/dialog.tsx";
-import { SECTIONS } from "./sections.ts";
+import { allowedSections } from "./sections.ts";
 
 const SHOWN_MAX = 10;
 
@@ -18,7 +18,7 @@ export function FindDialog() {
   const found = [
     ...topics.map(({ name }) => ({ name, kind: "Topic", path: ["topics", name] })),
     ...groups.map(({ groupId: name }) => ({ name, kind: "Group", path: ["groups", name] })),
-    ...SECTIONS.map(({ label: name, path }) => ({ name, kind: "Page", path: [path] })),
+    ...allowedSections().map(({ label: name, path }) => ({ name, kind: "Page", path: [path] })),
   ]
     .filter(({ name }) => name.toLowerCase().includes(text.trim().toLowerCase()))
     .slice(0, SHOWN_MAX);

@@ -1,8 +1,14 @@
+import { may } from "../data/session.ts";
+
 /** The top-level pages, in the order of the navigation. */
-export const SECTIONS = [
-  { path: "", label: "Cluster", icon: "cluster" },
+const SECTIONS = [
+  { path: "", label: "Cluster", icon: "cluster", needs: "describeCluster" },
   { path: "topics", label: "Topics", icon: "topics" },
   { path: "groups", label: "Groups", icon: "groups" },
   { path: "dead-letters", label: "Dead letters", icon: "letters" },
-  { path: "settings", label: "Settings", icon: "settings" },
+  { path: "settings", label: "Settings", icon: "settings", needs: "describeCluster" },
 ] as const;
+
+export function allowedSections() {
+  return SECTIONS.filter((section) => !("needs" in section) || may(section.needs));
+}

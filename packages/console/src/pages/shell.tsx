@@ -1,15 +1,17 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useLoaded } from "../browser/loading.ts";
 import { useObserved } from "../browser/observable.ts";
-import { preferences } from "../browser/preferences.ts";
 import { linkTo, route } from "../browser/route.ts";
 import { useShortcuts } from "../browser/shortcuts.ts";
 import { apiSession } from "../data/api.ts";
 import { refreshRoster, roster } from "../data/cluster.ts";
+import { may } from "../data/session.ts";
 import { DialogHost, openDialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageHead } from "../parts/layout.tsx";
 import { Badge, Callout, ToastHost } from "../parts/notes.tsx";
+import { IfAllowed } from "../parts/rights.tsx";
+import { AccountTool } from "./access/account.tsx";
 import { ClusterPage } from "./cluster/cluster-page.tsx";
 import { FindDialog } from "./find-dialog.tsx";
 import { GroupPage } from "./groups/group-page.tsx";
@@ -17,23 +19,22 @@ import { GroupsPage } from "./groups/groups-page.tsx";
 import { MailboxPage } from "./letters/mailbox-page.tsx";
 import { MailboxesPage } from "./letters/mailboxes-page.tsx";
 import { PreferencesDialog } from "./preferences-dialog.tsx";
-import { SECTIONS } from "./sections.ts";
+import { allowedSections } from "./sections.ts";
 import { SettingsPage } from "./settings-page.tsx";
 import { TopicPage } from "./topics/topic-page.tsx";
 import { TopicsPage } from "./topics/topics-page.tsx";
 
 const ROSTER_MS = 7_500;
 
-/** The frame around every page. All pages render again when route, roster or preferences change. */
+/** The frame around every page. All pages render again when route or roster change. */
 export function Shell() {
-  const [section = "", name = "", tab = ""] = useObserved(route).path;
-  const { theme } = useObserved(preferences);
+  const [asked = "", name = "", tab = ""] = useObserved(route).path;
+  const section = asked === "" && !may("describeCluster") ? "topics" : asked;
   const known = useObserved(roster);
   const [isReached, setReached] = useState(true);
   const main = useRef<HTMLElement>(null);
   apiSession.onContact = setReached;
   useLoaded(refreshRoster, [isReached], ROSTER_MS);
-  useLayoutEffect(() => document.documentElement.setAttribute("data-theme", theme), [theme]);
   useLayoutEffect(() => {
     if (document.activeElement === document.body) main.current?.focus();
   }, [section, name]);
@@ -53,7 +54,7 @@ export function Shell() {
           <kbd>Ctrl K</kbd>
         </button>
         <nav aria-label="Sections">
-          {SECTIONS.map(({ path, label, icon }) => (
+          {allowedSections().map(({ path, label, icon }) => (
             <a key={path} href={linkTo([path])} aria-current={path === section && "page"}>
               <Icon name={icon} />
               {label}
@@ -61,6 +62,7 @@ export function Shell() {
           ))}
         </nav>
         {apiSession.isReadOnly && <Badge tone="warn">Read-only</Badge>}
+        <AccountTool />
         <button type="button" class="tool" title="Display and keys" onClick={showPreferences}>
           <Icon name="display" />
           <span>Display and keys</span>
@@ -85,13 +87,35 @@ function pageAt(section: string, name: string, tab: string) {
     case "":
       return <ClusterPage />;
     case "topics":
-      return name === "" ? <TopicsPage /> : <TopicPage name={name} tab={tab} />;
+      return name === "" ? (
+        <TopicsPage />
+      ) : (
+        <IfAllowed to={["describeTopic", name]} title={name}>
+          <TopicPage name={name} tab={tab} />
+        </IfAllowed>
+      );
     case "groups":
-      return name === "" ? <GroupsPage /> : <GroupPage groupId={name} />;
+      return name === "" ? (
+        <GroupsPage />
+      ) : (
+        <IfAllowed to={["describeGroup", name]} title={name}>
+          <GroupPage groupId={name} />
+        </IfAllowed>
+      );
     case "dead-letters":
-      return name === "" ? <MailboxesPage /> : <MailboxPage topic={name} />;
+      return name === "" ? (
+        <MailboxesPage />
+      ) : (
+        <IfAllowed to={["fetch", name]} title={name}>
+          <MailboxPage topic={name} />
+        </IfAllowed>
+      );
     case "settings":
-      return <SettingsPage />;
+      return (
+        <IfAllowed to={["describeCluster"]} title="Settings">
+          <SettingsPage />
+        </IfAllowed>
+      );
     default:
       return <PageHead title="There is no such page" />;
   }

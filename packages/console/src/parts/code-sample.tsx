@@ -2,6 +2,7 @@ import { useMemo, useState } from "preact/hooks";
 import { useObserved } from "../browser/observable.ts";
 import type { SnippetFor } from "../core/snippets.ts";
 import { clientAddresses, roster } from "../data/cluster.ts";
+import { session } from "../data/session.ts";
 import { Button, CopyButton, Segments } from "./controls.tsx";
 import { Dialog, openDialog } from "./dialog.tsx";
 import { ClientText } from "./texts.tsx";
@@ -24,6 +25,12 @@ export function CodeSample({ snippet }: { snippet: SnippetFor }) {
       <pre>
         <ClientText text={code} />
       </pre>
+      {session.value.viewer?.mode === "enforce" && (
+        <small>
+          The code holds no log-in. Add yours by{" "}
+          <code>{choice === "Command" ? "--user or --token-file" : "connect({ auth })"}</code>.
+        </small>
+      )}
     </div>
   );
 }

@@ -5,6 +5,7 @@ import { parameter, setParameters } from "../browser/route.ts";
 import { useShortcuts } from "../browser/shortcuts.ts";
 import { copyText } from "../browser/take-out.ts";
 import { apiSession } from "../data/api.ts";
+import { may, rightText, type Wish } from "../data/session.ts";
 import { Icon, type IconName } from "./icon.tsx";
 
 const COPIED_MS = 1_500;
@@ -18,6 +19,8 @@ export interface ButtonProps {
   isPressed?: boolean;
   /** A read-only console leaves the button out. */
   changesCluster?: boolean;
+  /** Without these rights the button is disabled, and its title says why. */
+  needs?: readonly Wish[];
   onClick: () => void;
 }
 
@@ -28,19 +31,21 @@ export function Button({
   isDisabled,
   isPressed,
   changesCluster,
+  needs,
   onClick,
 }: ButtonProps) {
   if (changesCluster === true && apiSession.isReadOnly) return null;
+  const missing = needs?.find((wish) => !may(...wish));
   const name = look === "icon" ? label : undefined;
   return (
     <button
       type="button"
       class="button"
       data-look={look}
-      title={name}
+      title={missing ? `Needs ${rightText(...missing)}` : name}
       aria-label={name}
       aria-pressed={isPressed}
-      disabled={isDisabled}
+      disabled={isDisabled === true || missing !== undefined}
       onClick={onClick}
     >
       {icon && <Icon name={icon} />}
@@ -119,6 +124,9 @@ export function TextField(
     placeholder?: string;
     rows?: number;
     isNumber?: boolean;
+    isSecret?: boolean;
+    isRequired?: boolean;
+    autocomplete?: "username" | "current-password";
     isDisabled?: boolean;
   },
 ) {
@@ -133,7 +141,9 @@ export function TextField(
     onInput,
     disabled: props.isDisabled,
     spellcheck: false,
-    autocomplete: "off",
+    required: props.isRequired,
+    autocapitalize: "off" as const,
+    autocomplete: props.autocomplete ?? "off",
   };
   return (
     <div class="field">
@@ -141,7 +151,7 @@ export function TextField(
       {rows === undefined ? (
         <input
           {...shared}
-          type="text"
+          {...(props.isSecret ? { type: "password" } : { type: "text" })}
           {...(props.isNumber && { inputmode: "numeric", pattern: "\\d{1,9}" })}
         />
       ) : (

@@ -46,6 +46,9 @@ async function answer({ id, name, inputs, authorization }: WorkerJob): Promise<W
   }
 }
 
+// A scan goes on after a failed read, so the page gets each refusal by a message of its own.
+apiSession.onRefusal = () => postMessage("refused");
+
 addEventListener("message", ({ data }: MessageEvent<WorkerJob>) => {
   void answer(data).then((message) => postMessage(message));
 });

@@ -10,6 +10,7 @@ import {
 } from "../../core/cluster-picture.ts";
 import { countText, plural, totalOf } from "../../core/count-text.ts";
 import { type ClusterWatch, untilPictureDue, watchCluster } from "../../data/cluster.ts";
+import { may } from "../../data/session.ts";
 import { PageHead, Stat, TrendLine } from "../../parts/layout.tsx";
 import { Badge, Callout, LoadNote } from "../../parts/notes.tsx";
 import { ClusterMap } from "./cluster-map.tsx";
@@ -37,6 +38,11 @@ export function ClusterPage() {
           {watch.refusal && (
             <Callout tone="warn">
               A broker that runs is shown as down, because it gave no report: {watch.refusal}.
+            </Callout>
+          )}
+          {!may("describeTopic", "*") && (
+            <Callout tone="plain">
+              The map and its figures cover only the topics that you have a right on.
             </Callout>
           )}
           <Totals watch={watch} />

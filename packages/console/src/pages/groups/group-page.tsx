@@ -8,11 +8,12 @@ import { durationText } from "../../core/time-text.ts";
 import { slopeOf, type Trend } from "../../core/trend.ts";
 import { callApi } from "../../data/api.ts";
 import { type GroupProgress, type PartitionLag, progressOfGroups } from "../../data/groups.ts";
+import { may } from "../../data/session.ts";
 import { Button } from "../../parts/controls.tsx";
 import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
 import { DeleteDialog, openDialog } from "../../parts/dialog.tsx";
 import { Meter, PageHead, Stat, TrendLine } from "../../parts/layout.tsx";
-import { LoadNote } from "../../parts/notes.tsx";
+import { Callout, LoadNote } from "../../parts/notes.tsx";
 import { ClientText } from "../../parts/texts.tsx";
 import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-facts.tsx";
 import { ResetDialog } from "./reset-dialog.tsx";
@@ -64,6 +65,7 @@ export function GroupPage({ groupId }: { groupId: string }) {
             <Button
               changesCluster
               label="Delete group"
+              needs={[["deleteGroup", groupId]]}
               onClick={() =>
                 openDialog(
                   <DeleteDialog name={groupId} loss="the group with its offsets" submit={remove} />,
@@ -75,6 +77,7 @@ export function GroupPage({ groupId }: { groupId: string }) {
               look="primary"
               icon="back"
               label="Reset offsets"
+              needs={[["commitOffsets", groupId]]}
               onClick={() => openDialog(<ResetDialog progress={progress} />)}
             />
           </>
@@ -83,6 +86,9 @@ export function GroupPage({ groupId }: { groupId: string }) {
       <LoadNote of={loaded} />
       {progress && (
         <>
+          {!may("describeTopic", "*") && (
+            <Callout tone="plain">The lag covers only the topics that you have a right on.</Callout>
+          )}
           <dl class="card stats">
             <Stat label="Lag">
               {lagText(progress)} <small>records behind</small>
@@ -102,8 +108,9 @@ export function GroupPage({ groupId }: { groupId: string }) {
   );
 }
 
-function outlookOf({ lag, trend, isPartial }: GroupProgress) {
+function outlookOf({ lag, trend, isPartial, partitions }: GroupProgress) {
   const slope = slopeOf(trend);
+  if (partitions.length === 0) return "–";
   if (lag === 0 && !isPartial) return "Caught up";
   if (slope === undefined) return "–";
   if (slope < 0)

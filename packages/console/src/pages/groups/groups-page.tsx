@@ -4,11 +4,13 @@ import { linkTo } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
 import { firstGroupSnippet } from "../../core/snippets.ts";
 import { type GroupProgress, listAllGroups, progressOfListed } from "../../data/groups.ts";
+import { may } from "../../data/session.ts";
 import { CodeSample } from "../../parts/code-sample.tsx";
 import { isSearched, NameSearch } from "../../parts/controls.tsx";
 import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
 import { PageHead, TrendLine } from "../../parts/layout.tsx";
 import { Badge, Callout, EmptyState, LoadNote } from "../../parts/notes.tsx";
+import { NoneVisible } from "../../parts/rights.tsx";
 import { ClientText } from "../../parts/texts.tsx";
 import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-facts.tsx";
 
@@ -35,7 +37,7 @@ const COLUMNS: readonly TableColumn<GroupSummary & { progress: GroupProgress | u
   {
     title: "Records behind",
     look: "number",
-    cell: ({ progress }) => progress && <b>{lagText(progress)}</b>,
+    cell: ({ progress }) => (progress?.topics.length ? <b>{lagText(progress)}</b> : undefined),
   },
   {
     title: "Over time",
@@ -70,13 +72,17 @@ export function GroupsPage() {
       )}
       {listed.data?.groups.length === 0 && (
         <div class="card">
-          <EmptyState title="No consumer groups yet">
-            <p>
-              The members of a group share a topic's partitions, and the cluster remembers how far
-              they have read.
-            </p>
-            <CodeSample snippet={firstGroupSnippet} />
-          </EmptyState>
+          {may("describeGroup", "*") ? (
+            <EmptyState title="No consumer groups yet">
+              <p>
+                The members of a group share a topic's partitions, and the cluster remembers how far
+                they have read.
+              </p>
+              <CodeSample snippet={firstGroupSnippet} />
+            </EmptyState>
+          ) : (
+            <NoneVisible things="groups" />
+          )}
         </div>
       )}
       {groups.length > 0 && (

@@ -1,4 +1,4 @@
-import { originalHeaders, readDeadLetter } from "@stratalog/client";
+import { originalHeaders, readDeadLetter, redriveGroupOf } from "@stratalog/client";
 import { useMemo, useState } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, linkWith, parameter, setParameters } from "../../browser/route.ts";
@@ -6,7 +6,8 @@ import { partitionLabel } from "../../core/cluster-picture.ts";
 import { countText } from "../../core/count-text.ts";
 import { exactFilter } from "../../core/filter-syntax.ts";
 import type { PlacedRecord, RecordRow } from "../../core/record-row.ts";
-import { loadMailbox, type Mailbox, nextLetter } from "../../data/dead-letters.ts";
+import { loadMailbox, type Mailbox, nextLetter, redriveWishes } from "../../data/dead-letters.ts";
+import { rightText } from "../../data/session.ts";
 import { Button, Segments } from "../../parts/controls.tsx";
 import { openDialog } from "../../parts/dialog.tsx";
 import { PageHead } from "../../parts/layout.tsx";
@@ -57,12 +58,19 @@ export function MailboxPage({ topic }: { topic: string }) {
             look="primary"
             icon="back"
             label="Send all back"
+            needs={redriveWishes(topic)}
             isDisabled={mailbox.waitingCount === 0}
             onClick={() => openDialog(<SendAllDialog mailbox={mailbox} />)}
           />
         )}
       </PageHead>
       <LoadNote of={loaded} />
+      {mailbox?.isProgressKnown === false && (
+        <Callout tone="plain">
+          Letters that were sent back are listed too. To tell them apart and to send letters back,
+          you need <b>{rightText("commitOffsets", redriveGroupOf(topic))}</b>.
+        </Callout>
+      )}
       {mailbox && <Letters mailbox={mailbox} />}
     </>
   );
@@ -153,6 +161,7 @@ function LetterActions({ mailbox, record }: { mailbox: Mailbox; record: PlacedRe
         changesCluster
         icon="back"
         label="Send back"
+        needs={redriveWishes(mailbox.topic, letter.topic)}
         onClick={() =>
           openDialog(<SendOneDialog mailbox={mailbox} record={record} letter={letter} />)
         }
@@ -160,6 +169,7 @@ function LetterActions({ mailbox, record }: { mailbox: Mailbox; record: PlacedRe
       <Button
         changesCluster
         label="Edit and send a copy"
+        needs={[["produce", letter.topic]]}
         onClick={() => openDialog(<SendDialog topic={letter.topic} record={original} />)}
       />
     </>

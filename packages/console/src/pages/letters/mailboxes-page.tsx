@@ -1,14 +1,16 @@
 import { deadLetterTopicOf } from "@stratalog/client";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
-import { countText } from "../../core/count-text.ts";
+import { countText, plural } from "../../core/count-text.ts";
 import { firstGroupSnippet } from "../../core/snippets.ts";
 import { listAllTopics } from "../../data/cluster.ts";
 import { loadMailbox, type Mailbox } from "../../data/dead-letters.ts";
+import { may } from "../../data/session.ts";
 import { CodeSample } from "../../parts/code-sample.tsx";
 import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
 import { PageHead } from "../../parts/layout.tsx";
 import { Badge, EmptyState, LoadNote } from "../../parts/notes.tsx";
+import { NoneVisible } from "../../parts/rights.tsx";
 
 export const MAILBOX_POLL_MS = 5_000;
 
@@ -19,11 +21,20 @@ const COLUMNS: readonly TableColumn<Mailbox>[] = [
     cell: ({ topic }) => <a href={linkTo(["dead-letters", topic])}>{topic}</a>,
   },
   { title: "State", cell: (mailbox) => <WaitingBadge mailbox={mailbox} /> },
-  { title: "Sent back", look: "number", cell: ({ sentCount }) => sentCount },
+  {
+    title: "Sent back",
+    look: "number",
+    cell: ({ sentCount, isProgressKnown }) => (isProgressKnown ? sentCount : undefined),
+  },
 ];
 
-export function WaitingBadge({ mailbox: { waitingCount, leaderlessCount } }: { mailbox: Mailbox }) {
+export function WaitingBadge({
+  mailbox: { waitingCount, leaderlessCount, isProgressKnown },
+}: {
+  mailbox: Mailbox;
+}) {
   if (leaderlessCount > 0) return <Badge tone="bad">Leader missing</Badge>;
+  if (!isProgressKnown) return <Badge>{plural(waitingCount, "letter")}</Badge>;
   return waitingCount === 0 ? (
     <Badge tone="good">None waiting</Badge>
   ) : (
@@ -51,13 +62,19 @@ export function MailboxesPage() {
       <LoadNote of={rows.length === 0 ? topics : mailboxes} />
       {names?.length === 0 && (
         <div class="card">
-          <EmptyState title="No dead letters">
-            <p>
-              A consumer can set aside a record that keeps failing. It then waits here with its
-              error, until you send it back.
-            </p>
-            <CodeSample snippet={(brokers) => ({ program: firstGroupSnippet(brokers).program })} />
-          </EmptyState>
+          {may("describeTopic", "*") ? (
+            <EmptyState title="No dead letters">
+              <p>
+                A consumer can set aside a record that keeps failing. It then waits here with its
+                error, until you send it back.
+              </p>
+              <CodeSample
+                snippet={(brokers) => ({ program: firstGroupSnippet(brokers).program })}
+              />
+            </EmptyState>
+          ) : (
+            <NoneVisible things="dead letters" />
+          )}
         </div>
       )}
       {rows.length > 0 && mailboxes.data && (

@@ -102,11 +102,13 @@ function RecordActions(props: { topic: string; record: PlacedRecord; onSent: () 
           <Button
             changesCluster
             label="Send again"
+            needs={[["produce", topic]]}
             onClick={() => openDialog(<SendAgainDialog {...props} />)}
           />
           <Button
             changesCluster
             label="Edit and send"
+            needs={[["produce", topic]]}
             onClick={() => openDialog(<SendDialog {...props} />)}
           />
         </>

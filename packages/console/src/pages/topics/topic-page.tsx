@@ -6,11 +6,13 @@ import { linkTo } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
 import { callApi } from "../../data/api.ts";
 import { lookUpBounds, placesOf } from "../../data/offsets.ts";
+import { may } from "../../data/session.ts";
 import { Button } from "../../parts/controls.tsx";
 import { DataTable, paged } from "../../parts/data-table.tsx";
 import { openDialog } from "../../parts/dialog.tsx";
 import { PageHead } from "../../parts/layout.tsx";
 import { Badge, LoadNote } from "../../parts/notes.tsx";
+import { IfAllowed } from "../../parts/rights.tsx";
 import { HistoryTab } from "../records/history-tab.tsx";
 import { RecordsTab } from "../records/records-tab.tsx";
 import { SendDialog } from "../records/send-dialog.tsx";
@@ -54,6 +56,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
             look="primary"
             icon="plus"
             label="Send a record"
+            needs={[["produce", name]]}
             onClick={() => openDialog(<SendDialog topic={name} onSent={onSent} />)}
           />
         )}
@@ -66,8 +69,16 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
         ))}
       </nav>
       <LoadNote of={loaded} />
-      {topic && tab === "" && <RecordsTab topic={topic} revision={sentCount} onStale={onSent} />}
-      {topic && tab === "history" && <HistoryTab key={sentCount} topic={name} />}
+      {topic && tab === "" && (
+        <IfAllowed to={["fetch", name]}>
+          <RecordsTab topic={topic} revision={sentCount} onStale={onSent} />
+        </IfAllowed>
+      )}
+      {topic && tab === "history" && (
+        <IfAllowed to={["fetch", name]}>
+          <HistoryTab key={sentCount} topic={name} />
+        </IfAllowed>
+      )}
       {topic && tab === "partitions" && <PartitionsTab topic={topic} />}
       {topic && tab === "settings" && <SettingsTab topic={topic} />}
     </>
@@ -78,6 +89,10 @@ function PartitionsTab({ topic }: { topic: TopicDescription }) {
   const { name } = topic;
   const [startOf, endOf] =
     useLoaded(async () => lookUpBounds(await placesOf([name])), [name], POLL_MS).data ?? [];
+  const linkOf = (partition: number): string =>
+    may("describeCluster")
+      ? linkTo([], { partition: `${name}/${partition}` })
+      : linkTo(["topics", name], { partition });
   const { rows, pager } = paged(topic.partitions.map((each) => ({ ...each, topic: name })));
   return (
     <>
@@ -88,9 +103,7 @@ function PartitionsTab({ topic }: { topic: TopicDescription }) {
           {
             title: "Partition",
             look: "name",
-            cell: ({ partition }) => (
-              <a href={linkTo([], { partition: `${name}/${partition}` })}>Partition {partition}</a>
-            ),
+            cell: ({ partition }) => <a href={linkOf(partition)}>Partition {partition}</a>,
           },
           {
             title: "Leader",
@@ -123,6 +136,7 @@ function PartitionsTab({ topic }: { topic: TopicDescription }) {
           changesCluster
           icon="plus"
           label="Add partitions"
+          needs={[["alterTopic", name]]}
           onClick={() => openDialog(<GrowTopicDialog topic={topic} />)}
         />
         {pager}
@@ -158,6 +172,7 @@ function SettingsTab({ topic }: { topic: TopicDescription }) {
                   changesCluster
                   look="quiet"
                   label="Change"
+                  needs={[["alterTopic", topic.name]]}
                   onClick={() =>
                     openDialog(<TopicSettingDialog topic={topic.name} entry={entry} />)
                   }
@@ -172,6 +187,7 @@ function SettingsTab({ topic }: { topic: TopicDescription }) {
           changesCluster
           look="danger"
           label="Delete topic"
+          needs={[["deleteTopic", topic.name]]}
           onClick={() => openDialog(<DeleteTopicDialog topic={topic} />)}
         />
       </div>

@@ -1,10 +1,12 @@
 import { formatBytes } from "@stratalog/base";
-import { useLoaded } from "../../browser/loading.ts";
+import { type Loaded, useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
 import { keptBy, recordRate, type TopicPicture } from "../../core/cluster-picture.ts";
 import { countText, plural, totalOf } from "../../core/count-text.ts";
-import { type ClusterWatch, watchCluster } from "../../data/cluster.ts";
+import { type ClusterWatch, listAllTopics, watchCluster } from "../../data/cluster.ts";
 import { type GroupProgress, listAllGroups, progressOfListed } from "../../data/groups.ts";
+import { lookUpBounds, placesOf } from "../../data/offsets.ts";
+import { may } from "../../data/session.ts";
 import { Button, isSearched, NameSearch } from "../../parts/controls.tsx";
 import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
 import { openDialog } from "../../parts/dialog.tsx";
@@ -14,6 +16,7 @@ import { FirstTopic } from "./first-topic.tsx";
 import { CreateTopicDialog } from "./topic-dialogs.tsx";
 
 const WATCH_MS = 3_000;
+const LIST_MS = 5_000;
 const LAG_MS = 15_000;
 /** The slowest group takes a call for each group, so with more of them the column is left out. */
 const GROUPS_MAX = 100;
@@ -23,30 +26,89 @@ async function loadLags(): Promise<readonly GroupProgress[] | "too many"> {
   return groups.length > GROUPS_MAX ? "too many" : await progressOfListed(groups);
 }
 
+type Named = { readonly name: string };
+
+/** Sizes and rates are in the brokers' reports, which need a right on the cluster. */
 export function TopicsPage() {
+  return may("describeCluster") ? <ReportedTopics /> : <ListedTopics />;
+}
+
+function ReportedTopics() {
   const loaded = useLoaded(watchCluster, [], WATCH_MS);
-  const lags = useLoaded(loadLags, [], LAG_MS).data ?? [];
   const watch = loaded.data;
-  const topics = watch?.picture.topics ?? [];
-  const { rows, pager } = paged(topics.filter(({ name }) => isSearched(name)));
+  return (
+    <TopicList
+      loaded={{ ...loaded, data: watch?.picture.topics }}
+      columns={watch ? columnsOf(watch) : []}
+    />
+  );
+}
+
+function ListedTopics() {
+  const loaded = useLoaded(listAllTopics, [], LIST_MS);
+  const names = shownOf(loaded.data ?? []).rows.map(({ name }) => name);
+  const counts = useLoaded(() => countRecords(names), [names.join()], LIST_MS).data;
+  return (
+    <TopicList
+      loaded={loaded}
+      columns={[
+        {
+          title: "Topic",
+          look: "name",
+          cell: ({ name }) => <a href={linkTo(["topics", name])}>{name}</a>,
+        },
+        { title: "Partitions", look: "number extra", cell: ({ partitionCount }) => partitionCount },
+        { title: "Records", look: "number", cell: ({ name }) => counts?.get(name) },
+      ]}
+    />
+  );
+}
+
+/** The records of each topic, from its offsets. A topic with a silent partition is left out. */
+async function countRecords(names: readonly string[]): Promise<ReadonlyMap<string, number>> {
+  const places = await placesOf(names);
+  const [startOf, endOf] = await lookUpBounds(places);
+  const counts = new Map<string, number>();
+  for (const place of places) {
+    const count = (endOf(place) ?? Number.NaN) - (startOf(place) ?? Number.NaN);
+    counts.set(place.topic, (counts.get(place.topic) ?? 0) + count);
+  }
+  return new Map([...counts].filter(([, count]) => !Number.isNaN(count)));
+}
+
+function shownOf<Topic extends Named>(topics: readonly Topic[]) {
+  return paged(topics.filter(({ name }) => isSearched(name)));
+}
+
+function TopicList<Topic extends Named>({
+  loaded,
+  columns,
+}: {
+  loaded: Loaded<readonly Topic[]>;
+  columns: readonly TableColumn<Topic>[];
+}) {
+  const lags = useLoaded(loadLags, [], LAG_MS).data ?? [];
+  const topics = loaded.data;
+  const { rows, pager } = shownOf(topics ?? []);
   return (
     <>
-      <PageHead title="Topics" status={watch && <Badge>{plural(topics.length, "topic")}</Badge>}>
+      <PageHead title="Topics" status={topics && <Badge>{plural(topics.length, "topic")}</Badge>}>
         <Button
           changesCluster
           look="primary"
           icon="plus"
           label="New topic"
+          needs={[["createTopic"]]}
           onClick={() => openDialog(<CreateTopicDialog />)}
         />
       </PageHead>
       <LoadNote of={loaded} />
-      {watch && topics.length === 0 && (
+      {topics && topics.length === 0 && (
         <div class="card">
           <FirstTopic />
         </div>
       )}
-      {watch && topics.length > 0 && (
+      {topics && topics.length > 0 && (
         <>
           <div class="bar">
             <NameSearch label="Find a topic" />
@@ -55,10 +117,7 @@ export function TopicsPage() {
           <DataTable
             label="Topics"
             rows={rows}
-            columns={[
-              ...columnsOf(watch),
-              ...(lags === "too many" ? [] : [slowestGroupColumn(lags)]),
-            ]}
+            columns={[...columns, ...(lags === "too many" ? [] : [slowestGroupColumn(lags)])]}
           />
         </>
       )}
@@ -97,8 +156,8 @@ function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<Topi
   ];
 }
 
-function slowestGroupColumn(groups: readonly GroupProgress[]): TableColumn<TopicPicture> {
-  const cell = ({ name }: TopicPicture) => {
+function slowestGroupColumn(groups: readonly GroupProgress[]): TableColumn<Named> {
+  const cell = ({ name }: Named) => {
     const [slowest] = groups
       .filter(({ topics }) => topics.includes(name))
       .map(({ group, partitions }) => ({

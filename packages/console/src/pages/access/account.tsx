@@ -1,0 +1,70 @@
+import { grantText } from "@stratalog/access";
+import { hasCommandKey, storedToken } from "../../browser/stored-token.ts";
+import { logOut } from "../../data/log-in.ts";
+import { session, showLogIn, type Viewer } from "../../data/session.ts";
+import { Button } from "../../parts/controls.tsx";
+import { Dialog, openDialog } from "../../parts/dialog.tsx";
+import { Icon } from "../../parts/icon.tsx";
+import { FactList } from "../../parts/layout.tsx";
+import { ClientText } from "../../parts/texts.tsx";
+
+const CREDENTIAL_NAMES: Readonly<Record<string, string>> = {
+  none: "None",
+  certificate: "By certificate",
+  password: "By password",
+  token: "By token",
+  issuer: "By OAuth token",
+};
+
+/** The user in the sidebar, or the way to the log-in. An open cluster needs neither. */
+export function AccountTool() {
+  const { viewer } = session.value;
+  if (viewer === undefined) return null;
+  const isAnonymous = viewer.credential === "none";
+  if (viewer.mode === "open" && isAnonymous) return null;
+  const offersLogIn = isAnonymous && !hasCommandKey();
+  const title = offersLogIn ? "Log in" : `Logged in as ${viewer.user}`;
+  const onClick = offersLogIn ? showLogIn : () => openDialog(<AccountDialog viewer={viewer} />);
+  return (
+    <button type="button" class="tool account" title={title} onClick={onClick}>
+      <Icon name="user" />
+      <span>{offersLogIn ? title : viewer.user}</span>
+    </button>
+  );
+}
+
+function AccountDialog({ viewer }: { viewer: Viewer }) {
+  const facts = { "Log-in": CREDENTIAL_NAMES[viewer.credential], Rights: rightsOf(viewer) };
+  return (
+    <Dialog title={`Logged in as ${viewer.user}`}>
+      <FactList facts={facts} />
+      {hasCommandKey() ? (
+        <p class="muted">
+          This is the log-in of <code>strata console</code>. Ctrl-C in its terminal ends it.
+        </p>
+      ) : (
+        <div class="bar end">
+          {storedToken() === undefined ? (
+            <Button label="Log in as another user" onClick={showLogIn} />
+          ) : (
+            <Button label="Log out" onClick={logOut} />
+          )}
+        </div>
+      )}
+    </Dialog>
+  );
+}
+
+function rightsOf({ mode, rights }: Viewer) {
+  if (rights === undefined) return `Not enforced: the cluster is in mode ${mode}`;
+  if (rights.grants.length === 0) return "None yet";
+  return (
+    <ul>
+      {rights.grants.map(grantText).map((text) => (
+        <li key={text}>
+          <ClientText text={text} />
+        </li>
+      ))}
+    </ul>
+  );
+}

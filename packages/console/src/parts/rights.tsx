@@ -1,0 +1,43 @@
+import type { ComponentChildren } from "preact";
+import { may, rightText, session, type Wish } from "../data/session.ts";
+import { PageHead } from "./layout.tsx";
+import { EmptyState } from "./notes.tsx";
+import { ClientText } from "./texts.tsx";
+
+/** Shows its children if the viewer has a right. Otherwise it names the right, and they load nothing. */
+export function IfAllowed(props: {
+  to: Wish;
+  /** The heading, when the children are a whole page. */
+  title?: string;
+  children: ComponentChildren;
+}) {
+  if (may(...props.to)) return <>{props.children}</>;
+  return (
+    <>
+      {props.title !== undefined && <PageHead title={props.title} />}
+      <div class="card">
+        <EmptyState title="This needs another right">
+          <p>
+            User {session.value.viewer?.user} lacks{" "}
+            <b>
+              <ClientText text={rightText(...props.to)} />
+            </b>
+            . An administrator of the cluster can grant it.
+          </p>
+        </EmptyState>
+      </div>
+    </>
+  );
+}
+
+/** Stands for an empty list from which the brokers may have left things out. */
+export function NoneVisible({ things }: { things: string }) {
+  return (
+    <EmptyState title={`No ${things} that you may see`}>
+      <p>
+        The list has only what user {session.value.viewer?.user} has a right on. An administrator of
+        the cluster can grant more.
+      </p>
+    </EmptyState>
+  );
+}

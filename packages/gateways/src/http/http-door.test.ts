@@ -1,0 +1,23 @@
+import { IncomingMessage } from "node:http";
+import { Socket } from "node:net";
+import { grantsOf, SecuredCluster } from "@stratalog/services/testing";
+import { expect, it } from "vitest";
+import { fakeServices } from "../testing/running-port.ts";
+import { HttpDoor } from "./http-door.ts";
+
+it("a page that is asked for before the services exist gets their rights and quotas", async () => {
+  const door = new HttpDoor();
+  const scrape = () => door.demand(new IncomingMessage(new Socket()), "describeCluster");
+  const early = scrape();
+  const { services, cluster } = await fakeServices();
+  const secured = await SecuredCluster.of(cluster);
+  door.open(services);
+  await expect(early).rejects.toMatchObject({ code: "AUTHENTICATION_FAILED" });
+  const anonymous = await secured.user("anonymous", {
+    granted: grantsOf("describe cluster"),
+    quota: { requests: 1 },
+  });
+  await scrape();
+  services.quotas.charge(anonymous, "requests", 1_000);
+  await expect(scrape()).rejects.toMatchObject({ code: "THROTTLED" });
+});

@@ -1,0 +1,205 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Browser } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import {
+  type EnforcedCluster,
+  grants,
+  PASSWORD,
+  startEnforced,
+} from "../access/enforced-cluster.ts";
+import { isRequired } from "../skips.ts";
+import {
+  canMakeCertificates,
+  makeCertificates,
+  makeUserCertificate,
+  tlsSettings,
+} from "../tls/certificates.ts";
+import { launchChromium } from "./chromium.ts";
+import { ConsoleTab, canUseBrowser } from "./console-tab.ts";
+import { DECLINED_ORDER, seedShop } from "./sample-shop.ts";
+import { strataConsole } from "./strata-console.ts";
+
+let rig: EnforcedCluster;
+let browser: Browser;
+let url: string;
+
+async function logIn(tab: ConsoleTab, user: string, password = PASSWORD): Promise<void> {
+  await tab.fill("User", user);
+  await tab.fill("Password", password);
+  await tab.press("Log in");
+}
+
+async function logInByToken(tab: ConsoleTab, token: string): Promise<void> {
+  await tab.press("Token");
+  await tab.fill("Token", token);
+  await tab.press("Log in");
+}
+
+const account = (tab: ConsoleTab, user: string) => tab.page.getByTitle(`Logged in as ${user}`);
+
+async function expectAccessible(tab: ConsoleTab): Promise<void> {
+  for (const [colorScheme, width] of [
+    ["dark", 360],
+    ["light", 1_440],
+  ] as const) {
+    await tab.page.emulateMedia({ colorScheme });
+    await tab.page.setViewportSize({ width, height: 640 });
+    expect(await tab.violations(), colorScheme).toEqual([]);
+  }
+}
+
+describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
+  beforeAll(async () => {
+    [rig, browser] = await Promise.all([startEnforced(), launchChromium()]);
+    url = rig.cluster.consoleUrls[0]!;
+    await seedShop(rig.root);
+  });
+  afterAll(async () => {
+    await browser.close();
+    await rig.stop();
+  });
+
+  it("logs in by a password that it never sends, and shows a narrow user's pages without a refusal", async () => {
+    const rights = grants(
+      "read topic orders*",
+      "describe topic payments",
+      "describe group shipping",
+    );
+    await rig.access.createUser({ name: "support", password: PASSWORD, grants: rights });
+    await using tab = await ConsoleTab.open(browser, url);
+    const sent: string[] = [];
+    tab.page.on("request", (request) => sent.push(`${request.url()} ${request.postData()}`));
+    await logIn(tab, "stranger");
+    await tab.sees(/user name or password is wrong/);
+    await expectAccessible(tab);
+    await logIn(tab, "support");
+    await tab.sees(/orders\s+12\s+2,400/);
+    for (const [path, text] of [
+      ["topics/orders", "of 2,400 records"],
+      ["groups/shipping", "orders/11"],
+      ["groups/billing", "lacks describe on group billing"],
+      ["dead-letters/orders.dlq", DECLINED_ORDER],
+      ["settings", "lacks describe on the cluster"],
+      ["topics/payments", "lacks read on topic payments"],
+    ] as const) {
+      await tab.go(path);
+      await tab.sees(text);
+    }
+    expect(await tab.page.getByTitle("Needs write on topic payments").isDisabled()).toBe(true);
+    const { refusals } = await rig.access.describeActivity();
+    expect(refusals.filter(({ user }) => user === "support")).toEqual([]);
+    expect(sent.join()).not.toContain("battery");
+    expect(await tab.page.context().cookies()).toEqual([]);
+    await account(tab, "support").click();
+    await tab.sees("read on topic orders*");
+    await tab.press("Log out");
+    await tab.sees("to the cluster at");
+    expect(await tab.page.evaluate("sessionStorage.length")).toBe(0);
+  });
+
+  it("ends a live view with its token, and returns to it after the next log-in", async () => {
+    const { token, id } = await rig.access.createToken({ user: "ada" });
+    const live = `${url}#/topics/payments?live=on`;
+    // A token in a link does not log in.
+    await using tab = await ConsoleTab.open(browser, `${live}&token=${token}`);
+    await logInByToken(tab, "nonsense");
+    await tab.sees("no valid token");
+    await logInByToken(tab, token);
+    await tab.sees("of 599 records");
+    await rig.access.revokeToken(id);
+    await tab.sees("Your session has ended");
+    await logIn(tab, "ada");
+    await tab.sees("of 599 records");
+    expect(tab.page.url()).toBe(live);
+  });
+
+  describe.runIf(isRequired("browser"))("in rarer cases", () => {
+    it("ends a live view with the right to read", async () => {
+      const log = await rig.user("feed", "read topic feed", "write topic feed");
+      await using tab = await ConsoleTab.open(browser, `${url}#/topics/feed?live=on`);
+      await logIn(tab, "feed");
+      await tab.sees("No records yet");
+      await rig.access.revoke("feed", grants("read topic feed"));
+      await log.producer().send({ topic: "feed", value: "late" });
+      await tab.sees("lacks read on topic feed");
+      await expectAccessible(tab);
+    });
+
+    it("sends dead letters back with the rights that the manual names", async () => {
+      await rig.user(
+        "clerk",
+        "read topic orders.dlq",
+        "read group orders.dlq.redrive",
+        "write topic orders",
+      );
+      await using tab = await ConsoleTab.open(browser, `${url}#/dead-letters/orders.dlq`);
+      await logIn(tab, "clerk");
+      await tab.press("Send all back");
+      await tab.press("Send back");
+      await tab.sees("None waiting");
+    });
+
+    it("offers a log-in in mode report", async () => {
+      await rig.access.setMode("report");
+      onTestFinished(() => rig.access.setMode("enforce"));
+      await using tab = await ConsoleTab.open(browser, url);
+      await tab.sees("Healthy");
+      await tab.page.getByTitle("Log in").click();
+      await logIn(tab, "ada");
+      await account(tab, "ada").click();
+      await tab.sees("mode report");
+      await expectAccessible(tab);
+    });
+
+    it("says what to do without Web Crypto", async () => {
+      await using tab = await ConsoleTab.open(browser, url);
+      await tab.page.addInitScript(
+        'Object.defineProperty(window, "isSecureContext", { value: false })',
+      );
+      await tab.page.reload();
+      await tab.sees("Give this port TLS");
+      await expectAccessible(tab);
+    });
+
+    it("has the log-in of `strata console` once it has the key", async () => {
+      const { token, id } = await rig.access.createToken({ user: "ada" });
+      const printed = await strataConsole(rig.cluster.addresses, { STRATALOG_TOKEN: token });
+      await using tab = await ConsoleTab.open(browser, new URL(printed).origin);
+      await tab.sees("Open the whole address");
+      await tab.page.goto(printed);
+      await account(tab, "ada").waitFor();
+      expect(tab.page.url()).not.toContain("token");
+      await tab.go("topics/payments", { live: "on" });
+      await tab.sees("of 599 records");
+      await rig.access.revokeToken(id);
+      await tab.sees("Back to the terminal");
+    });
+
+    it.skipIf(!canMakeCertificates("the console with a certificate"))(
+      "logs in by certificate",
+      async () => {
+        const folder = mkdtempSync(join(tmpdir(), "stratalog-console-tls-"));
+        onTestFinished(() => rmSync(folder, { recursive: true }));
+        makeCertificates(folder);
+        makeUserCertificate(folder, "ada");
+        const own = await startEnforced({ settings: tlsSettings("http", folder, "optional") });
+        onTestFinished(() => own.stop());
+        const { origin } = new URL(own.cluster.consoleUrls[0]!.replace("http:", "https:"));
+        await using without = await ConsoleTab.open(browser, origin, { ignoreHTTPSErrors: true });
+        await without.sees("to the cluster at");
+        const files = {
+          certPath: join(folder, "user-ada.crt"),
+          keyPath: join(folder, "user-ada.key"),
+        };
+        await using tab = await ConsoleTab.open(browser, origin, {
+          ignoreHTTPSErrors: true,
+          clientCertificates: [{ origin, ...files }],
+        });
+        await account(tab, "ada").click();
+        await tab.sees("By certificate");
+      },
+    );
+  });
+});
