@@ -1,11 +1,13 @@
 /**
  * How fast a partition is copied to a broker that has none of it, what that costs producers, and
  * whether memory stays constant: `npm run bench -- replica-copy [--mib N] [--rounds N] [--seconds N]
- * [--records-per-second N]`. Three broker processes; the temporary directory needs room for three
- * times the partition. README.md has the method. Exit code 1 when a figure misses its bar.
+ * [--records-per-second N] [--source-dir DIR]`. Three broker processes; the temporary directory needs
+ * room for three times the partition. With DIR on another device the source does not share the
+ * target's disk. README.md has the method. Exit code 1 when a figure misses its bar.
  */
 import { randomBytes } from "node:crypto";
-import { readFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, rmdir, symlink } from "node:fs/promises";
+import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
 import { toolOptions } from "../scripts/tool-options.ts";
@@ -36,7 +38,13 @@ const MOVE_MS_MAX = 30 * 60_000;
 const CALM_SECONDS = 2;
 const BARS = { rateShare: 0.7, p99Factor: 1.5, memoryFactor: 1.2 };
 
-const options = toolOptions({ mib: 8192, rounds: 15, seconds: 3, "records-per-second": 1000 });
+const options = toolOptions({
+  mib: 8192,
+  rounds: 15,
+  seconds: 3,
+  "records-per-second": 1000,
+  "source-dir": String,
+});
 const sizeBytes = options.mib * MIB;
 
 function judge(holds: boolean, figure: string): void {
@@ -182,10 +190,16 @@ async function measureBesideProducers(cluster: ProcessCluster, client: Stratalog
   );
 }
 
-async function main(): Promise<void> {
+async function main(sourceHome: string | undefined): Promise<void> {
   const { cpu, cores, node, commit } = machine();
   console.log(`${whole(options.mib)} MiB; ${cpu}, ${cores} cores, Node ${node}, commit ${commit}`);
-  await using cluster = await ProcessCluster.start({ brokers: 3, settings: SETTINGS });
+  await using cluster = await ProcessCluster.create({ brokers: 3, settings: SETTINGS });
+  if (sourceHome !== undefined) {
+    const { directory } = cluster.broker(1).plan;
+    await rmdir(directory);
+    await symlink(sourceHome, directory);
+  }
+  await cluster.startAll();
   await using client = connect({ brokers: cluster.addresses });
   await client.admin().createTopic({ name: COPIED.topic, partitions: 1, replicationFactor: 1 });
   await move(client, 1);
@@ -193,4 +207,10 @@ async function main(): Promise<void> {
   if (options.rounds > 0) await measureBesideProducers(cluster, client);
 }
 
-await main();
+const { "source-dir": parent } = options;
+const sourceHome = parent === undefined ? undefined : await mkdtemp(resolve(parent, "stratalog-"));
+try {
+  await main(sourceHome);
+} finally {
+  if (sourceHome !== undefined) await rm(sourceHome, { recursive: true });
+}
