@@ -46,3 +46,4 @@ export { laterRelease, unreadable } from "./stored-format.ts";
 export { type Startable } from "./startable.ts";
 export { decodeUtf8, decodeUtf8Strict, encodeUtf8 } from "./text.ts";
 export { decodeTextFile, textStart, utf8OfFile } from "./text-file.ts";
+export { holdsToken, withoutTokens } from "./token-text.ts";

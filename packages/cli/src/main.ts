@@ -1,4 +1,4 @@
-import { CodedError, machineTimers } from "@stratalog/base";
+import { CodedError, holdsToken, machineTimers } from "@stratalog/base";
 import { CommanderError } from "commander";
 import type { CliContext } from "./commands/cli-context.ts";
 import { errorLine } from "./output/error-line.ts";
@@ -10,6 +10,9 @@ import { createProgram } from "./program.ts";
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 /** Time for a command to end after the second Ctrl-C: its cluster may not answer. */
 const FORCED_MS = 2_000;
+/** As a name, a token would be printed, logged and stored. */
+const TOKEN_AS_ARGUMENT =
+  "error: no argument takes a token: log in by --token-file FILE or STRATALOG_TOKEN, and revoke by the id that `strata token list` shows";
 
 /** Runs one command line and resolves to its exit code. */
 export async function main(args: readonly string[]): Promise<number> {
@@ -47,6 +50,10 @@ export async function main(args: readonly string[]): Promise<number> {
     },
   };
   const run = async (): Promise<number> => {
+    if (args.some(holdsToken)) {
+      output.note(TOKEN_AS_ARGUMENT);
+      return EXIT.usage;
+    }
     try {
       await createProgram(context).parseAsync(spelledOut(args), { from: "user" });
       return commandCode;

@@ -98,7 +98,7 @@ function plainDescription(option: Option): string {
   return new Help().optionDescription(plain as Option);
 }
 
-/** Commander quotes an unknown option whole, and that may be `--password=SECRET`. */
+/** Commander quotes an unknown option whole, and that may be `--password=SECRET` or `-pSECRET`. */
 function withoutValue(message: string): string {
-  return message.replace(/(unknown option '[^=']*)=.*'/s, "$1'");
+  return message.replace(/(unknown option '(?:--[^=']*(?==)|-[^-])).+'/s, "$1'");
 }

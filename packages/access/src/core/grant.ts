@@ -1,4 +1,4 @@
-import { type Shaped, shape } from "@stratalog/base";
+import { holdsToken, type Shaped, shape } from "@stratalog/base";
 
 /** Every right includes `describe`. `manage` of the cluster includes everything. */
 export const RIGHTS = ["describe", "read", "write", "manage"] as const;
@@ -40,6 +40,7 @@ export function checkGrant({ right, resource, pattern }: Grant): string | undefi
   if (!RIGHTS_ON[resource].includes(right)) {
     return `the rights on a ${resource} are ${RIGHTS_ON[resource].join(", ")}, not ${right}`;
   }
+  if (holdsToken(pattern)) return "a token was given in place of a name";
   if (PATTERNS[resource].test(pattern)) return undefined;
   if (resource === "cluster") return "a right on the cluster takes no name";
   const shown = JSON.stringify(pattern.slice(0, 60));

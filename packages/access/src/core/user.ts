@@ -1,4 +1,4 @@
-import { type Shaped, shape } from "@stratalog/base";
+import { holdsToken, type Shaped, shape } from "@stratalog/base";
 import { checkGrant, grantShape, isAdministration } from "./grant.ts";
 import { quotaShape } from "./quota.ts";
 import { checkVerifier, verifierShape } from "./verifier.ts";
@@ -57,6 +57,7 @@ export function isAdministrator(user: User | undefined): boolean {
 
 /** Why a text cannot name a user; undefined when it can. */
 export function checkUserName(name: string): string | undefined {
+  if (holdsToken(name)) return "a token was given in place of a user's name";
   if (name === "default") return '"default" names the default quota, so no user can have it';
   if (/^\w[\w.@-]{0,127}$/.test(name)) return undefined;
   return "a user's name has 1 to 128 letters, digits and _ . @ -, and begins with none of . @ -";
@@ -72,6 +73,7 @@ export function checkUser({ name, verifiers, tokens, grants }: User): string | u
   if (tokens.some(({ label }) => !/^\P{Cc}{0,100}$/u.test(label))) {
     return "a token's label has at most 100 characters, and no control characters";
   }
+  if (tokens.some(({ label }) => holdsToken(label))) return "a label must not contain a token";
   if (name === ANONYMOUS_USER) {
     if (verifiers.length + tokens.length > 0) return `${name} can have no password or token`;
     if (grants.some(isAdministration)) return `${name} cannot be an administrator`;

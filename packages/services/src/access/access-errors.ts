@@ -1,5 +1,5 @@
 import { NEEDS, type Operation } from "@stratalog/access";
-import { CodedError } from "@stratalog/base";
+import { CodedError, withoutTokens } from "@stratalog/base";
 import type { Principal } from "./principal.ts";
 
 /** Names come from clients and are not validated yet, so texts show only this much of them. */
@@ -9,7 +9,7 @@ const NAME_CHARACTERS_MAX = 255;
 export function resourceText(operation: Operation, name: string): string {
   const { resource, isOnAnyName } = NEEDS[operation];
   // The slice is copied, because it would keep a long name in memory.
-  const shown = Array.from(name.slice(0, NAME_CHARACTERS_MAX))
+  const shown = Array.from(withoutTokens(name.slice(0, NAME_CHARACTERS_MAX)))
     .join("")
     .replace(/\p{Cc}/gu, "?");
   if (resource === "cluster") return name === "" ? "the cluster" : `the cluster (${shown})`;
