@@ -210,6 +210,9 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../packages/record-batch
+      '@stratalog/services':
+        specifier: workspace:*
+        version: link:../packages/services
       '@stratalog/simulator':
         specifier: workspace:*
         version: link:../packages/simulator
@@ -769,9 +772,15 @@ importers:
       '@stratalog/client':
         specifier: workspace:*
         version: link:../packages/client
+      '@stratalog/gateways':
+        specifier: workspace:*
+        version: link:../packages/gateways
       '@stratalog/groups':
         specifier: workspace:*
         version: link:../packages/groups
+      '@stratalog/kafka-protocol':
+        specifier: workspace:*
+        version: link:../packages/kafka-protocol
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../packages/log-store

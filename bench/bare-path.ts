@@ -74,7 +74,7 @@ async function latency(cluster: BareCluster): Promise<Percentiles> {
 
 async function throughBrokers(run: number): Promise<Outcome> {
   const phases: PhaseRecord[] = [];
-  await runOnce(run, CANONICAL, (phase) => void phases.push(phase));
+  await runOnce(run, CANONICAL, "open", (phase) => void phases.push(phase));
   const produced = phases.find(({ phase }) => phase === "produce");
   const timed = phases.find(({ phase }) => phase === "latency")?.result;
   if (produced?.result.kind !== "rate" || timed?.kind !== "latency") throw new Error("no figures");

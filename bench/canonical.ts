@@ -3,6 +3,7 @@
  * replication factor 3, synced on a majority, 12 partitions; one producer process that gets the
  * place of every record (`sendBatch` of 500), one consumer process that replays everything, and one process that
  * sends 1,000 records a second and reads them. All on this machine. Each run has a fresh cluster.
+ * With `--access enforce` the load logs in as a user with rights by prefix.
  *
  * Lines of JSON, a table and a plot go to bench/results/, progress to standard error, the table to
  * standard output. Figures of a machine with other work are worth little: processor time per 100 MB
@@ -100,22 +101,27 @@ function latencyFigures(records: readonly PhaseRecord[]): readonly Figure[] {
   return figures;
 }
 
-const options = toolOptions({ quick: false, runs: Number });
+const options = toolOptions({ quick: false, runs: Number, access: "open" });
+const { access } = options;
+if (access !== "open" && access !== "enforce") {
+  process.stderr.write("bench: --access takes open or enforce\n");
+  process.exit(2);
+}
 const volumes = options.quick ? QUICK : FULL;
 const runCount = Number(options.runs ?? (options.quick ? 1 : FULL_RUNS));
 const where = machine();
 const records: PhaseRecord[] = [];
 for (let run = 1; run <= runCount; run++) {
-  await runOnce(run, volumes, (record) => {
+  await runOnce(run, volumes, access, (record) => {
     records.push(record);
     process.stderr.write(`${JSON.stringify(record)}\n`);
   });
 }
 const figures = [...rateFigures(records, volumes), ...latencyFigures(records)];
-const about = `${describeMachine(where)}, ${runCount} runs`;
+const about = `${describeMachine(where)}, ${runCount} runs, access ${access}`;
 const text = `${about}\n\n${table(figures)}`;
 await mkdir(RESULTS, { recursive: true });
-const name = options.quick ? "canonical-quick" : "canonical";
+const name = `canonical${options.quick ? "-quick" : ""}${access === "open" ? "" : "-enforce"}`;
 const time = new Date().toISOString();
 const lines = records.map((record) => `${JSON.stringify({ time, ...where, ...record })}\n`);
 await writeFile(join(RESULTS, `${name}.jsonl`), lines.join(""), { flag: "a" });

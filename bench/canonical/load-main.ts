@@ -53,6 +53,10 @@ if (argument === undefined || process.send === undefined) {
 }
 // Written by canonical.ts in the same commit.
 const task = JSON.parse(argument) as Task;
-await using client = connect({ brokers: [...task.brokers] });
+const { STRATALOG_USER: user, STRATALOG_PASSWORD: password = "" } = process.env;
+await using client = connect({
+  brokers: [...task.brokers],
+  ...(user !== undefined && { auth: { user, password } }),
+});
 const result = await run(client, task);
 process.send(result, () => process.disconnect());

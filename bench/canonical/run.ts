@@ -1,6 +1,7 @@
 import { connect } from "@stratalog/client";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import { CpuMeter } from "../process-cpu.ts";
+import { enforceAccess } from "./enforce-access.ts";
 import { runTask } from "./load-process.ts";
 import type { Task, TaskResult } from "./task.ts";
 
@@ -43,27 +44,34 @@ const LATENCY_VALUE_BYTES = 1_024;
 export async function runOnce(
   run: number,
   volumes: Volumes,
+  access: "open" | "enforce",
   onPhase: (record: PhaseRecord) => void,
 ): Promise<void> {
   await using cluster = await ProcessCluster.start({ brokers: 3, settings: PRODUCTION_SETTINGS });
   const brokers = cluster.addresses;
   await createTopics(brokers, volumes);
+  const logIn =
+    access === "open" ? undefined : await enforceAccess(brokers, ["warm-", "records-", "latency"]);
   const meter = new CpuMeter(cluster.brokers);
   for (const phase of ["produce", "replay", "latency"] as const) {
     if (phase === "latency") {
       const load = { valueBytes: LATENCY_VALUE_BYTES, recordsPerSecond: LATENCY_RATE };
       const seconds = volumes.latencySeconds;
       const task: Task = { kind: "latency", brokers, topic: "latency", seconds, ...load };
-      const result = await runTask(task, () => Promise.resolve());
+      const result = await runTask(task, () => Promise.resolve(), logIn);
       onPhase({ run, phase, valueBytes: LATENCY_VALUE_BYTES, result });
       continue;
     }
     for (const size of volumes.sizes) {
       const task: Task = { kind: phase, brokers, topic: `records-${size.valueBytes}`, ...size };
       let before = await meter.read();
-      const result = await runTask(task, async () => {
-        before = await meter.read();
-      });
+      const result = await runTask(
+        task,
+        async () => {
+          before = await meter.read();
+        },
+        logIn,
+      );
       const { brokersSeconds } = CpuMeter.between(before, await meter.read());
       const { valueBytes } = size;
       onPhase({ run, phase, valueBytes, result, brokersCpuSeconds: brokersSeconds });

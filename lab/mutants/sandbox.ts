@@ -32,6 +32,9 @@ export class Sandbox {
     symlinkSync(join(root, "node_modules"), join(this.#folder, "node_modules"));
     const members = readdirSync(join(root, "packages")).map((name) => join("packages", name));
     for (const member of [...members, "test", "bench"]) this.#linkModules(root, member);
+    // A broker that runs from source serves the built pages of the console.
+    const pages = join("packages", "broker", "dist", "node", "console");
+    cpSync(join(root, pages), join(this.#folder, pages), { recursive: true });
   }
 
   /** The links between workspace packages are relative, so their copies point into the copy. */

@@ -1,4 +1,5 @@
 import type { MutantSuite } from "./mutant.ts";
+import { PLANTED_IN_ACCESS } from "./planted/access.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
 import { PLANTED_IN_RAFT_HOST } from "./planted/raft-host.ts";
 import { PLANTED_IN_RAFT } from "./planted/raft.ts";
@@ -52,6 +53,20 @@ export const SUITES: readonly MutantSuite[] = [
       check("packages/metadata/src/core/replica-changes"),
       check("packages/broker/src/copy/copy-budget"),
       check("packages/broker/src/replicas"),
+    ],
+  },
+  {
+    name: "access",
+    planted: PLANTED_IN_ACCESS,
+    dependsOn: [
+      ...packages("access", "services", "gateways", "broker"),
+      "test/access",
+      "lab/mutants",
+    ],
+    checks: [
+      check("packages/access"),
+      check("packages/services/src/access"),
+      check("test/access/matrix"),
     ],
   },
   {

@@ -23,6 +23,8 @@ export class WireClient implements Disposable {
   /** Correlation ids in the order of the answers. */
   readonly answered: number[] = [];
   readonly closed: Promise<unknown>;
+  /** The latest answer as it came, after its correlation id. */
+  lastAnswer: Uint8Array = new Uint8Array(0);
   #lastId = 0;
   #onBareFrame: ((frame: Uint8Array) => void) | undefined;
 
@@ -32,8 +34,7 @@ export class WireClient implements Disposable {
     socket.on("error", () => {});
     const splitter = new FrameSplitter({
       maxBytes: () => ANSWER_BYTES_MAX,
-      onFrame: (frame) =>
-        this.#onBareFrame ? this.#onBareFrame(frame) : this.#take(new MessageReader(frame)),
+      onFrame: (frame) => (this.#onBareFrame ? this.#onBareFrame(frame) : this.#take(frame)),
     });
     socket.on("data", (chunk) => splitter.push(chunk));
   }
@@ -97,7 +98,9 @@ export class WireClient implements Disposable {
     this.#socket.destroy();
   }
 
-  #take(reader: MessageReader): void {
+  #take(frame: Uint8Array): void {
+    this.lastAnswer = frame.subarray(4);
+    const reader = new MessageReader(frame);
     const correlationId = reader.int32();
     this.answered.push(correlationId);
     this.#waiting.get(correlationId)?.(reader);

@@ -1,0 +1,111 @@
+import { randomUUID } from "node:crypto";
+import type { Contract, Input } from "@stratalog/protocol";
+import { oneRecord, type Rows, type Subject } from "./row.ts";
+
+/** A stream takes a list of messages. */
+type RequestOf<Method> = Method extends { kind: infer Kind; request: infer Request }
+  ? Input<Kind extends "unary" ? Request : Request[]>
+  : never;
+
+type GrpcRows = {
+  readonly [S in keyof Contract]: {
+    readonly [M in keyof Contract[S]]: Rows<RequestOf<Contract[S][M]>>;
+  };
+};
+
+/** Requests for every method. A method without a row does not compile. */
+export function grpcRows(subject: Subject): GrpcRows {
+  const { name: topic } = subject;
+  const subscribe = { partitions: [{ subscription: 1, topic }] };
+  return {
+    ProduceService: {
+      produce: [["write", { topic, records: [{}] }]],
+      produceStream: [["write", [{ appends: [{ correlation: 1, topic, batch: oneRecord() }] }]]],
+    },
+    FetchService: {
+      consume: [["read", [{ open: {} }, { credit: { bytes: 100_000 } }, { subscribe }]]],
+      fetch: [["read", { topic }]],
+      listOffsets: [["seeTopic", { queries: [{ topic, latest: {} }] }]],
+    },
+    MetadataService: {
+      getMetadata: [
+        ["seeTopic", { topics: [topic] }],
+        ["seeTopic", { allTopics: true }, { lists: true }],
+      ],
+    },
+    AdminService: adminRows(subject),
+    GroupService: groupRows(subject),
+    AccessService: accessRows(subject),
+  };
+}
+
+function adminRows({ name, topicId }: Subject): GrpcRows["AdminService"] {
+  const topic = name;
+  const noBroker = { meets: "UNKNOWN_BROKER" };
+  return {
+    createTopic: [["manageTopic", { name, validateOnly: true }, { meets: "TOPIC_ALREADY_EXISTS" }]],
+    deleteTopic: [["manageTopic", { name, topicId }, { deletes: true }]],
+    describeTopic: [["seeTopic", { name }]],
+    listTopics: [["seeTopic", {}, { lists: true }]],
+    listTopicClients: [["seeTopic", { topic }]],
+    addPartitions: [["manageTopic", { name, partitionCount: 1 }, { meets: "INVALID_PARTITIONS" }]],
+    alterTopicConfig: [["manageTopic", { name, reset: ["retention.ms"] }]],
+    alterReplicationFactor: [["manageTopic", { name, replicationFactor: 1, validateOnly: true }]],
+    deleteRecords: [["manageTopic", { deletions: [{ topic, offset: 0 }] }]],
+    initProducerId: [["writeAny", {}]],
+    describeCluster: [["anyUser", {}]],
+    describeReplication: [["seeCluster", {}]],
+    describeBroker: [["seeCluster", { includeSettings: true }]],
+    describeUpgrade: [["seeCluster", {}]],
+    describeDrain: [["seeCluster", { brokerId: 1 }]],
+    describeRepairs: [["seeCluster", {}]],
+    changeUpgrade: [["administer", { action: "UPGRADE_ACTION_RESUME" }]],
+    changeDrain: [["administer", { brokerId: 1 }]],
+    repairNow: [["administer", {}]],
+    rebalance: [["administer", { validateOnly: true }]],
+    movePartition: [["administer", { topic, brokerIds: [1], validateOnly: true }]],
+    cancelMove: [["administer", { topic }]],
+    decommissionBrokers: [["administer", { brokerIds: [9] }, noBroker]],
+    replaceBroker: [["administer", { brokerId: 9 }, noBroker]],
+  };
+}
+
+function groupRows({ name }: Subject): GrpcRows["GroupService"] {
+  const [groupId, topic] = [name, name];
+  const join = { groupId, memberId: randomUUID(), topics: [topic] };
+  return {
+    groupSession: [["consume", [{ join }]]],
+    findCoordinator: [["seeGroup", { groupId }]],
+    commitOffsets: [["consume", { groupId, offsets: [{ topic }] }]],
+    fetchOffsets: [
+      ["seeOffsets", { groupId, partitions: [{ topic, partitions: [0] }] }],
+      ["seeOffsets", { groupId }, { lists: true }],
+    ],
+    listGroups: [["seeGroup", {}, { lists: true }]],
+    describeGroup: [["seeGroup", { groupId }]],
+    deleteGroup: [["manageGroup", { groupId }, { deletes: true }]],
+  };
+}
+
+function accessRows({ name }: Subject): GrpcRows["AccessService"] {
+  return {
+    beginLogIn: [
+      ["public", { mechanism: "SCRAM-SHA-256", clientFirst: `n,,n=${name},r=0123456789abcdef` }],
+    ],
+    finishLogIn: [["public", { exchangeId: "none" }, { meets: "NO_SUCH_LOG_IN" }]],
+    describeAccess: [["anyUser", {}]],
+    describeAccessActivity: [["administer", {}]],
+    initAccess: [["administer", { name }, { meets: "INVALID_REQUEST" }]],
+    setAccessMode: [["administer", { mode: "enforce" }]],
+    listUsers: [["administer", {}]],
+    describeUser: [
+      ["administer", { name }],
+      ["anyUser", {}],
+    ],
+    changeUser: [["administer", { name, enabled: true }]],
+    deleteUser: [["administer", { name }, { deletes: true }]],
+    createToken: [["administer", { user: name }]],
+    revokeToken: [["administer", { id: "0123456789abcdef" }, { meets: "TOKEN_NOT_FOUND" }]],
+    changeDefaultQuota: [["administer", { quota: {} }]],
+  };
+}
