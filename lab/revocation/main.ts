@@ -29,8 +29,8 @@ const ports = cluster.brokers.map(({ plan }) => ({
 const password = "correct horse";
 await using first = connect(shared);
 await first.admin().createTopic({ name: TOPIC, partitions: 3 });
-await first.access().init({ name: "ada", password });
-await using root = connect({ ...shared, auth: { user: "ada", password } });
+await first.access().init({ name: "adm", password });
+await using root = connect({ ...shared, auth: { user: "adm", password } });
 const access = root.access();
 await access.setMode("enforce");
 

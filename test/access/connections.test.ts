@@ -105,7 +105,7 @@ it.skipIf(!canMakeCertificates("certificates as users"))(
     );
     onTestFinished(() => secure.stop());
     await secure.root.admin().createTopic({ name: "orders", partitions: 1 });
-    expect(await secure.access.describe()).toMatchObject({ user: "ada" });
+    expect(await secure.access.describe()).toMatchObject({ user: "adm" });
 
     const producer = secure.connect().producer();
     const send = (topic: string): Promise<string> => codeOf(producer.send({ topic, value: "x" }));

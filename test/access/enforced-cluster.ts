@@ -12,7 +12,7 @@ import { onTestFinished } from "vitest";
 /** The password of every user. */
 export const PASSWORD = "correct hörse, battery";
 
-/** A cluster in mode enforce, on real sockets, with a client of its administrator `ada`. */
+/** A cluster in mode enforce, on real sockets, with a client of its administrator `adm`. */
 export interface EnforcedCluster {
   readonly cluster: TestCluster;
   readonly root: Stratalog;
@@ -31,8 +31,8 @@ export async function startEnforced(
 ): Promise<EnforcedCluster> {
   const cluster = await startTestCluster(options);
   await using first = cluster.connect(shared);
-  await first.access().init({ name: "ada", password: PASSWORD });
-  const root = cluster.connect({ ...shared, auth: { user: "ada", password: PASSWORD } });
+  await first.access().init({ name: "adm", password: PASSWORD });
+  const root = cluster.connect({ ...shared, auth: { user: "adm", password: PASSWORD } });
   const access = root.access();
   await access.setMode("enforce");
   const connect: EnforcedCluster["connect"] = (auth, own) => {

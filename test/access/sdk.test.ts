@@ -176,21 +176,21 @@ describe("an administrator", () => {
     expect(await codeOf(access.setPassword("kept", ""))).toBe("INVALID_REQUEST");
     expect(await codeOf(access.describeUser("absent"))).toBe("USER_NOT_FOUND");
     expect(await codeOf(access.revokeToken("00"))).toBe("TOKEN_NOT_FOUND");
-    expect(await codeOf(access.deleteUser("ada"))).toBe("LAST_ADMINISTRATOR");
+    expect(await codeOf(access.deleteUser("adm"))).toBe("LAST_ADMINISTRATOR");
   });
 
   it("logs in again when the brokers call its session expired", async () => {
-    const log = rig.connect({ user: "ada", password: PASSWORD });
+    const log = rig.connect({ user: "adm", password: PASSWORD });
     await log.admin().createTopic({ name: "late", partitions: 1 });
     await log.admin().listOffsets({ topic: "late", at: "latest" });
     await rig.cluster.advance(2 * 3_600_000);
     // Without idempotence the first use of the old token is a stream.
     await log.producer({ idempotent: false }).send({ topic: "late", value: "x" });
-    expect(await rig.access.describe()).toMatchObject({ user: "ada", credential: "password" });
+    expect(await rig.access.describe()).toMatchObject({ user: "adm", credential: "password" });
   });
 
   it("logs in although the first broker is gone, and learns whose activity is missing", async () => {
-    const log = rig.connect({ user: "ada", password: PASSWORD });
+    const log = rig.connect({ user: "adm", password: PASSWORD });
     await rig.cluster.stopBroker(1);
     expect((await log.access().describeActivity()).silentBrokers).toMatchObject([{ brokerId: 1 }]);
   });

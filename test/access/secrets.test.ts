@@ -17,8 +17,8 @@ import { Visitor } from "./matrix/visitor.ts";
 
 /** It is also a valid name, so no check of syntax keeps it out of a wrong place. */
 const PASSWORD = "Kn0wn-pa55word-x7q";
-const ADA = { STRATALOG_USER: "ada", STRATALOG_PASSWORD: PASSWORD };
-const SHOP = { ...ADA, STRATALOG_USER: "shop" };
+const ADM = { STRATALOG_USER: "adm", STRATALOG_PASSWORD: PASSWORD };
+const SHOP = { ...ADM, STRATALOG_USER: "shop" };
 const REFUSED = 5;
 
 let cluster: ProcessCluster;
@@ -44,7 +44,7 @@ async function strata(
 
 /** Standard output of this command is the one place for a token. */
 async function createToken(user: string): Promise<string> {
-  const { stdout, stderr } = await runStrata(`token create ${user}`, { ...surroundings(), ...ADA });
+  const { stdout, stderr } = await runStrata(`token create ${user}`, { ...surroundings(), ...ADM });
   texts.push(["token create", stderr]);
   expect(stdout).toMatch(/^slt_/);
   return stdout.trim();
@@ -77,10 +77,10 @@ beforeAll(async () => {
     settings: { "log.level": "debug" },
   });
   await writeFile(path("password"), PASSWORD);
-  expect(await strata(`access init --admin ada --new-password-file ${path("password")}`, {})).toBe(
+  expect(await strata(`access init --admin adm --new-password-file ${path("password")}`, {})).toBe(
     0,
   );
-  adminToken = await createToken("ada");
+  adminToken = await createToken("adm");
   expect(await strata(`user create shop --new-password-file ${path("password")}`)).toBe(0);
   token = await createToken("shop");
   await writeFile(path("token"), token);
@@ -95,8 +95,8 @@ it("an administrator sets access up and looks at it", async () => {
     "access revoke shop --read orders",
     "access check shop write orders",
     "quota set shop --produce 10MiB/s",
-    `user hash ada --new-password-file ${path("password")}`,
-    `profile add one --brokers ${cluster.addresses[0]} --user ada --password-file ${path("password")}`,
+    `user hash adm --new-password-file ${path("password")}`,
+    `profile add one --brokers ${cluster.addresses[0]} --user adm --password-file ${path("password")}`,
     `profile add two --brokers ${cluster.addresses[0]} --token-file ${path("token")}`,
     ...["user list", "user describe shop", "token list", "quota list", "profile list"].flatMap(
       (shown) => [shown, `${shown} --json`],
@@ -141,7 +141,7 @@ it("a secret in a wrong place of a command fails", async () => {
     "--token=",
     "-p",
     "--token-file ",
-    "--user ada --password-file ",
+    "--user adm --password-file ",
   ];
   for (const secret of [PASSWORD, token]) {
     for (const start of [
@@ -155,8 +155,8 @@ it("a secret in a wrong place of a command fails", async () => {
     ])
       expect.soft(await strata(start + secret), start).not.toBe(0);
     for (const logIn of [
-      { STRATALOG_USER: secret, STRATALOG_PASSWORD: "ada" },
-      { ...ADA, STRATALOG_PASSWORD: `${secret}x` },
+      { STRATALOG_USER: secret, STRATALOG_PASSWORD: "adm" },
+      { ...ADM, STRATALOG_PASSWORD: `${secret}x` },
       { STRATALOG_TOKEN: `${secret}x` },
       { STRATALOG_TOKEN: `${secret}\né` },
       { STRATALOG_TOKEN_FILE: secret },
@@ -228,12 +228,12 @@ it("a secret in a wrong place of a request fails", async () => {
 });
 
 it("disable, enable, passwd, revoke and delete decide which credentials work", async () => {
-  const { stdout } = await runStrata("token list shop --json", { ...surroundings(), ...ADA });
+  const { stdout } = await runStrata("token list shop --json", { ...surroundings(), ...ADM });
   const renewed = { ...SHOP, STRATALOG_PASSWORD: `${PASSWORD}2` };
   await writeFile(path("password"), renewed.STRATALOG_PASSWORD);
   const byToken = { STRATALOG_TOKEN: token };
   for (const [line, valid, refused] of [
-    ["user disable shop", ADA, byToken],
+    ["user disable shop", ADM, byToken],
     ["user enable shop", byToken, {}],
     [`user passwd shop --new-password-file ${path("password")}`, renewed, SHOP],
     [`token revoke ${JSON.parse(stdout)[0].id}`, renewed, byToken],

@@ -67,7 +67,7 @@ describe("the HTTP port in mode enforce", () => {
   });
 
   it("takes the steps of a log-in at their own path, and nothing else there", async () => {
-    const request = { mechanism: "SCRAM-SHA-512", clientFirst: "n,,n=ada,r=abcdefghijklmnop" };
+    const request = { mechanism: "SCRAM-SHA-512", clientFirst: "n,,n=adm,r=abcdefghijklmnop" };
     const step = { method: "beginLogIn", request };
     expect(await statusOf("POST /api/v1/log-in", {}, step)).toBe(200);
     expect(await statusOf("POST /api/v1/log-in", {}, { method: "listTopics" })).toBe(400);
@@ -106,7 +106,7 @@ describe("strata console", () => {
     expect((await ask(consoleUrls[0]!, CALLS, OWN)).status).toBe(405);
     await expect(strataConsole(addresses, {})).rejects.toThrow("requires a log-in");
     const printed = await strataConsole(addresses, {
-      STRATALOG_USER: "ada",
+      STRATALOG_USER: "adm",
       STRATALOG_PASSWORD: PASSWORD,
     });
     const [local = "", key] = printed.split("#/?token=");

@@ -100,7 +100,7 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
   });
 
   it("ends a live view with its token, and returns to it after the next log-in", async () => {
-    const { token, id } = await rig.access.createToken({ user: "ada" });
+    const { token, id } = await rig.access.createToken({ user: "adm" });
     const live = `${url}#/topics/payments?live=on`;
     // A token in a link does not log in.
     await using tab = await ConsoleTab.open(browser, `${live}&token=${token}`);
@@ -110,7 +110,7 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
     await tab.sees("of 599 records");
     await rig.access.revokeToken(id);
     await tab.sees("Your session has ended");
-    await logIn(tab, "ada");
+    await logIn(tab, "adm");
     await tab.sees("of 599 records");
     expect(tab.page.url()).toBe(live);
   });
@@ -147,8 +147,8 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
       await using tab = await ConsoleTab.open(browser, url);
       await tab.sees("Healthy");
       await tab.page.getByTitle("Log in").click();
-      await logIn(tab, "ada");
-      await account(tab, "ada").click();
+      await logIn(tab, "adm");
+      await account(tab, "adm").click();
       await tab.sees("mode report");
       await expectAccessible(tab);
     });
@@ -164,12 +164,12 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
     });
 
     it("has the log-in of `strata console` once it has the key", async () => {
-      const { token, id } = await rig.access.createToken({ user: "ada" });
+      const { token, id } = await rig.access.createToken({ user: "adm" });
       const printed = await strataConsole(rig.cluster.addresses, { STRATALOG_TOKEN: token });
       await using tab = await ConsoleTab.open(browser, new URL(printed).origin);
       await tab.sees("Open the whole address");
       await tab.page.goto(printed);
-      await account(tab, "ada").waitFor();
+      await account(tab, "adm").waitFor();
       expect(tab.page.url()).not.toContain("token");
       await tab.go("topics/payments", { live: "on" });
       await tab.sees("of 599 records");
@@ -183,21 +183,21 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
         const folder = mkdtempSync(join(tmpdir(), "stratalog-console-tls-"));
         onTestFinished(() => rmSync(folder, { recursive: true }));
         makeCertificates(folder);
-        makeUserCertificate(folder, "ada");
+        makeUserCertificate(folder, "adm");
         const own = await startEnforced({ settings: tlsSettings("http", folder, "optional") });
         onTestFinished(() => own.stop());
         const { origin } = new URL(own.cluster.consoleUrls[0]!.replace("http:", "https:"));
         await using without = await ConsoleTab.open(browser, origin, { ignoreHTTPSErrors: true });
         await without.sees("to the cluster at");
         const files = {
-          certPath: join(folder, "user-ada.crt"),
-          keyPath: join(folder, "user-ada.key"),
+          certPath: join(folder, "user-adm.crt"),
+          keyPath: join(folder, "user-adm.key"),
         };
         await using tab = await ConsoleTab.open(browser, origin, {
           ignoreHTTPSErrors: true,
           clientCertificates: [{ origin, ...files }],
         });
-        await account(tab, "ada").click();
+        await account(tab, "adm").click();
         await tab.sees("By certificate");
       },
     );

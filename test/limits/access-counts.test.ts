@@ -21,7 +21,7 @@ const grant = (pattern: string): Grant => ({ right: "read", resource: "topic", p
 const token = (id: string) => ({ id, hash: "", label: "", createdMs: 0 });
 const granting = (count: number): AccessChange => ({
   type: "change-user",
-  name: "ada",
+  name: "adm",
   expected: "any",
   granted: many(count, grant),
 });
@@ -53,9 +53,9 @@ it("rights of a user: 1,000", () => {
 });
 
 it("tokens of a user: 20", () => {
-  const adding = { type: "add-token", name: "ada", token: token("last") } as const;
+  const adding = { type: "add-token", name: "adm", token: token("last") } as const;
   expectEdge(20, (count) =>
-    outcome([{ ...newUser("ada", 1), tokens: many(count - 1, token) }], adding),
+    outcome([{ ...newUser("adm", 1), tokens: many(count - 1, token) }], adding),
   );
 });
 
@@ -69,7 +69,7 @@ it("log-ins by password between their two calls, on one broker: 10,000", async (
   const { sessions } = fakeAccessControl(FakeCluster.formed());
   const [oldest = "", next = ""] = many(
     10_001,
-    () => sessions.begin("SCRAM-SHA-256", "n,,n=ada,r=nonce", ANONYMOUS).exchangeId,
+    () => sessions.begin("SCRAM-SHA-256", "n,,n=adm,r=nonce", ANONYMOUS).exchangeId,
   );
   await expect(sessions.finish(oldest, "")).rejects.toThrow("begin again");
   await expect(sessions.finish(next, "")).rejects.toThrow("password is wrong");

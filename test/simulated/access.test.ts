@@ -4,7 +4,7 @@ import { CodedError, decodeUtf8, FIRST_FEATURE_LEVELS } from "@stratalog/base";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { decodeRequest, PEER_MESSAGE } from "@stratalog/raft-host/testing";
 import { describe, expect, it, onTestFailed } from "vitest";
-import { ADA, callOf, enforce } from "./administrator.ts";
+import { ADM, callOf, enforce } from "./administrator.ts";
 import { CALL } from "./changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 
@@ -19,7 +19,7 @@ function unstarted(founders: number): OperatedCluster {
 function giveFile(cluster: OperatedCluster, id: number, fields: object = {}): void {
   const machine = cluster.machine(id);
   machine.settings = [...machine.settings, "access.admin.file=admin.json"];
-  machine.textFiles.set("admin.json", JSON.stringify({ ...ADA, ...fields }));
+  machine.textFiles.set("admin.json", JSON.stringify({ ...ADM, ...fields }));
 }
 
 function restart(cluster: OperatedCluster, id: number): Promise<void> {
@@ -33,7 +33,7 @@ function changeUser(
   fields: Partial<UserChange>,
 ): Promise<void> {
   const change = { type: "change-user", name, expected: "any", ...fields } as const;
-  return cluster.settled(cluster.services.users.change(change, callOf("ada")));
+  return cluster.settled(cluster.services.users.change(change, callOf("adm")));
 }
 
 /** Whether a broker would show the caller anything of its cluster now. */
@@ -80,7 +80,7 @@ describe("access.admin.file", () => {
     expect(await everServes(cluster, [1, 2, 3])).toBe(false);
     expect(cluster.serving).toHaveLength(3);
     expect(cluster.image.access).toMatchObject({ mode: "enforce", revision: 1 });
-    expect(serves(cluster, 3, callOf("ada"))).toBe(true);
+    expect(serves(cluster, 3, callOf("adm"))).toBe(true);
     // The entry that formed the cluster made the administrator, and no later command.
     expect(countLines(cluster, "access changed")).toBe(0);
   });
@@ -114,8 +114,8 @@ describe("access.admin.file", () => {
   it("restores its administrator only with recover, and only on a voter", async () => {
     using cluster = await OperatedCluster.found(1, 1, [NO_BALANCE]);
     await enforce(cluster);
-    await changeUser(cluster, "bob", { verifiers: ADA.verifiers, granted: [ADMINISTRATION] });
-    await changeUser(cluster, "ada", {
+    await changeUser(cluster, "bot", { verifiers: ADM.verifiers, granted: [ADMINISTRATION] });
+    await changeUser(cluster, "adm", {
       isEnabled: false,
       revokesAll: true,
       removedMechanisms: ["SCRAM-SHA-256"],
@@ -131,8 +131,8 @@ describe("access.admin.file", () => {
     await restart(cluster, 1);
     const { access } = cluster.image;
     expect(access).toMatchObject({ mode: "enforce", revision: revision + 1 });
-    expect(isAdministrator(access.users.get("ada"))).toBe(true);
-    expect(access.users.get("ada")?.verifiers).toEqual(ADA.verifiers);
+    expect(isAdministrator(access.users.get("adm"))).toBe(true);
+    expect(access.users.get("adm")?.verifiers).toEqual(ADM.verifiers);
     expect(countLines(cluster, "restores its administrator")).toBe(2);
   });
 });
@@ -142,13 +142,13 @@ describe("a starting broker", () => {
     using cluster = await OperatedCluster.found(3, 1, [NO_BALANCE]);
     await cluster.start(4);
     await enforce(cluster);
-    await changeUser(cluster, "bob", {});
-    await changeUser(cluster, "bob", { isEnabled: false });
+    await changeUser(cluster, "bot", {});
+    await changeUser(cluster, "bot", { isEnabled: false });
     for (const id of [1, 2, 3, 4]) cluster.crash(id);
     for (const ids of [[1], [2], [3, 4]]) {
-      expect(await everServes(cluster, ids, [CALL, callOf("bob")])).toBe(false);
+      expect(await everServes(cluster, ids, [CALL, callOf("bot")])).toBe(false);
       for (const id of ids) {
-        expect(serves(cluster, id, callOf("ada"))).toBe(true);
+        expect(serves(cluster, id, callOf("adm"))).toBe(true);
         cluster.crash(id);
       }
     }
@@ -165,7 +165,7 @@ describe("a starting broker", () => {
     await cluster.settled(
       cluster.services.repairs.replace(
         { broker: 2, acceptsLoss: false, isDryRun: false },
-        callOf("ada"),
+        callOf("adm"),
       ),
     );
     expect(await everServes(cluster, [2])).toBe(false);
@@ -202,12 +202,12 @@ it("a change whose answer is lost with the controller has an unknown outcome", a
     if (decodeUtf8(decodeRequest(payload).body).includes("change-access"))
       cluster.network.cut(to, from);
   };
-  const change = { type: "change-user", name: "bob", expected: "new" } as const;
+  const change = { type: "change-user", name: "bot", expected: "new" } as const;
   const outcome = cluster
     .machine(3)
     .services!.users.change(change, CALL)
     .catch((error: unknown) => error);
-  expect(await cluster.until(() => cluster.image.access.users.has("bob"))).toBe(true);
+  expect(await cluster.until(() => cluster.image.access.users.has("bot"))).toBe(true);
   cluster.crash(1);
   expect(await cluster.settled(outcome)).toMatchObject({ outcomeUnknown: true });
 });
@@ -228,7 +228,7 @@ it("a broker warns of a weak peer port while the mode is enforce, and counts by 
   }
   expect(await cluster.machine(1).metricsText!()).not.toMatch(/\bada\b/);
   await cluster.settled(
-    cluster.services.users.setMode({ mode: "report", trustsPeerNetwork: false }, callOf("ada")),
+    cluster.services.users.setMode({ mode: "report", trustsPeerNetwork: false }, callOf("adm")),
   );
   await cluster.pass(61_000);
   expect(countLines(cluster, "pose as a broker")).toBe(2);

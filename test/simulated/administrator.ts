@@ -3,7 +3,7 @@ import type { Call } from "@stratalog/services";
 import { CALL, type ChangingCluster } from "./changing-cluster.ts";
 
 /** The first administrator, as `access.admin.file` holds it. */
-export const ADA = { name: "ada", verifiers: await verifiersOf("a password") };
+export const ADM = { name: "adm", verifiers: await verifiersOf("a password") };
 
 /** A call of a user who has shown a certificate. */
 export function callOf(user: string): Call {
@@ -13,8 +13,8 @@ export function callOf(user: string): Call {
 /** Takes an open cluster to `enforce`, as an operator does. */
 export async function enforce(cluster: ChangingCluster): Promise<void> {
   const { users } = cluster.services;
-  await cluster.settled(users.init(ADA.name, ADA.verifiers, CALL));
+  await cluster.settled(users.init(ADM.name, ADM.verifiers, CALL));
   await cluster.settled(
-    users.setMode({ mode: "enforce", trustsPeerNetwork: true }, callOf(ADA.name)),
+    users.setMode({ mode: "enforce", trustsPeerNetwork: true }, callOf(ADM.name)),
   );
 }

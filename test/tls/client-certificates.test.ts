@@ -77,12 +77,12 @@ describe.skipIf(!canMakeCertificates("certificates of users"))("optional certifi
     const at = (name: string): string => join(directory, name);
     for (const folder of [directory, at("foreign")]) {
       makeCertificates(folder);
-      makeUserCertificate(folder, "ada");
+      makeUserCertificate(folder, "adm");
     }
     await writeFile(at("public.crt"), `${pemOf(directory, "ca.crt")}${rootCertificates[0]}`);
     await writeFile(
       at("admin.json"),
-      JSON.stringify({ name: "ada", verifiers: await verifiersOf("password") }),
+      JSON.stringify({ name: "adm", verifiers: await verifiersOf("password") }),
     );
     const listeners = (["client", "external", "kafka", "kafka.external", "http"] as const).flatMap(
       (name) => [
@@ -109,26 +109,26 @@ describe.skipIf(!canMakeCertificates("certificates of users"))("optional certifi
   });
 
   it("name a user, and let clients without one connect to log in", async () => {
-    expect(await overGrpc(broker.ports.client, "user-ada")).toEqual([]);
-    expect(await overKafka(broker.ports.kafka, "user-ada")).toBe(true);
+    expect(await overGrpc(broker.ports.client, "user-adm")).toEqual([]);
+    expect(await overKafka(broker.ports.kafka, "user-adm")).toBe(true);
     await expect(overGrpc(broker.ports.client)).rejects.toThrow("requires a log-in");
     await expect(overGrpc(broker.ports.client, "client")).rejects.toThrow("names no enabled user");
     expect(await health()).toBe(200);
   });
 
   it("end the connection when another authority signed them", async () => {
-    await expect(overGrpc(broker.ports.client, "foreign/user-ada", 300)).rejects.toThrow();
-    await expect(overKafka(broker.ports.kafka, "foreign/user-ada")).rejects.toThrow(/connection/i);
-    await expect(health("foreign/user-ada")).rejects.toThrow();
+    await expect(overGrpc(broker.ports.client, "foreign/user-adm", 300)).rejects.toThrow();
+    await expect(overKafka(broker.ports.kafka, "foreign/user-adm")).rejects.toThrow(/connection/i);
+    await expect(health("foreign/user-adm")).rejects.toThrow();
   });
 
   it("name no user on a listener that trusts a public authority", async () => {
-    await expect(overGrpc(broker.ports.external, "user-ada")).rejects.toThrow("requires a log-in");
-    await expect(overKafka(broker.ports["kafka.external"], "user-ada")).rejects.toThrow();
+    await expect(overGrpc(broker.ports.external, "user-adm")).rejects.toThrow("requires a log-in");
+    await expect(overKafka(broker.ports["kafka.external"], "user-adm")).rejects.toThrow();
   });
 
   it.each([
-    ["ada", "is there already"],
+    ["adm", "is there already"],
     ["a/CN=b", "no name for a user"],
     ["stratalog-broker", "reserved"],
   ])("are not made for %s: %s", (user, reason) => {

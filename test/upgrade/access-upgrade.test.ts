@@ -84,7 +84,7 @@ async function upgrade(cluster: ProcessCluster, program: string, afterEach: () =
   const expectRefusals = async (why: RegExp): Promise<void> => {
     for (const address of cluster.addresses) {
       await using client = connect({ brokers: [address] });
-      await expect(client.access().init({ name: "ada", password })).rejects.toThrow(why);
+      await expect(client.access().init({ name: "adm", password })).rejects.toThrow(why);
       await expect(client.access().createUser({ name: "shop" })).rejects.toThrow(why);
     }
   };
@@ -116,8 +116,8 @@ it.skipIf(OLD === undefined)(
     await upgrade(cluster, program, legacy.expectUndisturbed);
     await first.admin().changeUpgrade("finish");
 
-    await first.access().init({ name: "ada", password });
-    await using root = connect({ ...options, auth: { user: "ada", password } });
+    await first.access().init({ name: "adm", password });
+    await using root = connect({ ...options, auth: { user: "adm", password } });
     const rights = grants("read topic orders*", "write topic orders*", "read group shop*");
     await root.access().createUser({ name: "shop", password, grants: rights });
     const { token } = await root.access().createToken({ user: "shop" });

@@ -170,7 +170,7 @@ export const administrationQuestions: readonly Question[] = [
     deletions: [],
     upsertions: [
       {
-        name: "ada",
+        name: "adm",
         mechanism: 1,
         iterations: 1,
         salt: Buffer.alloc(8),
@@ -184,7 +184,7 @@ export const administrationQuestions: readonly Question[] = [
       validateOnly: true,
       entries: [
         {
-          entity: [{ entityType: "user", entityName: "ada" }],
+          entity: [{ entityType: "user", entityName: "adm" }],
           ops: [{ key: "producer_byte_rate", value, remove: false }],
         },
       ],

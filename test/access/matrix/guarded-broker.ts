@@ -18,8 +18,8 @@ export async function startGuardedBroker() {
   });
   const password = "correct horse";
   await using first = cluster.connect();
-  await first.access().init({ name: "ada", password });
-  const root = cluster.connect({ auth: { user: "ada", password }, logger: silentLogger });
+  await first.access().init({ name: "adm", password });
+  const root = cluster.connect({ auth: { user: "adm", password }, logger: silentLogger });
   const access = root.access();
   await access.setMode("enforce");
   const owner = new Visitor(ports, (await access.createToken()).token);

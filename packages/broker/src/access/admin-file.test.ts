@@ -8,7 +8,7 @@ import { readTextFile } from "../node/text-file.ts";
 import { readAdminFile } from "./admin-file.ts";
 
 const verifiers = await verifiersOf("a password");
-const ADA = { name: "ada", verifiers };
+const ADM = { name: "adm", verifiers };
 
 async function read(content: string | Buffer | undefined) {
   const directory = await mkdtemp(join(tmpdir(), "stratalog-admin-"));
@@ -20,9 +20,9 @@ async function read(content: string | Buffer | undefined) {
 }
 
 it.each(["utf8", "utf16le"] as const)("is read as Windows saves it, in %s", async (encoding) => {
-  const text = `\uFEFF${JSON.stringify(ADA, undefined, 2)}\n`.replaceAll("\n", "\r\n");
+  const text = `\uFEFF${JSON.stringify(ADM, undefined, 2)}\n`.replaceAll("\n", "\r\n");
   expect(await read(Buffer.from(text, encoding))).toEqual({
-    ...ADA,
+    ...ADM,
     mode: "enforce",
     recover: false,
   });
@@ -37,7 +37,7 @@ it.each([
   [{ verifiers: [{ ...verifiers[0], storedKey: "cut" }] }, "have 32 bytes"],
 ])("is refused with the reason (%#)", async (fields, reason) => {
   const message = expect.stringContaining(reason);
-  await expect(read(JSON.stringify({ ...ADA, ...fields }))).rejects.toMatchObject({
+  await expect(read(JSON.stringify({ ...ADM, ...fields }))).rejects.toMatchObject({
     code: "INVALID_CONFIG",
     message,
   });

@@ -13,8 +13,8 @@ import { loadBrokerConfig } from "../config/load-broker-config.ts";
 import { OAuthIssuer } from "./oauth-issuer.ts";
 
 const EXPIRY_SECONDS = 4_000_000_000;
-const CLAIMS = { iss: "issuer", aud: ["other", "log"], sub: "ada", exp: EXPIRY_SECONDS };
-const ADA = { user: "ada", expiresMs: EXPIRY_SECONDS * 1_000 };
+const CLAIMS = { iss: "issuer", aud: ["other", "log"], sub: "adm", exp: EXPIRY_SECONDS };
+const ADM = { user: "adm", expiresMs: EXPIRY_SECONDS * 1_000 };
 const RETRIABLE = { code: "BROKER_NOT_AVAILABLE", retriable: true };
 
 function keyOf(
@@ -62,7 +62,7 @@ it("takes the user from the configured claim, with each kind of key", async () =
   served.keys = keys.map(({ published }) => published);
   for (const { sign } of keys) {
     expect(await issuer.verify(await sign({ client_id: "billing" }))).toEqual({
-      ...ADA,
+      ...ADM,
       user: "billing",
     });
   }
@@ -91,7 +91,7 @@ it("refuses wrong claims, wrong signatures and symmetric algorithms", async () =
   for (const token of [...tokens, new UnsecuredJWT(CLAIMS).encode(), "", "a.b.c"]) {
     expect([token, await issuer.verify(token)]).toEqual([token, undefined]);
   }
-  expect(await issuer.verify(await first.sign({ nbf: now + 60 }))).toEqual(ADA);
+  expect(await issuer.verify(await first.sign({ nbf: now + 60 }))).toEqual(ADM);
 });
 
 it("follows a rotation of keys, and asks at most once in five seconds", async () => {
@@ -102,7 +102,7 @@ it("follows a rotation of keys, and asks at most once in five seconds", async ()
   expect(served.count).toBe(1);
   served.keys.push(second.published);
   time.advance(5_000);
-  expect(await issuer.verify(renewed)).toEqual(ADA);
+  expect(await issuer.verify(renewed)).toEqual(ADM);
   served.keys.shift();
   time.advance(300_000);
   expect(await issuer.verify(old)).toBeUndefined();
@@ -114,13 +114,13 @@ it("keeps its keys for an hour of an outage, and then asks clients to retry", as
   await issuer.verify(token);
   served.status = 503;
   time.advance(3_599_999);
-  expect(await issuer.verify(token)).toEqual(ADA);
+  expect(await issuer.verify(token)).toEqual(ADM);
   await expect(issuer.verify(await keyOf("new").sign())).rejects.toMatchObject(RETRIABLE);
   time.advance(1);
   await expect(issuer.verify(token)).rejects.toMatchObject(RETRIABLE);
   served.status = 200;
   time.advance(5_000);
-  expect(await issuer.verify(token)).toEqual(ADA);
+  expect(await issuer.verify(token)).toEqual(ADM);
 });
 
 it.each([
@@ -143,7 +143,7 @@ it("reads keys from a file, which must be usable at the start", async () => {
   await writeFile(path, JSON.stringify(first.published));
   expect(open).toThrow("no JSON Web Key Set");
   await writeFile(path, `\uFEFF${JSON.stringify({ keys: [first.published] })}`);
-  expect(await open().verify(await first.sign())).toEqual(ADA);
+  expect(await open().verify(await first.sign())).toEqual(ADM);
 });
 
 it("needs an audience, and one source of keys that cannot be altered on the way", () => {

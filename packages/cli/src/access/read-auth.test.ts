@@ -33,15 +33,15 @@ it("an unusable file is refused without its path or content", async () => {
 });
 
 it("flags go before the environment, and that before the profile", async () => {
-  const profile = { user: "ada", passwordFile: saved("of ada") };
+  const profile = { user: "adm", passwordFile: saved("of adm") };
   const token = { STRATALOG_TOKEN: "t" };
   const shop = { STRATALOG_USER: "shop", STRATALOG_PASSWORD: "of shop" };
   expect(await readAuth({}, { STRATALOG_TOKEN: "" }, {})).toBeUndefined();
   expect(await readAuth({}, token, profile)).toEqual({ token: "t", insecure: false });
   expect(await readAuth({}, shop, profile)).toMatchObject({ user: "shop", password: "of shop" });
   for (const environment of [token, shop]) {
-    expect(await readAuth({ user: "ada" }, environment, profile)).toMatchObject({
-      password: "of ada",
+    expect(await readAuth({ user: "adm" }, environment, profile)).toMatchObject({
+      password: "of adm",
     });
   }
   await expect(readAuth({}, { ...token, ...shop }, {})).rejects.toThrow("not with both");

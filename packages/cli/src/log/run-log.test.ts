@@ -29,7 +29,7 @@ beforeAll(async () => {
   scratch = await mkdtemp(join(tmpdir(), "stratalog-log-"));
   original = join(scratch, "original");
   const adminFile = join(scratch, "admin.json");
-  await writeFile(adminFile, JSON.stringify({ name: "ada", verifiers, mode: "report" }));
+  await writeFile(adminFile, JSON.stringify({ name: "adm", verifiers, mode: "report" }));
   const { config, environment } = environmentOf(original, `access.admin.file=${adminFile}`);
   const broker = await startBroker(environment, config);
   await broker.ready;

@@ -18,8 +18,8 @@ function produce(client: WireClient) {
 async function startInDebt(rate: "produce" | "fetch", debtSeconds: number) {
   const port = await startSecuredKafkaPort();
   port.coordinator.polled = fakePolledGroups({ heartbeat: async () => ({ ok: true }) });
-  const principal = await port.secured.user("ada", { quota: { [rate]: BATCH_BYTES } });
-  const client = await port.connectAs("ada", "write topic *", "read topic *", "read group *");
+  const principal = await port.secured.user("adm", { quota: { [rate]: BATCH_BYTES } });
+  const client = await port.connectAs("adm", "write topic *", "read topic *", "read group *");
   port.services.quotas.charge(principal, rate, (2 + debtSeconds) * BATCH_BYTES);
   const untilSlowed = () => expect.poll(() => port.services.quotas.usage()[0]?.isSlowed).toBe(true);
   return { ...port, client, principal, untilSlowed };

@@ -17,7 +17,7 @@ import { manualCluster } from "../../testing/manual-cluster.ts";
 import { authTransport } from "./auth-transport.ts";
 import { type LogIn, logInBy } from "./log-in.ts";
 
-const ada = { user: "ada", password: "s3cret" };
+const adm = { user: "adm", password: "s3cret" };
 const refusal = new CodedError("AUTHENTICATION_FAILED", "wrong");
 
 /** Connections without sockets, whose calls answer with the token that they carry. */
@@ -93,10 +93,10 @@ describe("a session", () => {
   });
 });
 
-/** A broker that has ada's password for SHA-512 alone. */
+/** A broker that has adm's password for SHA-512 alone. */
 async function scramBroker(forgedFinal?: string) {
-  const user = { ...newUser("ada", 1), verifiers: (await verifiersOf(ada.password)).slice(1) };
-  const state = { ...OPEN_ACCESS, users: OPEN_ACCESS.users.with("ada", user) };
+  const user = { ...newUser("adm", 1), verifiers: (await verifiersOf(adm.password)).slice(1) };
+  const state = { ...OPEN_ACCESS, users: OPEN_ACCESS.users.with("adm", user) };
   const tried: string[] = [];
   let challenge: ScramChallenge | undefined;
   type Request = { mechanism: ScramMechanism; clientFirst: string; clientFinal: string };
@@ -116,7 +116,7 @@ async function scramBroker(forgedFinal?: string) {
 describe("a log-in", () => {
   it("finds the mechanism of the password, and remembers it", async () => {
     const { tried, connection } = await scramBroker();
-    const logIn = logInBy(ada, new ManualTime());
+    const logIn = logInBy(adm, new ManualTime());
     await logIn(connection);
     await logIn(connection);
     expect(tried).toEqual(["256", "512", "512"]);
@@ -124,7 +124,7 @@ describe("a log-in", () => {
 
   it("refuses a server that does not know the password", async () => {
     const { connection } = await scramBroker("v=AAAA");
-    await expect(logInBy(ada, new ManualTime())(connection)).rejects.toThrow("did not prove");
+    await expect(logInBy(adm, new ManualTime())(connection)).rejects.toThrow("did not prove");
   });
 
   it("takes the lifetime of a JWT from its claims", async () => {
@@ -137,12 +137,12 @@ describe("a log-in", () => {
   });
 
   it.each<[unknown, string]>([
-    [ada, "runs a release without users"],
+    [adm, "runs a release without users"],
     [{ token: "slt_s3cret" }, "runs a release without users"],
     ["s3cret", "auth is of type string"],
-    [{ user: "ada", password: 424_242 }, "password is of type number"],
-    [{ username: "ada", password: "s3cret" }, 'write "user"'],
-    [{ ...ada, token: "s3cret" }, "or a token"],
+    [{ user: "adm", password: 424_242 }, "password is of type number"],
+    [{ username: "adm", password: "s3cret" }, 'write "user"'],
+    [{ ...adm, token: "s3cret" }, "or a token"],
     [{ token: undefined }, "or a token"],
     [{ token: "s3cret\nmore" }, "one word"],
     [{ token: () => Promise.reject(new TypeError("s3cret")) }, "threw TypeError"],
@@ -161,9 +161,9 @@ describe("a log-in", () => {
   it("beyond loopback needs tls or auth.insecure", async () => {
     // No client here makes a call, so none dials.
     const brokers = ["127.0.0.1.invalid:9095"];
-    expect(() => connect({ brokers, auth: ada })).toThrow("unencrypted");
-    await connect({ brokers, auth: ada, tls: true }).close();
-    await connect({ brokers, auth: { ...ada, insecure: true } }).close();
+    expect(() => connect({ brokers, auth: adm })).toThrow("unencrypted");
+    await connect({ brokers, auth: adm, tls: true }).close();
+    await connect({ brokers, auth: { ...adm, insecure: true } }).close();
   });
 });
 

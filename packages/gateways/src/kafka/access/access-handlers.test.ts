@@ -18,7 +18,7 @@ const ACL = {
   resourceType: 2,
   resourceName: "pay",
   resourcePatternType: 3,
-  principal: "User:ada",
+  principal: "User:adm",
   host: "*",
   operation: Read,
   permissionType: 3,
@@ -46,7 +46,7 @@ it.each([
   const creations = operations.map((operation) => ({ ...ACL, ...fields, operation }));
   const { results } = await (await port.connectAs("admin")).call(createAclsApi, 3, { creations });
   expect(results).toMatchObject(operations.map(() => ({ errorCode: 0 })));
-  expect(port.cluster.image.access.users.get("ada")?.grants ?? []).toEqual(grantsOf(...grants));
+  expect(port.cluster.image.access.users.get("adm")?.grants ?? []).toEqual(grantsOf(...grants));
 });
 
 it.each([
@@ -67,17 +67,17 @@ it.each([
     errorMessage: expect.stringContaining(reason),
   };
   expect(results).toEqual([refusal, refusal]);
-  expect(port.cluster.image.access.users.has("ada")).toBe(false);
+  expect(port.cluster.image.access.users.has("adm")).toBe(false);
 });
 
 it("filters list and remove whole rights, for administrators alone and not from the last", async () => {
   await using port = await startSecuredKafkaPort();
-  const ada = await port.connectAs("ada", "manage topic pay*", "read topic *", "read topic mail");
+  const adm = await port.connectAs("adm", "manage topic pay*", "read topic *", "read topic mail");
   const admin = await port.connectAs("admin");
   const denied = { errorCode: KAFKA_ERRORS.CLUSTER_AUTHORIZATION_FAILED };
-  expect(await ada.call(describeAclsApi, 3, EVERY)).toMatchObject(denied);
-  expect((await ada.call(createAclsApi, 3, { creations: [ACL] })).results).toMatchObject([denied]);
-  expect((await ada.call(deleteAclsApi, 3, { filters: [EVERY] })).filterResults).toMatchObject([
+  expect(await adm.call(describeAclsApi, 3, EVERY)).toMatchObject(denied);
+  expect((await adm.call(createAclsApi, 3, { creations: [ACL] })).results).toMatchObject([denied]);
+  expect((await adm.call(deleteAclsApi, 3, { filters: [EVERY] })).filterResults).toMatchObject([
     denied,
   ]);
   const applying = { ...EVERY, resourceNameFilter: "payroll", patternTypeFilter: 2 };
@@ -91,7 +91,7 @@ it("filters list and remove whole rights, for administrators alone and not from 
   expect(
     filterResults.map(({ matchingAcls }) => matchingAcls.map(({ errorCode }) => errorCode)),
   ).toEqual([[0, 0, 0, 0], [KAFKA_ERRORS.POLICY_VIOLATION]]);
-  expect(port.cluster.image.access.users.get("ada")?.grants).toEqual(
+  expect(port.cluster.image.access.users.get("adm")?.grants).toEqual(
     grantsOf("read topic *", "read topic mail"),
   );
 });
@@ -100,7 +100,7 @@ it("passwords are set, listed and removed, and unusable ones refused", async () 
   await using port = await startSecuredKafkaPort();
   const admin = await port.connectAs("admin");
   const good = {
-    name: "ada",
+    name: "adm",
     mechanism: 1,
     iterations: 4_096,
     salt: Buffer.alloc(8),
@@ -116,7 +116,7 @@ it("passwords are set, listed and removed, and unusable ones refused", async () 
   expect(await alter([good])).toBe(0);
   const { results } = await admin.call(describeUserScramCredentialsApi, 0, { users: null });
   expect(results).toMatchObject([
-    { user: "ada", credentialInfos: [{ mechanism: 1, iterations: 4_096 }] },
+    { user: "adm", credentialInfos: [{ mechanism: 1, iterations: 4_096 }] },
   ]);
   expect(await alter([], [good])).toBe(0);
   expect(await alter([], [good])).toBe(KAFKA_ERRORS.RESOURCE_NOT_FOUND);
@@ -130,11 +130,11 @@ it("quotas of bytes are set for users and the default, and other quotas refused"
     ops: [{ key, value, remove: false }],
   });
   const entries = [
-    entry("user", "ada", "producer_byte_rate"),
+    entry("user", "adm", "producer_byte_rate"),
     entry("user", null, "consumer_byte_rate"),
-    entry("client-id", "ada", "producer_byte_rate"),
-    entry("user", "ada", "request_percentage"),
-    entry("user", "ada", "producer_byte_rate", Number.NaN),
+    entry("client-id", "adm", "producer_byte_rate"),
+    entry("user", "adm", "request_percentage"),
+    entry("user", "adm", "producer_byte_rate", Number.NaN),
   ];
   for (const validateOnly of [true, false]) {
     const altered = await admin.call(alterClientQuotasApi, 1, { entries, validateOnly });
@@ -143,5 +143,5 @@ it("quotas of bytes are set for users and the default, and other quotas refused"
     expect(listed.entries).toHaveLength(validateOnly ? 0 : 2);
   }
   const { users, defaultQuota } = port.cluster.image.access;
-  expect([users.get("ada")?.quota, defaultQuota]).toEqual([{ produce: 5 }, { fetch: 5 }]);
+  expect([users.get("adm")?.quota, defaultQuota]).toEqual([{ produce: 5 }, { fetch: 5 }]);
 });

@@ -131,7 +131,7 @@ function askById(client: WireClient, topicId: string) {
 it("every answer about a hidden topic stays the same when the topic is deleted", async () => {
   await using port = await startSecuredKafkaPort();
   port.coordinator.polled = fakePolledGroups({ deleteOffsets: async () => [] });
-  const client = await port.connectAs("ada", "read group *", "manage group *", "describe cluster");
+  const client = await port.connectAs("adm", "read group *", "manage group *", "describe cluster");
   const topicId = port.cluster.image.topicIds.get(name)!;
   const ask = async () => ({
     byName: await askByName(client),
@@ -150,7 +150,7 @@ it("every answer about a hidden topic stays the same when the topic is deleted",
 
 it("groups and the cluster are denied with their own codes", async () => {
   await using port = await startSecuredKafkaPort();
-  const client = await port.connectAs("ada");
+  const client = await port.connectAs("adm");
   const ofGroup = await Promise.all([
     client.call(findCoordinatorApi, 3, { key: groupId, coordinatorKeys: [] }),
     client.call(heartbeatApi, 4, { groupId, generationId: 1, memberId: "m" }),
@@ -183,7 +183,7 @@ it("groups and the cluster are denied with their own codes", async () => {
 
 it("a producer is shown its operations, and creates no topic by asking for it", async () => {
   await using port = await startSecuredKafkaPort();
-  const client = await port.connectAs("ada", "write topic *");
+  const client = await port.connectAs("adm", "write topic *");
   const topics = [name, "new"].map((name) => ({ name, topicId: NO_UUID }));
   expect(await client.call(metadataApi, 10, { ...ALL_TOPICS, topics })).toMatchObject({
     clusterAuthorizedOperations: 1 << 12,
@@ -200,7 +200,7 @@ it("a commit stores the topics that may be read, and all offsets leave out hidde
       return offsets.map((offset) => ({ ...offset, refusal: undefined }));
     },
   });
-  const client = await port.connectAs("ada", "read group *", "read topic orders");
+  const client = await port.connectAs("adm", "read group *", "read topic orders");
   const topics = ["pay", name].map((name) => ({ name, partitions: committed }));
   expect(
     errorsIn(await client.call(offsetCommitApi, 8, { groupId, memberId: "", topics })),
@@ -225,7 +225,7 @@ it("a member that loses a topic is refused at its next heartbeat, and can still 
       assigned: undefined,
     }),
   });
-  const client = await port.connectAs("ada", "read group *", "read topic pay*");
+  const client = await port.connectAs("adm", "read group *", "read topic pay*");
   const poll = async (memberEpoch: number, subscribedTopicRegex: string | null = null) =>
     errorsIn(
       await client.call(consumerGroupHeartbeatApi, 1, {
@@ -236,7 +236,7 @@ it("a member that loses a topic is refused at its next heartbeat, and can still 
       }),
     );
   expect([await poll(1), await poll(1, "pay-.*|orders")]).toEqual([[], [TOPIC]]);
-  await port.secured.user("ada", { revoked: grantsOf("read topic pay*") });
+  await port.secured.user("adm", { revoked: grantsOf("read topic pay*") });
   expect([await poll(1), await poll(-1)]).toEqual([[TOPIC], []]);
 });
 
@@ -246,10 +246,10 @@ it("a join that waits is refused when its user loses the group", async () => {
     join: (_groupId, _request, signal) =>
       new Promise((_resolve, reject) => {
         signal.addEventListener("abort", () => reject(new Error("aborted")));
-        void port.secured.user("ada", { revokesAll: true });
+        void port.secured.user("adm", { revokesAll: true });
       }),
   });
-  const client = await port.connectAs("ada", "read group *");
+  const client = await port.connectAs("adm", "read group *");
   const join = {
     groupId,
     memberId: "",

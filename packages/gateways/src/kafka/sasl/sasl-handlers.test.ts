@@ -31,13 +31,13 @@ async function logIn(client: WireClient, user: string, password: string) {
 
 it("a wrong password and an unknown user get the same answer, and are disconnected", async () => {
   await using port = await startSecuredKafkaPort();
-  await port.secured.user("ada", { verifiers });
+  await port.secured.user("adm", { verifiers });
   const [wrong, unknown] = [await port.connect(), await port.connect()];
-  const answer = await logIn(wrong, "ada", "wrong");
+  const answer = await logIn(wrong, "adm", "wrong");
   expect(answer.errorCode).toBe(SASL_AUTHENTICATION_FAILED);
-  expect(await logIn(unknown, "eve", "wrong")).toEqual(answer);
+  expect(await logIn(unknown, "ext", "wrong")).toEqual(answer);
   await Promise.all([wrong.closed, unknown.closed]);
-  expect(await logIn(await port.connect(), "ada", "right")).toMatchObject({
+  expect(await logIn(await port.connect(), "adm", "right")).toMatchObject({
     errorCode: NONE,
     sessionLifetimeMs: 0,
   });
@@ -45,10 +45,10 @@ it("a wrong password and an unknown user get the same answer, and are disconnect
 
 it.each(["right", "wrong"])("version 0 takes bare messages: a %s password", async (password) => {
   await using port = await startSecuredKafkaPort();
-  await port.secured.user("ada", { verifiers });
+  await port.secured.user("adm", { verifiers });
   const client = await port.connect();
   await client.call(saslHandshakeApi, 0, { mechanism });
-  const attempt = beginScram(mechanism, { user: "ada", password });
+  const attempt = beginScram(mechanism, { user: "adm", password });
   const proof = await attempt.prove((await client.callBare(attempt.clientFirst))!);
   const isRight = password === "right";
   expect(await client.callBare(proof!.clientFinal)).toBe(isRight ? proof!.serverFinal : undefined);
@@ -94,26 +94,26 @@ it("a large request is read only after the log-in", async () => {
   stranger.sendBytes(Buffer.from("00010001", "hex"));
   await stranger.closed;
   const topics = Array.from({ length: 999 }, () => ({ name: "a".repeat(99), topicId: NO_UUID }));
-  await (await port.connectAs("ada")).call(metadataApi, 9, { ...ALL_TOPICS, topics });
+  await (await port.connectAs("adm")).call(metadataApi, 9, { ...ALL_TOPICS, topics });
 });
 
 it("a broker that may not know the user yet closes without an error", async () => {
   await using port = await startSecuredKafkaPort();
   port.cluster.isCurrent = false;
-  await expect(logIn(await port.connect(), "ada", "right")).rejects.toThrow("closed");
+  await expect(logIn(await port.connect(), "adm", "right")).rejects.toThrow("closed");
 });
 
 it("a connection ends with its token, unless the same user renews the log-in", async () => {
   await using port = await startSecuredKafkaPort();
   const [renewing, expiring, changing] = [
-    await port.connectAs("ada"),
-    await port.connectAs("ada"),
-    await port.connectAs("ada"),
+    await port.connectAs("adm"),
+    await port.connectAs("adm"),
+    await port.connectAs("adm"),
   ];
   expect((await logInByToken(changing, "admin")).errorCode).toBe(SASL_AUTHENTICATION_FAILED);
   const { sessionId } = await renewing.call(fetchApi, 11, { ...fetchOfOrders(), sessionEpoch: 0 });
   port.time.advance(ISSUED_MS - 1);
-  expect((await logInByToken(renewing, "ada")).sessionLifetimeMs).toBe(ISSUED_MS);
+  expect((await logInByToken(renewing, "adm")).sessionLifetimeMs).toBe(ISSUED_MS);
   port.time.advance(1);
   await Promise.all([expiring.closed, changing.closed]);
   const next = await renewing.call(fetchApi, 11, {
@@ -127,21 +127,21 @@ it("a connection ends with its token, unless the same user renews the log-in", a
 it("a disabled user's connection closes while its fetch waits; a log-in under way goes on", async () => {
   await using port = await startSecuredKafkaPort();
   const newcomer = await port.connect();
-  const client = await port.connectAs("ada", "read topic orders");
+  const client = await port.connectAs("adm", "read topic orders");
   client.send(fetchApi, 11, { ...fetchOfOrders(), maxWaitMs: 600_000 });
   await expect.poll(() => port.services.clients.usersOf("orders")).toHaveLength(1);
-  await port.secured.user("ada", { isEnabled: false });
+  await port.secured.user("adm", { isEnabled: false });
   await client.closed;
   expect((await logInByToken(newcomer, "admin")).errorCode).toBe(NONE);
 });
 
 it("a user has no more connections than its quota, and a renewal takes none", async () => {
   await using port = await startSecuredKafkaPort();
-  await port.secured.user("ada", { quota: { connections: 1 } });
-  const first = await port.connectAs("ada");
-  await expect(port.connectAs("ada")).rejects.toThrow("closed");
-  expect((await logInByToken(first, "ada")).errorCode).toBe(NONE);
+  await port.secured.user("adm", { quota: { connections: 1 } });
+  const first = await port.connectAs("adm");
+  await expect(port.connectAs("adm")).rejects.toThrow("closed");
+  expect((await logInByToken(first, "adm")).errorCode).toBe(NONE);
   first[Symbol.dispose]();
   await expect.poll(() => port.port.connectionCount).toBe(0);
-  await port.connectAs("ada");
+  await port.connectAs("adm");
 });
