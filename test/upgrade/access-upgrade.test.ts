@@ -14,7 +14,7 @@ import { canRun, isRequired } from "../skips.ts";
 import { lastRelease } from "./last-release.ts";
 
 const name = "the upgrade to mode enforce";
-const reason = "takes a minute: STRATALOG_REQUIRE=slow";
+const reason = "takes three minutes: STRATALOG_REQUIRE=slow";
 const OLD = canRun({ need: "slow", isMet: isRequired("slow"), name, reason })
   ? lastRelease(name)
   : undefined;
@@ -135,6 +135,7 @@ it.skipIf(OLD === undefined)(
 
     const startMs = performance.now();
     await root.access().setMode("enforce");
+    // A running producer of the release retries until its delivery timeout of two minutes.
     const [end] = await Promise.all([legacy.ended, legacy.load.stop()]);
     console.log(
       `the released SDK ended after ${Math.round(performance.now() - startMs)} ms: ${end}`,
