@@ -1,4 +1,12 @@
-import { CodedError, decodeJson, type Shape, type Shaped, shape } from "@stratalog/base";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import {
+  type ByteBudget,
+  CodedError,
+  decodeJson,
+  type Shape,
+  type Shaped,
+  shape,
+} from "@stratalog/base";
 import { type FetchResponse, invalidRequest } from "@stratalog/protocol";
 import { type CallTarget, callLeader } from "./call-target.ts";
 import { type ConsoleMethod, consoleMethod } from "./console-methods.ts";
@@ -6,6 +14,8 @@ import { joinEnvelope } from "./envelope.ts";
 
 /** Calls in one request. */
 export const CONSOLE_CALLS_MAX = 100;
+/** The time and memory of parsing grow with the values of a body more than with its bytes. */
+const JSON_VALUES_MAX = 250_000;
 const READ_BYTES_MAX = 1024 * 1024;
 const TIMEOUT_MS = 10_000;
 
@@ -27,14 +37,25 @@ const READ = shape.object({
 });
 
 type Failure = { readonly error: Pick<CodedError, "code" | "message" | "details"> };
-type Outcome = { readonly response: unknown } | Failure;
+type Call = Shaped<typeof CALL>;
+type Outcome = { readonly json: string; readonly isFailure: boolean };
+
+interface ConsoleApiOptions {
+  readonly target: CallTarget;
+  readonly isReadOnly: boolean;
+  /** Shared by all requests. */
+  readonly memory: ByteBudget;
+}
 
 /** Answers one admitted request of the pages, from body to body. Created by `ConsoleSite`. */
 export class ConsoleApi {
   readonly #target: CallTarget;
   readonly #isReadOnly: boolean;
+  readonly #memory: ByteBudget;
+  #heldBytes = 0;
 
-  constructor(options: { readonly target: CallTarget; readonly isReadOnly: boolean }) {
+  constructor(options: ConsoleApiOptions) {
+    this.#memory = options.memory;
     this.#target = options.target;
     this.#isReadOnly = options.isReadOnly;
   }
@@ -52,12 +73,12 @@ export class ConsoleApi {
     if (calls.some(({ method }) => method === "fetch")) {
       throw invalidRequest("records are read from api/v1/batches");
     }
-    const settle = (call: Shaped<typeof CALL>): Promise<Outcome> =>
-      this.#call(call).then((response) => ({ response }), failureAsJson);
-    const outcomes = await (inOrder === true
-      ? oneByOne(calls, settle)
-      : Promise.all(calls.map(settle)));
-    return JSON.stringify({ outcomes, readOnly: this.#isReadOnly });
+    try {
+      const outcomes = await this.#run(calls, inOrder === true);
+      return `{"outcomes":[${outcomes.map(({ json }) => json).join(",")}],"readOnly":${this.#isReadOnly}}`;
+    } finally {
+      this.#memory.release(this.#heldBytes);
+    }
   }
 
   /** Reads one partition: a line with its offsets, then the batches as they are stored. */
@@ -81,7 +102,35 @@ export class ConsoleApi {
     return JSON.stringify(await this.#target(undefined, call));
   }
 
-  async #call(call: Shaped<typeof CALL>): Promise<unknown> {
+  /** Starts one call a turn, so that heartbeats pass between large answers. */
+  async #run(calls: readonly Call[], inOrder: boolean): Promise<readonly Outcome[]> {
+    const outcomes: Promise<Outcome>[] = [];
+    for (const call of calls) {
+      if (outcomes.length > 0) await nextTurn();
+      const outcome = this.#settle(call);
+      outcomes.push(outcome);
+      if (inOrder && (await outcome).isFailure) break;
+    }
+    return await Promise.all(outcomes);
+  }
+
+  /** Only reads give way when memory is short: a change must be finished and reported. */
+  async #settle(call: Call): Promise<Outcome> {
+    try {
+      const isRead = consoleMethod(call.method).effect === "read";
+      if (isRead) demandRoom(this.#memory);
+      const response = await this.#call(call);
+      if (isRead) demandRoom(this.#memory);
+      const json = JSON.stringify({ response });
+      this.#memory.take(json.length);
+      this.#heldBytes += json.length;
+      return { json, isFailure: false };
+    } catch (error) {
+      return { json: JSON.stringify(failureAsJson(error)), isFailure: true };
+    }
+  }
+
+  async #call(call: Call): Promise<unknown> {
     const { broker, timeoutMs = TIMEOUT_MS } = call;
     const method = consoleMethod(call.method);
     if (method.effect === "log-in") throw invalidRequest("a log-in goes to api/v1/log-in");
@@ -99,20 +148,25 @@ export function failureAsJson(error: unknown): Failure {
   return { error: { code, message, details } };
 }
 
-async function oneByOne<Call>(
-  calls: readonly Call[],
-  settle: (call: Call) => Promise<Outcome>,
-): Promise<readonly Outcome[]> {
-  const outcomes: Outcome[] = [];
-  for (const call of calls) {
-    const outcome = await settle(call);
-    outcomes.push(outcome);
-    if ("error" in outcome) break;
+/** Throws THROTTLED while the pages hold all of their memory. */
+export function demandRoom(memory: ByteBudget): void {
+  if (memory.isExhausted) throw new CodedError("THROTTLED", "the console is busy; try again");
+}
+
+/** Each inner value follows one of three marks. Those in strings count too; base64 has none. */
+function checkValueCount(body: Uint8Array): void {
+  const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
+  let count = 0;
+  for (const mark of Buffer.from("{[,")) {
+    for (let at = bytes.indexOf(mark); at >= 0; at = bytes.indexOf(mark, at + 1)) {
+      if (++count > JSON_VALUES_MAX)
+        throw invalidRequest(`a request may have ${JSON_VALUES_MAX} values`);
+    }
   }
-  return outcomes;
 }
 
 function decoded<T>(body: Uint8Array, of: Shape<T>): T {
+  checkValueCount(body);
   const decoding = decodeJson(body, of);
   if (decoding.ok) return decoding.value;
   throw invalidRequest(`the request is malformed: ${decoding.reason}`);

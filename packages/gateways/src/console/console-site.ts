@@ -5,7 +5,7 @@ import { failureStatus } from "../http/failure-status.ts";
 import { type Page, plain, type Site } from "../http/http-listener.ts";
 import { type HttpPath, isPathOf, PATH_OPERATIONS } from "../http/path-operations.ts";
 import type { CallTarget } from "./call-target.ts";
-import { ConsoleApi, failureAsJson } from "./console-api.ts";
+import { ConsoleApi, demandRoom, failureAsJson } from "./console-api.ts";
 import { GUARD_HEADERS, refuseForeignCall, refuseHost } from "./request-guard.ts";
 import { StaticFiles } from "./static-files.ts";
 
@@ -28,7 +28,9 @@ export const CONSOLE_BODY_BYTES_MAX = 24 * MIB;
 /** Requests and unsent answers of all pages together. */
 const MEMORY_BYTES = 128 * MIB;
 /** Stands for an answer whose size is not known yet; it also bounds the number of open requests. */
-const ANSWER_RESERVE_BYTES = 2 * MIB;
+const BATCHES_RESERVE_BYTES = 2 * MIB;
+/** Less, because calls may wait for seconds and `ConsoleApi` counts their answers as they come. */
+const CALLS_RESERVE_BYTES = 256 * 1024;
 /** Room for one message of SCRAM. */
 const LOG_IN_BYTES_MAX = 4 * 1024;
 
@@ -83,11 +85,11 @@ export class ConsoleSite implements Site {
     const target = await this.#options.admit(request, operation);
     // Clients that have not logged in must not use up the memory of those that have.
     if (isPublic) return await this.#call(path, request, target);
-    if (this.#memory.isExhausted)
-      throw new CodedError("THROTTLED", "the console is busy; try again");
-    this.#memory.take(bodyBytes + ANSWER_RESERVE_BYTES);
+    demandRoom(this.#memory);
+    const reserveBytes = path === "/api/v1/calls" ? CALLS_RESERVE_BYTES : BATCHES_RESERVE_BYTES;
+    this.#memory.take(bodyBytes + reserveBytes);
     const page = await this.#call(path, request, target).catch(failurePage);
-    this.#memory.release(bodyBytes + ANSWER_RESERVE_BYTES);
+    this.#memory.release(bodyBytes + reserveBytes);
     this.#holdUntilSent(page.body.length, request, response);
     return page;
   }
@@ -107,7 +109,11 @@ export class ConsoleSite implements Site {
 
   async #call(path: ApiPath, request: IncomingMessage, target: CallTarget): Promise<Page> {
     const { method, contentType } = ROUTES[path];
-    const api = new ConsoleApi({ target, isReadOnly: this.#options.isReadOnly });
+    const api = new ConsoleApi({
+      target,
+      isReadOnly: this.#options.isReadOnly,
+      memory: this.#memory,
+    });
     return { status: 200, contentType, body: await api[method](await bodyOf(request)) };
   }
 }
