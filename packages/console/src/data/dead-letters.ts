@@ -4,7 +4,7 @@ import type { DescribeGroupResponse } from "@stratalog/protocol";
 import { inWorker } from "../browser/worker-client.ts";
 import { totalOf } from "../core/count-text.ts";
 import type { PlacedRecord } from "../core/record-row.ts";
-import { type ApiCall, CALLS_PER_REQUEST, callApi, callInOrder } from "./api.ts";
+import { type ApiCall, CALLS_PER_REQUEST, callApi, callInOrder, demandUnlocked } from "./api.ts";
 import { membersInTheWay } from "./groups.ts";
 import { lookUpBounds, placesOf } from "./offsets.ts";
 import { recordInRequest } from "./sending.ts";
@@ -83,6 +83,8 @@ export function nextLetter({ partitions }: Mailbox, partition: number): number |
 
 /** Reads the progress again, which another redrive may have moved. */
 async function currentProgress(topic: string, partition: number): Promise<number> {
+  // A chunk outlives a stop, a reload and a time-out, and moves the progress until it ends.
+  await demandUnlocked(topic);
   const mailbox = await loadMailbox(topic);
   const next = nextLetter(mailbox, partition);
   if (!mailbox.isProgressKnown) {
@@ -94,12 +96,15 @@ async function currentProgress(topic: string, partition: number): Promise<number
 }
 
 /**
- * Sends back the letters that wait in `mailbox`, and yields the number of each chunk. Letters that
+ * Sends back the letters that wait in `mailbox`, and yields the counts of each chunk. Letters that
  * fail again arrive beyond its ends and are left for the next redrive.
  */
-export async function* sendAllBack({ topic, partitions }: Mailbox): AsyncGenerator<number> {
+export async function* sendAllBack(
+  { topic, partitions }: Mailbox,
+  stop: AbortSignal,
+): AsyncGenerator<{ sentCount: number; skippedCount: number }> {
   for (const { partition, end } of partitions.filter((each) => each.next < each.end)) {
-    for (;;) {
+    while (!stop.aborted) {
       const start = await currentProgress(topic, partition);
       if (start >= end) break;
       const records = await inWorker("readSome", topic, {
@@ -107,18 +112,27 @@ export async function* sendAllBack({ topic, partitions }: Mailbox): AsyncGenerat
         start,
         end: Math.min(end, start + CHUNK_LETTERS),
       });
+      if (stop.aborted) return;
       await callInOrder(
+        topic,
         records.flatMap((record) => [...returnOf(record), commitAfter(topic, record)]),
       );
-      yield records.length;
+      const sentCount = records.filter(
+        ({ headers }) => readDeadLetter(headers) !== undefined,
+      ).length;
+      yield { sentCount, skippedCount: records.length - sentCount };
     }
   }
 }
 
 /** Sends one letter back. Progress is an offset, so it moves only for a partition's first letter. */
 export async function sendOneBack(topic: string, record: PlacedRecord): Promise<void> {
-  const isNext = record.offset === (await currentProgress(topic, record.partition));
-  await callInOrder([...returnOf(record), ...(isNext ? [commitAfter(topic, record)] : [])]);
+  const next = await currentProgress(topic, record.partition);
+  if (record.offset < next) {
+    throw new CodedError("INVALID_REQUEST", "this letter was sent back or has expired meanwhile");
+  }
+  const isNext = record.offset === next;
+  await callInOrder(topic, [...returnOf(record), ...(isNext ? [commitAfter(topic, record)] : [])]);
 }
 
 /** The call that sends a letter to its origin; none for a record that is no dead letter. */

@@ -1,10 +1,10 @@
-import { ByteBudget } from "@stratalog/base";
+import { ByteBudget, deferred } from "@stratalog/base";
 import { expect, it, vi } from "vitest";
 import type { CallTarget } from "./call-target.ts";
 import { ConsoleApi } from "./console-api.ts";
 
 function serve(target: CallTarget, memory = new ByteBudget(2_500)) {
-  const options = { target, memory, isReadOnly: false };
+  const options = { target, memory, isReadOnly: false, locks: new Set<string>(), sender: "" };
   return (body: object) => new ConsoleApi(options).calls(Buffer.from(JSON.stringify(body)));
 }
 
@@ -25,4 +25,15 @@ it.each([
 it("counts the values of a body before it parses them", async () => {
   const ask = serve(() => Promise.resolve({}));
   await expect(ask({ calls: callsOf("", 200_000) })).rejects.toThrow("250000 values");
+});
+
+it("holds a lock until the calls have ended, even by a failure", async () => {
+  const answer = deferred<unknown>();
+  const ask = serve(() => answer.promise);
+  const running = ask({ calls: callsOf("produce", 2), inOrder: true, lock: "a" });
+  await expect(ask({ calls: [], lock: "a" })).rejects.toMatchObject({ code: "THROTTLED" });
+  await ask({ calls: [], lock: "b" });
+  answer.reject(new Error("lost"));
+  expect(JSON.parse(await running)).toHaveProperty("outcomes.length", 1);
+  await ask({ calls: [], lock: "a" });
 });

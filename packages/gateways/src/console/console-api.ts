@@ -27,7 +27,11 @@ const CALL = shape.object({
   broker: shape.optional(shape.integer(1, 65_535)),
   timeoutMs: shape.optional(shape.integer(1, TIMEOUT_MS)),
 });
-const CALLS = shape.object({ calls: shape.list(CALL), inOrder: shape.optional(shape.flag) });
+const CALLS = shape.object({
+  calls: shape.list(CALL),
+  inOrder: shape.optional(shape.flag),
+  lock: shape.optional(shape.text),
+});
 const LOG_IN = shape.object({ method: shape.text, request: unchecked });
 const READ = shape.object({
   topic: shape.text,
@@ -45,6 +49,10 @@ interface ConsoleApiOptions {
   readonly isReadOnly: boolean;
   /** Shared by all requests. */
   readonly memory: ByteBudget;
+  /** The locks of all running requests. */
+  readonly locks: Set<string>;
+  /** Keeps the locks of each log-in apart, so that nobody can block another user. */
+  readonly sender: string;
 }
 
 /** Answers one admitted request of the pages, from body to body. Created by `ConsoleSite`. */
@@ -52,10 +60,14 @@ export class ConsoleApi {
   readonly #target: CallTarget;
   readonly #isReadOnly: boolean;
   readonly #memory: ByteBudget;
+  readonly #locks: Set<string>;
+  readonly #sender: string;
   #heldBytes = 0;
 
   constructor(options: ConsoleApiOptions) {
     this.#memory = options.memory;
+    this.#locks = options.locks;
+    this.#sender = options.sender;
     this.#target = options.target;
     this.#isReadOnly = options.isReadOnly;
   }
@@ -63,20 +75,22 @@ export class ConsoleApi {
   /**
    * Makes calls of the contract and answers with the outcome of each. With `inOrder` they run one
    * by one up to the first failure, even if the page closes meanwhile: a redrive relies on that to
-   * commit what it has sent.
+   * commit what it has sent. A request is refused while another one with its `lock` runs.
    */
   async calls(body: Uint8Array): Promise<string> {
-    const { calls, inOrder } = decoded(body, CALLS);
+    const { calls, inOrder, lock } = decoded(body, CALLS);
     if (calls.length > CONSOLE_CALLS_MAX) {
       throw invalidRequest(`a request may have ${CONSOLE_CALLS_MAX} calls`);
     }
     if (calls.some(({ method }) => method === "fetch")) {
       throw invalidRequest("records are read from api/v1/batches");
     }
+    const unlock = lock === undefined ? undefined : this.#lock(lock);
     try {
       const outcomes = await this.#run(calls, inOrder === true);
       return `{"outcomes":[${outcomes.map(({ json }) => json).join(",")}],"readOnly":${this.#isReadOnly}}`;
     } finally {
+      unlock?.();
       this.#memory.release(this.#heldBytes);
     }
   }
@@ -100,6 +114,15 @@ export class ConsoleApi {
     if (method.effect !== "log-in") throw invalidRequest(`${method.name} is no step of a log-in`);
     const call = { method, request: encoded(method, step.request), timeoutMs: TIMEOUT_MS };
     return JSON.stringify(await this.#target(undefined, call));
+  }
+
+  #lock(name: string): () => void {
+    const key = `${this.#sender}\n${name}`;
+    if (this.#locks.has(key)) {
+      throw new CodedError("THROTTLED", "an earlier request is still running; try again shortly");
+    }
+    this.#locks.add(key);
+    return () => void this.#locks.delete(key);
   }
 
   /** Starts one call a turn, so that heartbeats pass between large answers. */

@@ -51,6 +51,7 @@ export class ConsoleSite implements Site {
   readonly #options: ConsoleSiteOptions;
   readonly #files: StaticFiles;
   readonly #memory = new ByteBudget(MEMORY_BYTES);
+  readonly #locks = new Set<string>();
 
   constructor(options: ConsoleSiteOptions) {
     this.#options = options;
@@ -113,6 +114,8 @@ export class ConsoleSite implements Site {
       target,
       isReadOnly: this.#options.isReadOnly,
       memory: this.#memory,
+      locks: this.#locks,
+      sender: request.headers.authorization ?? "",
     });
     return { status: 200, contentType, body: await api[method](await bodyOf(request)) };
   }

@@ -10,17 +10,19 @@ import { ClientText } from "../../parts/texts.tsx";
 
 export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
   const { waitingCount } = mailbox;
-  const [doneCount, setDoneCount] = useState(0);
+  const [done, setDone] = useState({ sentCount: 0, skippedCount: 0 });
   const [closing] = useState(() => new AbortController());
   useLayoutEffect(() => () => closing.abort(), []);
   const submit = async (): Promise<void> => {
-    let count = doneCount;
-    for await (const chunkCount of sendAllBack(mailbox)) {
-      count += chunkCount;
-      setDoneCount(count);
-      if (closing.signal.aborted) break;
+    let { sentCount, skippedCount } = done;
+    for await (const chunk of sendAllBack(mailbox, closing.signal)) {
+      sentCount += chunk.sentCount;
+      skippedCount += chunk.skippedCount;
+      setDone({ sentCount, skippedCount });
     }
-    showToast(`Sent ${plural(count, "letter")} back`);
+    const skipped =
+      skippedCount === 0 ? "" : `; skipped ${plural(skippedCount, "record")} without an origin`;
+    showToast(`Sent ${plural(sentCount, "letter")} back${skipped}`);
   };
   return (
     <FormDialog
@@ -34,9 +36,9 @@ export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
         came from. All groups that read it there get it again. You can stop and go on later.
       </p>
       <div class="stack tight">
-        <Meter share={doneCount / waitingCount} />
+        <Meter share={(done.sentCount + done.skippedCount) / waitingCount} />
         <small>
-          {countText(doneCount)} of {countText(waitingCount)} sent
+          {countText(done.sentCount)} of {countText(waitingCount)} sent
         </small>
       </div>
     </FormDialog>

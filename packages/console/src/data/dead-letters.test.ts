@@ -1,0 +1,52 @@
+import { beforeEach, expect, it, vi } from "vitest";
+import { loadMailbox, sendAllBack, sendOneBack } from "./dead-letters.ts";
+
+const { inWorker, callInOrder, demandUnlocked } = vi.hoisted(() => ({
+  inWorker: vi.fn(),
+  callInOrder: vi.fn(),
+  demandUnlocked: vi.fn(),
+}));
+vi.mock("../browser/worker-client.ts", () => ({ inWorker }));
+vi.mock("./session.ts", () => ({ may: () => true }));
+vi.mock("./groups.ts", () => ({ membersInTheWay: () => undefined }));
+vi.mock("./offsets.ts", () => ({
+  placesOf: () => [{ partition: 0 }],
+  lookUpBounds: () => [() => 0, () => 2],
+}));
+vi.mock("./api.ts", () => ({
+  CALLS_PER_REQUEST: 100,
+  callInOrder,
+  demandUnlocked,
+  callApi: () => ({ offsets: [{ topic: "a.dlq", partition: 0, offset: 1 }] }),
+}));
+
+const record = { partition: 0, offset: 1, timestampMs: 0, key: null, value: null, headers: [] };
+const firstChunk = async (stop = new AbortController()) =>
+  await sendAllBack(await loadMailbox("a.dlq"), stop.signal).next();
+
+beforeEach(() => void vi.resetAllMocks());
+
+it("reads nothing while an earlier chunk runs", async () => {
+  demandUnlocked.mockRejectedValue(new Error("still running"));
+  await expect(firstChunk()).rejects.toThrow("still running");
+  expect(inWorker).not.toHaveBeenCalled();
+});
+
+it("sends nothing after a stop during the read", async () => {
+  const stop = new AbortController();
+  inWorker.mockImplementation(() => {
+    stop.abort();
+    return [record];
+  });
+  await firstChunk(stop);
+  expect(callInOrder).not.toHaveBeenCalled();
+});
+
+it("counts a record without an origin as skipped", async () => {
+  inWorker.mockReturnValue([record]);
+  expect((await firstChunk()).value).toEqual({ sentCount: 0, skippedCount: 1 });
+});
+
+it("refuses a letter behind the progress", async () => {
+  await expect(sendOneBack("a.dlq", { ...record, offset: 0 })).rejects.toThrow("was sent back");
+});
