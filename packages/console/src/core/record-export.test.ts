@@ -23,6 +23,8 @@ describe("text that leaves the page", () => {
       headers: [],
     };
     expect(csvLine(record)).toBe(`1,2,3,"'\t=1+1","'@a,""b""","[]"`);
+    const negative = { ...record, key: encodeUtf8("-5"), value: encodeUtf8("-5+A1") };
+    expect(csvLine(negative)).toBe(`1,2,3,"-5","'-5+A1","[]"`);
   });
 
   it("has the base64 of Node", () => {

@@ -7,6 +7,7 @@ import type { PlacedRecord } from "./record-row.ts";
 export type RecordParts = Pick<RecordView, "key" | "value" | "headers">;
 
 export const CSV_HEADING = "partition,offset,timestamp,key,value,headers";
+const NEGATIVE_NUMBER = /^-\d+(\.\d+)?(e[+-]?\d+)?$/i;
 
 /** Bytes as the command line has them in JSON: null, a string, or base64 in an object. */
 export function bytesAsJson(bytes: Uint8Array | null): string | { base64: string } | null {
@@ -36,6 +37,6 @@ function csvCell(part: unknown): string {
   if (part === null) return "";
   const text = typeof part === "string" ? part : visibleJson(part);
   // A spreadsheet would run such a cell as a formula.
-  const guard = /^[\s\p{Cc}]*[=+\-@]/u.test(text) ? "'" : "";
+  const guard = /^[\s\p{Cc}]*[=+\-@]/u.test(text) && !NEGATIVE_NUMBER.test(text) ? "'" : "";
   return `"${guard}${text.replaceAll('"', '""')}"`;
 }

@@ -2,6 +2,7 @@ import { decodeUtf8Strict, encodeUtf8, formatBytes } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
 import { useState } from "preact/hooks";
 import { isJson } from "../../core/json-text.ts";
+import { lineEndingOf } from "../../core/line-ending.ts";
 import type { RecordParts } from "../../core/record-export.ts";
 import type { PlacedRecord } from "../../core/record-row.ts";
 import { sendOneRecord } from "../../data/sending.ts";
@@ -125,6 +126,7 @@ function HeaderFields(props: {
       <TextField
         label="Header name"
         value={header.key}
+        isDisabled={lineEndingOf(header.key, { isMultiline: false }) === undefined}
         onChange={(name) => onChange({ ...header, key: name })}
       />
       <BytesField
@@ -148,7 +150,9 @@ function BytesField({
   onChange: (bytes: Uint8Array) => void;
 }) {
   const given = bytes ?? NO_BYTES;
-  const text = given.length > EDITED_BYTES_MAX ? undefined : decodeUtf8Strict(given);
+  const decoded = given.length > EDITED_BYTES_MAX ? undefined : decodeUtf8Strict(given);
+  const ending = lineEndingOf(decoded ?? "", { isMultiline: field.rows !== undefined });
+  const text = ending === undefined ? undefined : decoded?.replaceAll(ending, "\n");
   const isBroken = text !== undefined && /^\s*[{[]/.test(text) && !isJson(text);
   return (
     <TextField
@@ -156,7 +160,7 @@ function BytesField({
       value={text ?? `${formatBytes(given.length)}, sent as they are`}
       isDisabled={text === undefined}
       hint={isBroken && "This is not valid JSON. It is sent as it stands."}
-      onChange={(typed) => onChange(encodeUtf8(typed))}
+      onChange={(typed) => onChange(encodeUtf8(typed.replaceAll("\n", ending ?? "\n")))}
     />
   );
 }
