@@ -1,7 +1,9 @@
+import { once } from "node:events";
+import { text } from "node:stream/consumers";
 import { connect } from "node:net";
 import { silentLogger } from "@stratalog/base";
 import { afterEach, describe, expect, it } from "vitest";
-import { HEADER_BYTES_MAX, HttpListener, type Pages } from "./http-listener.ts";
+import { HEADER_BYTES_MAX, HttpListener, type Pages, plain, type Site } from "./http-listener.ts";
 
 const stops: (() => Promise<void>)[] = [];
 
@@ -11,7 +13,10 @@ afterEach(async () => {
 
 async function serve(
   pages: Pages,
-  { port = 0, ...bounds }: { readonly port?: number; readonly requestMs?: number } = {},
+  {
+    port = 0,
+    ...bounds
+  }: { readonly port?: number; readonly requestMs?: number; readonly site?: Site } = {},
 ): Promise<string> {
   const options = { host: "127.0.0.1", port, pages, logger: silentLogger, ...bounds };
   const listener = new HttpListener(options);
@@ -85,6 +90,24 @@ describe("HttpListener", () => {
       expect(performance.now() - startMs).toBeLessThan(4_000);
     }
     expect((await fetch(url)).status).toBe(200);
+  });
+
+  it("gives more time to the body of the console's calls alone, and not for ever", async () => {
+    const site: Site = { answer: async (_path, request) => plain(200, await text(request)) };
+    const url = await serve(pages, { requestMs: 400, site });
+    const begin = (path: string) => {
+      const socket = connect(Number(new URL(url).port), "127.0.0.1");
+      socket.write(
+        `POST ${path} HTTP/1.1\r\nhost: a\r\nconnection: close\r\ncontent-length: 4\r\n\r\nsl`,
+      );
+      return socket;
+    };
+    const [slow, stuck] = [begin("/api/v1/calls"), begin("/api/v1/calls")];
+    await once(stuck, "connect");
+    expect(await text(begin("/api/v1/log-in"))).toBe("");
+    slow.write("ow");
+    expect(await text(slow)).toContain("slow");
+    expect(await text(stuck)).toBe("");
   });
 
   it("says that a port is taken", async () => {

@@ -7,6 +7,7 @@ import {
   type ServerResponse,
 } from "node:http";
 import { createServer as createTlsServer } from "node:https";
+import type { Duplex } from "node:stream";
 import { NEEDS } from "@stratalog/access";
 import { CodedError, type Logger, present } from "@stratalog/base";
 import { bindListener } from "../sockets/bind-listener.ts";
@@ -54,6 +55,9 @@ const CONNECTIONS_MAX_DEFAULT = 256;
 /** Limit for the headers of one request, as Node counts them. */
 export const HEADER_BYTES_MAX = 8 * 1024;
 const REQUEST_MS_DEFAULT = 5_000;
+/** The path whose bodies hold records, and how many times `requestMs` they get in addition. */
+const UPLOAD_PATH: HttpPath = "/api/v1/calls";
+const UPLOAD_GRACE_FACTOR = 5;
 const KEEP_ALIVE_MS = 10_000;
 /** A client that takes nothing of its answer for this long loses its connection. */
 const STALLED_MS = 30_000;
@@ -73,6 +77,8 @@ function boundsOf(requestMs: number): ServerOptions {
 export class HttpListener {
   readonly #options: HttpListenerOptions;
   readonly #server: Server;
+  /** Requests for `UPLOAD_PATH` that the site has neither refused nor answered. */
+  readonly #uploads = new WeakMap<Duplex, IncomingMessage>();
   #stopFollowingCertificates: () => void = () => {};
 
   constructor(options: HttpListenerOptions) {
@@ -87,7 +93,8 @@ export class HttpListener {
     this.#server = this.#createServer(answer);
     this.#server.maxConnections = options.connectionsMax ?? CONNECTIONS_MAX_DEFAULT;
     this.#server.timeout = STALLED_MS;
-    this.#server.on("clientError", (_error, socket) => {
+    this.#server.on("clientError", (error: NodeJS.ErrnoException, socket) => {
+      if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && this.#extendUpload(socket)) return;
       // The client does not speak HTTP, so it gets no response.
       socket.destroy();
     });
@@ -108,6 +115,16 @@ export class HttpListener {
     });
   }
 
+  /** Node has one time limit for all paths, and reports it once for a request. */
+  #extendUpload(socket: Duplex): boolean {
+    const request = this.#uploads.get(socket);
+    if (request === undefined || request.complete) return false;
+    const { requestMs = REQUEST_MS_DEFAULT } = this.#options;
+    const timer = setTimeout(() => socket.destroy(), UPLOAD_GRACE_FACTOR * requestMs).unref();
+    request.once("close", () => clearTimeout(timer));
+    return true;
+  }
+
   #createServer(answer: RequestListener): Server {
     const { tls, requestMs = REQUEST_MS_DEFAULT } = this.#options;
     const bounds = boundsOf(requestMs);
@@ -122,7 +139,12 @@ export class HttpListener {
     const { pages, site } = this.#options;
     const isPage = isPathOf(pages, path);
     if (!isPage && site !== undefined) {
-      respond(response, await site.answer(path, request, response));
+      const { socket } = request;
+      if (path === UPLOAD_PATH) this.#uploads.set(socket, request);
+      const page = await site
+        .answer(path, request, response)
+        .finally(() => this.#uploads.delete(socket));
+      respond(response, page);
       return;
     }
     // Discards the body, which no page reads.
