@@ -1,11 +1,5 @@
 import { inspect } from "node:util";
-import {
-  OPEN_ACCESS,
-  challengeScram,
-  newUser,
-  type ScramChallenge,
-  type ScramMechanism,
-} from "@stratalog/access";
+import { OPEN_ACCESS, challengeScram, newUser, type ScramMechanism } from "@stratalog/access";
 import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
@@ -98,7 +92,7 @@ async function scramBroker(forgedFinal?: string) {
   const user = { ...newUser("adm", 1), verifiers: (await verifiersOf(adm.password)).slice(1) };
   const state = { ...OPEN_ACCESS, users: OPEN_ACCESS.users.with("adm", user) };
   const tried: string[] = [];
-  let challenge: ScramChallenge | undefined;
+  let challenge: ReturnType<typeof challengeScram>;
   type Request = { mechanism: ScramMechanism; clientFirst: string; clientFinal: string };
   const call = async (_service: string, method: string, request: Request) => {
     if (method === "beginLogIn") {
