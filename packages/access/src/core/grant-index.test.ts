@@ -14,7 +14,7 @@ const grant = fc.record({
 
 test("an index allows what one of its grants says, and nothing else", () => {
   const property = fc.property(
-    fc.array(grant, { maxLength: 5 }),
+    fc.array(grant, { maxLength: 10 }),
     fc.record({ right, resource, name }),
     (grants, asked) => {
       const says = (one: Grant): boolean =>

@@ -3,6 +3,7 @@ import { type Grant, isAdministration, type Resource, type Right } from "./grant
 /** The patterns of one right on one kind of resource. */
 interface Patterns {
   readonly names: Set<string>;
+  /** Sorted, and none begins with another. */
   readonly prefixes: string[];
 }
 
@@ -23,7 +24,7 @@ export class GrantIndex {
           names: new Set(),
           prefixes: [],
         });
-        if (pattern.endsWith("*")) patterns.prefixes.push(pattern.slice(0, -1));
+        if (pattern.endsWith("*")) addPrefix(patterns.prefixes, pattern.slice(0, -1));
         else patterns.names.add(pattern);
       }
     }
@@ -34,11 +35,39 @@ export class GrantIndex {
     if (this.#isAdministrator) return true;
     const patterns = this.#patterns[resource][right];
     if (patterns === undefined) return false;
-    return patterns.names.has(name) || patterns.prefixes.some((prefix) => name.startsWith(prefix));
+    return patterns.names.has(name) || hasPrefixOf(patterns.prefixes, name);
   }
 
   /** Whether the user has the right on at least one name. */
   allowsAny(right: Right, resource: Resource): boolean {
     return this.#isAdministrator || this.#patterns[resource][right] !== undefined;
   }
+}
+
+/** Only the last prefix that sorts at or before a name can begin it. */
+function hasPrefixOf(prefixes: readonly string[], name: string): boolean {
+  const count = countUpTo(prefixes, name);
+  const prefix = count === 0 ? undefined : prefixes[count - 1];
+  return prefix !== undefined && name.startsWith(prefix);
+}
+
+/** Inserts a prefix in place of the longer ones that it covers, unless it is covered itself. */
+function addPrefix(prefixes: string[], added: string): void {
+  if (hasPrefixOf(prefixes, added)) return;
+  const start = countUpTo(prefixes, added);
+  let end = start;
+  while (prefixes[end]?.startsWith(added)) end++;
+  prefixes.splice(start, end - start, added);
+}
+
+/** How many of the sorted texts come at or before `text`, by binary search. */
+function countUpTo(sorted: readonly string[], text: string): number {
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle] as string) <= text) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
