@@ -10,6 +10,8 @@ import {
 /** Steps begin small for the first rows, and grow for a search. */
 const FIRST_STEP_BYTES = 16 * 1024;
 const STEP_GROWTH = 4;
+/** A step back that has read this much without reaching its end is given up. */
+const BACKWARD_BYTES_MAX = 4 * BLOCK_BYTES_MAX;
 
 /** Gets the records of a step that a block has, in the order of their offsets. */
 type Visit = (records: readonly RecordView[], block: RecordBlock) => void;
@@ -21,6 +23,8 @@ export class PartitionWalk {
   #span: OffsetSpan;
   #stepBytes = FIRST_STEP_BYTES;
   #bytesPerRecord = Infinity;
+  /** Halves after each step that was given up, so that one succeeds in the end. */
+  #countMax = Infinity;
 
   constructor(topic: string, span: OffsetSpan) {
     this.#topic = topic;
@@ -38,19 +42,30 @@ export class PartitionWalk {
     this.#span = { ...span, start: block.end };
   }
 
-  /** A log reads only forward, so a step back guesses its start from the sizes seen last. */
+  /**
+   * A log reads only forward, so a step back guesses its start from the sizes seen last. After a
+   * guess that was far too early it visits nothing, and the next step guesses again.
+   */
   async backward(visit: Visit): Promise<void> {
     const span = this.#span;
     const stepBytes = this.#nextStepBytes();
-    const count = Math.max(1, Math.floor((0.8 * stepBytes) / this.#bytesPerRecord));
-    let lowest = Math.max(span.start, span.end - count);
-    for (let start = lowest; start < span.end; ) {
+    const guess = Math.min(this.#countMax, (0.8 * stepBytes) / this.#bytesPerRecord);
+    let lowest = Math.max(span.start, span.end - Math.max(1, Math.floor(guess)));
+    const blocks: RecordBlock[] = [];
+    for (let start = lowest, readBytes = 0; start < span.end; ) {
+      if (readBytes > BACKWARD_BYTES_MAX) {
+        this.#countMax = guess / 2;
+        return;
+      }
       const block = await readBlock(this.#topic, { ...span, start }, stepBytes);
+      blocks.push(block);
+      readBytes += block.sizeBytes;
       lowest = Math.max(span.start, Math.min(lowest, block.start));
-      visit(recordsWithin(block, lowest, span.end), block);
       this.#bytesPerRecord = block.sizeBytes / (block.end - block.start) || Infinity;
       start = block.end;
     }
+    for (const block of blocks) visit(recordsWithin(block, lowest, span.end), block);
+    this.#countMax = Infinity;
     this.#span = { ...span, end: lowest };
   }
 

@@ -22,6 +22,7 @@ const PARALLEL_READS = 4;
 const TAIL_BYTES = BLOCK_BYTES_MAX;
 const TAIL_BACKLOG_MAX = 10_000;
 const TAIL_KEPT_RECORDS = 200;
+const NO_LEADER = "it has no leader";
 
 export interface RecordQuery {
   readonly topic: string;
@@ -74,7 +75,7 @@ export class RecordScan {
     });
     const scan = new RecordScan(query, spans);
     for (const { partition } of places) {
-      if (!scan.#tails.has(partition)) scan.progress.problems.set(partition, "it has no leader");
+      if (!scan.#tails.has(partition)) scan.progress.problems.set(partition, NO_LEADER);
     }
     return scan;
   }
@@ -138,10 +139,26 @@ export class RecordScan {
     const [startOf, endOf] = await lookUpBounds(places);
     return places.flatMap((place) => {
       const { partition } = place;
+      const end = endOf(place);
+      this.#noteEnd(partition, end);
       const start = Math.max(this.#tails.get(partition) ?? 0, startOf(place) ?? 0);
-      const end = endOf(place) ?? 0;
-      return start < end ? [{ partition, start, end }] : [];
+      return end !== undefined && start < end ? [{ partition, start, end }] : [];
     });
+  }
+
+  /** Keeps the warning about a partition true. `end` is undefined while it has no leader. */
+  #noteEnd(partition: number, end: number | undefined): void {
+    const { problems } = this.progress;
+    if (end === undefined) {
+      if (!problems.has(partition)) problems.set(partition, NO_LEADER);
+      return;
+    }
+    if (problems.get(partition) !== NO_LEADER) return;
+    problems.delete(partition);
+    if (this.#tails.has(partition)) return;
+    // Its older records would appear at the top as if they were new.
+    this.#tails.set(partition, end);
+    problems.set(partition, "it had no leader when this list was read");
   }
 
   async #step(partition: number): Promise<void> {

@@ -1,0 +1,63 @@
+import { expect, it, vi } from "vitest";
+import type { OffsetSpan } from "./partition-read.ts";
+import { RecordScan } from "./record-scan.ts";
+
+const MIB = 1024 * 1024;
+/** One partition with records of these sizes, each in a block of its own. */
+const log = vi.hoisted(() => ({ sizes: [] as number[], hasLeader: true, readBytes: 0 }));
+
+vi.mock("../data/offsets.ts", () => {
+  const lookUp = (at: string) => () => {
+    if (!log.hasLeader) return undefined;
+    return at === "latest" ? log.sizes.length : 0;
+  };
+  return {
+    placesOf: async () => [{ topic: "orders", partition: 0 }],
+    lookUpOffsets: async (_places: unknown, at: string) => lookUp(at),
+    lookUpBounds: async () => [lookUp("earliest"), lookUp("latest")],
+  };
+});
+vi.mock("./partition-read.ts", () => ({
+  BLOCK_BYTES_MAX: 1024 * 1024,
+  readBlock: async (_topic: string, { start }: OffsetSpan) => {
+    log.readBytes += log.sizes[start]!;
+    return { start, end: start + 1, sizeBytes: log.sizes[start] };
+  },
+  recordsWithin: ({ start }: OffsetSpan) => [
+    { offset: start, timestampMs: start, key: null, value: null, headers: [] },
+  ],
+}));
+
+const open = () => RecordScan.open({ topic: "orders", from: "newest", terms: [] });
+
+it("reads little in each step back from a tiny record to large ones, and misses none", async () => {
+  Object.assign(log, { sizes: [...Array.from({ length: 300 }, () => MIB), 50], hasLeader: true });
+  const scan = await open();
+  const offsets: number[] = [];
+  for (let isDone = false; !isDone; ) {
+    log.readBytes = 0;
+    const step = await scan.more(100);
+    expect(log.readBytes).toBeLessThanOrEqual(5 * MIB);
+    offsets.push(...step.rows.map(({ offset }) => offset));
+    isDone = step.isDone;
+  }
+  expect(offsets).toEqual([...log.sizes.keys()].toReversed());
+});
+
+it("follows a partition that had no leader from its end", async () => {
+  Object.assign(log, { sizes: [1, 1], hasLeader: false });
+  const scan = await open();
+  log.hasLeader = true;
+  expect((await scan.tail()).rows).toEqual([]);
+  log.sizes.push(1);
+  expect((await scan.tail()).rows).toMatchObject([{ offset: 2 }]);
+});
+
+it("warns for as long as a followed partition has no leader", async () => {
+  Object.assign(log, { sizes: [1], hasLeader: true });
+  const scan = await open();
+  for (const hasLeader of [false, true]) {
+    log.hasLeader = hasLeader;
+    expect((await scan.tail()).progress.problems.has(0)).toBe(!hasLeader);
+  }
+});
