@@ -23,7 +23,7 @@ export interface FeedState {
   readonly progress: ScanProgress | undefined;
   /** Live rows that came during a pause, newest first. */
   readonly held: readonly RecordRow[];
-  /** Live records that came faster than they could be shown. */
+  /** Live records that are not shown: they came too fast, or the list has left its top. */
   readonly skippedCount: number;
   readonly error: CodedError | undefined;
 }
@@ -41,13 +41,16 @@ export class RecordFeed {
     skippedCount: 0,
     error: undefined,
   });
-  readonly #scan: Promise<number>;
+  readonly #query: RecordQuery;
+  #scan: Promise<number> | undefined;
+  /** Paging has dropped the newest rows, so live ones would no longer join the first row. */
+  #hasLostTop = false;
   #live: LiveMode = "off";
   #isFollowing = false;
   #shouldStop = false;
 
   constructor(query: RecordQuery) {
-    this.#scan = inWorker("open", query);
+    this.#query = query;
   }
 
   /** Reads the next page; pages grow with the list. */
@@ -60,7 +63,7 @@ export class RecordFeed {
     this.#update({ status: "reading", error: undefined });
     try {
       while (this.state.value.status === "reading") {
-        const step = await inWorker("more", await this.#scan, wanted);
+        const step = await inWorker("more", await this.#open(), wanted);
         if (this.state.value.status !== "reading") return;
         wanted -= step.rows.length;
         this.#append(step.rows, step.progress);
@@ -88,14 +91,23 @@ export class RecordFeed {
     this.stop();
     this.#live = "off";
     // `more` has reported a scan that did not open.
-    this.#scan.then((scan) => inWorker("close", scan)).catch(() => {});
+    this.#scan?.then((scan) => inWorker("close", scan)).catch(() => {});
+  }
+
+  /** The worker's scan. One that failed to open is tried again by the next call. */
+  #open(): Promise<number> {
+    this.#scan ??= inWorker("open", this.#query).catch((error: unknown) => {
+      this.#scan = undefined;
+      throw error;
+    });
+    return this.#scan;
   }
 
   async #follow(): Promise<void> {
     this.#isFollowing = true;
     while (this.#live !== "off") {
       try {
-        const { rows, skippedCount, progress } = await inWorker("tail", await this.#scan);
+        const { rows, skippedCount, progress } = await inWorker("tail", await this.#open());
         this.#prepend(rows, skippedCount);
         this.#update({ progress, error: undefined });
       } catch (error) {
@@ -109,6 +121,7 @@ export class RecordFeed {
   #append(added: readonly RecordRow[], progress: ScanProgress): void {
     const { rows, firstIndex } = this.state.value;
     const dropCount = Math.max(0, rows.length + added.length - ROWS_MAX);
+    this.#hasLostTop ||= dropCount > 0;
     this.#update({
       rows: rows.concat(added).slice(dropCount),
       firstIndex: firstIndex + dropCount,
@@ -119,7 +132,7 @@ export class RecordFeed {
   #prepend(added: readonly RecordRow[], skipped: number): void {
     const { rows, firstIndex, held, skippedCount } = this.state.value;
     const fresh = added.concat(held);
-    const overflow = fresh.splice(ROWS_MAX).length;
+    const overflow = fresh.splice(this.#hasLostTop ? 0 : ROWS_MAX).length;
     this.#update({ held: fresh, skippedCount: skippedCount + skipped + overflow });
     if (this.#live === "paused" || fresh.length === 0) return;
     const all = fresh.concat(rows);
