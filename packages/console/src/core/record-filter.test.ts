@@ -38,6 +38,15 @@ describe("a filter", () => {
     "time > -1s offset<=5",
   ])("%j finds the record", (filter) => expect(finds(filter)).toBe(true));
 
+  it("takes a string of digits for text when it asks for equality", () => {
+    const filters = ["value.zip:1234", "value.zip:01234", "value.zip != 1234"];
+    expect(filters.map((filter) => finds(filter, "k", '{"zip":"01234"}'))).toEqual([
+      false,
+      true,
+      true,
+    ]);
+  });
+
   it.each(["oslo east", "key:7", "value.gone != 1", "value.note > 1", "header.a:web"])(
     "%j does not",
     (filter) => expect(finds(filter)).toBe(false),

@@ -39,21 +39,24 @@ function decoded(bytes: Uint8Array | null): readonly string[] {
   return bytes === null ? [] : [decodeUtf8(bytes)];
 }
 
+/** The JSON text of a field, with the quotes of a string. */
 function fieldAt(text: string, path: string): readonly string[] {
   let json = isJson(text) ? text : undefined;
   for (const name of path.split(".")) json &&= jsonMembers(json).get(name);
-  return json === undefined ? [] : [jsonContent(json)];
+  return json === undefined ? [] : [json];
 }
 
-function holds(text: string, { field, path, operator, operand }: FilterTerm): boolean {
+function holds(found: string, { field, path, operator, operand }: FilterTerm): boolean {
+  const isJsonField = (field === "key" || field === "value") && path !== "";
+  const text = isJsonField ? jsonContent(found) : found;
   switch (operator) {
     case "~":
       return text.toLowerCase().includes(operand.toLowerCase());
     case "=":
     case "!=": {
-      // The JSON numbers 7 and 7.0 are equal; the keys 7 and 007 are not.
-      const isJsonField = field !== "header" && path !== "";
-      return (isJsonField ? order(text, operand) === 0 : text === operand) === (operator === "=");
+      // The JSON numbers 7 and 7.0 are equal; the strings and keys 7 and 007 are not.
+      const isJsonNumber = isJsonField && NUMBER.test(found);
+      return (isJsonNumber ? order(text, operand) === 0 : text === operand) === (operator === "=");
     }
     case "<":
       return order(text, operand) < 0;

@@ -124,6 +124,9 @@ function Timeline({
   if (chosen === undefined) return null;
   const bytes =
     states[index] === comparedText(chosen) ? chosen.value : encodeUtf8(states[index] ?? "");
+  const lastLarge = records.findLastIndex(
+    ({ value }, at) => at <= index && (value?.length ?? 0) > COMPARED_BYTES_MAX,
+  );
   return (
     <div class="history">
       <Steps records={records} states={states} index={index} moveTo={moveTo} />
@@ -145,6 +148,12 @@ function Timeline({
           value={index + 1}
           onInput={(event) => moveTo(event.currentTarget.valueAsNumber - 1)}
         />
+        {isMerged && lastLarge >= 0 && (
+          <p role="note">
+            This state may lack fields: record {lastLarge + 1} is too large to merge here. The
+            program under “As code” merges all.
+          </p>
+        )}
         <ValueView bytes={bytes} fileName={`${topic}-state.bin`} />
         <RecordLink topic={topic} place={chosen} />
       </section>
