@@ -66,7 +66,9 @@ export const SUITES: readonly MutantSuite[] = [
     checks: [
       check("packages/access"),
       check("packages/services/src/access"),
-      check("test/access/matrix"),
+      // One file at a time: threads of one process would choose the same ports.
+      check("test/access/matrix/matrix"),
+      check("test/access/matrix/hidden"),
     ],
   },
   {

@@ -10,7 +10,7 @@ export const LOOPBACK = "127.0.0.1";
 const FIRST_PORT = 10_000;
 const PORT_COUNT = 22_000;
 /** Processes with consecutive ids start this many ports apart, so that they seldom collide. */
-const PORTS_PER_PROCESS = 211;
+const PORTS_PER_PROCESS = 1_307;
 
 let nextIndex = (process.pid * PORTS_PER_PROCESS) % PORT_COUNT;
 
