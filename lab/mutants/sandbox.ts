@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 
 /** A copy of the sources in which bugs are planted, so that the work tree is never touched. */
 export class Sandbox {
@@ -32,6 +32,11 @@ export class Sandbox {
     symlinkSync(join(root, "node_modules"), join(this.#folder, "node_modules"));
     const members = readdirSync(join(root, "packages")).map((name) => join("packages", name));
     for (const member of [...members, "test", "bench"]) this.#linkModules(root, member);
+    // Released packages find ours in the root's modules, which lead back to the work tree.
+    const ours = join(this.#folder, "packages", "testing", "node_modules", "@stratalog");
+    mkdirSync(ours, { recursive: true });
+    for (const member of members)
+      symlinkSync(join(this.#folder, member), join(ours, basename(member)));
     // A broker that runs from source serves the built pages of the console.
     const pages = join("packages", "broker", "dist", "node", "console");
     cpSync(join(root, pages), join(this.#folder, pages), { recursive: true });
