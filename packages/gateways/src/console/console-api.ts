@@ -51,7 +51,7 @@ interface ConsoleApiOptions {
   readonly memory: ByteBudget;
   /** The locks of all running requests. */
   readonly locks: Set<string>;
-  /** Keeps the locks of each log-in apart, so that nobody can block another user. */
+  /** Keeps the locks of each log-in apart, so that no user can block another. */
   readonly sender: string;
 }
 

@@ -9,7 +9,7 @@ import {
 import { createServer as createTlsServer } from "node:https";
 import type { Duplex } from "node:stream";
 import { NEEDS } from "@stratalog/access";
-import { CodedError, type Logger, present } from "@stratalog/base";
+import { backgroundTimers, CodedError, type Logger, present } from "@stratalog/base";
 import { bindListener } from "../sockets/bind-listener.ts";
 import { followCertificates, type ListenerTls, tlsServerOptions } from "../sockets/listener-tls.ts";
 import { failureStatus } from "./failure-status.ts";
@@ -120,8 +120,8 @@ export class HttpListener {
     const request = this.#uploads.get(socket);
     if (request === undefined || request.complete) return false;
     const { requestMs = REQUEST_MS_DEFAULT } = this.#options;
-    const timer = setTimeout(() => socket.destroy(), UPLOAD_GRACE_FACTOR * requestMs).unref();
-    request.once("close", () => clearTimeout(timer));
+    const timer = backgroundTimers.after(UPLOAD_GRACE_FACTOR * requestMs, () => socket.destroy());
+    request.once("close", () => timer.cancel());
     return true;
   }
 
