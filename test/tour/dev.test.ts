@@ -98,8 +98,8 @@ describe.skipIf(!hasData)("the tour with --events", () => {
   it("rebuilds git's tree at every mark, and leaves its own trees to compare", async () => {
     const events = join(data!, "repo-history", "kafka.jsonl.gz");
     const flags = ["--data", folder, "--tour", "--exit", "--events", events];
-    const { code, stdout } = await strata(["dev", ...flags]);
-    expect(stdout).toMatch(/All \d+ comparisons held/);
+    const { code, stdout, stderr } = await strata(["dev", ...flags]);
+    expect(stdout, stderr).toMatch(/All \d+ comparisons held/);
     expect(code).toBe(0);
     const trees = (await readdir(folder)).filter((name) => name.startsWith("tree-at-"));
     expect(trees).toHaveLength(3);

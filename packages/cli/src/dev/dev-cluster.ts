@@ -13,6 +13,8 @@ export interface DevClusterOptions {
   /** Number of brokers. An existing cluster grows to it, and refuses a lower one. */
   readonly brokerCount: number | undefined;
   readonly program: BrokerProgram;
+  /** Another cluster has claimed the default ports. */
+  readonly avoidsUsualPorts?: boolean;
   /** Aborts a start; brokers that already run are stopped. */
   readonly signal: AbortSignal;
   /** Called when a broker ends that this cluster did not stop or kill. */
@@ -174,7 +176,11 @@ export class DevCluster {
   }
 }
 
-async function makePlan({ directory, brokerCount }: DevClusterOptions): Promise<ClusterPlan> {
+async function makePlan({
+  directory,
+  brokerCount,
+  avoidsUsualPorts,
+}: DevClusterOptions): Promise<ClusterPlan> {
   const existing = await directory.readPlan();
   const ids = existing?.brokers.map(({ id }) => id) ?? [];
   const wanted = brokerCount ?? (existing === undefined ? BROKERS_DEFAULT : ids.length);
@@ -191,5 +197,7 @@ async function makePlan({ directory, brokerCount }: DevClusterOptions): Promise<
     throw new CodedError("DIRECTORY_UNUSABLE", message);
   }
   while (ids.length < wanted) ids.push(Math.max(0, ...ids, ...(existing?.removedIds ?? [])) + 1);
-  return { ...existing, ...(await withFreePorts(ids.map(usualPorts), existing?.brokers)) };
+  const usual = ids.map(usualPorts);
+  const avoided = avoidsUsualPorts === true ? usual : [];
+  return { ...existing, ...(await withFreePorts(usual, existing?.brokers, avoided)) };
 }

@@ -16,6 +16,21 @@ export function usualPorts(id: number): Required<BrokerPlan> {
   };
 }
 
+/** Lies between the default ports, and is none of them. */
+const CLAIM_PORT = 9_653;
+
+/**
+ * Claims the default ports until this process ends; false when another `strata dev` has them. A
+ * port looks free while its broker starts or is down, so two clusters would otherwise both take it.
+ */
+export function claimUsualPorts(claimPort = CLAIM_PORT): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy()).unref();
+    server.on("error", () => resolve(false));
+    server.listen({ host: LOOPBACK, port: claimPort, exclusive: true }, () => resolve(true));
+  });
+}
+
 /**
  * Binds a port on loopback briefly. Resolves to its number, or to undefined when it is taken; 0
  * stands for any port.
@@ -47,13 +62,16 @@ async function freePort(wanted: readonly number[], taken: Set<number>): Promise<
 
 /**
  * A plan in which every port is free. When a port is in use, the second choice is the port of the
- * previous start (`before`), which clients may still know.
+ * previous start (`before`), which clients may still know. The ports of `avoided` count as in use.
  */
 export async function withFreePorts(
   brokers: readonly BrokerPlan[],
   before: readonly BrokerPlan[] = [],
+  avoided: readonly Required<BrokerPlan>[] = [],
 ): Promise<ClusterPlan> {
-  const taken = new Set<number>();
+  const taken = new Set(
+    avoided.flatMap((one) => [one.clientPort, one.kafkaPort, one.peerPort, one.httpPort]),
+  );
   const free: BrokerPlan[] = [];
   for (const broker of brokers) {
     const last = before.find(({ id }) => id === broker.id) ?? broker;

@@ -13,7 +13,7 @@ import { describeEnd } from "./broker-process.ts";
 import { DevCluster } from "./dev-cluster.ts";
 import { type ClusterPlan, DevDirectory, LOOPBACK } from "./dev-directory.ts";
 import { DEV_DIRECTORY_NAME } from "./dev-directory-name.ts";
-import { describeMovedPorts } from "./port-plan.ts";
+import { claimUsualPorts, describeMovedPorts } from "./port-plan.ts";
 import { findRunning } from "./run-claim.ts";
 
 /**
@@ -45,6 +45,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
   const cluster = await DevCluster.start({
     directory,
     brokerCount: options.brokers,
+    avoidsUsualPorts: !(await claimUsualPorts()),
     program: { args: [STRATA, "broker"], settings: options.set },
     signal: context.signal,
     onUnexpectedEnd: (id, end) => {
@@ -86,11 +87,15 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     } else if (context.signal.aborted) exitCode = EXIT.interrupted;
     return exitCode;
   } finally {
-    output.note("Stopping the brokers ...");
-    await cluster.stop();
-    for (const { id } of await cluster.startedByHand()) {
-      output.note(`Broker ${id} was started by hand and runs on: Ctrl-C in its terminal stops it.`);
-    }
+    await stopCluster(cluster, output);
+  }
+}
+
+async function stopCluster(cluster: DevCluster, output: Output): Promise<void> {
+  output.note("Stopping the brokers ...");
+  await cluster.stop();
+  for (const { id } of await cluster.startedByHand()) {
+    output.note(`Broker ${id} was started by hand and runs on: Ctrl-C in its terminal stops it.`);
   }
 }
 
