@@ -1,21 +1,16 @@
 import { ANONYMOUS } from "@stratalog/services";
 import { CodedError, deferred, type Timers } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
-import { type Answer, localized, type Serve } from "../grpc/methods/method.ts";
+import { type AnyMethod, localized } from "../grpc/methods/method.ts";
 import { LocalStream, type LocalStreamListener, type LocalTransport } from "./local-stream.ts";
 import { errorThrough, methodCodec, unknownMethod } from "./method-codec.ts";
-
-/** A method without its message types; the codec has them. */
-export type LocalMethod =
-  | { readonly kind: "unary"; readonly answer: Answer<unknown, unknown> }
-  | { readonly kind: "stream"; readonly serve: Serve<unknown, unknown> };
 
 /** The part of a port that its connections use. */
 interface ConnectionPort extends LocalTransport {
   readonly timers: Timers;
   readonly isOpen: boolean;
   readonly isStopping: boolean;
-  method(service: ServiceName, name: string): LocalMethod | undefined;
+  method(service: ServiceName, name: string): AnyMethod | undefined;
 }
 
 /** Time limit and cancellation of a unary call. */

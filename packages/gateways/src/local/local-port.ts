@@ -2,8 +2,8 @@ import type { Timers } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import { type ContractMethods, contractMethods } from "../grpc/methods/contract-methods.ts";
 import type { ClientPort } from "../client-port.ts";
-import type { MethodEnvironment } from "../grpc/methods/method.ts";
-import { LocalConnection, type LocalMethod } from "./local-connection.ts";
+import type { AnyMethod, MethodEnvironment } from "../grpc/methods/method.ts";
+import { LocalConnection } from "./local-connection.ts";
 
 /** Services and transport of the port. */
 export interface LocalPortOptions extends MethodEnvironment {
@@ -98,9 +98,9 @@ export class LocalPort implements ClientPort {
   }
 
   /** The method with this name, if there is one. */
-  method(service: ServiceName, name: string): LocalMethod | undefined {
+  method(service: ServiceName, name: string): AnyMethod | undefined {
     // The cast erases each method's own message types, so that any name can be looked up.
-    const methods = this.#methods[service] as unknown as Record<string, LocalMethod>;
+    const methods = this.#methods[service] as unknown as Record<string, AnyMethod>;
     return Object.hasOwn(methods, name) ? methods[name] : undefined;
   }
 }
