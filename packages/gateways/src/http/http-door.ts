@@ -5,6 +5,7 @@ import { NEEDS, type Operation } from "@stratalog/access";
 import { deferred } from "@stratalog/base";
 import type { Principal, Services } from "@stratalog/services";
 import { certificatePrincipal } from "../sockets/certificate-principal.ts";
+import { clientAddress } from "../sockets/client-address.ts";
 
 /** Prometheus gives a scrape this long by default. */
 const PAGE_TIMEOUT_MS = 10_000;
@@ -50,6 +51,6 @@ export class HttpDoor {
 function socketPrincipal(services: Services, socket: Socket): Principal {
   const isVerified = socket instanceof TLSSocket && socket.authorized;
   const certificate = isVerified ? socket.getPeerCertificate() : undefined;
-  const peer = socket.remoteAddress?.replace(/^::ffff:/, "") ?? "";
+  const peer = clientAddress(socket);
   return certificatePrincipal(services, certificate, { peer, listener: "http" });
 }

@@ -16,6 +16,7 @@ import { QuotaGate } from "./quota-gate.ts";
 import { RequestMemory } from "./request-memory.ts";
 import { ConnectionLogIn } from "./sasl/connection-log-in.ts";
 import { bareMessageHandler, encodeBareMessage } from "./sasl/sasl-handlers.ts";
+import { clientAddress } from "../sockets/client-address.ts";
 
 /** Reading pauses when a connection has this many unanswered requests. */
 const REQUESTS_MAX = 128;
@@ -87,7 +88,7 @@ export class KafkaConnection {
     this.#memory = new RequestMemory(options.guard);
     this.#environment = environment;
     this.client = {
-      address: (socket.remoteAddress ?? "").replace(/^::ffff:/, ""),
+      address: clientAddress(socket),
       clientId: "",
       software: undefined,
       topics: new Set(),

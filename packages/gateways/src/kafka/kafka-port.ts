@@ -14,6 +14,7 @@ import type { KafkaClient } from "./handler.ts";
 import { kafkaHandlers, type KafkaSettings } from "./handlers.ts";
 import { KafkaConnection } from "./kafka-connection.ts";
 import type { KafkaEnvironment, KafkaMetrics } from "./kafka-environment.ts";
+import { clientAddress } from "../sockets/client-address.ts";
 
 /** Metrics of a listener for Kafka's clients. */
 export interface KafkaPortMetrics extends KafkaMetrics {
@@ -211,6 +212,6 @@ export class KafkaPort implements ClientPort {
 function principalOf(socket: Socket, { services, listener }: KafkaEnvironment): Principal {
   const certificate =
     socket instanceof TLSSocket && socket.authorized ? socket.getPeerCertificate() : undefined;
-  const peer = (socket.remoteAddress ?? "").replace(/^::ffff:/, "");
+  const peer = clientAddress(socket);
   return certificatePrincipal(services, certificate, { peer, listener });
 }

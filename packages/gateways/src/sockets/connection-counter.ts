@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { clientAddress } from "./client-address.ts";
 
 /** Limits on the connections of a listener. */
 export interface ConnectionBounds {
@@ -34,7 +35,7 @@ export class ConnectionCounter {
   /** Returns whether the socket is accepted. It is then counted until it closes. */
   admit(socket: Socket): boolean {
     const { connections, connectionsPerAddress } = this.#bounds;
-    const address = addressOf(socket);
+    const address = clientAddress(socket);
     const sameCount = this.#byAddress.get(address) ?? 0;
     if (this.#openCount >= connections || sameCount >= connectionsPerAddress) {
       this.#refusedCount++;
@@ -57,9 +58,4 @@ export class ConnectionCounter {
     if (left === 0) this.#byAddress.delete(address);
     else this.#byAddress.set(address, left);
   }
-}
-
-/** The client's address, the same for IPv4 and IPv4-mapped IPv6. */
-function addressOf(socket: Socket): string {
-  return (socket.remoteAddress ?? "").replace(/^::ffff:/, "");
 }
