@@ -127,7 +127,7 @@ describe("create-topic", () => {
     [{ config: { "retention.ms": "soon" } }, "INVALID_CONFIG"],
     [{ config: { "retention.ms": "-2" } }, "INVALID_CONFIG"],
     [{ config: { "segment.bytes": "-1" } }, "INVALID_CONFIG"],
-    [{ config: { "cleanup.policy": "compact" } }, "INVALID_CONFIG"],
+    [{ config: { "cleanup.policy": "compact,shrink" } }, "INVALID_CONFIG"],
     [{ config: { "min.insync.replicas": "3" } }, "INVALID_CONFIG"],
   ] as const)("refuses %j with %s", (rest, code) => {
     expect(refusal(cluster(3), create("orders", rest))[0]).toBe(code);
@@ -214,6 +214,26 @@ describe("changing topics", () => {
     const impossible = { "min.insync.replicas": "2" };
     const change = { name: "orders", set: impossible, reset: [] };
     expect(refusal(image, { type: "alter-topic-config", ...change })[0]).toBe("INVALID_CONFIG");
+  });
+
+  it("compacts a topic only when all brokers can", () => {
+    const set = { "cleanup.policy": "compact" };
+    const { image } = run(cluster(1), create("orders"));
+    const alter = { type: "alter-topic-config", name: "orders", set, reset: [] } as const;
+    for (const command of [alter, create("prices", { config: set })]) {
+      const [, message] = refusal({ ...image, featureLevel: LEVEL.firstRelease }, command);
+      expect(message).toContain("finish the upgrade");
+      expect(run({ ...image, featureLevel: LEVEL.compaction }, command).records).toHaveLength(1);
+    }
+  });
+
+  it("checks a new compaction lag against the one that is set", () => {
+    const config = { "max.compaction.lag.ms": "10" };
+    const { image } = run(cluster(1), create("orders", { config }));
+    const set = { "min.compaction.lag.ms": "11" };
+    const alter = { type: "alter-topic-config", name: "orders", set, reset: [] } as const;
+    expect(refusal(image, alter)[1]).toContain("must not exceed");
+    expect(run(image, { ...alter, reset: Object.keys(config) }).response).toEqual({ config: set });
   });
 
   it("deletes a topic, whose name then is free for another one", () => {

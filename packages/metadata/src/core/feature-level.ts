@@ -14,6 +14,8 @@ export const LEVEL = {
   replicaChanges: 2,
   /** Users, rights and quotas. */
   accessControl: 2,
+  /** Topics that are compacted by key, and their segments. */
+  compaction: 2,
 } as const;
 
 /** The release that introduced each level, the first one first. */

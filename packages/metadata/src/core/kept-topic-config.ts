@@ -4,7 +4,6 @@ const INTEGER_MAX = 2_147_483_647;
 const SAFE_MAX = Number.MAX_SAFE_INTEGER;
 
 const AS_PRODUCED = "Unused: batches are kept as the producer compressed them.";
-const NO_COMPACTION = "Unused: there is no compaction.";
 const NO_TIERS = "Unused: there is no remote storage.";
 const ONE_BUDGET = "Unused: the brokers' repair.bytes.per.second limits all copies.";
 const SYNCED = "Unused: a record is synced to disk before it is acknowledged.";
@@ -18,7 +17,6 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
   "compression.gzip.level": number("integer", -1, { min: 1, max: 9, unlimited: -1 }, AS_PRODUCED),
   "compression.lz4.level": number("integer", 9, { min: 1, max: 17 }, AS_PRODUCED),
   "compression.zstd.level": number("integer", 3, { min: -131_072, max: 22 }, AS_PRODUCED),
-  "delete.retention.ms": number("long", 86_400_000, { min: 0 }, NO_COMPACTION),
   "file.delete.delay.ms": number(
     "long",
     60_000,
@@ -37,11 +35,8 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
   "leader.replication.throttled.replicas": replicas(),
   "local.retention.bytes": number("long", -2, { min: -2 }, NO_TIERS),
   "local.retention.ms": number("long", -2, { min: -2 }, NO_TIERS),
-  "max.compaction.lag.ms": number("long", LONG_MAX, { min: 1 }, NO_COMPACTION),
   "message.timestamp.after.max.ms": timestampBound(),
   "message.timestamp.before.max.ms": timestampBound(),
-  "min.cleanable.dirty.ratio": number("double", 0.5, { min: 0, max: 1 }, NO_COMPACTION),
-  "min.compaction.lag.ms": number("long", 0, { min: 0 }, NO_COMPACTION),
   "min.insync.replicas": number(
     "integer",
     1,

@@ -17,8 +17,28 @@ describe("topic configuration", () => {
       segmentMs: 604_800_000,
       maxMessageBytes: 1_048_576,
       compressionType: "producer",
-      cleanupPolicy: "delete",
+      compaction: undefined,
       messageTimestampType: "CreateTime",
+    });
+  });
+
+  it.each([
+    ["delete", 5, false],
+    ["compact", -1, true],
+    ["delete, compact", 5, true],
+  ])("with the policy %j has a retention of %i; compacts: %s", (policy, retention, compacts) => {
+    const set = { "cleanup.policy": policy, "retention.ms": "5", "retention.bytes": "5" };
+    const config = resolveTopicConfig(set);
+    expect(config).toMatchObject({ retentionMs: retention, retentionBytes: retention });
+    expect(config.compaction !== undefined).toBe(compacts);
+  });
+
+  it("compacts by Kafka's defaults", () => {
+    expect(resolveTopicConfig({ "cleanup.policy": "compact" }).compaction).toEqual({
+      minLagMs: 0,
+      maxLagMs: Number.MAX_SAFE_INTEGER,
+      deleteRetentionMs: 86_400_000,
+      minDirtyRatio: 0.5,
     });
   });
 
@@ -50,6 +70,7 @@ describe("settings that only Kafka gives a meaning", () => {
     ["flush.messages", "9223372036854775807"],
     ["retention.ms", "9223372036854775807"],
     ["min.cleanable.dirty.ratio", "0.01"],
+    ["min.cleanable.dirty.ratio", "1.0E-4"],
     ["preallocate", "TRUE"],
     ["compression.gzip.level", "-1"],
     ["leader.replication.throttled.replicas", "*"],
@@ -74,8 +95,6 @@ describe("settings that only Kafka gives a meaning", () => {
   });
 
   it.each([
-    ["cleanup.policy", "compact", "compaction"],
-    ["cleanup.policy", "compact,delete", "compaction"],
     ["compression.type", "zstd", "do not compress"],
     ["message.timestamp.type", "LogAppendTime", "do not change"],
     ["message.timestamp.before.max.ms", "1000", "any timestamp"],

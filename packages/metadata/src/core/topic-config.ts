@@ -1,5 +1,5 @@
 import { KEPT_TOPIC_CONFIG } from "./kept-topic-config.ts";
-import { checkSetting, type TopicSettingRule } from "./topic-setting-rule.ts";
+import { checkSetting, listItems, LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 
 /**
  * Settings of a topic. Names follow Kafka's. Values are texts, as users write them. Only values
@@ -9,18 +9,31 @@ import { checkSetting, type TopicSettingRule } from "./topic-setting-rule.ts";
 /** Settings that were set, by name. */
 export type TopicConfigOverrides = Readonly<Record<string, string>>;
 
+/** When a topic is compacted, and how long its tombstones stay. */
+export interface CompactionConfig {
+  /** Records younger than this are not compacted. */
+  readonly minLagMs: number;
+  /** A record that has waited this long starts a compaction, whatever the dirty ratio. */
+  readonly maxLagMs: number;
+  /** How long a tombstone stays after the first compaction that covered it. */
+  readonly deleteRetentionMs: number;
+  /** Share of uncompacted bytes from which a partition is compacted. */
+  readonly minDirtyRatio: number;
+}
+
 /** All settings of a topic, including defaults. */
 export interface TopicConfig {
-  /** Milliseconds that records are kept; -1: for ever. */
+  /** Milliseconds that records are kept; -1: for ever, as always without the policy "delete". */
   readonly retentionMs: number;
-  /** Bytes per partition that are kept; -1: no limit. */
+  /** Bytes per partition that are kept; -1: no limit, as always without the policy "delete". */
   readonly retentionBytes: number;
   readonly segmentBytes: number;
   readonly segmentMs: number;
   /** Largest batch, after compression. */
   readonly maxMessageBytes: number;
   readonly compressionType: "producer";
-  readonly cleanupPolicy: "delete";
+  /** Undefined unless `cleanup.policy` includes "compact". */
+  readonly compaction: CompactionConfig | undefined;
   readonly messageTimestampType: "CreateTime";
 }
 
@@ -83,9 +96,42 @@ export const TOPIC_CONFIG = {
     kind: "choice",
     type: "list",
     default: "delete",
-    choices: ["delete"],
-    because: "compaction by key is not available yet",
-    meaning: "delete: old segments go by age or size, when a retention is set.",
+    choices: ["delete", "compact"],
+    meaning:
+      "delete: old segments go by age or size, when a retention is set. compact: the last record " +
+      "of each key stays, and retention does not apply. compact,delete: both remove records.",
+  },
+  "min.compaction.lag.ms": {
+    kind: "number",
+    type: "long",
+    default: 0,
+    min: 0,
+    max: Number.MAX_SAFE_INTEGER,
+    meaning: "Age in milliseconds below which a record is not compacted.",
+  },
+  "max.compaction.lag.ms": {
+    kind: "number",
+    type: "long",
+    default: LONG_MAX,
+    min: 1,
+    max: Number.MAX_SAFE_INTEGER,
+    meaning: "Age in milliseconds at which an uncompacted record starts a compaction.",
+  },
+  "delete.retention.ms": {
+    kind: "number",
+    type: "long",
+    default: 86_400_000,
+    min: 0,
+    max: Number.MAX_SAFE_INTEGER,
+    meaning: "Milliseconds that a tombstone stays after its first compaction.",
+  },
+  "min.cleanable.dirty.ratio": {
+    kind: "number",
+    type: "double",
+    default: 0.5,
+    min: 0,
+    max: 1,
+    meaning: "Share of uncompacted bytes from which a partition is compacted.",
   },
   "message.timestamp.type": {
     kind: "choice",
@@ -152,6 +198,21 @@ export function checkReplicaMinimum(
   );
 }
 
+/** Why the two lags of compaction contradict each other; undefined when they do not. */
+export function checkCompactionLags(overrides: TopicConfigOverrides): string | undefined {
+  const { minLagMs, maxLagMs } = compactionConfig(overrides);
+  if (minLagMs <= maxLagMs) return undefined;
+  return `min.compaction.lag.ms (${minLagMs}) must not exceed max.compaction.lag.ms (${maxLagMs})`;
+}
+
+/** Whether a topic's `cleanup.policy` includes `policy`. */
+export function hasCleanupPolicy(
+  overrides: TopicConfigOverrides,
+  policy: "compact" | "delete",
+): boolean {
+  return listItems(topicSetting(overrides, "cleanup.policy")).includes(policy);
+}
+
 /** Number of replicas that have every acknowledged record. */
 export function majorityOf(replicationFactor: number): number {
   return Math.floor(replicationFactor / 2) + 1;
@@ -163,7 +224,16 @@ export function topicSetting(overrides: TopicConfigOverrides, name: TopicConfigN
 }
 
 function numberSetting(overrides: TopicConfigOverrides, name: TopicConfigName): number {
-  return Number(topicSetting(overrides, name));
+  return Math.min(Number(topicSetting(overrides, name)), Number.MAX_SAFE_INTEGER);
+}
+
+function compactionConfig(overrides: TopicConfigOverrides): CompactionConfig {
+  return {
+    minLagMs: numberSetting(overrides, "min.compaction.lag.ms"),
+    maxLagMs: numberSetting(overrides, "max.compaction.lag.ms"),
+    deleteRetentionMs: numberSetting(overrides, "delete.retention.ms"),
+    minDirtyRatio: numberSetting(overrides, "min.cleanable.dirty.ratio"),
+  };
 }
 
 /**
@@ -171,14 +241,15 @@ function numberSetting(overrides: TopicConfigOverrides, name: TopicConfigName): 
  * Called by `open-partition.ts` (broker).
  */
 export function resolveTopicConfig(overrides: TopicConfigOverrides): TopicConfig {
+  const hasRetention = hasCleanupPolicy(overrides, "delete");
   return {
-    retentionMs: numberSetting(overrides, "retention.ms"),
-    retentionBytes: numberSetting(overrides, "retention.bytes"),
+    retentionMs: hasRetention ? numberSetting(overrides, "retention.ms") : -1,
+    retentionBytes: hasRetention ? numberSetting(overrides, "retention.bytes") : -1,
     segmentBytes: numberSetting(overrides, "segment.bytes"),
     segmentMs: numberSetting(overrides, "segment.ms"),
     maxMessageBytes: numberSetting(overrides, "max.message.bytes"),
     compressionType: "producer",
-    cleanupPolicy: "delete",
+    compaction: hasCleanupPolicy(overrides, "compact") ? compactionConfig(overrides) : undefined,
     messageTimestampType: "CreateTime",
   };
 }

@@ -37,6 +37,9 @@ export type TopicSettingRule = NumberRule | ChoiceRule | ReplicaListRule;
 /** The largest 64-bit number. In Kafka it means "never" or "no limit". */
 export const LONG_MAX = "9223372036854775807";
 
+/** Java writes small numbers with an exponent: 0.0001 is "1.0E-4". */
+const DOUBLE = /^-?(\d{1,16}(\.\d{0,20})?|\.\d{1,20})(e-?\d{1,3})?$/i;
+
 /** Why a value breaks the rule of its setting, or undefined when it is valid. */
 export function checkSetting(
   name: string,
@@ -54,9 +57,14 @@ export function checkSetting(
   }
 }
 
+/** The items of a setting that is a list. */
+export function listItems(value: string): readonly string[] {
+  return value.split(",").map((item) => item.trim());
+}
+
 function checkNumber(name: string, rule: NumberRule, value: string): string | undefined {
   if (rule.type === "long" && value === LONG_MAX) return undefined;
-  const form = rule.type === "double" ? /^-?\d{1,16}(\.\d{1,16})?$/ : /^-?\d{1,16}$/;
+  const form = rule.type === "double" ? DOUBLE : /^-?\d{1,16}$/;
   const parsed = form.test(value) ? Number(value) : Number.NaN;
   if (parsed === rule.unlimited || (parsed >= rule.min && parsed <= rule.max)) return undefined;
   const what = rule.type === "double" ? "a number" : "a whole number";
@@ -66,7 +74,7 @@ function checkNumber(name: string, rule: NumberRule, value: string): string | un
 
 function checkChoice(name: string, rule: ChoiceRule, value: string): string | undefined {
   const given = rule.type === "boolean" ? value.toLowerCase() : value;
-  const items = rule.type === "list" ? given.split(",").map((item) => item.trim()) : [given];
+  const items = rule.type === "list" ? listItems(given) : [given];
   if (items.every((item) => rule.choices.includes(item))) return undefined;
   const why = rule.because === undefined ? "" : `: ${rule.because}`;
   return `${name} must be ${rule.choices.join(" or ")}, not "${value}"${why}`;

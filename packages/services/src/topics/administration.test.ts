@@ -96,7 +96,7 @@ describe("settings of a topic", () => {
 
   it.each([
     [[{ name: "retention.ms", kind: "append", value: "7" }], "INVALID_CONFIG"],
-    [[{ name: "cleanup.policy", kind: "append", value: "compact" }], "INVALID_CONFIG"],
+    [[{ name: "cleanup.policy", kind: "append", value: "shrink" }], "INVALID_CONFIG"],
     [[{ name: "retention.ms", kind: "set", value: null }], "INVALID_REQUEST"],
     [
       [

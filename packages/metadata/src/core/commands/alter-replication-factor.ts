@@ -26,7 +26,7 @@ export function handleAlterReplicationFactor(
   const refusal =
     refuseBeforeUpgrade(image) ??
     refuseReplicationFactor(image, replicationFactor) ??
-    refuseConfig(topic.config, replicationFactor);
+    refuseConfig(image, topic.config, replicationFactor);
   if (refusal !== undefined) return refusal;
   // `growsWithCluster` marks a default factor of 1, which rises to 3 when a third broker joins.
   // Clearing the mark keeps that automatic rise from overriding the factor set here.

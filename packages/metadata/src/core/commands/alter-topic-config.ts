@@ -22,9 +22,9 @@ export function handleAlterTopicConfig(
 ): CommandResult<{ readonly config: TopicConfigOverrides }> {
   const topic = changeableTopic(image, command.name);
   if ("code" in topic) return topic;
-  const wrong = refuseConfig(command.set, topic.replicationFactor);
-  if (wrong !== undefined) return wrong;
   const kept = Object.entries(topic.config).filter(([name]) => !command.reset.includes(name));
   const config = { ...Object.fromEntries(kept), ...command.set };
+  const wrong = refuseConfig(image, config, topic.replicationFactor);
+  if (wrong !== undefined) return wrong;
   return accept([{ type: "topic-config-changed", topicId: topic.topicId, config }], { config });
 }

@@ -4,7 +4,12 @@ import { LEVEL } from "../feature-level.ts";
 import { textMapShape, topicIdShape } from "../fields.ts";
 import { type MetadataImage, type TopicKind, topicByName } from "../image.ts";
 import { placePartitions } from "../placement.ts";
-import { checkReplicaMinimum, checkTopicSetting } from "../topic-config.ts";
+import {
+  checkCompactionLags,
+  checkReplicaMinimum,
+  checkTopicSetting,
+  hasCleanupPolicy,
+} from "../topic-config.ts";
 import { checkClientTopicName, checkTopicName, isSameForMetrics } from "../topic-name.ts";
 import type { ControllerContext, CommandResult } from "./command-result.ts";
 import { partitionImages } from "./partition-images.ts";
@@ -76,7 +81,7 @@ export function handleCreateTopic(
     refuseCollision(image, name) ??
     refusePartitionCount(image, partitionCount) ??
     refuseReplicationFactor(image, replicationFactor) ??
-    refuseConfig(config, replicationFactor);
+    refuseConfig(image, config, replicationFactor);
   if (wrong !== undefined) return wrong;
 
   const { random } = context;
@@ -172,6 +177,7 @@ export function refuseReplicationFactor(
 
 /** Refuses the first setting that is not allowed. */
 export function refuseConfig(
+  { featureLevel }: MetadataImage,
   config: Readonly<Record<string, string>>,
   replicationFactor: number,
 ): Refusal | undefined {
@@ -179,7 +185,15 @@ export function refuseConfig(
     const wrong = checkTopicSetting(name, value);
     if (wrong !== undefined) return refuse("INVALID_CONFIG", wrong, { name });
   }
-  const impossible = checkReplicaMinimum(config, replicationFactor);
+  if (featureLevel < LEVEL.compaction && hasCleanupPolicy(config, "compact")) {
+    return refuse(
+      "INVALID_CONFIG",
+      `topics can be compacted from feature level ${LEVEL.compaction} on, and the cluster is at ` +
+        `${featureLevel}: finish the upgrade first`,
+      { name: "cleanup.policy" },
+    );
+  }
+  const impossible = checkReplicaMinimum(config, replicationFactor) ?? checkCompactionLags(config);
   return impossible === undefined ? undefined : refuse("INVALID_CONFIG", impossible);
 }
 
