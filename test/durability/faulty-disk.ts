@@ -73,6 +73,7 @@ export class FaultyDisk implements FileSystem {
         await handle.write(parts, position);
         if (writes === "synced") await dataSync();
       },
+      appendUncached: (parts, position) => handle.appendUncached(parts, position),
       dataSync,
       truncate: (sizeBytes) => handle.truncate(sizeBytes),
       close: () => handle.close(),

@@ -68,7 +68,7 @@ export class BrokerProcess {
     const log = openSync(this.logPath, "a");
     const child = spawn(process.execPath, [this.program, "broker", "--config", config], {
       stdio: ["ignore", log, log],
-      env: { ...process.env, UV_THREADPOOL_SIZE: "8" },
+      env: { UV_THREADPOOL_SIZE: "8", ...process.env },
     });
     closeSync(log);
     this.#child = child;

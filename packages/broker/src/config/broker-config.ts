@@ -63,6 +63,7 @@ interface RaftConfig {
 /** Limits of the write-ahead log, the tail cache and the segments. */
 interface StorageConfig {
   readonly walFileBytes: number;
+  readonly walBypassBytes: number;
   readonly checkpointIntervalMs: number;
   readonly tailCacheBytes: number;
   readonly flushBytes: number;

@@ -139,6 +139,7 @@ function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained"> 
     raft: { heartbeatMs: values["raft.heartbeat.ms"], electionMs: values["raft.election.ms"] },
     storage: {
       walFileBytes: values["wal.file.bytes"],
+      walBypassBytes: values["wal.bypass.bytes"],
       checkpointIntervalMs: values["wal.checkpoint.interval.ms"],
       tailCacheBytes: values["tail.cache.bytes"],
       flushBytes: values["segment.flush.bytes"],

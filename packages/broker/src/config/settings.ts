@@ -163,6 +163,12 @@ export const brokerSettings = z.object({
   "wal.file.bytes": whole(MIB, 4 * GIB)
     .default(64 * MIB)
     .describe("Size of one write-ahead log file."),
+  "wal.bypass.bytes": whole(0, GIB)
+    .default(48 * KIB)
+    .describe(
+      "Bytes of one partition in one commit from which they are written once, to its segment, " +
+        "at the price of a sync of their own. 0: all records pass the write-ahead log.",
+    ),
   "wal.checkpoint.interval.ms": whole(100, DAY_MS)
     .default(30 * SECOND_MS)
     .describe("Longest time between checkpoints while there are writes."),

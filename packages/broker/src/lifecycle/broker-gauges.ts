@@ -45,6 +45,9 @@ export function addBrokerGauges(
   );
   counter("wal_syncs", "Syncs of the write-ahead log.", () => logs.stats().walSyncs);
   counter("wal_bytes", "Bytes written to the write-ahead log.", () => logs.stats().walBytes);
+  counter("wal_bypassed_bytes", "Bytes of records written to their segments only.", () => {
+    return logs.stats().walBypassedBytes;
+  });
   counter("wal_sync_seconds", "Time spent in syncs of the write-ahead log.", () => {
     return logs.stats().sumSyncMs / 1_000;
   });

@@ -1,5 +1,6 @@
 import type { GroupNumber } from "@stratalog/base";
 import { LogStore } from "@stratalog/log-store";
+import { LEVEL } from "@stratalog/metadata";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { BrokerDirectory } from "../directory/broker-directory.ts";
 import { DiskBallast } from "../directory/disk-ballast.ts";
@@ -69,6 +70,8 @@ export async function openStorage(
     onFatal: (error) => environment.onFatal("the log store cannot write", error),
     onDamaged,
     walFileBytes,
+    walBypassBytes: config.storage.walBypassBytes,
+    mayBypassWal: () => directory.featureLevel >= LEVEL.walBypass,
     checkpointIntervalMs,
     tailCacheBytes,
     flushBytes,

@@ -56,6 +56,7 @@ export async function openStoppedDirectory(
       logger,
       directory: path,
       walFileBytes: WAL_FILE_BYTES,
+      walBypassBytes: 0,
       onFatal: (error) => failure.reject(error),
     });
     const close = async (): Promise<void> => {

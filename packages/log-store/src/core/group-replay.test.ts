@@ -99,7 +99,7 @@ describe("the replay of a group", () => {
   });
 
   test("is empty after a reset", () => {
-    const reset = { index: 50, term: 4, nextOffset: 70 };
+    const reset = { index: 50, term: 1, nextOffset: 70 };
     const plan = replay([[entry(21), { type: "reset", group: 1, reset }, entry(51, 70)]]);
     expect(plan).toMatchObject({ reset, cutIndex: 50, cutOffset: 70, lastIndex: 51 });
     expect(plan.damage).toBeUndefined();

@@ -1,6 +1,9 @@
-import { type GroupCheckpoint, groupKey } from "./checkpoint-format.ts";
+import { type GroupCheckpoint, groupKey, type SegmentFacts } from "./checkpoint-format.ts";
+import type { FrameHeader } from "./frame-codec.ts";
 import type { StoredHardState } from "./hard-state.ts";
+import { LogShape } from "./log-shape.ts";
 import type { StoredMembership } from "./membership.ts";
+import type { Placement } from "./placement.ts";
 import type { LogReset, WalRecord } from "./wal-records.ts";
 
 /**
@@ -33,6 +36,11 @@ export interface RecordPlace {
 /** What recovery has to do for one group. */
 export interface GroupPlan {
   readonly checkpoint: GroupCheckpoint;
+  /** The log in synced segments: the checkpoint, advanced to the last of the `placements`. */
+  readonly synced: GroupCheckpoint;
+  readonly placements: readonly Placement[];
+  /** Headers of the frames that bypassed the WAL and are still in the log, ascending. */
+  readonly placed: readonly FrameHeader[];
   /** The group was dropped: recovery removes its keys and files. */
   readonly isDropped: boolean;
   /**
@@ -56,17 +64,20 @@ export interface GroupPlan {
 /**
  * Replays the WAL records of one group over its checkpoint, without payloads. The result is a cut
  * of the segments and a list of entries to append. An entry with a wrong checksum counts as damage
- * only in `finish`, because a later record may still truncate it. Created by `Recovery`.
+ * only in `finish`, because a later record may still truncate it. Created by `planGroups`.
  */
 export class GroupReplay {
   readonly #checkpoint: GroupCheckpoint;
+  #synced: GroupCheckpoint;
+  readonly #placements: Placement[] = [];
+  #placed: FrameHeader[] = [];
+  /** The log after the records so far. */
+  readonly #shape: LogShape;
   #isDropped = false;
   #reset: LogReset | undefined;
   /** Last frame that is kept from the segments; those of the WAL follow. */
   #cutIndex: number;
   #cutOffset: number;
-  #lastIndex: number;
-  #nextOffset: number;
   #hardState: StoredHardState;
   #membership: StoredMembership | undefined;
   /** Frames from the WAL, in runs without a gap. */
@@ -83,8 +94,8 @@ export class GroupReplay {
     this.#checkpoint = checkpoint;
     this.#cutIndex = checkpoint.lastIndex;
     this.#cutOffset = checkpoint.nextOffset;
-    this.#lastIndex = checkpoint.lastIndex;
-    this.#nextOffset = checkpoint.nextOffset;
+    this.#synced = checkpoint;
+    this.#shape = new LogShape(checkpoint.descriptor.group, checkpoint);
     this.#hardState = checkpoint.hardState;
     this.#membership = checkpoint.membership;
     this.#damage = checkpoint.damage ?? walDamage;
@@ -95,7 +106,13 @@ export class GroupReplay {
     if (at.batch <= this.#checkpoint.batch || this.#isDropped) return;
     switch (record.type) {
       case "entry":
-        this.#applyEntry(record, at);
+        if (this.#append(record.header, at)) this.#addToRun(record.header.index, at);
+        break;
+      case "placed":
+        if (this.#append(record.header, at)) this.#placed.push(record.header);
+        break;
+      case "segments":
+        this.#applySegments(record.segments);
         break;
       case "hard-state":
         this.#hardState = record.hardState;
@@ -110,8 +127,8 @@ export class GroupReplay {
         this.#runs = [];
         this.#mustBeginRun = true;
         this.#reset = record.reset;
-        this.#lastIndex = record.reset.index;
-        this.#nextOffset = record.reset.nextOffset;
+        this.#placed = [];
+        this.#shape.reset(record.reset);
         this.#cutIndex = record.reset.index;
         this.#cutOffset = record.reset.nextOffset;
         break;
@@ -122,16 +139,34 @@ export class GroupReplay {
     }
   }
 
-  #applyEntry(record: WalRecord & { type: "entry" }, at: RecordPlace): void {
-    const { index, baseOffset, span } = record.header;
-    if (index !== this.#lastIndex + 1 || baseOffset !== this.#nextOffset) {
+  /** False when the frame does not continue the log, which is damage. */
+  #append(header: FrameHeader, at: RecordPlace): boolean {
+    const { index, baseOffset, term } = header;
+    const { lastIndex, nextOffset, runs } = this.#shape;
+    if (index !== lastIndex + 1 || baseOffset !== nextOffset || term < runs.lastTerm) {
       this.#damage ??=
         `WAL batch ${at.batch} has entry ${index} at offset ${baseOffset}, ` +
-        `expected ${this.#lastIndex + 1} at ${this.#nextOffset} (${at.where})`;
-      return;
+        `expected ${lastIndex + 1} at ${nextOffset} from term ${runs.lastTerm} on (${at.where})`;
+      return false;
     }
-    this.#lastIndex = index;
-    this.#nextOffset += span;
+    this.#shape.append(header);
+    return true;
+  }
+
+  /** The whole log so far is in synced segments, so no earlier entry has to be appended. */
+  #applySegments(segments: readonly SegmentFacts[]): void {
+    const bounds = this.#shape.bounds();
+    const keptIndex = this.#reset === undefined ? this.#cutIndex : -1;
+    this.#placements.push({ segments, firstIndex: bounds.firstIndex, keptIndex });
+    const logStartOffset = Math.max(this.#synced.logStartOffset, this.#reset?.nextOffset ?? 0);
+    this.#synced = { ...this.#synced, ...bounds, logStartOffset };
+    this.#reset = undefined;
+    this.#cutIndex = bounds.lastIndex;
+    this.#cutOffset = bounds.nextOffset;
+    this.#runs = [];
+  }
+
+  #addToRun(index: number, at: RecordPlace): void {
     const last = this.#runs.at(-1);
     const continuesRun = last?.batch === at.batch && last.isBroken === at.isBroken;
     if (continuesRun && !this.#mustBeginRun) {
@@ -146,17 +181,18 @@ export class GroupReplay {
   }
 
   #applyTruncate(from: number, nextOffset: number): void {
-    if (from <= this.#hardState.commit) {
-      this.#damage ??= `WAL truncates at ${from}, below the commit point ${this.#hardState.commit}`;
+    const commit = Math.max(this.#hardState.commit, this.#shape.firstIndex - 1);
+    if (from <= commit) {
+      this.#damage ??= `WAL truncates at ${from}, below the commit point ${commit}`;
       return;
     }
-    if (from > this.#lastIndex) return;
+    if (from > this.#shape.lastIndex) return;
     while ((this.#runs.at(-1)?.fromIndex ?? -1) >= from) this.#runs.pop();
     const last = this.#runs.at(-1);
     if (last !== undefined && last.toIndex >= from) last.toIndex = from - 1;
     this.#mustBeginRun = true;
-    this.#lastIndex = from - 1;
-    this.#nextOffset = nextOffset;
+    this.#placed = this.#placed.filter(({ index }) => index < from);
+    this.#shape.truncateSuffix(from, nextOffset);
     if (from <= this.#cutIndex) {
       this.#cutIndex = from - 1;
       this.#cutOffset = nextOffset;
@@ -168,21 +204,24 @@ export class GroupReplay {
     if (broken !== undefined) {
       this.#damage ??= `entry ${broken.fromIndex} in WAL batch ${broken.batch} fails its checksum (${broken.where})`;
     }
-    if (this.#hardState.commit > this.#lastIndex) {
+    if (this.#hardState.commit > this.#shape.lastIndex) {
       const { commit } = this.#hardState;
       const key = groupKey(this.#checkpoint.descriptor.group);
       this.#damage ??=
-        `the log ends at ${this.#lastIndex}, below the commit point ${commit}: ` +
+        `the log ends at ${this.#shape.lastIndex}, below the commit point ${commit}: ` +
         `kv/ has an old value of "${key}", or wal/ lacks its end`;
     }
     return {
       checkpoint: this.#checkpoint,
+      synced: this.#synced,
+      placements: this.#placements,
+      placed: this.#placed,
       isDropped: this.#isDropped,
       reset: this.#reset,
       cutIndex: this.#cutIndex,
       cutOffset: this.#cutOffset,
       runs: this.#runs,
-      lastIndex: this.#lastIndex,
+      lastIndex: this.#shape.lastIndex,
       hardState: this.#hardState,
       membership: this.#membership,
       damage: this.#damage,

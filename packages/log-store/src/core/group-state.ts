@@ -182,6 +182,18 @@ export class GroupState implements Evictable {
     this.#budget.removed(this.tail.truncatePrefix(first));
   }
 
+  /** The frames of a WAL batch; undefined when a truncation or reset is pending up to it. */
+  appendedIn(batch: number): readonly Frame[] | undefined {
+    const frames: Frame[] = [];
+    for (const change of this.#pending) {
+      if (change.batch > batch) break;
+      if (change.type === "truncate" || change.type === "reset") return undefined;
+      if (change.type !== "append" || change.batch < batch) continue;
+      for (const frame of change.frames) frames.push(frame);
+    }
+    return frames;
+  }
+
   /** Removes and returns the pending changes up to a WAL batch, to be written to segments. */
   takePending(throughBatch: number): readonly PendingChange[] {
     const end = this.#pending.findIndex((change) => change.batch > throughBatch);

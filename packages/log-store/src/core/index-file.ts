@@ -60,7 +60,7 @@ export function encodeIndexBlock(
 
 /**
  * The valid rows of an index file; none when it belongs to another segment. Called by
- * `SegmentInspector` and `Segment`.
+ * `SegmentInspector` and `loadIndex`.
  */
 export function decodeIndexFile(owner: IndexOwner, bytes: Uint8Array): LoadedIndex {
   const rows: IndexEntry[] = [];

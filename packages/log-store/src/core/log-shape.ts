@@ -77,7 +77,7 @@ export class LogShape {
     return this.#configIndexes.find((index) => index > appliedIndex) ?? Number.POSITIVE_INFINITY;
   }
 
-  append(frame: Frame): void {
+  append(frame: Omit<Frame, "payload" | "byteLength">): void {
     assert(
       frame.baseOffset === this.#nextOffset,
       () => `group ${this.group}: offset ${frame.baseOffset} after ${this.#nextOffset}`,
@@ -130,8 +130,8 @@ export class LogShape {
       lastIndex: this.#lastIndex,
       nextOffset: this.#nextOffset,
       termBefore: this.#runs.termBefore,
-      termRuns: this.#runs.list,
-      configIndexes: this.#configIndexes,
+      termRuns: [...this.#runs.list],
+      configIndexes: [...this.#configIndexes],
       ...(this.membership !== undefined && { membership: this.membership }),
     };
   }

@@ -1,5 +1,6 @@
 import { crc32c } from "@stratalog/record-batch";
 import { alignUp } from "./bytes.ts";
+import type { SegmentFacts } from "./checkpoint-format.ts";
 import type { Frame } from "./frame.ts";
 import type { RecordSink } from "./group-state.ts";
 import type { StoredHardState } from "./hard-state.ts";
@@ -17,6 +18,13 @@ interface HardStateChange {
   readonly hardState: StoredHardState | undefined;
 }
 
+interface BatchEntry {
+  readonly group: number;
+  /** Byte of the table at which its record begins. */
+  readonly position: number;
+  readonly payload: Uint8Array;
+}
+
 /** The records of all groups that one group commit writes. Created by `WalWriter`. */
 export class WalBatch implements RecordSink {
   readonly batch: number;
@@ -25,7 +33,7 @@ export class WalBatch implements RecordSink {
   /** The hard states that this batch changes, in order; undefined when the group was dropped. */
   readonly hardStates: HardStateChange[] = [];
   readonly #table: WalRecordTable;
-  readonly #payloads: Uint8Array[] = [];
+  #entries: BatchEntry[] = [];
   #payloadBytes = 0;
 
   constructor(batch: number, table = new WalRecordTable()) {
@@ -38,7 +46,7 @@ export class WalBatch implements RecordSink {
   }
 
   get payloads(): readonly Uint8Array[] {
-    return this.#payloads;
+    return this.#entries.map(({ payload }) => payload);
   }
 
   get payloadBytes(): number {
@@ -55,9 +63,30 @@ export class WalBatch implements RecordSink {
   }
 
   addEntry(group: number, frame: Frame): void {
+    this.#entries.push({ group, position: this.#table.sizeBytes, payload: frame.payload });
     this.#table.addEntry(group, frame);
     this.#payloadBytes += frame.payload.length;
-    if (frame.payload.length > 0) this.#payloads.push(frame.payload);
+  }
+
+  /** The groups that have at least this many bytes of payloads in the batch. */
+  groupsWith(minBytes: number): readonly number[] {
+    if (this.#payloadBytes < minBytes) return [];
+    const bytes = new Map<number, number>();
+    for (const { group, payload } of this.#entries) {
+      bytes.set(group, (bytes.get(group) ?? 0) + payload.length);
+    }
+    return [...bytes].filter(([, sum]) => sum >= minBytes).map(([group]) => group);
+  }
+
+  /** Replaces the payloads of some groups by the synced segments that hold them. */
+  leaveOutPayloads(placed: ReadonlyMap<number, readonly SegmentFacts[]>): void {
+    for (const { group, position, payload } of this.#entries) {
+      if (!placed.has(group)) continue;
+      this.#table.markPlaced(position);
+      this.#payloadBytes -= payload.length;
+    }
+    this.#entries = this.#entries.filter(({ group }) => !placed.has(group));
+    for (const [group, segments] of placed) this.#table.addSegments(group, segments);
   }
 
   addHardState(group: number, hardState: StoredHardState): void {

@@ -1,7 +1,13 @@
 import { readUint32, writeInt32, writeInt64 } from "@stratalog/record-batch";
 import { assert } from "@stratalog/base";
 import { readUint64 } from "./bytes.ts";
-import { decodeMembership, encodeMembership } from "./checkpoint-format.ts";
+import {
+  decodeMembership,
+  decodeSegmentFacts,
+  encodeCheckpoint,
+  encodeMembership,
+  type SegmentFacts,
+} from "./checkpoint-format.ts";
 import type { Frame } from "./frame.ts";
 import { FRAME_HEADER_BYTES } from "./frame.ts";
 import { decodeFrameHeader, type FrameHeader, writeFrameHeader } from "./frame-codec.ts";
@@ -16,12 +22,16 @@ import type { StoredMembership } from "./membership.ts";
 //   4 RESET       8   8  index   16  4  term   20  4  zero   24  8  next offset
 //   5 DROP        8   8  replica epoch
 //   6 MEMBERSHIP  8   4  length   12  the membership as JSON
+//   7 PLACED      8  40  the header of a frame whose payload is in its segment only
+//   8 SEGMENTS    8   4  count    12  for each synced segment: length u32, its facts as JSON
 const ENTRY = 1;
 const HARD_STATE = 2;
 const TRUNCATE = 3;
 const RESET = 4;
 const DROP = 5;
 const MEMBERSHIP = 6;
+const PLACED = 7;
+const SEGMENTS = 8;
 
 const RECORD_PREFIX_BYTES = 8;
 const ENTRY_BYTES = RECORD_PREFIX_BYTES + FRAME_HEADER_BYTES;
@@ -30,6 +40,8 @@ const TRUNCATE_BYTES = 24;
 const RESET_BYTES = 32;
 const DROP_BYTES = 16;
 const MEMBERSHIP_PREFIX_BYTES = 12;
+const SEGMENTS_PREFIX_BYTES = 12;
+const LENGTH_BYTES = 4;
 
 /** The end of a snapshot that replaces a log. */
 export interface LogReset {
@@ -47,6 +59,12 @@ export type WalRecord =
       readonly group: number;
       readonly header: FrameHeader;
       readonly payloadPosition: number;
+    }
+  | { readonly type: "placed"; readonly group: number; readonly header: FrameHeader }
+  | {
+      readonly type: "segments";
+      readonly group: number;
+      readonly segments: readonly SegmentFacts[];
     }
   | { readonly type: "hard-state"; readonly group: number; readonly hardState: StoredHardState }
   | {
@@ -88,6 +106,24 @@ export class WalRecordTable {
   addEntry(group: number, frame: Frame): void {
     const at = this.#begin(ENTRY, group, ENTRY_BYTES);
     writeFrameHeader(group, frame, this.#bytes, at + RECORD_PREFIX_BYTES);
+  }
+
+  /** Turns the ENTRY record that begins at a byte into a PLACED record. */
+  markPlaced(at: number): void {
+    writeInt32(this.#bytes, at, PLACED);
+  }
+
+  addSegments(group: number, segments: readonly SegmentFacts[]): void {
+    const values = segments.map(encodeCheckpoint);
+    const valueBytes = values.reduce((sum, json) => sum + LENGTH_BYTES + json.length, 0);
+    let at = this.#begin(SEGMENTS, group, SEGMENTS_PREFIX_BYTES + valueBytes);
+    writeInt32(this.#bytes, at + 8, values.length);
+    at += SEGMENTS_PREFIX_BYTES;
+    for (const json of values) {
+      writeInt32(this.#bytes, at, json.length);
+      this.#bytes.set(json, at + LENGTH_BYTES);
+      at += LENGTH_BYTES + json.length;
+    }
   }
 
   addHardState(group: number, hardState: StoredHardState): void {
@@ -167,13 +203,9 @@ function decodeRecord(table: Uint8Array, at: number, payloadPosition: number): D
   if (room < DROP_BYTES) return undefined;
   const group = readUint32(table, at + 4);
   switch (readUint32(table, at)) {
-    case ENTRY: {
-      if (room < ENTRY_BYTES) return undefined;
-      const decoded = decodeFrameHeader(group, table, at + RECORD_PREFIX_BYTES);
-      if (!decoded.ok) return decoded.reason === "later-release" ? "later" : undefined;
-      const record = { type: "entry", group, header: decoded.header, payloadPosition } as const;
-      return { record, end: at + ENTRY_BYTES };
-    }
+    case ENTRY:
+    case PLACED:
+      return decodeEntryRecord(table, at, group, payloadPosition);
     case HARD_STATE: {
       if (room < HARD_STATE_BYTES) return undefined;
       const hardState = {
@@ -204,9 +236,41 @@ function decodeRecord(table: Uint8Array, at: number, payloadPosition: number): D
     }
     case MEMBERSHIP:
       return decodeMembershipRecord(table, at, group);
+    case SEGMENTS:
+      return decodeSegmentsRecord(table, at, group);
     default:
       return "later";
   }
+}
+
+function decodeEntryRecord(
+  table: Uint8Array,
+  at: number,
+  group: number,
+  payloadPosition: number,
+): DecodedRecord {
+  const end = at + ENTRY_BYTES;
+  if (end > table.length) return undefined;
+  const decoded = decodeFrameHeader(group, table, at + RECORD_PREFIX_BYTES);
+  if (!decoded.ok) return decoded.reason === "later-release" ? "later" : undefined;
+  const { header } = decoded;
+  if (readUint32(table, at) === PLACED) return { record: { type: "placed", group, header }, end };
+  return { record: { type: "entry", group, header, payloadPosition }, end };
+}
+
+function decodeSegmentsRecord(table: Uint8Array, at: number, group: number): DecodedRecord {
+  const segments: SegmentFacts[] = [];
+  let end = at + SEGMENTS_PREFIX_BYTES;
+  for (let left = readUint32(table, at + 8); left > 0; left--) {
+    const start = end + LENGTH_BYTES;
+    if (start > table.length) return undefined;
+    end = start + readUint32(table, end);
+    if (end > table.length) return undefined;
+    const facts = decodeSegmentFacts(table.subarray(start, end));
+    if (facts === undefined || facts === "later") return facts;
+    segments.push(facts);
+  }
+  return { record: { type: "segments", group, segments }, end };
 }
 
 function decodeMembershipRecord(table: Uint8Array, at: number, group: number): DecodedRecord {

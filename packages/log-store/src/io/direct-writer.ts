@@ -64,7 +64,7 @@ export class DirectWriter {
       // The copy has no reader yet, and loaded indexes would make memory grow with its size.
       sealed?.unloadIndex();
     }
-    await segments.append(frames);
+    await segments.append(frames, "uncached");
     for (const frame of frames) {
       shape.append(frame);
       this.#unsyncedBytes += frame.byteLength;
@@ -76,6 +76,7 @@ export class DirectWriter {
 
   /** Makes everything that was appended durable, and records its place. */
   async commit(): Promise<void> {
+    await this.#options.segments.list.at(-1)?.trim();
     if (this.#unrecordedBytes > 0) await this.#beginSync({ records: true });
     await this.settled();
   }
@@ -98,7 +99,7 @@ export class DirectWriter {
   async #syncAndRecord(): Promise<void> {
     const { segments, shape } = this.#options;
     // The place is taken before the sync, which may miss the frames that are appended meanwhile.
-    const place = { bounds: structuredClone(shape.bounds()), segments: segments.takeChanges().put };
+    const place = { bounds: shape.bounds(), segments: segments.takeChanges().put };
     this.#unrecordedBytes = 0;
     await segments.sync();
     await this.#options.record(place);

@@ -32,7 +32,11 @@ test("groups that change together are flushed one after the other", async () => 
 });
 
 test("a segment is synced before the checkpoint once that is worth a call", async () => {
-  const fixture = await StoreFixture.open({ flushMs: 1_000, walFileBytes: 16 * KIB * KIB });
+  const fixture = await StoreFixture.open({
+    flushMs: 1_000,
+    walFileBytes: 16 * KIB * KIB,
+    walBypassBytes: 0,
+  });
   const group = await fixture.group(1);
   const syncCount = countCalls(fixture, "dataSync");
   await fixture.appendData(group, 9, 100 * KIB);

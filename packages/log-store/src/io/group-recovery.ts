@@ -1,7 +1,9 @@
 import { CodedError, type KeyValueChange } from "@stratalog/base";
 import type { GroupCheckpoint, SegmentFacts } from "../core/checkpoint-format.ts";
+import { payloadIsIntact } from "../core/frame-codec.ts";
 import type { GroupPlan, ReplayRun } from "../core/group-replay.ts";
 import { LogShape } from "../core/log-shape.ts";
+import { placeSegments } from "../core/placement.ts";
 import { deleteGroup } from "./checkpoint-store.ts";
 import {
   type GroupEntry,
@@ -13,6 +15,8 @@ import {
 import type { Segment } from "./segment.ts";
 import { SegmentSet } from "./segment-set.ts";
 import { setAsideIfMarked } from "./set-aside.ts";
+
+const VERIFY_BLOCK_BYTES = 1024 * 1024;
 
 /** A group during recovery: its segments are cut, the entries of the WAL are not yet appended. */
 export interface RecoveringGroup {
@@ -30,11 +34,12 @@ export async function cutGroup(
   plan: GroupPlan,
   facts: readonly SegmentFacts[],
 ): Promise<RecoveringGroup> {
-  const { checkpoint } = plan;
+  const { synced: checkpoint } = plan;
   const context = segmentContext(parts, checkpoint.descriptor);
   const { fileSystem } = context;
   await fileSystem.makeDirectory(context.directory);
-  const segments = new SegmentSet(context, facts);
+  const segments = new SegmentSet(context, placeSegments(facts, plan.placements));
+  segments.supersede(facts);
   // After a reset (a snapshot replaced the log) no segment is kept.
   const cutFrom = plan.reset === undefined ? plan.cutIndex + 1 : 0;
   const kept = segments.list.filter((segment) => segment.facts.baseIndex < cutFrom);
@@ -93,7 +98,7 @@ async function verifyKept(
   plan: GroupPlan,
   kept: readonly Segment[],
 ): Promise<ReadonlyMap<Segment, number>> {
-  const { firstIndex } = plan.checkpoint;
+  const { firstIndex } = plan.synced;
   const lastIndex = plan.reset === undefined ? plan.cutIndex : firstIndex - 1;
   const sizes = new Map<Segment, number>();
   let nextIndex = firstIndex;
@@ -107,11 +112,30 @@ async function verifyKept(
     if (onDisk < sizeBytes && !isCut) {
       throw damagedGroup(plan, `${segment.path} ends at byte ${onDisk}, ${sizeBytes} were synced`);
     }
+    await verifyPlaced(plan, segment, onDisk);
     sizes.set(segment, onDisk);
     nextIndex = segmentLast + 1;
   }
   if (nextIndex <= lastIndex) throw damagedGroup(plan, `no segment holds index ${nextIndex}`);
   return sizes;
+}
+
+/** Reads the frames that bypassed the WAL, as recovery reads those in it, so that damage is found. */
+async function verifyPlaced(plan: GroupPlan, segment: Segment, fileBytes: number): Promise<void> {
+  const { baseIndex, lastIndex } = segment.facts;
+  const headers = plan.placed.filter(({ index }) => index >= baseIndex && index <= lastIndex);
+  if (headers[0] === undefined) return;
+  let matched = 0;
+  const reading = { blockBytes: VERIFY_BLOCK_BYTES, fileBytes };
+  await segment.scanFrom({ by: "index", index: headers[0].index }, reading, (frame) => {
+    const header = headers[matched];
+    const isNext = frame.index === header?.index && frame.term === header.term;
+    if (isNext && payloadIsIntact(header, frame.payload)) matched++;
+    return matched < headers.length;
+  });
+  const missing = headers[matched];
+  if (missing === undefined) return;
+  throw damagedGroup(plan, `${segment.path} lacks the frame ${missing.index} that the WAL names`);
 }
 
 /** Cuts the bytes above the plan's point: a segment's bytes count only up to the checkpoint. */

@@ -3,6 +3,7 @@ import {
   encodeCheckpoint,
   type GroupCheckpoint,
   groupKey,
+  type SegmentFacts,
   segmentKey,
 } from "../core/checkpoint-format.ts";
 import type { GroupDescriptor } from "../core/group-descriptor.ts";
@@ -12,7 +13,8 @@ import { LogShape } from "../core/log-shape.ts";
 import { netChange, type NetChange } from "../core/pending-changes.ts";
 import { isDiskFull } from "../ports/file-system.ts";
 import { Semaphore } from "./semaphore.ts";
-import type { Segment } from "./segment.ts";
+import type { Caching, Segment } from "./segment.ts";
+import { factsWith } from "./segment-scan.ts";
 import type { SegmentSet } from "./segment-set.ts";
 
 /** The durable end of the WAL and the hard states at that point. */
@@ -61,6 +63,14 @@ export class GroupWriter {
   #unsyncedBytes = 0;
   /** A flush failed on a full disk: the segments may hold frames above `#flushedShape`. */
   #hasLeftovers = false;
+  /** The frames of this WAL batch are synced behind the end of this segment. */
+  #staged: { readonly batch: number; readonly segment: Segment } | undefined;
+  /** Recovery knows the segments up to this index, from a checkpoint or from the WAL. */
+  #recordedIndex: number;
+  /** Commit index of the checkpoint in progress. */
+  #preparedCommit = 0;
+  /** How frames that bypass the WAL are written. */
+  caching: Caching = "cached";
 
   constructor(parts: {
     readonly descriptor: GroupDescriptor;
@@ -76,6 +86,7 @@ export class GroupWriter {
     this.#durable = parts.durable;
     this.#onDamage = parts.onDamage;
     this.#flushedShape = new LogShape(parts.state.group, parts.state.shape.bounds());
+    this.#recordedIndex = this.#flushedShape.lastIndex;
   }
 
   /** Oldest WAL batch that recovery would need for this group; undefined for none. */
@@ -108,7 +119,59 @@ export class GroupWriter {
     return this.#serial.run(() => this.#flush(this.#durable.batch));
   }
 
+  /**
+   * Writes the frames of the next WAL batch behind the newest segment's end, and syncs the log.
+   * They join the segment at the first flush after that batch is durable. Returns the segments that
+   * the batch has to record; undefined when it has to carry the frames itself.
+   */
+  async stage(batch: number): Promise<readonly SegmentFacts[] | undefined> {
+    const frames = this.#state.appendedIn(batch);
+    if (frames === undefined || this.#state.damage !== undefined) return undefined;
+    // Loading an index can take a scan of the segment, for which other groups must not wait.
+    if (this.#segments.list.at(-1)?.isIndexLoaded === false) return undefined;
+    return this.#serial.run(async () => {
+      if ((await this.#flush(batch - 1)) === "full") return undefined;
+      const segment = this.#segments.segmentWithRoom(frames);
+      const unrecorded = this.#unrecordedSegments();
+      if (segment === undefined || unrecorded === undefined) return undefined;
+      try {
+        await segment.stage(frames, this.caching);
+      } catch (error) {
+        if (isDiskFull(error)) return undefined;
+        throw error;
+      }
+      for (const each of unrecorded) await each.sync();
+      await this.#segments.syncDirectory();
+      const extended = factsWith(segment.facts, frames);
+      this.#staged = { batch, segment };
+      this.#unsyncedBytes = 0;
+      return unrecorded.map((each) => (each === segment ? extended : each.facts));
+    });
+  }
+
+  /**
+   * The segments whose bounds recovery may not know. Undefined when retention has taken one of them
+   * from the log: recovery would find a gap until the next checkpoint.
+   */
+  #unrecordedSegments(): readonly Segment[] | undefined {
+    const isRecorded = ({ facts }: Segment): boolean => facts.lastIndex < this.#recordedIndex;
+    if (![...this.#detached, ...this.#awaitingRemoval].every(isRecorded)) return undefined;
+    const { list } = this.#segments;
+    return list.slice(list.findLastIndex(isRecorded) + 1);
+  }
+
+  /** Adds the staged frames to their segment, if their WAL batch is durable. */
+  #takeStaged(throughBatch: number): void {
+    if (this.#staged === undefined || this.#staged.batch > throughBatch) return;
+    const net = netChange(this.#state.takePending(this.#staged.batch));
+    this.#segments.extend(this.#staged.segment, net.frames);
+    this.#staged = undefined;
+    this.#noteFlushed(net);
+    this.#recordedIndex = this.#flushedShape.lastIndex;
+  }
+
   async #flush(throughBatch: number): Promise<FlushOutcome> {
+    this.#takeStaged(throughBatch);
     const changes = this.#state.takePending(throughBatch);
     if (changes.length === 0) return "taken";
     const net = netChange(changes);
@@ -132,8 +195,7 @@ export class GroupWriter {
       if (cutsFiles) this.#state.filesWereCut();
     }
     this.#unsyncedBytes += net.frameBytes;
-    this.#updateFlushedShape(net);
-    this.#state.flushed(this.#flushedShape.lastIndex, net.frameBytes);
+    this.#noteFlushed(net);
     return "taken";
   }
 
@@ -153,14 +215,16 @@ export class GroupWriter {
     }
   }
 
-  #updateFlushedShape(net: NetChange): void {
+  #noteFlushed(net: NetChange): void {
     const shape = this.#flushedShape;
     if (net.reset !== undefined) shape.reset(net.reset);
     if (net.truncate !== undefined && net.truncate.from <= shape.lastIndex) {
       shape.truncateSuffix(net.truncate.from, net.truncate.nextOffset);
     }
+    this.#recordedIndex = Math.min(this.#recordedIndex, shape.lastIndex);
     for (const frame of net.frames) shape.append(frame);
     if (net.membership !== undefined) shape.membership = net.membership;
+    this.#state.flushed(shape.lastIndex, net.frameBytes);
   }
 
   /** Index of the first flushed configuration frame that is newer than the flushed membership. */
@@ -198,6 +262,7 @@ export class GroupWriter {
       this.#awaitingRemoval = this.#detached;
       this.#detached = [];
       const checkpoint = this.#checkpoint(batch, hardState);
+      this.#preparedCommit = checkpoint.hardState.commit;
       const { put, removed } = this.#segments.takeChanges();
       this.#unsyncedBytes = 0;
       await this.#segments.sync();
@@ -229,6 +294,8 @@ export class GroupWriter {
   /** The prepared checkpoint is durable: removes the files that only the previous one needed. */
   async completeCheckpoint(): Promise<void> {
     this.#dirtyFrom = this.#dirtyAfter;
+    // Uncommitted frames of the checkpoint may have been truncated since.
+    this.#recordedIndex = Math.max(this.#recordedIndex, this.#preparedCommit);
     const removable = this.#awaitingRemoval;
     this.#awaitingRemoval = [];
     for (const segment of removable) await segment.remove();
@@ -240,6 +307,13 @@ export class GroupWriter {
     this.#flushedShape.truncatePrefix(first, firstOffset);
     this.#state.truncatePrefix(first, firstOffset);
     this.#hasNewFacts = true;
+  }
+
+  /** Ends the newest file at its last frame, so that the next start goes on writing to it. */
+  trim(): Promise<void> {
+    return this.#serial.run(async () => {
+      if (this.#staged === undefined) await this.#segments.list.at(-1)?.trim();
+    });
   }
 
   /** Waits for the operation in progress. */

@@ -5,6 +5,7 @@ import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { crc32c, readUint32, writeInt16, writeInt32 } from "@stratalog/record-batch";
 import { beforeEach, describe, expect, test } from "vitest";
 import { readUint64 } from "../core/bytes.ts";
+import { walFileName } from "../core/file-names.ts";
 import { groupKey, WAL_KEY } from "../core/checkpoint-format.ts";
 import { decodeFrameHeader } from "../core/frame-codec.ts";
 import { SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
@@ -30,7 +31,10 @@ beforeEach(async () => {
  */
 function fileOf(kind: "seg" | "wal"): { readonly path: string; readonly bytes: Uint8Array } {
   const files = [...disk.files()].filter(([path, bytes]) => path.endsWith(kind) && bytes[0] !== 0);
-  const found = kind === "seg" ? files[0] : files.at(-1);
+  const found =
+    kind === "seg"
+      ? files[0]
+      : files.findLast(([path, bytes]) => path.endsWith(walFileName(readUint64(bytes, 8))));
   if (found === undefined) throw new Error(`no ${kind}`);
   return { path: found[0], bytes: found[1] };
 }

@@ -8,13 +8,16 @@ import {
 } from "../core/file-names.ts";
 import type { Frame } from "../core/frame.ts";
 import type { GroupDescriptor } from "../core/group-descriptor.ts";
+import { placeSegments } from "../core/placement.ts";
 import { judgeWal } from "../core/wal-verdict.ts";
 import type { FileSystem } from "../ports/file-system.ts";
 import { readCheckpoints } from "./checkpoint-store.ts";
+import type { HandleCache } from "./handle-cache.ts";
+import { planGroups } from "./replay-plans.ts";
 import { readWhole, SegmentInspector } from "./segment-inspector.ts";
 import { WalFiles } from "./wal-files.ts";
 import { decodeMark, MARK_FILE } from "./wal-mark.ts";
-import { findBatches, type StoredBatch } from "./wal-reader.ts";
+import { BatchContent, findBatches, type StoredBatch } from "./wal-reader.ts";
 
 /** A problem that was found in a data directory. */
 export interface LogProblem {
@@ -41,7 +44,7 @@ export interface SegmentReport {
 export interface GroupReport {
   readonly descriptor: GroupDescriptor;
   readonly firstIndex: number;
-  /** According to the checkpoint; the WAL may hold more. */
+  /** Of the synced segments; the WAL may hold more. */
   readonly lastIndex: number;
   readonly logStartOffset: number;
   readonly segments: readonly SegmentReport[];
@@ -76,36 +79,13 @@ export interface InspectOptions {
 
 /**
  * Verifies every checksum and invariant of a log store's directory. No broker may have it open.
- * Bytes of a segment above its checkpoint are skipped: a start takes them from the WAL. Called by
+ * Bytes of a segment above its synced size are skipped: a start takes them from the WAL. Called by
  * `inspectDataDirectory` (broker).
  */
 export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
   const { fileSystem, keyValue, directory } = options;
   const problems: LogProblem[] = [];
   const stored = await readCheckpoints(keyValue);
-  const groups: GroupReport[] = [];
-  for (const checkpoint of stored.groups.values()) {
-    const { descriptor, firstIndex, lastIndex, logStartOffset } = checkpoint;
-    const { group, replicaEpoch } = descriptor;
-    const folder = `${directory}/groups/${groupDirectoryName(group, replicaEpoch)}`;
-    if (checkpoint.damage !== undefined) {
-      problems.push({ path: folder, position: 0, message: checkpoint.damage });
-    }
-    const facts = stored.segments.get(group) ?? [];
-    const inspector = new SegmentInspector({ ...options, folder, descriptor, problems });
-    const segments: SegmentReport[] = [];
-    let nextIndex = firstIndex;
-    for (const each of facts) {
-      if (each.baseIndex !== nextIndex) {
-        const path = `${folder}/${segmentFileName(each.baseIndex, "seg")}`;
-        problems.push({ path, position: 0, message: `no segment holds index ${nextIndex}` });
-      }
-      nextIndex = each.lastIndex + 1;
-      segments.push(await inspector.inspect(each));
-    }
-    await checkFolder({ fileSystem, folder, facts, problems });
-    groups.push({ descriptor, firstIndex, lastIndex, logStartOffset, segments });
-  }
   const { wal, found } = await inspectWal(fileSystem, `${directory}/wal`);
   const markPath = `${directory}/wal/${MARK_FILE}`;
   const mark = (await fileSystem.exists(markPath)) ? await readWhole(fileSystem, markPath) : [];
@@ -123,6 +103,32 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
     if (header.batch > verdict.durableThrough || header.batch < checkpoint.replayFrom) continue;
     if (batch.isTableIntact && brokenEntries.length === 0) continue;
     problems.push({ path, position, message: `batch ${header.batch} fails its checksums` });
+  }
+  const { plans } = await planGroups(stored, verdict, found, (batch) =>
+    BatchContent.read(readOnlyHandles(fileSystem), batch, "records"),
+  );
+  const groups: GroupReport[] = [];
+  for (const { synced, placements } of plans) {
+    const { descriptor, firstIndex, lastIndex, logStartOffset } = synced;
+    const { group, replicaEpoch } = descriptor;
+    const folder = `${directory}/groups/${groupDirectoryName(group, replicaEpoch)}`;
+    if (synced.damage !== undefined) {
+      problems.push({ path: folder, position: 0, message: synced.damage });
+    }
+    const facts = placeSegments(stored.segments.get(group) ?? [], placements);
+    const inspector = new SegmentInspector({ ...options, folder, descriptor, problems });
+    const segments: SegmentReport[] = [];
+    let nextIndex = firstIndex;
+    for (const each of facts) {
+      if (each.baseIndex !== nextIndex) {
+        const path = `${folder}/${segmentFileName(each.baseIndex, "seg")}`;
+        problems.push({ path, position: 0, message: `no segment holds index ${nextIndex}` });
+      }
+      nextIndex = each.lastIndex + 1;
+      segments.push(await inspector.inspect(each));
+    }
+    await checkFolder({ fileSystem, folder, facts, problems });
+    groups.push({ descriptor, firstIndex, lastIndex, logStartOffset, segments });
   }
   // A seal has no records to replay.
   const batchesToReplay = verdict.replay.filter(({ header }) => !header.isSeal).length;
@@ -150,6 +156,20 @@ async function checkFolder(work: {
   if (!names.some((name) => parseSegmentFileName(name) !== undefined)) return;
   const message = "has segments that no checkpoint knows; a start takes their frames from the WAL";
   problems.push({ path: folder, position: 0, message });
+}
+
+/** Opens a file for each read, so that the directory need not be writable. */
+function readOnlyHandles(fileSystem: FileSystem): Pick<HandleCache, "read"> {
+  return {
+    async read(path, work) {
+      const handle = await fileSystem.open(path, "read");
+      try {
+        return await work(handle);
+      } finally {
+        await handle.close();
+      }
+    },
+  };
 }
 
 async function inspectWal(

@@ -18,6 +18,7 @@ import type { LogStoreOptions } from "./store-options.ts";
 import type { LogStoreStats } from "./store-stats.ts";
 import { createStoreParts, type OpenStoreParts } from "./store-parts.ts";
 import { isDiskFull } from "../ports/file-system.ts";
+import { WalBypass } from "./wal-bypass.ts";
 import { WalFiles } from "./wal-files.ts";
 import { WalWriter } from "./wal-writer.ts";
 
@@ -33,6 +34,8 @@ const OVERLOAD_FILES_FACTOR = 4;
 export interface GroupWrite extends GroupChange {
   readonly group: GroupNumber;
   readonly frames: readonly Frame[];
+  /** Consumers do not read from a follower, so its large writes skip the page cache. */
+  readonly isFollower?: boolean;
 }
 
 /**
@@ -54,13 +57,18 @@ export class LogStore {
   readonly #table: GroupTable;
   readonly #purges = new Semaphore(1);
   #recordWrites = 0;
+  #bypassedAtCheckpoint = 0;
   #isClosed = false;
   #checkpointTimer: Timer | undefined;
 
-  private constructor(parts: OpenStoreParts, wal: WalWriter, recovered: Recovered) {
+  private constructor(
+    parts: OpenStoreParts,
+    wal: WalWriter,
+    recovered: Recovered,
+    groups: Map<number, GroupEntry>,
+  ) {
     this.#parts = parts;
     this.#wal = wal;
-    const groups = new Map(recovered.entries.map((entry) => [entry.descriptor.group, entry]));
     this.#groups = groups;
     const { settings, budget } = parts;
     this.#scheduler = new FlushScheduler({
@@ -97,9 +105,11 @@ export class LogStore {
       logger,
       nextFileNumber: recovered.nextFileNumber,
     });
+    const groups = new Map(recovered.entries.map((entry) => [entry.descriptor.group, entry]));
     const wal = new WalWriter({
       ...recovered,
       files,
+      bypass: new WalBypass(settings, groups),
       buffers: parts.resources.buffers,
       clock,
       onDurable: (batch) => parts.onDurable(batch),
@@ -116,7 +126,7 @@ export class LogStore {
       else await files.retireUnknown(path);
     }
     parts.point.follow(wal);
-    const store = new LogStore(parts, wal, recovered);
+    const store = new LogStore(parts, wal, recovered, groups);
     parts.onDurable = () => store.#onDurable();
     parts.onDamaged = () => store.#checkpointSoon();
     parts.budget.trim();
@@ -157,7 +167,10 @@ export class LogStore {
       const entry = this.#groups.get(change.group);
       assert(entry !== undefined && !entry.isDropped, () => `no group ${change.group} to write to`);
       entry.state.apply(change, batch);
-      if (change.frames.at(-1)?.kind === "data") this.#recordWrites++;
+      if (change.frames.at(-1)?.kind === "data") {
+        this.#recordWrites++;
+        entry.writer.caching = change.isFollower === true ? "uncached" : "cached";
+      }
       const changesLog =
         change.frames.length > 0 || change.reset !== undefined || change.truncateFrom !== undefined;
       if (changesLog || change.membership !== undefined) {
@@ -233,10 +246,11 @@ export class LogStore {
 
   stats(): LogStoreStats {
     const { budget, resources } = this.#parts;
-    const { syncs, bytes, lastSyncMs, maxSyncMs, sumSyncMs } = this.#wal.stats;
+    const { syncs, bytes, bypassedBytes, lastSyncMs, maxSyncMs, sumSyncMs } = this.#wal.stats;
     return {
       walSyncs: syncs,
       walBytes: bytes,
+      walBypassedBytes: bypassedBytes,
       recordWrites: this.#recordWrites,
       walQueuedBytes: this.#wal.queuedBytes,
       walFiles: this.#wal.liveFileCount,
@@ -297,17 +311,23 @@ export class LogStore {
     this.#scheduler.stop();
     await this.#checkpointer.run();
     await this.#checkpointer.run();
+    for (const { writer, isDropped } of this.#groups.values()) if (!isDropped) await writer.trim();
     const isClean = [...this.#groups.values()].every(({ writer }) => !writer.needsCheckpoint);
     await this.#wal.writeNow(isClean ? "complete-seal" : "seal");
   }
 
   #onDurable(): void {
     this.#scheduler.pump();
-    this.#reserve.wrote(this.#wal.stats.bytes);
-    if (this.#wal.liveFileCount > this.#parts.settings.walFilesMax) this.#checkpointSoon();
+    const { bytes, bypassedBytes } = this.#wal.stats;
+    const { walFilesMax, walFileBytes } = this.#parts.settings;
+    this.#reserve.wrote(bytes + bypassedBytes);
+    // Recovery reads the bypassed bytes too, so they have the same limit as those in the WAL.
+    const hasBypassedMuch = bypassedBytes - this.#bypassedAtCheckpoint > walFilesMax * walFileBytes;
+    if (hasBypassedMuch || this.#wal.liveFileCount > walFilesMax) this.#checkpointSoon();
   }
 
   #checkpointSoon(): void {
+    this.#bypassedAtCheckpoint = this.#wal.stats.bypassedBytes;
     if (!this.#isClosed) this.#checkpointer.run().catch(this.#parts.fail);
   }
 

@@ -11,8 +11,18 @@ import {
   type OpenMode,
   type WriteMode,
 } from "../ports/file-system.ts";
+import { AlignedMemory } from "./aligned-memory.ts";
+import { UncachedAppender } from "./uncached-appender.ts";
 
-const KNOWN_CODES: readonly string[] = ["ENOENT", "EEXIST", "EACCES", "ENOSPC", "EIO", "EMFILE"];
+const KNOWN_CODES: readonly string[] = [
+  "ENOENT",
+  "EEXIST",
+  "EACCES",
+  "ENOSPC",
+  "EIO",
+  "EMFILE",
+  "EINVAL",
+];
 
 /** Maps Node's errors to the port's error codes. */
 function mapError(error: unknown, operation: string, path: string): FileSystemError {
@@ -35,7 +45,7 @@ async function mapped<T>(operation: string, path: string, work: Promise<T>): Pro
   }
 }
 
-const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL, O_NOFOLLOW, O_DSYNC } = fs.constants;
+const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL, O_NOFOLLOW, O_DSYNC, O_DIRECT } = fs.constants;
 const OPEN_FLAGS = {
   read: O_RDONLY,
   write: O_RDWR,
@@ -45,6 +55,11 @@ const OPEN_FLAGS = {
 
 /** On other systems O_DSYNC may leave bytes in the disk's cache; Node's `fdatasync` does not. */
 const CAN_SYNC_WRITES = process.platform === "linux";
+
+const CAN_SKIP_CACHE = process.platform === "linux";
+
+/** For all uncached appends of this process: one group commit of 16 MiB, and some copies. */
+const ALIGNED_MEMORY = new AlignedMemory(48 * 1024 * 1024);
 
 /** Windows cannot open directories like files, and NTFS journals its names. */
 const CAN_SYNC_DIRECTORIES = process.platform !== "win32";
@@ -147,6 +162,7 @@ class NodeFileHandle implements FileHandle {
   readonly path: string;
   readonly #handle: fs.promises.FileHandle;
   #isPoisoned = false;
+  #appender: UncachedAppender | undefined;
 
   constructor(path: string, handle: fs.promises.FileHandle) {
     this.path = path;
@@ -175,6 +191,7 @@ class NodeFileHandle implements FileHandle {
 
   async write(parts: readonly Uint8Array[], position: number): Promise<void> {
     this.#check("write");
+    this.#appender?.fileChanged();
     let rest: readonly Uint8Array[] = parts;
     let restBytes = parts.reduce((sum, part) => sum + part.length, 0);
     let at = position;
@@ -190,6 +207,19 @@ class NodeFileHandle implements FileHandle {
       // Continues a short write where it stopped, so that the file gets no hole.
       if (restBytes > 0) rest = dropBytes(pending, count);
     }
+  }
+
+  async appendUncached(parts: readonly Uint8Array[], position: number): Promise<void> {
+    this.#check("write");
+    if (!CAN_SKIP_CACHE) return this.write(parts, position);
+    const { path } = this;
+    this.#appender ??= new UncachedAppender({
+      memory: ALIGNED_MEMORY,
+      cached: this,
+      openDirect: async () =>
+        new NodeFileHandle(path, await fs.promises.open(path, O_RDWR | O_NOFOLLOW | O_DIRECT)),
+    });
+    if (!(await this.#appender.append(parts, position))) await this.write(parts, position);
   }
 
   async dataSync(): Promise<void> {
@@ -211,10 +241,12 @@ class NodeFileHandle implements FileHandle {
 
   async truncate(sizeBytes: number): Promise<void> {
     this.#check("truncate");
+    this.#appender?.fileChanged();
     await mapped("truncate", this.path, this.#handle.truncate(sizeBytes));
   }
 
   async close(): Promise<void> {
+    await this.#appender?.close();
     await mapped("close", this.path, this.#handle.close());
   }
 

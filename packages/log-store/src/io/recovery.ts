@@ -7,7 +7,7 @@ import {
 } from "../core/checkpoint-format.ts";
 import { parseGroupDirectoryName, parseSegmentFileName, walFileName } from "../core/file-names.ts";
 import type { LogFrame } from "../core/frame.ts";
-import { type GroupPlan, GroupReplay, type ReplayRun } from "../core/group-replay.ts";
+import type { GroupPlan, ReplayRun } from "../core/group-replay.ts";
 import type { StoredHardState } from "../core/hard-state.ts";
 import { judgeWal, type WalVerdict } from "../core/wal-verdict.ts";
 import { putGroup, putWal, readCheckpoints, type StoredCheckpoints } from "./checkpoint-store.ts";
@@ -15,6 +15,7 @@ import { makeDurableDirectory, syncNewDirectories } from "./durable-directory.ts
 import { Semaphore } from "./semaphore.ts";
 import { type GroupEntry, type StoreParts } from "./group-entry.ts";
 import { cutGroup, finishDrop, type RecoveringGroup } from "./group-recovery.ts";
+import { batchesToReplay, planGroups } from "./replay-plans.ts";
 import { WalMark } from "./wal-mark.ts";
 import { copyTail } from "./wal-tail-copy.ts";
 import { BatchContent, type StoredBatch } from "./wal-reader.ts";
@@ -95,7 +96,7 @@ export class Recovery {
     const outcome = await this.#execute(
       stored,
       plans,
-      this.#toReplay(verdict, found),
+      batchesToReplay(verdict, found),
       verdict.nextBatch,
     );
     // The caller renames or removes these files.
@@ -120,7 +121,7 @@ export class Recovery {
     found: readonly StoredBatch[],
     fileNumber: number,
   ): Promise<readonly number[]> {
-    const replay = this.#toReplay(verdict, found);
+    const replay = batchesToReplay(verdict, found);
     const tail = replay.filter(({ header }) => header.batch > verdict.durableThrough);
     if (tail.length === 0) return [];
     const { fileSystem, handles } = this.#parts.resources;
@@ -181,44 +182,22 @@ export class Recovery {
     }
   }
 
-  /** Replays the records, without payloads, into one plan per group. */
   async #plan(
     stored: StoredCheckpoints,
     verdict: WalVerdict,
     found: readonly StoredBatch[],
   ): Promise<readonly GroupPlan[]> {
-    const replays = new Map<number, GroupReplay>();
-    for (const [group, checkpoint] of stored.groups) {
-      replays.set(group, new GroupReplay(checkpoint, verdict.damage));
-    }
-    // Groups with records but no checkpoint. That is valid only if a DROP record follows.
-    const unknown = new Set<number>();
     const { handles } = this.#parts.resources;
-    for (const batch of this.#toReplay(verdict, found)) {
-      const content = await BatchContent.read(handles, batch, "records");
-      const broken = new Set(batch.brokenEntries);
-      const where = `${batch.path} at byte ${batch.position}`;
-      for (const [ordinal, record] of content.records.entries()) {
-        const replay = replays.get(record.group);
-        const at = { batch: batch.header.batch, ordinal, isBroken: broken.has(ordinal), where };
-        replay?.apply(record, at);
-        if (replay === undefined && record.type === "drop") unknown.delete(record.group);
-        else if (replay === undefined) unknown.add(record.group);
-      }
-    }
-    if (unknown.size > 0) {
+    const { plans, unknown } = await planGroups(stored, verdict, found, (batch) =>
+      BatchContent.read(handles, batch, "records"),
+    );
+    if (unknown.length > 0) {
       throw new CodedError(
         "STORAGE_DAMAGED",
-        `the WAL has records of groups ${[...unknown].join(", ")}, which have no checkpoint; restore kv/`,
+        `the WAL has records of groups ${unknown.join(", ")}, which have no checkpoint; restore kv/`,
       );
     }
-    return [...replays.values()].map((replay) => replay.finish());
-  }
-
-  #toReplay(verdict: WalVerdict, found: readonly StoredBatch[]): readonly StoredBatch[] {
-    const wanted = new Set<unknown>(verdict.replay);
-    const byBatch = found.filter((batch) => wanted.has(batch));
-    return byBatch.toSorted((a, b) => a.header.batch - b.header.batch);
+    return plans;
   }
 
   /** Carries out the plans: cuts the segments, appends the WAL's entries, stores checkpoints. */
@@ -251,7 +230,8 @@ export class Recovery {
       );
       // The old WAL is kept when the damage is new, or when it has entries of this group: they may
       // exist nowhere else.
-      mustKeepOldFiles ||= checkpoint.damage === undefined || plan.runs.length > 0;
+      mustKeepOldFiles ||=
+        checkpoint.damage === undefined || plan.runs.length + plan.placed.length > 0;
       damaged.push({ checkpoint, reason: outcome });
       changes.push(putGroup({ ...checkpoint, damage: outcome }));
     }

@@ -1,5 +1,6 @@
 import { CodedError, laterRelease } from "@stratalog/base";
 import { maxTimestampOf } from "@stratalog/record-batch";
+import type { SegmentFacts } from "../core/checkpoint-format.ts";
 import type { Frame } from "../core/frame.ts";
 import { FRAME_HEADER_BYTES } from "../core/frame.ts";
 import { decodeFrame, decodeFrameHeader } from "../core/frame-codec.ts";
@@ -46,6 +47,23 @@ export function frameTimestamp(frame: Frame): number {
   if (frame.kind !== "data") return -1;
   const timestamp = maxTimestampOf(frame.payload, 0);
   return Number.isSafeInteger(timestamp) ? Math.max(-1, timestamp) : -1;
+}
+
+/** The facts of a segment after an append. `visit` gets each frame with its byte position. */
+export function factsWith(
+  facts: SegmentFacts,
+  frames: readonly Frame[],
+  visit?: (frame: Frame, position: number, maxTimestampBefore: number) => void,
+): SegmentFacts {
+  let { lastIndex, nextOffset, sizeBytes, maxTimestampMs } = facts;
+  for (const frame of frames) {
+    visit?.(frame, sizeBytes, maxTimestampMs);
+    lastIndex = frame.index;
+    nextOffset = frame.baseOffset + frame.span;
+    sizeBytes += frame.byteLength;
+    maxTimestampMs = Math.max(maxTimestampMs, frameTimestamp(frame));
+  }
+  return { ...facts, lastIndex, nextOffset, sizeBytes, maxTimestampMs };
 }
 
 /** Reads the frames of a segment file in blocks. Created by `Segment` and `CopySource`. */

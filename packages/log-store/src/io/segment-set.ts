@@ -5,7 +5,7 @@ import type { Frame } from "../core/frame.ts";
 import type { NetChange } from "../core/pending-changes.ts";
 import { rollReason } from "../core/roll-policy.ts";
 import { removeIfThere } from "./remove-if-there.ts";
-import { Segment } from "./segment.ts";
+import { type Caching, Segment } from "./segment.ts";
 import type { SegmentContext } from "./segment-context.ts";
 
 /** Maximum bytes of one segment write. */
@@ -65,7 +65,7 @@ export class SegmentSet {
   }
 
   /** Appends frames, and begins new segments as the limits demand. */
-  async append(frames: readonly Frame[]): Promise<void> {
+  async append(frames: readonly Frame[], caching?: Caching): Promise<void> {
     const { lastIndex = -1 } = this;
     assert(
       frames[0] === undefined || frames[0].index > lastIndex,
@@ -75,11 +75,26 @@ export class SegmentSet {
     while (written < frames.length) {
       const segment = await this.#openSegmentFor(frames[written] as Frame);
       const end = this.#fittingEnd(segment, frames, written);
-      await segment.append(frames.slice(written, end));
+      await segment.append(frames.slice(written, end), caching);
       this.#changed.add(segment);
       this.#unsynced.add(segment);
       written = end;
     }
+  }
+
+  /** The newest segment, if it can take all these frames without a read or a new segment. */
+  segmentWithRoom(frames: readonly Frame[]): Segment | undefined {
+    const newest = this.#segments.at(-1);
+    if (newest === undefined || newest.facts.isSealed || !newest.isIndexLoaded) return undefined;
+    return this.#allFit(newest, frames, 0, Number.POSITIVE_INFINITY) ? newest : undefined;
+  }
+
+  /** Adds the frames that were staged in a segment. */
+  extend(segment: Segment, frames: readonly Frame[]): void {
+    segment.extend(frames);
+    this.#changed.add(segment);
+    // The next `sync` writes the index file.
+    this.#unsynced.add(segment);
   }
 
   /** The segment for a frame: the newest one, or a new one when that is sealed or full. */
@@ -127,8 +142,7 @@ export class SegmentSet {
 
   /** The `end` for which `frames[start, end)` fit into the segment in one write; at least one. */
   #fittingEnd(segment: Segment, frames: readonly Frame[], start: number): number {
-    const fittingAll = this.#endWhenAllFit(segment, frames, start);
-    if (fittingAll !== undefined) return fittingAll;
+    if (this.#allFit(segment, frames, start, WRITE_BYTES_MAX)) return frames.length;
     let bytes = 0;
     let end = start;
     while (end < frames.length && bytes < WRITE_BYTES_MAX) {
@@ -141,16 +155,15 @@ export class SegmentSet {
   }
 
   /** Fast path without a check of each frame: the last frame fits behind all others. */
-  #endWhenAllFit(segment: Segment, frames: readonly Frame[], start: number): number | undefined {
+  #allFit(segment: Segment, frames: readonly Frame[], start: number, maxBytes: number): boolean {
     let bytes = 0;
     for (let at = start; at < frames.length; at++) bytes += (frames[at] as Frame).byteLength;
     const last = frames.at(-1) as Frame;
-    const isOneWrite = bytes <= WRITE_BYTES_MAX;
     const queuedBytes = bytes - last.byteLength;
     const hasRows = segment.indexRows + frames.length < this.#context.limits.indexRowsMax;
-    const fits =
-      isOneWrite && hasRows && this.#rollReason(segment, last, queuedBytes) === undefined;
-    return fits ? frames.length : undefined;
+    return (
+      bytes <= maxBytes && hasRows && this.#rollReason(segment, last, queuedBytes) === undefined
+    );
   }
 
   /**
@@ -252,9 +265,23 @@ export class SegmentSet {
       await segment.sync();
       await segment.persistIndex();
     }
+    await this.syncDirectory();
+  }
+
+  /** Makes the names of the files durable. */
+  async syncDirectory(): Promise<void> {
     if (!this.#isDirectoryDirty) return;
     this.#isDirectoryDirty = false;
     await this.#context.fileSystem.syncDirectory(this.#context.directory);
+  }
+
+  /** Has the next checkpoint replace `stored`, the facts of the last one, where they differ. */
+  supersede(stored: readonly SegmentFacts[]): void {
+    const outdated = new Set(stored);
+    for (const segment of this.#segments) {
+      if (!outdated.delete(segment.facts)) this.#changed.add(segment);
+    }
+    for (const { baseIndex } of outdated) this.#removed.add(baseIndex);
   }
 
   /**

@@ -1,8 +1,8 @@
-import { assert, CodedError, laterRelease } from "@stratalog/base";
+import { assert, CodedError, laterRelease, present } from "@stratalog/base";
 import type { SegmentFacts } from "../core/checkpoint-format.ts";
 import { segmentFileName } from "../core/file-names.ts";
 import type { Frame } from "../core/frame.ts";
-import { decodeIndexFile, encodeIndexBlock } from "../core/index-file.ts";
+import { encodeIndexBlock } from "../core/index-file.ts";
 import {
   decodeSegmentHeader,
   encodeFrames,
@@ -12,9 +12,11 @@ import {
 } from "../core/segment-format.ts";
 import { type IndexEntry, SparseIndex } from "../core/sparse-index.ts";
 import { FileSystemError, isDiskFull, isUnreadable } from "../ports/file-system.ts";
+import { loadIndex, readIndexFile } from "./index-loader.ts";
 import { removeIfThere } from "./remove-if-there.ts";
 import type { SegmentContext } from "./segment-context.ts";
 import {
+  factsWith,
   frameTimestamp,
   type FrameVisitor,
   type ScanRange,
@@ -22,6 +24,14 @@ import {
 } from "./segment-scan.ts";
 
 const SCAN_BLOCK_BYTES = 256 * 1024;
+
+/** Whether written bytes stay in the page cache. */
+export type Caching = "cached" | "uncached";
+
+interface Reading extends Pick<ScanRange, "blockBytes" | "kept"> {
+  /** The file's real size, which after a crash may be below `facts.sizeBytes`. */
+  readonly fileBytes?: number;
+}
 
 /** Where a search in a segment begins. */
 export type SearchKey =
@@ -49,6 +59,7 @@ export class Segment {
   #nextRowPosition = 0;
   /** Rows and size of the index file. Undefined: `persistIndex` writes the file from its start. */
   #persisted: { readonly rows: number; readonly fileBytes: number } | undefined;
+  #isPadded = false;
 
   constructor(context: SegmentContext, facts: SegmentFacts) {
     this.#context = context;
@@ -94,6 +105,9 @@ export class Segment {
   get isEmpty(): boolean {
     return this.#facts.lastIndex < this.#facts.baseIndex;
   }
+  get isIndexLoaded(): boolean {
+    return this.#index !== undefined;
+  }
   get indexRows(): number {
     return this.#index?.count ?? 0;
   }
@@ -126,33 +140,41 @@ export class Segment {
   }
 
   /** Appends frames at the end, in one vectored write. */
-  async append(frames: readonly Frame[]): Promise<void> {
-    assert(!this.#facts.isSealed, () => `append to the sealed segment ${this.path}`);
-    const index = await this.index();
-    const { group, buffers, handles } = this.#context;
-    const start = this.#facts.sizeBytes;
-    await buffers.lend(frameMemoryBytes(frames), (memory) =>
-      handles.write(this.path, (handle) =>
-        handle.write(encodeFrames(group, frames, memory), start),
-      ),
-    );
-    this.#addAppended(index, frames);
+  async append(frames: readonly Frame[], caching: Caching = "cached"): Promise<void> {
+    await this.index();
+    await this.stage(frames, caching);
+    this.extend(frames);
   }
 
-  /** Updates facts and index for frames that were appended. */
-  #addAppended(index: SparseIndex, frames: readonly Frame[]): void {
-    let { lastIndex, nextOffset, sizeBytes, maxTimestampMs } = this.#facts;
-    for (const frame of frames) {
-      if (sizeBytes >= this.#nextRowPosition) {
-        index.addFrame(frame, sizeBytes, maxTimestampMs);
-        this.#nextRowPosition = sizeBytes + this.#context.indexIntervalBytes;
-      }
-      lastIndex = frame.index;
-      nextOffset = frame.baseOffset + frame.span;
-      sizeBytes += frame.byteLength;
-      maxTimestampMs = Math.max(maxTimestampMs, frameTimestamp(frame));
-    }
-    this.#facts = { ...this.#facts, lastIndex, nextOffset, sizeBytes, maxTimestampMs };
+  /** Writes frames behind the end. They are no part of the segment before `extend`. */
+  async stage(frames: readonly Frame[], caching: Caching): Promise<void> {
+    assert(!this.#facts.isSealed, () => `append to the sealed segment ${this.path}`);
+    const { group, buffers, handles } = this.#context;
+    const start = this.#facts.sizeBytes;
+    this.#isPadded ||= caching === "uncached";
+    const method = caching === "uncached" ? "appendUncached" : "write";
+    await buffers.lend(frameMemoryBytes(frames), (memory) =>
+      handles.write(this.path, (handle) =>
+        handle[method](encodeFrames(group, frames, memory), start),
+      ),
+    );
+  }
+
+  /** Adds the staged frames to facts and index. */
+  extend(frames: readonly Frame[]): void {
+    const index = present(this.#index, "the index of an open segment");
+    this.#facts = factsWith(this.#facts, frames, (frame, position, maxTimestampBefore) => {
+      if (position < this.#nextRowPosition) return;
+      index.addFrame(frame, position, maxTimestampBefore);
+      this.#nextRowPosition = position + this.#context.indexIntervalBytes;
+    });
+  }
+
+  /** Removes the zeros behind an uncached append. No frames may be staged. */
+  async trim(): Promise<void> {
+    if (!this.#isPadded) return;
+    await this.#context.handles.write(this.path, (file) => file.truncate(this.#facts.sizeBytes));
+    this.#isPadded = false;
   }
 
   /**
@@ -205,6 +227,7 @@ export class Segment {
 
   /** Closes the segment for appends. */
   async seal(): Promise<void> {
+    await this.trim();
     this.#facts = { ...this.#facts, isSealed: true };
     await this.persistIndex();
     this.#context.indexes.touch(this);
@@ -254,7 +277,9 @@ export class Segment {
     if (this.#facts.isSealed) this.#context.indexes.touch(this);
     if (this.#index !== undefined) return this.#index;
     const endPosition = Math.min(this.#facts.sizeBytes, fileBytes);
-    this.#loading ??= this.#readIndexFile().then((file) => this.#loadIndex(endPosition, file));
+    this.#loading ??= readIndexFile(this.#context, this.indexPath).then((file) =>
+      this.#loadIndex(endPosition, file),
+    );
     try {
       this.#index = await this.#loading;
       return this.#index;
@@ -264,57 +289,17 @@ export class Segment {
   }
 
   async #loadIndex(endPosition: number, file: Uint8Array): Promise<SparseIndex> {
-    const { baseIndex, baseOffset } = this.#facts;
-    const index = new SparseIndex(baseIndex, baseOffset);
-    const loaded = decodeIndexFile(this.#facts, file);
-    const isUsable = loaded.rows.length > 0 && loaded.coveredBytes <= endPosition;
-    let position = SEGMENT_HEADER_BYTES;
-    let maxTimestamp = -1;
-    if (isUsable) {
-      for (const row of loaded.rows) index.add(row);
-      position = loaded.coveredBytes;
-      maxTimestamp = loaded.maxTimestamp;
-    }
-    let nextRowPosition = isUsable
-      ? index.entry(index.count - 1).position + this.#context.indexIntervalBytes
-      : 0;
-    await this.#scanner.scan(this.#range(position, endPosition), (frame, at) => {
-      if (at >= nextRowPosition) {
-        index.addFrame(frame, at, maxTimestamp);
-        nextRowPosition = at + this.#context.indexIntervalBytes;
-      }
-      maxTimestamp = Math.max(maxTimestamp, frameTimestamp(frame));
-      return true;
-    });
-    this.#nextRowPosition = nextRowPosition;
-    return index;
-  }
-
-  async #readIndexFile(): Promise<Uint8Array> {
-    try {
-      return await this.#context.readSemaphore.run(() =>
-        this.#context.handles.read(this.indexPath, async (handle) => {
-          const bytes = new Uint8Array(await handle.sizeBytes());
-          return bytes.subarray(0, await handle.read(bytes, 0));
-        }),
-      );
-    } catch (error) {
-      if (isUnreadable(error)) return new Uint8Array(0);
-      if (error instanceof FileSystemError && error.code === "ENOENT") return new Uint8Array(0);
-      throw error;
-    }
+    const loaded = await loadIndex(this.#context, this.#facts, this.#range(0, endPosition), file);
+    this.#nextRowPosition = loaded.nextRowPosition;
+    return loaded.index;
   }
 
   /**
    * Visits frames in order from the index row at or below a key. When an index row does not match
    * the frame at its position, the index is built again from the segment.
    */
-  async scanFrom(
-    key: SearchKey,
-    reading: Pick<ScanRange, "blockBytes" | "kept">,
-    visit: FrameVisitor,
-  ): Promise<void> {
-    const index = await this.index();
+  async scanFrom(key: SearchKey, reading: Reading, visit: FrameVisitor): Promise<void> {
+    const index = await this.index(reading.fileBytes);
     const row = floorOf(index, key);
     let isFirst = true;
     try {
@@ -335,11 +320,11 @@ export class Segment {
 
   async #scanFromRow(
     row: IndexEntry | undefined,
-    reading: Pick<ScanRange, "blockBytes" | "kept">,
+    reading: Reading,
     visit: FrameVisitor,
   ): Promise<void> {
     const position = row?.position ?? SEGMENT_HEADER_BYTES;
-    const { sizeBytes } = this.#facts;
+    const sizeBytes = Math.min(this.#facts.sizeBytes, reading.fileBytes ?? Infinity);
     // Ends the read between two frames: a frame split by this read would be read again.
     const index = position + reading.blockBytes < sizeBytes ? this.#index : undefined;
     const blockBytes = index?.wholeFrameBytes(position, reading.blockBytes) ?? reading.blockBytes;

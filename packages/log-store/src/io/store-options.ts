@@ -29,6 +29,13 @@ export interface LogStoreOptions {
   readonly walFileBytes?: number;
   /** A checkpoint starts when more WAL files than this are in use. Default 4. */
   readonly walFilesMax?: number;
+  /**
+   * A group with this many bytes in one group commit writes them to its segment only. 0 disables
+   * it. Default 48 KiB.
+   */
+  readonly walBypassBytes?: number;
+  /** Whether the directory may have such writes, which release 0.1.0 cannot recover. Default yes. */
+  mayBypassWal?(): boolean;
   /** Maximum time between checkpoints while there are changes. Default 30,000. */
   readonly checkpointIntervalMs?: number;
   /** Default 1 GiB; a group's own value replaces it. */
@@ -72,6 +79,8 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
   return {
     walFileBytes: 64 * MIB,
     walFilesMax: 4,
+    walBypassBytes: 48 * KIB,
+    mayBypassWal: () => true,
     checkpointIntervalMs: 30_000,
     segmentBytes: 1024 * MIB,
     indexIntervalBytes: 4 * KIB,

@@ -2,6 +2,8 @@
 export interface LogStoreStats {
   readonly walSyncs: number;
   readonly walBytes: number;
+  /** Payloads that were written to their segments only. */
+  readonly walBypassedBytes: number;
   /** Writes of producers' records since the store was opened. */
   readonly recordWrites: number;
   readonly walQueuedBytes: number;

@@ -43,7 +43,7 @@ export class BatchContent {
 
   /** Reads the records, and on request the payloads. */
   static async read(
-    handles: HandleCache,
+    handles: Pick<HandleCache, "read">,
     batch: StoredBatch,
     what: "records" | "records-and-payloads",
   ): Promise<BatchContent> {

@@ -5,6 +5,7 @@ import type { WalRecordTable } from "../core/wal-records.ts";
 import { copiedBytes, WriteParts } from "../core/write-parts.ts";
 import { isDiskFull } from "../ports/file-system.ts";
 import type { BufferPool } from "./buffer-pool.ts";
+import type { WalBypass } from "./wal-bypass.ts";
 import type { WalFile, WalFiles } from "./wal-files.ts";
 import type { WalMark } from "./wal-mark.ts";
 
@@ -33,6 +34,8 @@ interface LiveFile {
 export interface WalStats {
   syncs: number;
   bytes: number;
+  /** Payloads that went to their segments instead. */
+  bypassedBytes: number;
   lastSyncMs: number;
   maxSyncMs: number;
   sumSyncMs: number;
@@ -51,6 +54,7 @@ export interface WalStats {
 export class WalWriter {
   readonly #files: WalFiles;
   readonly #mark: WalMark;
+  readonly #bypass: Pick<WalBypass, "divert">;
   readonly #buffers: BufferPool;
   readonly #clock: Clock;
   readonly #onDurable: (batch: number) => void;
@@ -75,11 +79,19 @@ export class WalWriter {
   readonly #waiting = new Set<(error: CodedError) => void>();
   /** Hard states of all groups after `#durableBatch`. */
   readonly #hardStates: Map<number, StoredHardState>;
-  readonly stats: WalStats = { syncs: 0, bytes: 0, lastSyncMs: 0, maxSyncMs: 0, sumSyncMs: 0 };
+  readonly stats: WalStats = {
+    syncs: 0,
+    bytes: 0,
+    bypassedBytes: 0,
+    lastSyncMs: 0,
+    maxSyncMs: 0,
+    sumSyncMs: 0,
+  };
 
   constructor(options: {
     readonly files: WalFiles;
     readonly mark: WalMark;
+    readonly bypass: Pick<WalBypass, "divert">;
     readonly buffers: BufferPool;
     readonly clock: Clock;
     /** The first batch; all earlier ones are checkpointed. */
@@ -90,6 +102,7 @@ export class WalWriter {
   }) {
     this.#files = options.files;
     this.#mark = options.mark;
+    this.#bypass = options.bypass;
     this.#buffers = options.buffers;
     this.#clock = options.clock;
     this.#onDurable = options.onDurable;
@@ -227,6 +240,11 @@ export class WalWriter {
   }
 
   async #write(batch: WalBatch, kind: BatchKind): Promise<void> {
+    const startMs = this.#clock.monotonicMs();
+    const { payloadBytes } = batch;
+    const diverting = this.#bypass.divert(batch);
+    if (diverting !== undefined) await diverting;
+    this.stats.bypassedBytes += payloadBytes - batch.payloadBytes;
     const current = this.#live.at(-1);
     const fits =
       current !== undefined && this.#position + batch.sizeBytes <= current.file.capacityBytes;
@@ -238,7 +256,6 @@ export class WalWriter {
       head: fits && kind !== "complete-seal" ? undefined : this.#hardStates,
       isSeal: kind === "seal" || kind === "complete-seal",
     });
-    const startMs = this.#clock.monotonicMs();
     const memoryBytes = parts.reduce((sum, part) => sum + copiedBytes(part.length), 0);
     await this.#buffers.lend(memoryBytes, (memory) => {
       const merged = new WriteParts(memory);

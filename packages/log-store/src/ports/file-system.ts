@@ -53,6 +53,11 @@ export interface FileHandle {
    * supports it. The caller may reuse the parts once the promise has settled.
    */
   write(parts: readonly Uint8Array[], position: number): Promise<void>;
+  /**
+   * Like `write` at the end of the file's content, but past the page cache where the system allows
+   * it. It may put up to 4 KiB of zeros behind the parts. Durable after a `dataSync`.
+   */
+  appendUncached(parts: readonly Uint8Array[], position: number): Promise<void>;
   /** Makes the file's bytes (and its size when that changed) durable. */
   dataSync(): Promise<void>;
   truncate(sizeBytes: number): Promise<void>;
@@ -67,6 +72,7 @@ export type FileSystemErrorCode =
   | "ENOSPC"
   | "EIO"
   | "EMFILE"
+  | "EINVAL"
   | "POISONED"
   | "OTHER";
 

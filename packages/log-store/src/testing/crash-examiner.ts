@@ -23,6 +23,7 @@ export function openTightStore(
     directory: CRASH_DIRECTORY,
     walFileBytes: 6 * 1024,
     walFilesMax: 2,
+    walBypassBytes: 300,
     segmentBytes: 2 * 1024,
     indexIntervalBytes: 256,
     tailCacheBytes: 8 * 1024,

@@ -55,6 +55,7 @@ export const CRASH_EVENTS = [
   "segment removals",
   "segments",
   "rolls",
+  "bytes past the WAL",
 ] as const;
 
 /** Counts file operations. */
@@ -138,5 +139,7 @@ export async function crashEverywhere(run: CrashRun): Promise<CrashOutcome> {
   keyValue.observer = undefined;
   await Promise.all(running);
   const { failures, states, tally } = examiner;
-  return { failures, points, states, tally, counts: { ...workload.counts, ...events.counts } };
+  const bypassed = { "bytes past the WAL": store.stats().walBypassedBytes };
+  const counts = { ...workload.counts, ...events.counts, ...bypassed };
+  return { failures, points, states, tally, counts };
 }

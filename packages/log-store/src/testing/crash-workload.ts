@@ -177,7 +177,8 @@ export class CrashWorkload {
       commit: isFar ? lowest + step : lowest,
     };
     const membership = hardState.commit > commit ? membershipAt(hardState.commit) : undefined;
-    return { group: groupNumber(group), ...change, frames, hardState, membership };
+    const isFollower = draft.term % 2 === 0;
+    return { group: groupNumber(group), ...change, frames, hardState, membership, isFollower };
   }
 
   #reset(draft: Draft): Pick<GroupWrite, "reset"> {

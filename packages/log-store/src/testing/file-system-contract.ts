@@ -44,6 +44,28 @@ export const fileSystemContract: readonly FileSystemContractCase[] = [
     },
   },
   {
+    claim: "uncached appends of any size mix with writes, cuts and reads",
+    async run(fileSystem, directory) {
+      const path = `${directory}/a`;
+      const handle = await fileSystem.open(path, "exclusive");
+      let content = Buffer.alloc(0);
+      const sizes = [64, 4032, 1, 300_000, 7, 5000, 4096, 11, 600_001, 3, 9];
+      for (const [step, sizeBytes] of sizes.entries()) {
+        const parts = [filled(1, 200), filled(sizeBytes - 1, step + 1)];
+        await handle[step % 4 === 0 ? "write" : "appendUncached"](parts, content.length);
+        content = Buffer.concat([content, ...parts]);
+        // The next append begins where this one ended, behind bytes that have changed.
+        if (step === 5) await handle.write([content.subarray(-2).fill(99)], content.length - 2);
+        if (step === 9) await handle.truncate(content.length);
+        const found = await readAll(fileSystem, path);
+        assert.ok(content.equals(found.subarray(0, content.length)), `step ${step}`);
+        const padding = found.subarray(content.length);
+        assert.ok(padding.length < 4096 && padding.every((byte) => byte === 0));
+      }
+      await handle.close();
+    },
+  },
+  {
     claim: "a file with synced writes is read, written and synced like others",
     async run(fileSystem, directory) {
       const path = `${directory}/a`;

@@ -30,6 +30,7 @@ export function openFlipStore(
     directory: "/data",
     walFileBytes: 8 * 1024,
     walFilesMax: 2,
+    walBypassBytes: 200,
     segmentBytes: 3 * 1024,
     indexIntervalBytes: 512,
     flushBytes: 1024,
@@ -44,7 +45,9 @@ export async function writeFlipTurn(store: LogStore, turn: number): Promise<void
   const writes = GROUPS.map((group) => {
     const log = store.view(group);
     const place = nextPlace(log, 1 + Math.floor(turn / 20));
-    const value = new Uint8Array(100).fill(turn);
+    // Every third frame of the first group bypasses the WAL, its last one among them.
+    const isLarge = group === GROUPS[0] && turn % 3 === 0;
+    const value = new Uint8Array(isLarge ? 150 : 100).fill(turn);
     const isPlain = turn % 10 === 0;
     const frame: Frame = isPlain ? plainFrame(place, "noop") : dataFrame(place, value, [turn]);
     // The commit hint lags behind the acknowledged frames, as usual.

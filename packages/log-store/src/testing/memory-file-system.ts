@@ -1,4 +1,5 @@
 import { assert } from "@stratalog/base";
+import { alignUp } from "../core/bytes.ts";
 import {
   type DiskSpace,
   type FileHandle,
@@ -8,6 +9,9 @@ import {
   type WriteMode,
 } from "../ports/file-system.ts";
 import { MemoryDirectory, MemoryFile, type MemoryNode, type Survival } from "./memory-nodes.ts";
+
+/** An uncached append is padded to this size. */
+const BLOCK_BYTES = 128;
 
 /** One call of a file system. */
 export interface FileCall {
@@ -264,6 +268,11 @@ class MemoryHandle implements FileHandle {
     this.#file.change({ type: "write", position, bytes });
     // Observers see both steps, so that a crash may come between them.
     if (this.#writes === "synced") await this.dataSync();
+  }
+
+  appendUncached(parts: readonly Uint8Array[], position: number): Promise<void> {
+    const end = parts.reduce((sum, part) => sum + part.length, position);
+    return this.write([...parts, new Uint8Array(alignUp(end, BLOCK_BYTES) - end)], position);
   }
 
   async dataSync(): Promise<void> {

@@ -12,6 +12,8 @@ export const LEVEL = {
   kafkaClients: 2,
   /** Replicas and voters that change, and brokers that leave or are replaced. */
   replicaChanges: 2,
+  /** Large appends that are written to their segment only. */
+  walBypass: 2,
   /** Users, rights and quotas. */
   accessControl: 2,
   /** Topics that are compacted by key, and their segments. */

@@ -75,7 +75,7 @@ export class GroupStorage {
    * Makes the write for a message of the core, if the message needs one. The caller hands it to the
    * storage in the same turn.
    */
-  beginWrite(append: StorageAppendMessage | undefined): GroupWork {
+  beginWrite(append: StorageAppendMessage | undefined, isFollower: boolean): GroupWork {
     if (append === undefined) return NO_WORK;
     const { hardState, snapshot, responses } = append;
     const { frames, truncateFrom } = this.#framer.append(append);
@@ -93,6 +93,7 @@ export class GroupStorage {
       truncateFrom,
       reset: snapshot === undefined ? undefined : resetTo(snapshot),
       membership: snapshot === undefined ? undefined : changedMembership(snapshot),
+      isFollower,
     };
     // A snapshot replaces the whole log, whose indexes begin at 1.
     if (snapshot !== undefined) this.#forgetEntries(1);

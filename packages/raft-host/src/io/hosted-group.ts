@@ -213,7 +213,7 @@ export class HostedGroup implements RaftGroup {
       if (append?.snapshot !== undefined && !this.#install(append.snapshot)) return undefined;
     }
     try {
-      const work = this.#storage.beginWrite(this.#turn.append);
+      const work = this.#storage.beginWrite(this.#turn.append, this.node.role !== "leader");
       this.#turn.truncatedFrom = work.truncatedFrom;
       return work;
     } catch (error) {

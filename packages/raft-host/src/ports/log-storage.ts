@@ -35,6 +35,8 @@ export interface GroupWrite {
   readonly hardState?: StoredHardState | undefined;
   /** Replaces the stored membership. */
   readonly membership?: Membership | undefined;
+  /** A hint for caches: consumers do not read from this replica. */
+  readonly isFollower?: boolean;
 }
 
 /**

@@ -6,13 +6,18 @@ import { runPartitionSimulation } from "./partition-simulation.ts";
 
 const { seed: ownSeed, origin } = commitSeed();
 
-/** The rule that a planted fault breaks. */
-async function findFault(fault: PlantedFault, seed: number): Promise<string> {
-  const failure: unknown = await runPartitionSimulation({ seed, fault }).catch(
-    (error: unknown) => error,
-  );
-  expect(failure).toBeInstanceOf(SimulationFailure);
-  return String(failure);
+/** Not every history reaches a fault, and any change of the storage's timing changes them all. */
+const FAULT_SEEDS = 30;
+
+/** The rule that a planted fault breaks, in the first history from this seed on that reaches it. */
+async function findFault(fault: PlantedFault, firstSeed: number): Promise<string> {
+  for (let seed = firstSeed; seed < firstSeed + FAULT_SEEDS; seed++) {
+    const outcome = await runPartitionSimulation({ seed, fault }).catch((error: unknown) => error);
+    if (!(outcome instanceof Error)) continue;
+    expect(outcome).toBeInstanceOf(SimulationFailure);
+    return String(outcome);
+  }
+  return "no rule was broken";
 }
 
 describe("A partition under faults", () => {

@@ -33,6 +33,7 @@ const FAILING_CALL_RATE = 5;
 const KIB = 1024;
 const TINY = {
   walFileBytes: 16 * KIB,
+  walBypassBytes: 150,
   segmentBytes: 2 * KIB,
   tailCacheBytes: 4 * KIB,
   flushBytes: 500,
@@ -40,7 +41,7 @@ const TINY = {
   indexIntervalBytes: 300,
   checkpointIntervalMs: 700,
 };
-const USUAL = { walFileBytes: 256 * KIB, checkpointIntervalMs: 5000 };
+const USUAL = { walFileBytes: 256 * KIB, walBypassBytes: 300, checkpointIntervalMs: 5000 };
 
 /**
  * A disk with the real log store on a file system in memory. A crash of the machine is a killed

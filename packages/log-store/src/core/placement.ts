@@ -1,0 +1,37 @@
+import type { SegmentFacts } from "./checkpoint-format.ts";
+
+/** A SEGMENTS record of the write-ahead log (WAL), with the state of the replay that met it. */
+export interface Placement {
+  /** The group's newest segments, which were synced before the record was written. */
+  readonly segments: readonly SegmentFacts[];
+  /** First index of the log. */
+  readonly firstIndex: number;
+  /** Older facts hold up to this index. A truncation has lowered it; after a reset it is −1. */
+  readonly keptIndex: number;
+}
+
+/**
+ * The segments of a group: those of its checkpoint, updated by the WAL's later records. Called by
+ * `cutGroup` and `inspectLogs`.
+ */
+export function placeSegments(
+  stored: readonly SegmentFacts[],
+  placements: readonly Placement[],
+): readonly SegmentFacts[] {
+  if (placements.length === 0) return stored;
+  const list = [...stored];
+  for (const { segments, firstIndex, keptIndex } of placements) {
+    list.length = list.findLastIndex(({ lastIndex }) => lastIndex <= keptIndex) + 1;
+    for (const facts of segments) {
+      // A checkpoint can be newer than a record's older facts, for example after retention.
+      if (facts.lastIndex <= (list.at(-1)?.lastIndex ?? firstIndex - 1)) continue;
+      if (list.at(-1)?.baseIndex === facts.baseIndex) list.pop();
+      list.push(facts);
+    }
+  }
+  return list.map((facts, at) => (at + 1 < list.length ? sealed(facts) : facts));
+}
+
+function sealed(facts: SegmentFacts): SegmentFacts {
+  return facts.isSealed ? facts : { ...facts, isSealed: true };
+}
