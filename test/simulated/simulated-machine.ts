@@ -15,7 +15,7 @@ import {
 } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import type { MemoryFileSystem } from "@stratalog/log-store/testing";
-import { recodeBatch } from "@stratalog/record-batch";
+import { batchTasks } from "@stratalog/record-batch";
 import type { Services } from "@stratalog/services";
 import { type SimKernel, type SimNetwork, SimNode, SimPeerLink } from "@stratalog/simulator";
 
@@ -167,7 +167,7 @@ export class SimulatedMachine {
       openKafkaPort: () => listener,
       openHttpPort: () => ({ start: () => Promise.resolve(0), stop: () => Promise.resolve() }),
       readConsoleFile: () => Promise.reject(new Error("a simulation has no browser")),
-      openBatchRecoder: () => ({ recode: recodeBatch, stop: () => Promise.resolve() }),
+      openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
       readTextFile: (path) => present(this.textFiles.get(path), path),
       openTokenIssuer: () => ({ verify: () => Promise.resolve(undefined) }),
       measureProcess: ({ registry }) => {

@@ -172,8 +172,8 @@ const ROWS: readonly Row[] = [
   [
     "a batch may claim offsets that it has no records for",
     "record-batch/src/core/batch-validation.ts",
-    "header.lastOffsetDelta !== recordCount - 1",
-    "header.lastOffsetDelta < recordCount - 1",
+    "recordCount < countMin",
+    "recordCount < Math.min(1, countMin)",
   ],
   [
     "producers may send control batches",

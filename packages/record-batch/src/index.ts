@@ -15,6 +15,7 @@ export {
   crcOf,
   endOffsetOf,
   isControl,
+  isSparse,
   lastOffsetDeltaOf,
   leaderEpochOf,
   magicOf,
@@ -34,5 +35,8 @@ export { sequenceAfter } from "./core/sequence.ts";
 export { decodeSnappy } from "./core/snappy.ts";
 export { compressBatch, decodeBatch, isCodecLoaded, loadCodec, openBatch } from "./node/codecs.ts";
 export { recodeBatch } from "./node/recode-batch.ts";
+export { batchTasks } from "./node/batch-tasks.ts";
+export type { DenseBatches, DenseRange } from "./node/dense-batches.ts";
+export { checkKeys, type KeyCheck } from "./node/key-check.ts";
 
 installNativeCrc32c();

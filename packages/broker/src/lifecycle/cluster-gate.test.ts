@@ -1,6 +1,6 @@
 import { brokerId, machineRandom } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { recodeBatch } from "@stratalog/record-batch";
+import { batchTasks } from "@stratalog/record-batch";
 import { ANONYMOUS, createServices } from "@stratalog/services";
 import { noServiceMetrics } from "@stratalog/services/testing";
 import {
@@ -47,7 +47,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     repairs: late.repairs,
     topicDefaults: { partitionCount: 1, config: {} },
     produceInflightBytes: 1,
-    recoder: { recode: recodeBatch },
+    recoder: batchTasks,
   });
   const find = (topic: string, partition: number) =>
     finder.find({ topic, partition }, "fetch", ANONYMOUS);

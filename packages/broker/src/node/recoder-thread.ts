@@ -1,14 +1,25 @@
 // The thread of `ThreadedRecoder`. An exception ends it, which fails its tasks.
 import { parentPort } from "node:worker_threads";
 import { present } from "@stratalog/base";
-import { recodeBatch } from "@stratalog/record-batch";
+import { batchTasks } from "@stratalog/record-batch";
 import type { RecoderAnswer, RecoderTask } from "./threaded-recoder.ts";
 
 const port = present(parentPort, "this module is the start of a thread");
 
-port.on("message", ({ id, batch, plainBytesMax }: RecoderTask) => {
-  void recodeBatch(batch, plainBytesMax).then((recoded) => {
-    const answer: RecoderAnswer = { id, batch: new Uint8Array(recoded) };
-    port.postMessage(answer, [answer.batch.buffer]);
-  });
-});
+async function answer({ id, batch, work }: RecoderTask): Promise<void> {
+  const send = (result: unknown, moved: ArrayBuffer[] = []): void => {
+    port.postMessage({ id, result } satisfies RecoderAnswer, moved);
+  };
+  switch (work.kind) {
+    case "recode": {
+      const recoded = new Uint8Array(await batchTasks.recode(batch, work.plainBytesMax));
+      return send(recoded, [recoded.buffer]);
+    }
+    case "make-dense":
+      return send(await batchTasks.makeDense(batch, work.range));
+    case "check-keys":
+      return send(await batchTasks.checkKeys(batch));
+  }
+}
+
+port.on("message", (task: RecoderTask) => void answer(task));

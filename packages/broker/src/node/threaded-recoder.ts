@@ -1,17 +1,24 @@
 import { extname } from "node:path";
 import { Worker, type WorkerOptions } from "node:worker_threads";
 import { CodedError, type Deferred, deferred, type Logger } from "@stratalog/base";
+import type { DenseBatches, DenseRange, KeyCheck } from "@stratalog/record-batch";
 import type { BatchRecoder } from "@stratalog/services";
 
 /** A batch for the thread. */
 export interface RecoderTask {
   readonly id: number;
   readonly batch: Uint8Array<ArrayBuffer>;
-  readonly plainBytesMax: number;
+  readonly work:
+    | { readonly kind: "recode"; readonly plainBytesMax: number }
+    | { readonly kind: "make-dense"; readonly range: DenseRange }
+    | { readonly kind: "check-keys" };
 }
 
-/** The recoded batch of a task. */
-export type RecoderAnswer = Pick<RecoderTask, "id" | "batch">;
+/** The result of a task. */
+export interface RecoderAnswer {
+  readonly id: number;
+  readonly result: unknown;
+}
 
 /**
  * The thread's module, which is beside this one in each build. Threads do not load TypeScript on
@@ -25,14 +32,14 @@ const THREAD = new URL(
 );
 
 /**
- * Decompresses ("recodes") record batches for clients that do not know their codec. The work runs
+ * Decompresses record batches: for clients that cannot read them, and to check keys. The work runs
  * in a worker thread, which starts with the first batch. Created by `nodeEnvironment`.
  */
 export class ThreadedRecoder implements BatchRecoder {
   readonly #logger: Logger;
   readonly #module: URL;
   readonly #options: WorkerOptions;
-  readonly #answers = new Map<number, Deferred<Uint8Array>>();
+  readonly #answers = new Map<number, Deferred<unknown>>();
   #thread: Worker | undefined;
   #lastId = 0;
 
@@ -44,37 +51,50 @@ export class ThreadedRecoder implements BatchRecoder {
   }
 
   recode(batch: Uint8Array, plainBytesMax: number): Promise<Uint8Array> {
-    this.#thread ??= this.#start();
-    const id = ++this.#lastId;
-    const answer = deferred<Uint8Array>();
-    this.#answers.set(id, answer);
-    // The message transfers its buffer to the thread. It gets a copy, so the caller keeps `batch`.
-    const copy = new Uint8Array(batch);
-    const task: RecoderTask = { id, batch: copy, plainBytesMax };
-    this.#thread.postMessage(task, [copy.buffer]);
-    return answer.promise;
+    return this.#run(batch, { kind: "recode", plainBytesMax });
+  }
+
+  makeDense(batch: Uint8Array, range: DenseRange): Promise<DenseBatches> {
+    return this.#run(batch, { kind: "make-dense", range });
+  }
+
+  checkKeys(batch: Uint8Array): Promise<KeyCheck> {
+    return this.#run(batch, { kind: "check-keys" });
   }
 
   async stop(): Promise<void> {
     await this.#thread?.terminate();
   }
 
+  #run<Result>(batch: Uint8Array, work: RecoderTask["work"]): Promise<Result> {
+    this.#thread ??= this.#start();
+    const id = ++this.#lastId;
+    const answer = deferred<unknown>();
+    this.#answers.set(id, answer);
+    // The message transfers its buffer to the thread. It gets a copy, so the caller keeps `batch`.
+    const copy = new Uint8Array(batch);
+    const task: RecoderTask = { id, batch: copy, work };
+    this.#thread.postMessage(task, [copy.buffer]);
+    // The thread answers each kind of work with the result of its method.
+    return answer.promise as Promise<Result>;
+  }
+
   #start(): Worker {
     // Empty `execArgv`: inherited Node options could make the thread load TypeScript sources.
     const thread = new Worker(this.#module, { name: "recoder", execArgv: [], ...this.#options });
     thread.unref();
-    thread.on("message", ({ id, batch }: RecoderAnswer) => {
-      this.#answers.get(id)?.resolve(batch);
+    thread.on("message", ({ id, result }: RecoderAnswer) => {
+      this.#answers.get(id)?.resolve(result);
       this.#answers.delete(id);
     });
     let reason = "it was stopped";
     thread.on("error", (error) => {
       reason = String(error);
-      this.#logger.error({ error }, "the thread that decompresses for older clients failed");
+      this.#logger.error({ error }, "the thread that decompresses batches failed");
     });
     thread.on("exit", () => {
       this.#thread = undefined;
-      const message = `the thread that decompresses for older clients ended: ${reason}; retry`;
+      const message = `the thread that decompresses batches ended: ${reason}; retry`;
       for (const answer of this.#answers.values()) {
         answer.reject(new CodedError("THROTTLED", message));
       }

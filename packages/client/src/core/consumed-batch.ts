@@ -1,14 +1,12 @@
+import type { BatchExtent } from "./batch-extent.ts";
 import type { ConsumedRecord } from "./consumed-record.ts";
 import { showAs } from "./inspect.ts";
 import { toPublicOffset } from "./public-offset.ts";
 
 /** What a batch of records is made of. */
-export interface ConsumedBatchSource<Key, Value> {
+export interface ConsumedBatchSource<Key, Value> extends BatchExtent {
   readonly topic: string;
   readonly partition: number;
-  /** The batch has the offsets in [from, end). */
-  readonly from: number;
-  readonly end: number;
   readonly highWatermark: number;
   /** The next record; undefined at the end, or when the partition was taken away. */
   next(): ConsumedRecord<Key, Value> | undefined;
@@ -52,9 +50,9 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array>
     return toPublicOffset(Math.max(0, this.#source.highWatermark));
   }
 
-  /** Number of records. */
+  /** Number of records. In a compacted topic their offsets need not be consecutive. */
   get count(): number {
-    return this.#source.end - this.#source.from;
+    return this.#source.count;
   }
 
   static {

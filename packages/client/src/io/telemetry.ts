@@ -131,8 +131,8 @@ export class Telemetry {
     });
   }
 
-  fetched(at: TopicPartition, sizeBytes: number, range: { from: number; end: number }): void {
-    const recordCount = range.end - range.from;
+  fetched(at: TopicPartition, sizeBytes: number, range: { from: number; count: number }): void {
+    const recordCount = range.count;
     this.#counts.recordsFetched += recordCount;
     this.#counts.batchesFetched += 1;
     this.#counts.bytesFetched += sizeBytes;

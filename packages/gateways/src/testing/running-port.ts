@@ -8,7 +8,7 @@ import {
 } from "@stratalog/base";
 import { createServiceClient, type ServiceName, type Contract } from "@stratalog/protocol";
 import { type ServiceClient } from "@stratalog/protocol/testing";
-import { recodeBatch } from "@stratalog/record-batch";
+import { batchTasks } from "@stratalog/record-batch";
 import { createServices, type ServiceMetrics, type Services } from "@stratalog/services";
 import { type ServicesOptions } from "@stratalog/services/testing";
 import {
@@ -93,7 +93,7 @@ export async function fakeServices(
     repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },
     produceInflightBytes: 64 * 1024 * 1024,
-    recoder: { recode: recodeBatch },
+    recoder: batchTasks,
     ...options,
   });
   return { cluster, coordinator, services, metrics };

@@ -70,6 +70,11 @@ export interface ConsumeOpen {
    * large. None and gzip are always sent; empty: also zstd, and no other.
    */
   readonly codecs: readonly Codec[];
+  /**
+   * Whether the client reads batches with fewer records than offsets, which compaction leaves.
+   * Default false: such a batch arrives as one batch for each run of consecutive offsets.
+   */
+  readonly sparseBatches: boolean;
 }
 
 /** Codecs of record batches, by their numbers in the batch's attributes. */
@@ -175,7 +180,8 @@ export interface ConsumePush {
   readonly generation: number;
   /**
    * Whole RecordBatch v2 batches in order of offset. Empty once after a subscribe or seek without
-   * records to send, so that the client learns the partition's end, and with an error.
+   * records to send, so that the client learns the partition's end, and with an error. In a
+   * compacted topic offsets are missing, and a push without batches may advance next_offset.
    */
   readonly batches: readonly Uint8Array[];
   /** Offset at which the next push continues; also set without batches. */

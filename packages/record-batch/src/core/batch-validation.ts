@@ -27,6 +27,8 @@ export interface BatchRules {
    * "refuse" (the default) for a producer's batch and "accept" for one read from a log.
    */
   readonly controlBatches?: "refuse" | "accept";
+  /** Whether a batch may have fewer records than offsets, as after compaction. Default "refuse". */
+  readonly sparseBatches?: "refuse" | "accept";
 }
 
 /** The header of a valid batch, or why it is invalid. */
@@ -99,7 +101,9 @@ function checkHeader(header: BatchHeader, rules: BatchRules): BatchFailure | und
 
 function checkCount(header: BatchHeader, rules: BatchRules): BatchFailure | undefined {
   const { recordCount } = header;
-  if (recordCount <= 0 || header.lastOffsetDelta !== recordCount - 1) {
+  const span = header.lastOffsetDelta + 1;
+  const countMin = rules.sparseBatches === "accept" ? 0 : span;
+  if (span <= 0 || recordCount < countMin || recordCount > span) {
     return batchFailure(
       "CORRUPT_BATCH",
       `${recordCount} records with last offset delta ${header.lastOffsetDelta}`,

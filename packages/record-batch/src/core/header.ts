@@ -141,6 +141,11 @@ export function endOffsetOf(bytes: Uint8Array, position: number): number {
   return baseOffsetOf(bytes, position) + lastOffsetDeltaOf(bytes, position) + 1;
 }
 
+/** Whether compaction has removed records of the batch, which keeps its range of offsets. */
+export function isSparse(bytes: Uint8Array, position: number): boolean {
+  return recordCountOf(bytes, position) <= lastOffsetDeltaOf(bytes, position);
+}
+
 /** Sets the base offset, which the checksum does not cover. */
 export function patchBaseOffset(bytes: Uint8Array, position: number, offset: number): void {
   assert(Number.isSafeInteger(offset) && offset >= 0, () => `base offset ${offset}`);

@@ -122,6 +122,13 @@ export class RecordCursor {
     return true;
   }
 
+  /** Moves back before the first record. */
+  rewind(): void {
+    this.#position = this.#section.start;
+    this.#remaining = this.#section.recordCount;
+    this.isCorrupt = false;
+  }
+
   /** The key, as a view. */
   key(): Uint8Array | null {
     return this.#view(this.keyStart, this.keyLength);

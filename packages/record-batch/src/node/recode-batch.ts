@@ -12,7 +12,7 @@ const NO_BYTES = new Uint8Array(0);
  *
  * A batch that is corrupt or decompresses to too many bytes becomes a gzip batch with the same
  * fault. So the consumer reads all earlier batches and then reports the usual error. Called by
- * `recoder-thread.ts` (broker).
+ * `batchTasks`.
  */
 export async function recodeBatch(batch: Uint8Array, plainBytesMax: number): Promise<Uint8Array> {
   const compression = compressionTypeOf(batch, 0);

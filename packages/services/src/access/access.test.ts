@@ -1,6 +1,6 @@
 import { brokerId, machineRandom } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { recodeBatch } from "@stratalog/record-batch";
+import { batchTasks } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import { noServiceMetrics } from "../testing/no-service-metrics.ts";
 import { createServices, type Services } from "../services.ts";
@@ -44,7 +44,7 @@ async function enforcing(...rights: string[]) {
     repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },
     produceInflightBytes: 1_000,
-    recoder: { recode: recodeBatch },
+    recoder: batchTasks,
   });
   return { services, secured, cluster, coordinator };
 }

@@ -333,11 +333,13 @@ export class ConsumeSession {
       return;
     }
     const { batches, bytes, nextOffset, highWatermark, logStartOffset, leaderEpoch } = result;
+    // A read of a compacted partition can pass offsets without finding a batch.
+    const hasAdvanced = nextOffset > subscription.offset;
     subscription.offset = nextOffset;
-    if (batches.length > 0 && nextOffset < highWatermark) this.#enqueue(subscription);
+    if (hasAdvanced && nextOffset < highWatermark) this.#enqueue(subscription);
     // The first push after a subscribe or seek is sent even when empty: it announces the
     // partition's start and end.
-    if (batches.length === 0 && subscription.isAnnounced) return;
+    if (!hasAdvanced && subscription.isAnnounced) return;
     subscription.isAnnounced = true;
     this.#creditBytes -= bytes;
     this.#pushedBytes += bytes;

@@ -1,6 +1,7 @@
 import { CodedError, deferred, decodeUtf8 } from "@stratalog/base";
 import { openLeader, type ReplicaHarness, testBatch } from "@stratalog/partition/testing";
 import {
+  batchTasks,
   COMPRESSIONS,
   compressionTypeOf,
   decodeBatch,
@@ -46,6 +47,7 @@ describe("reads for clients that do not know every codec", () => {
   it("pass as they are, at once, to clients that know the codecs", async () => {
     const { replica } = await foreignPartition();
     const reads = new RecodedReads(noServiceMetrics, {
+      ...batchTasks,
       recode: () => Promise.reject(new Error("not needed")),
     });
     const all = reads.read(replica, { ...first, offset: 0, compressions: COMPRESSIONS });
@@ -57,7 +59,7 @@ describe("reads for clients that do not know every codec", () => {
 
   it("have all records, in codecs that the client knows", async () => {
     const { replica } = await foreignPartition();
-    const reads = new RecodedReads(noServiceMetrics, { recode: recodeBatch });
+    const reads = new RecodedReads(noServiceMetrics, batchTasks);
     const result = await reads.read(replica, { ...first, offset: 0 });
     expect(valuesOf(result.batches)).toEqual(expected);
     expect(new Set(result.batches.map((batch) => compressionTypeOf(batch, 0)))).toEqual(
@@ -71,7 +73,7 @@ describe("reads for clients that do not know every codec", () => {
 
   it("end where the larger records have no more room, and go on there", async () => {
     const { replica } = await foreignPartition();
-    const reads = new RecodedReads(noServiceMetrics, { recode: recodeBatch });
+    const reads = new RecodedReads(noServiceMetrics, batchTasks);
     const values: string[] = [];
     let count = 0;
     for (let offset = 0; offset < replica.highWatermark; count++) {
@@ -92,6 +94,7 @@ describe("reads for clients that do not know every codec", () => {
     let runningMax = 0;
     let count = 0;
     const reads = new RecodedReads(noServiceMetrics, {
+      ...batchTasks,
       recode: async (batch, plainBytesMax) => {
         runningMax = Math.max(runningMax, ++running);
         await gate.promise;
@@ -113,6 +116,7 @@ describe("reads for clients that do not know every codec", () => {
     const { replica } = await foreignPartition();
     let count = 0;
     const reads = new RecodedReads(noServiceMetrics, {
+      ...batchTasks,
       recode: (batch, plainBytesMax) => {
         count++;
         return recodeBatch(batch, plainBytesMax);

@@ -1,6 +1,12 @@
 import { CodedError } from "@stratalog/base";
 import type { FetchResult, PartitionReadRequest, PartitionService } from "@stratalog/partition";
-import { type Compression, compressionTypeOf, endOffsetOf } from "@stratalog/record-batch";
+import {
+  type Compression,
+  compressionTypeOf,
+  type DenseBatches,
+  endOffsetOf,
+  isSparse,
+} from "@stratalog/record-batch";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 
@@ -8,6 +14,8 @@ import type { ServiceMetrics } from "../ports/service-metrics.ts";
 export interface RecodedRead extends PartitionReadRequest {
   /** Codecs that the client knows. */
   readonly compressions: readonly Compression[];
+  /** Whether the client needs a record at each offset of a batch. */
+  readonly needsDenseBatches?: boolean;
   /** A recoded batch is sent uncompressed up to this size of its records, and in gzip above it. */
   readonly plainBytesMax: number;
   /** Aborts when the client is gone: its waiting read is then skipped. */
@@ -18,7 +26,7 @@ export interface RecodedRead extends PartitionReadRequest {
 const WAITING_MAX = 1_000;
 
 /**
- * Reads partitions for clients that do not know the codecs of all batches. A read whose codecs the
+ * Reads partitions for clients that do not know every codec, or sparse batches. A read that the
  * client knows passes unchanged. Other reads are recoded one at a time on the whole broker, which
  * bounds memory: a waiting read releases its batches, and reads them again in its turn. Rejects
  * with THROTTLED when too many wait. Created by `createServices`.
@@ -71,22 +79,36 @@ export class RecodedReads {
     let bytes = 0;
     let nextOffset = result.nextOffset;
     for (const batch of result.batches) {
-      let readable = batch;
-      if (!isKnown(batch, request)) {
-        readable = await this.#recoder.recode(batch, request.plainBytesMax);
-        this.#metrics.recoded();
+      const readable = await this.#readable(batch, request);
+      for (const each of readable.batches) {
+        batches.push(each);
+        bytes += each.length;
       }
-      batches.push(readable);
-      bytes += readable.length;
-      nextOffset = endOffsetOf(batch, 0);
+      nextOffset = readable.nextOffset;
       // Recoding can enlarge batches, so fewer may fit in `maxBytes` than were read.
-      if (bytes >= request.maxBytes) break;
+      if (bytes >= request.maxBytes || nextOffset < endOffsetOf(batch, 0)) break;
     }
     return { ...result, batches, bytes, nextOffset };
   }
+
+  async #readable(batch: Uint8Array, request: RecodedRead): Promise<DenseBatches> {
+    const { offset: fromOffset, plainBytesMax } = request;
+    const nextOffset = endOffsetOf(batch, 0);
+    if (isKnown(batch, request)) return { batches: [batch], nextOffset };
+    this.#metrics.recoded();
+    if (isTooSparse(batch, request)) {
+      return await this.#recoder.makeDense(batch, { fromOffset, plainBytesMax });
+    }
+    return { batches: [await this.#recoder.recode(batch, plainBytesMax)], nextOffset };
+  }
 }
 
-function isKnown(batch: Uint8Array, { compressions }: RecodedRead): boolean {
+function isTooSparse(batch: Uint8Array, { needsDenseBatches = false }: RecodedRead): boolean {
+  return needsDenseBatches && isSparse(batch, 0);
+}
+
+function isKnown(batch: Uint8Array, request: RecodedRead): boolean {
+  if (isTooSparse(batch, request)) return false;
   const compression = compressionTypeOf(batch, 0);
-  return compression === undefined || compressions.includes(compression);
+  return compression === undefined || request.compressions.includes(compression);
 }

@@ -1,7 +1,7 @@
 import { brokerId, machineClock, machineRandom, machineTimers } from "@stratalog/base";
 import { topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
-import { recodeBatch } from "@stratalog/record-batch";
+import { batchTasks } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import { ANONYMOUS } from "../access/principal.ts";
 import { createServices, type Services } from "../services.ts";
@@ -46,7 +46,7 @@ async function ordersCluster(): Promise<{ cluster: FakeCluster; services: Servic
       config: { "retention.ms": "5", "segment.ms": "604800000" },
     },
     produceInflightBytes: 1_000,
-    recoder: { recode: recodeBatch },
+    recoder: batchTasks,
   });
   return { cluster, services };
 }

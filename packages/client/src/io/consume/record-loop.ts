@@ -56,12 +56,12 @@ export class RecordLoop<Key, Value> {
         const taken = this.#readable;
         if (taken === undefined) continue;
         const { batch, position } = taken;
-        const { from, end } = batch;
+        const { from, end, count } = batch;
         deliver(position, end - 1);
         this.#delivery.begin(position, end);
         const { topic, partition, highWatermark } = batch.feed;
         const next = this.#delivery.readerOf(batch);
-        yield new ConsumedBatch({ topic, partition, from, end, highWatermark, next });
+        yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, next });
         this.#completePrevious();
       }
     } finally {

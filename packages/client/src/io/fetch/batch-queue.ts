@@ -8,6 +8,7 @@ import {
   openBatch,
   validateBatch,
 } from "@stratalog/record-batch";
+import { type BatchExtent, batchExtent } from "../../core/batch-extent.ts";
 import { BatchReader } from "../../core/batch-reader.ts";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import type { Cluster } from "../cluster.ts";
@@ -16,14 +17,10 @@ import { type Feed, type FetchedBatch, isCurrent } from "./feed.ts";
 import { Fetcher } from "./fetcher.ts";
 
 /** A fetched batch that is open for reading. */
-export interface OpenedFeedBatch<Key, Value> {
+export interface OpenedFeedBatch<Key, Value> extends BatchExtent {
   /** The fetcher's state of the batch's partition. */
   readonly feed: Feed;
   readonly reader: BatchReader<Key, Value>;
-  /** First offset to read. */
-  readonly from: number;
-  /** Offset after the last record to read. */
-  readonly end: number;
   /** False after a seek, pause or removal of its feed. */
   isCurrent(): boolean;
   /** Frees its share of the fetch buffer, so that the broker may send more. Must be called once. */
@@ -119,6 +116,7 @@ export class BatchQueue<Key, Value> {
     const validation = validateBatch(bytes, {
       maxBytes: Number.MAX_SAFE_INTEGER,
       controlBatches: "accept",
+      sparseBatches: "accept",
     });
     if (!validation.ok) throw damaged(feed, from, validation);
     const compression = compressionTypeOf(bytes, 0);
@@ -132,14 +130,17 @@ export class BatchQueue<Key, Value> {
     if (isControl(bytes, 0) || end <= from) return undefined;
     const opened = openBatch(bytes);
     if (!opened.ok) throw damaged(feed, from, opened);
-    this.#options.cluster.telemetry.fetched(feed, bytes.length, { from, end });
+    const extent = batchExtent(bytes, opened.cursor, { from, end });
+    if (extent.count === 0) return undefined;
+    this.#options.cluster.telemetry.fetched(feed, bytes.length, extent);
     const { topic, partition } = feed;
     const origin = { topic, partition, serdes: this.#options.serdes };
     return {
       feed,
       reader: new BatchReader(origin, opened.cursor, { from, to }),
-      from,
-      end,
+      from: extent.from,
+      end: extent.end,
+      count: extent.count,
       isCurrent: () => isCurrent(fetched),
       release: () => this.fetcher.release(fetched),
     };

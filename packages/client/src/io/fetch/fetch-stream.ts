@@ -51,7 +51,9 @@ export class FetchStream {
     });
     const maxMessageBytes = Math.min(MESSAGE_BYTES, Math.max(1_024, options.bufferBytes));
     const { clientId } = options;
-    this.#stream.write({ open: { clientId, maxMessageBytes, codecs: CODECS } });
+    this.#stream.write({
+      open: { clientId, maxMessageBytes, codecs: CODECS, sparseBatches: true },
+    });
     this.#stream.write({ credit: { bytes: options.bufferBytes } });
   }
 

@@ -15,9 +15,9 @@ export interface PartitionProgress {
 
 /** Progress of a replay. */
 export interface ReplayProgress {
-  /** Records that were read, or skipped by the replay's `keys` filter. */
+  /** Records that were read, skipped by the replay's `keys` filter, or removed by compaction. */
   readonly done: bigint;
-  /** Number of records, fixed at the start of the replay. */
+  /** Number of offsets, fixed at the start of the replay. */
   readonly total: bigint;
   /** From 0 to 1; 1 for an empty replay. */
   readonly fraction: number;

@@ -67,10 +67,10 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   async *batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, void> {
     try {
       for (let batch = await this.#next(); batch !== undefined; batch = await this.#next()) {
-        const { feed, reader, from, end } = batch;
+        const { feed, reader, from, end, count } = batch;
         const { topic, partition, highWatermark } = feed;
         const next = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(reader);
-        yield new ConsumedBatch({ topic, partition, from, end, highWatermark, next });
+        yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, next });
         this.#finishBatch(batch);
       }
     } finally {

@@ -48,7 +48,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     const { open, subscribe, seek, pause, resume, unsubscribe, credit } = request;
     if (open !== undefined) {
       if (this.#session !== undefined) throw invalidRequest("open may only be the first command");
-      this.#session = this.#createSession(limitsOf(open), open.codecs);
+      this.#session = this.#createSession(limitsOf(open), open);
       return;
     }
     this.#session ??= this.#createSession({});
@@ -95,11 +95,11 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
 
   #createSession(
     limits: Partial<ConsumeSessionLimits>,
-    codecs: ConsumeOpen["codecs"] = [],
+    open: Partial<ConsumeOpen> = {},
   ): ConsumeSession {
     const stream = this.#stream;
     const { services, timers } = this.#environment;
-    const readPartition = readerFor(services, codecs, this.#closed.signal);
+    const readPartition = readerFor(services, open, this.#closed.signal);
     return new ConsumeSession({
       finder: services.finder,
       access: services.access,

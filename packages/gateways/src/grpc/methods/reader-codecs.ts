@@ -1,4 +1,4 @@
-import type { Codec } from "@stratalog/protocol";
+import type { Codec, ConsumeOpen } from "@stratalog/protocol";
 import { type Compression, COMPRESSIONS, FIRST_COMPRESSIONS } from "@stratalog/record-batch";
 import type { ReadPartition, Services } from "@stratalog/services";
 
@@ -17,13 +17,13 @@ const CODECS: Readonly<Record<Codec, Compression>> = {
 const PLAIN_BYTES_MAX = 2 * 1024 * 1024;
 
 /**
- * Returns a read function that recodes the batches whose codec the client lacks; undefined when the
- * client knows every codec. `codecs` is the client's list; an empty one stands for the codecs of
+ * Returns a read function that recodes the batches that the client cannot read; undefined when the
+ * client reads all. `codecs` is the client's list; an empty one stands for the codecs of
  * the first release. `signal` aborts at the end of the stream. Called by `ConsumeCall`.
  */
 export function readerFor(
   services: Services,
-  codecs: readonly Codec[],
+  { codecs = [], sparseBatches = false }: Partial<ConsumeOpen>,
   signal: AbortSignal,
 ): ReadPartition | undefined {
   const compressions: readonly Compression[] =
@@ -31,11 +31,13 @@ export function readerFor(
       ? FIRST_COMPRESSIONS
       : // The client may be of a later release, with codecs that no broker of this one stores.
         ["none", "gzip", ...codecs.flatMap((codec) => CODECS[codec] ?? [])];
-  if (COMPRESSIONS.every((compression) => compressions.includes(compression))) return undefined;
+  const knowsCodecs = COMPRESSIONS.every((compression) => compressions.includes(compression));
+  if (knowsCodecs && sparseBatches) return undefined;
   return (replica, request) =>
     services.recodedReads.read(replica, {
       ...request,
       compressions,
+      needsDenseBatches: !sparseBatches,
       plainBytesMax: PLAIN_BYTES_MAX,
       signal,
     });
