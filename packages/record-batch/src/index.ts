@@ -34,7 +34,6 @@ export { RecordCursor } from "./core/record-cursor.ts";
 export { sequenceAfter } from "./core/sequence.ts";
 export { decodeSnappy } from "./core/snappy.ts";
 export { compressBatch, decodeBatch, isCodecLoaded, loadCodec, openBatch } from "./node/codecs.ts";
-export { recodeBatch } from "./node/recode-batch.ts";
 export { batchTasks } from "./node/batch-tasks.ts";
 export type { DenseBatches, DenseRange } from "./node/dense-batches.ts";
 export { checkKeys, type KeyCheck } from "./node/key-check.ts";

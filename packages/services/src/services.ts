@@ -90,7 +90,14 @@ export function createServices(options: ServicesOptions): Services {
     metadata,
     leaders,
     finder,
-    produce: new ProduceService({ finder, quotas, budget, clock, metrics }),
+    produce: new ProduceService({
+      finder,
+      quotas,
+      budget,
+      clock,
+      metrics,
+      recoder: options.recoder,
+    }),
     fetch: new FetchService({
       finder,
       access,

@@ -3,6 +3,7 @@
 import { ByteBudget, CodedError, type Deferred, deferred } from "@stratalog/base";
 import { ManualTime, settle } from "@stratalog/base/testing";
 import type { FetchResult, PartitionService, ProduceResult } from "@stratalog/partition";
+import { batchTasks } from "@stratalog/record-batch";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fakeAccessControl } from "./testing/fake-access.ts";
@@ -278,6 +279,7 @@ describe("ProduceSession", () => {
     const partition = new HeldPartition();
     const budget = new ByteBudget(budgetBytes);
     const service = new ProduceService({
+      recoder: batchTasks,
       finder: finderOf(partition),
       budget,
       quotas,

@@ -26,10 +26,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     command: "kafka-topics --create --topic short --config min.insync.replicas=2",
     difference: "a minimum above the majority is refused, and does not stop the producers later",
   },
-  {
-    command: "kafka-topics --create --topic compacted --config cleanup.policy=compact",
-    difference: "there is no compaction",
-  },
+  { command: "kafka-topics --create --topic compacted --config cleanup.policy=compact" },
   {
     command: "kafka-topics --create --topic placed --replica-assignment 1,1",
     difference: "the cluster places replicas itself",

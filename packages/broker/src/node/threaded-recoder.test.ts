@@ -1,5 +1,5 @@
 import { silentLogger } from "@stratalog/base";
-import { compressionTypeOf, recodeBatch } from "@stratalog/record-batch";
+import { batchTasks, compressionTypeOf } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it } from "vitest";
 import { ThreadedRecoder } from "./threaded-recoder.ts";
@@ -27,7 +27,7 @@ describe("the thread that recodes batches", () => {
         return recoded;
       }),
     );
-    const own = FOREIGN_BATCHES.map(({ bytes }) => recodeBatch(bytes, MIB));
+    const own = FOREIGN_BATCHES.map(({ bytes }) => batchTasks.recode(bytes, MIB));
     expect(answers).toEqual(await Promise.all(own));
     await recoder.stop();
   });

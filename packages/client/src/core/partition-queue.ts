@@ -120,11 +120,15 @@ export class PartitionQueue {
 
   /**
    * Replaces a batch that is too large for its topic by smaller ones. Later batches are limited to
-   * half of the refused size, because only the brokers know the topic's limit.
+   * half of the refused size, because only the brokers know the topic's limit. A batch that
+   * was refused for missing keys is cut between records with and without one.
    */
   split(batch: ProduceBatch): readonly ProduceBatch[] {
-    this.#maxBatchBytes = Math.min(this.#maxBatchBytes, Math.ceil(batch.bufferedBytes / 2));
-    const options = { maxBytes: this.#maxBatchBytes, buffers: this.#buffers };
+    const separatesKeyless = batch.lastError?.code === "INVALID_REQUEST";
+    if (!separatesKeyless) {
+      this.#maxBatchBytes = Math.min(this.#maxBatchBytes, Math.ceil(batch.bufferedBytes / 2));
+    }
+    const options = { maxBytes: this.#maxBatchBytes, buffers: this.#buffers, separatesKeyless };
     const parts = splitBatch(batch, decodeBatch(batch.bytes), options);
     this.lane.replace(batch, parts);
     return parts;

@@ -196,7 +196,10 @@ export class ProduceLane {
     if (error.outcomeUnknown) batch.mayBeStored = true;
     if (error.retriable) return "retry";
     const isDivisible = batch.recordCount > 1 && batch.expectedOffset === undefined;
-    if (error.code === "MESSAGE_TOO_LARGE" && isDivisible) return "split";
+    // A compacted topic refuses records without a key. The others must not fail with them.
+    const { keylessCount } = error.details;
+    const isPartlyKeyless = typeof keylessCount === "number" && keylessCount < batch.recordCount;
+    if ((error.code === "MESSAGE_TOO_LARGE" || isPartlyKeyless) && isDivisible) return "split";
     this.giveUp(batch);
     return "give-up";
   }
@@ -212,7 +215,7 @@ export class ProduceLane {
   }
 
   /**
-   * Replaces a batch that was refused for its size by smaller ones, with the same records and the
+   * Replaces a refused batch by smaller ones, with the same records and the
    * same numbers. If an earlier send of the whole batch was stored after all, the broker refuses
    * the parts because their numbers are used; if a part is stored, it refuses the whole.
    */

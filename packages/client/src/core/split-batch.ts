@@ -9,6 +9,8 @@ export interface SplitOptions {
   /** Largest part; a single larger record gets its own part. */
   readonly maxBytes: number;
   readonly buffers: BatchBuffers;
+  /** Whether records with and without a key go into different parts. */
+  readonly separatesKeyless?: boolean;
 }
 
 /**
@@ -19,16 +21,21 @@ export interface SplitOptions {
 export function splitBatch(
   batch: ProduceBatch,
   records: Iterable<RecordInput>,
-  { maxBytes, buffers }: SplitOptions,
+  { maxBytes, buffers, separatesKeyless = false }: SplitOptions,
 ): readonly ProduceBatch[] {
+  const expectedBytes = separatesKeyless ? 0 : maxBytes;
   const open = (): OpenBatch =>
-    new OpenBatch({ maxBytes, expectedBytes: maxBytes, nowMs: batch.createdMs, buffers });
+    new OpenBatch({ maxBytes, expectedBytes, nowMs: batch.createdMs, buffers });
   let part = open();
   const opened = [part];
   let recordIndex = 0;
   let waiterIndex = 0;
+  let hadKey: boolean | undefined;
   for (const record of records) {
-    if (!part.tryAppend(record)) {
+    const hasKey = record.key !== null;
+    const isBoundary = separatesKeyless && hasKey !== (hadKey ?? hasKey);
+    hadKey = hasKey;
+    if (isBoundary || !part.tryAppend(record)) {
       part = open();
       opened.push(part);
       part.tryAppend(record);

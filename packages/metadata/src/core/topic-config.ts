@@ -1,5 +1,5 @@
 import { KEPT_TOPIC_CONFIG } from "./kept-topic-config.ts";
-import { checkSetting, listItems, LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
+import { checkSetting, LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 
 /**
  * Settings of a topic. Names follow Kafka's. Values are texts, as users write them. Only values
@@ -210,7 +210,8 @@ export function hasCleanupPolicy(
   overrides: TopicConfigOverrides,
   policy: "compact" | "delete",
 ): boolean {
-  return listItems(topicSetting(overrides, "cleanup.policy")).includes(policy);
+  // Producers ask for each batch. Neither name is part of the other, so no list is made.
+  return topicSetting(overrides, "cleanup.policy").includes(policy);
 }
 
 /** Number of replicas that have every acknowledged record. */

@@ -57,11 +57,6 @@ export function checkSetting(
   }
 }
 
-/** The items of a setting that is a list. */
-export function listItems(value: string): readonly string[] {
-  return value.split(",").map((item) => item.trim());
-}
-
 function checkNumber(name: string, rule: NumberRule, value: string): string | undefined {
   if (rule.type === "long" && value === LONG_MAX) return undefined;
   const form = rule.type === "double" ? DOUBLE : /^-?\d{1,16}$/;
@@ -74,7 +69,7 @@ function checkNumber(name: string, rule: NumberRule, value: string): string | un
 
 function checkChoice(name: string, rule: ChoiceRule, value: string): string | undefined {
   const given = rule.type === "boolean" ? value.toLowerCase() : value;
-  const items = rule.type === "list" ? listItems(given) : [given];
+  const items = rule.type === "list" ? given.split(",").map((item) => item.trim()) : [given];
   if (items.every((item) => rule.choices.includes(item))) return undefined;
   const why = rule.because === undefined ? "" : `: ${rule.because}`;
   return `${name} must be ${rule.choices.join(" or ")}, not "${value}"${why}`;

@@ -149,6 +149,7 @@ export class Appender {
       }
       if (this.#answerDuplicate(request, identity, reply)) return;
     }
+    if (request.refusal !== undefined) throw request.refusal;
     this.#checkExpectedOffset(request.expectedOffset);
     this.#checkPressure();
     this.#propose({ request, header, identity, reply });

@@ -1,4 +1,4 @@
-import type { Acks } from "@stratalog/base";
+import type { Acks, CodedError } from "@stratalog/base";
 
 /**
  * A partition as the broker's services use it; implemented by `PartitionReplica`. Every rejection
@@ -52,6 +52,11 @@ export interface ProduceRequest {
    * THROTTLED. By default it fails at once.
    */
   readonly waitsForRoom?: boolean;
+  /**
+   * Why the batch's records are not allowed. The call fails with it unless the batch is stored
+   * already: the topic's policy may have changed since an earlier attempt.
+   */
+  readonly refusal?: CodedError;
   /** The call fails with WRONG_EXPECTED_OFFSET when the partition does not end at this offset. */
   readonly expectedOffset?: number | undefined;
   /** The client's leader epoch. */

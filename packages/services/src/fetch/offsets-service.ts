@@ -1,4 +1,5 @@
 import type { Operation } from "@stratalog/access";
+import { CodedError } from "@stratalog/base";
 import type {
   EpochEnd,
   EpochQuery,
@@ -71,7 +72,16 @@ export class OffsetsService {
     { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
   ): Promise<readonly PartitionAnswer<number>[]> {
     const access = { operation: "deleteRecords", principal } as const;
-    return this.#each(deletions, access, (replica, { before }) => {
+    return this.#each(deletions, access, (replica, { topic, before }) => {
+      // The oldest record of a compacted topic is as current as the newest.
+      if (!this.#finder.hasPolicy(topic, "delete")) {
+        throw new CodedError(
+          "INVALID_REQUEST",
+          `topic ${topic} keeps the last record of each key; set cleanup.policy=compact,delete ` +
+            "to delete records by offset",
+          { details: { topic, cleanupPolicy: "compact" } },
+        );
+      }
       return replica.deleteRecords({ before, timeoutMs });
     });
   }

@@ -7,7 +7,6 @@ import {
   decodeBatch,
   FIRST_COMPRESSIONS,
   patchProducer,
-  recodeBatch,
 } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it } from "vitest";
@@ -100,7 +99,7 @@ describe("reads for clients that do not know every codec", () => {
         await gate.promise;
         running--;
         if (++count === 1) throw new CodedError("THROTTLED", "no memory");
-        return recodeBatch(batch, plainBytesMax);
+        return batchTasks.recode(batch, plainBytesMax);
       },
     });
     const results = [1, 1, 1].map((offset) =>
@@ -119,7 +118,7 @@ describe("reads for clients that do not know every codec", () => {
       ...batchTasks,
       recode: (batch, plainBytesMax) => {
         count++;
-        return recodeBatch(batch, plainBytesMax);
+        return batchTasks.recode(batch, plainBytesMax);
       },
     });
     const leaving = new AbortController();

@@ -3,8 +3,10 @@ import type { ProduceResult } from "@stratalog/partition";
 import { BatchBuilder, type RecordInput } from "@stratalog/record-batch";
 import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
+import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
+import { KeyedAppends } from "./keyed-appends.ts";
 
 /** Options of an append. */
 export interface AppendOptions extends PartitionName {
@@ -36,6 +38,7 @@ export class ProduceService {
   readonly budget: ByteBudget;
   readonly quotas: Quotas;
   readonly #finder: PartitionFinder;
+  readonly #appends: KeyedAppends;
   readonly #clock: Clock;
   readonly #metrics: ServiceMetrics;
 
@@ -45,7 +48,9 @@ export class ProduceService {
     readonly budget: ByteBudget;
     readonly clock: Clock;
     readonly metrics: ServiceMetrics;
+    readonly recoder: BatchRecoder;
   }) {
+    this.#appends = new KeyedAppends(options.recoder);
     this.#finder = options.finder;
     this.quotas = options.quotas;
     this.budget = options.budget;
@@ -54,8 +59,8 @@ export class ProduceService {
   }
 
   /**
-   * Appends one batch. The batch reaches its partition synchronously, so batches keep the order of
-   * the calls. Rejects with a CodedError.
+   * Appends one batch. Batches reach their partition in the order of the calls. Rejects with
+   * a CodedError.
    */
   async append(request: BatchRequest, principal: Principal): Promise<ProduceResult> {
     const bytes = request.batch.byteLength;
@@ -63,7 +68,9 @@ export class ProduceService {
     this.quotas.charge(principal, "produce", bytes);
     this.budget.take(bytes);
     try {
-      const result = await this.#finder.find(request, "produce", principal).produce(request);
+      const replica = this.#finder.find(request, "produce", principal);
+      const needsKeys = this.#finder.hasPolicy(request.topic, "compact");
+      const result = await this.#appends.append(replica, request, needsKeys);
       this.#metrics.appended(bytes, this.#clock.monotonicMs() - startMs);
       return result;
     } catch (error) {

@@ -43,7 +43,7 @@ const PRODUCE_SESSION_LIMITS: ProduceSessionLimits = {
 };
 
 /**
- * One client's stream of batches. Each batch reaches its partition synchronously, so that the
+ * One client's stream of batches. Each batch reaches the service synchronously, so that the
  * partition's order is the stream's order. Answers that are ready at the same time leave in one
  * message. Reading stops while the stream or the broker has too much in flight. After `close`
  * answers are dropped; the batches stay in flight and release their bytes when their partitions

@@ -2,6 +2,7 @@ import type { Operation } from "@stratalog/access";
 import { CodedError, type ErrorDetails, type TopicId } from "@stratalog/base";
 import {
   checkTopicName,
+  hasCleanupPolicy,
   type PartitionImage,
   type TopicImage,
   topicByName,
@@ -87,6 +88,11 @@ export class PartitionFinder {
     if (this.#access.allows(principal, "describeTopic", name) && name !== undefined) return name;
     const message = `this broker knows no topic with id ${topicId}`;
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topicId } });
+  }
+
+  /** Whether the `cleanup.policy` of a topic includes `policy`. */
+  hasPolicy(topic: string, policy: "compact" | "delete"): boolean {
+    return hasCleanupPolicy(topicByName(this.#metadata.image, topic)?.config ?? {}, policy);
   }
 
   #checkTopicId(topic: string, topicId: string): void {

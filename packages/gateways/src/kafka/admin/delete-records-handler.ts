@@ -1,6 +1,7 @@
+import { CodedError } from "@stratalog/base";
 import { deleteRecordsApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { kafkaErrorOf } from "../error-codes.ts";
-import { kafkaHandler } from "../handler.ts";
+import { type KafkaCall, kafkaHandler } from "../handler.ts";
 import { limitedBy } from "./resource-calls.ts";
 
 /** Stands for the end of the partition. */
@@ -24,10 +25,15 @@ export const deleteRecordsHandler = kafkaHandler(
         partitions: answers.map((answer, at) => ({
           partitionIndex: partitions[at]?.partitionIndex ?? -1,
           lowWatermark: answer.ok ? answer.result : -1,
-          errorCode: answer.ok ? KAFKA_ERRORS.NONE : kafkaErrorOf(answer.error, call),
+          errorCode: answer.ok ? KAFKA_ERRORS.NONE : errorCodeOf(answer.error, call),
         })),
       };
     });
     return { topics: await Promise.all(topics) };
   },
 );
+
+function errorCodeOf(error: unknown, call: KafkaCall): number {
+  const isAgainstPolicy = CodedError.is(error) && "cleanupPolicy" in error.details;
+  return isAgainstPolicy ? KAFKA_ERRORS.POLICY_VIOLATION : kafkaErrorOf(error, call);
+}

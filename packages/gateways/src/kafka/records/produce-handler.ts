@@ -23,7 +23,7 @@ const ACKS: Readonly<Record<number, Acks>> = { [-1]: "all", 0: "none", 1: "leade
 const ZSTD_SINCE = 7;
 
 /**
- * Appends batches. Each one reaches its partition synchronously, so pipelined requests keep their
+ * Appends batches. Each one reaches the service synchronously, so pipelined requests keep their
  * order. Used by `kafkaHandlers`.
  */
 export const produceHandler = kafkaHandler(
@@ -84,7 +84,10 @@ async function append(
     const code = partitionErrorOf(error, call);
     // The request is well formed; what is wrong with it is the batch.
     const errorCode = code === KAFKA_ERRORS.INVALID_REQUEST ? KAFKA_ERRORS.INVALID_RECORD : code;
-    return { ...failed, errorCode, errorMessage };
+    const { recordIndex: batchIndex } = CodedError.from(error).details;
+    const recordErrors =
+      typeof batchIndex === "number" ? [{ batchIndex, batchIndexErrorMessage: errorMessage }] : [];
+    return { ...failed, errorCode, errorMessage, recordErrors };
   }
 }
 
