@@ -32,7 +32,8 @@ export interface GroupStorageOptions {
 
 /**
  * Turns the storage requests of one group's Raft core (`raft-ts`) into writes, and tracks how far
- * they are durable. Every write that a method returns is pending until `complete`. Created by `HostedGroup`.
+ * they are durable. Every write but a commit write is pending until `complete`. Created by
+ * `HostedGroup`.
  */
 export class GroupStorage {
   readonly #options: GroupStorageOptions;
@@ -54,11 +55,6 @@ export class GroupStorage {
   /** Writes that are not durable yet. */
   get pendingCount(): number {
     return this.#writes.count;
-  }
-
-  /** No write is pending, not even of a commit index. */
-  get isIdle(): boolean {
-    return this.#writes.count === 0 && this.#unstoredCommit === undefined;
   }
 
   /** The frame of an entry that was written before. */
@@ -105,11 +101,13 @@ export class GroupStorage {
 
   /** A write of the commit index, if the stored one is older. No message depends on it. */
   takeCommitWrite(): GroupWrite | undefined {
-    return this.#unstoredCommit === undefined ? undefined : this.takeStateWrite(undefined);
+    const hardState = this.#unstoredCommit;
+    this.#unstoredCommit = undefined;
+    return hardState && { group: this.#options.group, frames: [], hardState };
   }
 
   /** A write without frames: of a commit index that is not stored yet, and of `membership`. */
-  takeStateWrite(membership: Membership | undefined): GroupWrite {
+  takeStateWrite(membership: Membership): GroupWrite {
     const hardState = this.#unstoredCommit;
     this.#unstoredCommit = undefined;
     this.#writes.begin(this.#options.view.lastIndex);

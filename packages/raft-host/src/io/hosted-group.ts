@@ -188,12 +188,12 @@ export class HostedGroup implements RaftGroup {
 
   status(): GroupStatus {
     return {
-      ...this.node.status(),
       group: this.group,
       nextOffset: this.nextOffset,
       durableIndex: this.#storage.durableIndex,
       failure: this.#failure,
       stoppedReplicas: this.members.others.filter((id) => this.stoppedPeers.has(id)),
+      ...this.node.status(),
     };
   }
 
@@ -230,7 +230,7 @@ export class HostedGroup implements RaftGroup {
     this.#turn = undefined;
     this.#reportRole(turn.state);
     if (turn.truncatedFrom !== undefined) this.listener.onTruncated?.(turn.truncatedFrom);
-    for (const message of turn.messages) {
+    for (const message of this.hibernation.inOrder(turn.messages)) {
       if (message.type === "storage-apply") {
         const failure = this.#applier.apply(message);
         if (failure !== undefined) return this.fail(failure);

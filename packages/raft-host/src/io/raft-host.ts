@@ -8,7 +8,6 @@ import {
 } from "@stratalog/base";
 import type { ReplicaId, SnapshotMessage, Want } from "raft-ts";
 import { LINK_GROUP, NO_FRAMES, type WireMessage } from "../core/wire-message.ts";
-import type { GroupWrite } from "../ports/log-storage.ts";
 import type { Lane, PeerDownReason } from "../ports/peer-link.ts";
 import type { AddGroupOptions, RaftGroup } from "../ports/raft-group.ts";
 import {
@@ -58,6 +57,7 @@ export class RaftHost {
   readonly #inbox: Inbox;
   readonly #stopped: StoppedReplicas;
   readonly #ticks: TickSource;
+  readonly #groupHost = this.#createGroupHost();
   #tickCount = 0;
   #state: "new" | "started" | "stopped" = "new";
 
@@ -100,6 +100,7 @@ export class RaftHost {
     this.#hibernation = new Hibernation({
       brokerId: options.brokerId,
       heartbeatTicks: this.#heartbeatTicks(),
+      electionTicks: this.#electionTicks(),
       silenceTicks: Math.floor(this.#electionTicks() / 2),
       send: (to, message) => {
         this.#outbox.add(to, { group: LINK_GROUP, message, frames: NO_FRAMES });
@@ -158,8 +159,7 @@ export class RaftHost {
       () => `replica ${self} is not ours`,
     );
     const hosted = new HostedGroup({
-      ...options,
-      host: this.#groupHost(),
+      host: this.#groupHost,
       view: this.#options.storage.view(group),
       codec: this.#options.codec,
       limits: this.#limits,
@@ -169,6 +169,7 @@ export class RaftHost {
       electionTicks: this.#electionTicks(),
       heartbeatTicks: this.#heartbeatTicks(),
       random: (bound) => this.#options.random.below(bound),
+      ...options,
     });
     this.#groups.set(group, hosted);
     this.#stopped.drop(group);
@@ -270,11 +271,11 @@ export class RaftHost {
     return Math.max(1, Math.round((this.#options.heartbeatMs ?? 150) / this.#tickMs));
   }
 
-  #groupHost(): GroupHost {
+  #createGroupHost(): GroupHost {
     return {
       isAbsent: (replica) => !this.#reaches(replicaIdentity(replica).brokerId),
       store: (group, write) => {
-        if (this.#groups.get(group.group) === group) this.#turns.writeStates([[group, write]]);
+        if (this.#groups.get(group.group) === group) this.#turns.writeState(group, write);
       },
       onLeaderDemoted: (group) => this.#elections.handleStopped(group, group.node.leader),
       follow: (group) => this.#hibernation.follow(group),
@@ -306,16 +307,8 @@ export class RaftHost {
   #tick(): void {
     this.#tickCount++;
     this.#hibernation.tick();
-    const isCommitTick = this.#tickCount % COMMIT_WRITE_TICKS === 0;
-    const commits: (readonly [HostedGroup, GroupWrite])[] = [];
-    for (const group of this.#hibernation.awake) {
-      group.node.tick();
-      if (group.node.hasReady()) this.#markDirty(group);
-      if (!isCommitTick) continue;
-      const write = group.takeCommitWrite();
-      if (write !== undefined) commits.push([group, write]);
-    }
-    if (isCommitTick) this.#turns.writeStates(commits);
+    if (this.#tickCount % COMMIT_WRITE_TICKS !== 0) return;
+    this.#turns.writeCommits(this.#hibernation.takeActive());
   }
 
   /** False for this broker itself: a message to it is for a replica that was replaced here. */

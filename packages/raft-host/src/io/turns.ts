@@ -79,9 +79,18 @@ export class Turns {
     this.#options.timers.endOfTurn(() => this.#drain());
   }
 
-  /** Stores state that no message depends on: commit indexes and memberships. */
-  writeStates(states: Iterable<readonly [HostedGroup, GroupWrite]>): void {
-    for (const [group, write] of states) this.#batches.add(group, write, []);
+  /** Stores a membership. No message depends on it. */
+  writeState(group: HostedGroup, write: GroupWrite): void {
+    this.#batches.add(group, write, []);
+    this.#batches.write();
+  }
+
+  /** Stores the commit indexes that changed without another write. That wakes no group. */
+  writeCommits(groups: readonly HostedGroup[]): void {
+    for (const group of groups) {
+      const write = group.takeCommitWrite();
+      if (write !== undefined) this.#batches.addHint(group, write);
+    }
     this.#batches.write();
   }
 
@@ -122,10 +131,8 @@ export class Turns {
     for (const { group, responses, isWrite } of this.#batches.takeDurable()) {
       // The group was removed meanwhile.
       if (!this.#options.isHere(group)) continue;
-      // `isWrite` is false for responses that had no write of their own and waited for earlier
-      // ones.
       if (isWrite) group.completeWrite();
-      this.#respond(group, responses);
+      if (isWrite || responses.length > 0) this.#respond(group, responses);
     }
     for (let pass = 0; pass < PASS_COUNT_MAX && this.#dirty.size > 0; pass++) this.#pass();
     this.#options.outbox.flush();

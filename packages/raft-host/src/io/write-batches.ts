@@ -7,7 +7,7 @@ import type { HostedGroup } from "./hosted-group.ts";
 export interface DurableWork {
   readonly group: HostedGroup;
   readonly responses: readonly Message[];
-  /** False for messages that only waited for the group's earlier writes. */
+  /** False for hints, and for messages that only waited for the group's earlier writes. */
   readonly isWrite: boolean;
 }
 
@@ -36,6 +36,12 @@ export class WriteBatches {
   add(group: HostedGroup, write: GroupWrite, responses: readonly Message[]): void {
     this.#writes.push(write);
     this.#works.push({ group, responses, isWrite: true });
+  }
+
+  /** Adds a write that its group does not wait for. */
+  addHint(group: HostedGroup, write: GroupWrite): void {
+    this.#writes.push(write);
+    this.#works.push({ group, responses: [], isWrite: false });
   }
 
   /** Delays messages until the group's writes in flight are durable. */

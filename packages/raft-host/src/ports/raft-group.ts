@@ -158,6 +158,10 @@ export interface RaftGroup extends Replication {
   readonly lastIndex: number;
   /** The newest membership that this replica has applied. */
   readonly membership: Membership;
+  readonly hibernation: {
+    /** This replica leads an idle group whose other members are all connected and up to date. */
+    readonly isUnanimous: boolean;
+  };
   /**
    * Takes at most one safe step towards the wanted replicas. Call it on the leader several times
    * per election timeout until it returns "settled": the change is complete. The group does not

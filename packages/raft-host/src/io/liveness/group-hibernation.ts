@@ -1,4 +1,4 @@
-import type { RaftNode } from "raft-ts";
+import type { Message, RaftNode } from "raft-ts";
 import type { RaftWireMessage, WireMessage } from "../../core/wire-message.ts";
 import type { GroupStorage } from "../group-storage.ts";
 import type { GroupMembers } from "../membership/group-members.ts";
@@ -36,7 +36,15 @@ export class GroupHibernation {
   /** Whether this replica has no pending work. A leader also checks its reachable followers. */
   get isSettled(): boolean {
     const { node, storage, isAbsent, isChanging } = this.#options;
-    return storage.isIdle && !node.hasReady() && node.isSettled(isAbsent) && !isChanging();
+    if (storage.pendingCount > 0) return false;
+    return !node.hasReady() && node.isSettled(isAbsent) && !isChanging();
+  }
+
+  /** Whether this replica leads, and hibernates with every other member. */
+  get isUnanimous(): boolean {
+    const { node, members } = this.#options;
+    if (!this.isHibernating || node.role !== "leader") return false;
+    return this.#agreed.length === members.others.length;
   }
 
   /** A leader without other members hibernates as soon as no work is pending. */
@@ -51,6 +59,16 @@ export class GroupHibernation {
   /** The leader asked this replica to hibernate. */
   handleRequest(): void {
     this.#isAsked = true;
+  }
+
+  /**
+   * The order in which to handle the messages of a turn. The heartbeat that asks to hibernate also
+   * brings the last commit index. A follower can agree only if it applies before it responds.
+   */
+  inOrder(messages: readonly Message[]): readonly Message[] {
+    const [first] = messages;
+    if (!this.#isAsked || first?.type !== "heartbeat-response") return messages;
+    return [...messages.slice(1), first];
   }
 
   /**

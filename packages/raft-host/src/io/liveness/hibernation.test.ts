@@ -1,4 +1,4 @@
-import { groupNumber } from "@stratalog/base";
+import { brokerId, groupNumber } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { HostCluster, testReplica } from "../../testing/host-cluster.ts";
 
@@ -17,14 +17,23 @@ function hibernatingCounts(cluster: HostCluster): readonly number[] {
 }
 
 describe("idle groups", () => {
-  it("hibernate within two seconds, with one heartbeat and one response per link", async () => {
+  it("hibernate within half a second, with one heartbeat and one response per link", async () => {
     const cluster = await rested(40);
-    expect(cluster.time.monotonicMs()).toBeLessThan(2000);
+    expect(cluster.time.monotonicMs()).toBeLessThan(500);
     const before = { ...cluster.network.sentCount };
     await cluster.time.advanceAsync(1500);
     // Broker 1 leads all groups: ten heartbeats to each of two peers, and their responses.
     expect(cluster.network.sentCount.control - before.control).toBe(40);
     expect(cluster.network.sentCount.bulk).toBe(before.bulk);
+  });
+
+  it("are unanimous only on the leader, and only while no member is missing", async () => {
+    const cluster = await rested();
+    const isUnanimous = (id: number): boolean => cluster.group(id).group.hibernation.isUnanimous;
+    expect(everyone.map(isUnanimous)).toEqual([true, false, false]);
+    cluster.crash(3);
+    await cluster.time.advanceAsync(3000);
+    expect([hibernatingCounts(cluster)[0], isUnanimous(1)]).toEqual([1, false]);
   });
 
   it("keep their leader while they hibernate", async () => {
@@ -44,6 +53,18 @@ describe("idle groups", () => {
     );
     expect(cluster.time.monotonicMs() - startMs).toBeLessThan(200);
     await cluster.until(() => hibernatingCounts(cluster).every((count) => count === 1));
+  });
+
+  it("hibernate with the heartbeat that tells the followers of the last commit", async () => {
+    const cluster = new HostCluster();
+    for (const id of everyone) {
+      cluster.addGroupAt(id, 1, { announceCommits: false, campaignAtOnce: id === 1 });
+    }
+    await cluster.time.advanceAsync(2000);
+    cluster.group(1).group.propose({ kind: "data", payload, span: 1 });
+    await cluster.until(() => cluster.group(3).listener.texts().length === 1);
+    await cluster.time.advanceAsync(20);
+    expect(hibernatingCounts(cluster)).toEqual([1, 1, 1]);
   });
 
   it("confirm leadership through the quorum, not through a link heartbeat", async () => {
@@ -77,7 +98,7 @@ describe("idle groups", () => {
   });
 
   it.each([0, 300, 700, 1100, 1500, 1900])(
-    "hibernate only once their commit index is stored, with a host that ticks %i ms later",
+    "store their commit index without waking up, with a host that ticks %i ms later",
     async (laterMs) => {
       const cluster = new HostCluster();
       cluster.crash(3);
@@ -85,6 +106,10 @@ describe("idle groups", () => {
       cluster.startBroker(3);
       cluster.addGroup(1);
       await cluster.until(() => hibernatingCounts(cluster).every((count) => count === 1));
+      for (let look = 0; look < 55; look++) {
+        await cluster.time.advanceAsync(20);
+        expect(hibernatingCounts(cluster)).toEqual([1, 1, 1]);
+      }
       for (const { storage } of cluster.brokers.values()) {
         const log = storage.durableLog(cluster.group(1).group.group);
         expect([log.lastIndex, log.hardState.commit]).toEqual([1, 1]);
@@ -144,6 +169,28 @@ describe("idle groups", () => {
     await cluster.until(() => cluster.group(3).listener.texts().length === 1, 1000);
     expect(cluster.group(1).group.term).toBe(1);
     await cluster.until(() => hibernatingCounts(cluster).every((count) => count === 1));
+  });
+
+  it("fail over by the hundred in the usual time, and wake in turns for the returning host", async () => {
+    const groupCount = 700;
+    const cluster = new HostCluster();
+    for (let group = 1; group <= groupCount; group++) cluster.addGroup(group);
+    await cluster.time.advanceAsync(1000);
+    for (const id of [2, 3]) cluster.network.cut(cluster.broker(1).id, cluster.broker(id).id);
+    const ledCount = (id: number): number => cluster.broker(id).host.stats().leaderCount;
+    await cluster.time.advanceAsync(1200);
+    expect(ledCount(2) + ledCount(3)).toBe(0);
+    await cluster.time.advanceAsync(2100);
+    expect(ledCount(2) + ledCount(3)).toBe(groupCount);
+    cluster.crash(1);
+    await cluster.time.advanceAsync(1000);
+    const { host } = cluster.broker(2);
+    host.onPeerUp(brokerId(1));
+    expect(groupCount - host.stats().hibernatingCount).toBe(512);
+    cluster.network.heal();
+    cluster.startBroker(1);
+    await cluster.time.advanceAsync(3000);
+    expect(host.stats().hibernatingCount).toBe(0);
   });
 
   it("never hibernate without a majority", async () => {

@@ -3,10 +3,21 @@ import type { ReplicaEpoch } from "@stratalog/base";
 import type { LinkHeartbeat } from "../../core/wire-message.ts";
 import type { HostedGroup } from "../hosted-group.ts";
 
+/**
+ * A host with more groups awake is crowded, as after the loss of a broker. Their heartbeats would
+ * leave no time for the work that lets them hibernate.
+ */
+const AWAKE_MAX = 512;
+/** A crowded host halves its heartbeats if this many of them still fit into an election timeout. */
+const HEARTBEATS_PER_ELECTION_MIN = 5;
+/** Even a crowded host wakes this many groups a tick for a peer that is back. */
+const WAKES_PER_TICK_MIN = 16;
+
 export interface HibernationOptions {
   readonly brokerId: BrokerId;
   /** Ticks between two link heartbeats. */
   readonly heartbeatTicks: number;
+  readonly electionTicks: number;
   /**
    * Ticks without a heartbeat, or without a response, after which the groups on that link wake up.
    */
@@ -47,15 +58,14 @@ export class Hibernation {
   readonly #awake = new Set<HostedGroup>();
   /** Groups whose only replica is here. */
   readonly #alone = new Set<HostedGroup>();
+  /** Groups that began to hibernate since the last `takeActive`. */
+  readonly #recent = new Set<HostedGroup>();
+  /** Groups led here that hibernate without a follower whose host is back. */
+  readonly #toWake = new Set<HostedGroup>();
   #tickCount = 0;
 
   constructor(options: HibernationOptions) {
     this.#options = options;
-  }
-
-  /** Groups that need ticks. */
-  get awake(): Iterable<HostedGroup> {
-    return this.#awake;
   }
 
   /** Groups that hibernate here, as leader or follower. */
@@ -65,6 +75,13 @@ export class Hibernation {
       for (const group of [...led, ...followed]) hibernating.add(group);
     }
     return hibernating.size;
+  }
+
+  /** The groups that were awake at any time since the last call; some of them twice. */
+  takeActive(): readonly HostedGroup[] {
+    const active = [...this.#awake, ...this.#recent];
+    this.#recent.clear();
+    return active;
   }
 
   add(group: HostedGroup): void {
@@ -85,6 +102,7 @@ export class Hibernation {
     }
     this.wake(group);
     this.#awake.delete(group);
+    this.#recent.delete(group);
   }
 
   /** A replica here agreed to hibernate under its leader. */
@@ -111,6 +129,7 @@ export class Hibernation {
   wake(group: HostedGroup): void {
     if (!group.hibernation.isHibernating) return;
     group.hibernation.end();
+    this.#toWake.delete(group);
     this.#awake.add(group);
     if (this.#alone.delete(group)) return;
     for (const { led, followed } of this.#links.values()) {
@@ -150,7 +169,17 @@ export class Hibernation {
       }
     }
     const there = this.#link(peer).led;
-    for (const group of waiting) if (!there.has(group)) this.wake(group);
+    for (const group of waiting) if (!there.has(group)) this.#toWake.add(group);
+    this.#wakeNext();
+  }
+
+  /** A peer that is still opening thousands of replicas would drown in the heartbeats of all. */
+  #wakeNext(): void {
+    let count = 0;
+    for (const group of this.#toWake) {
+      if (count++ >= WAKES_PER_TICK_MIN && this.#awake.size >= AWAKE_MAX) return;
+      this.wake(group);
+    }
   }
 
   handlePeerDown(peer: BrokerId): void {
@@ -159,7 +188,7 @@ export class Hibernation {
     this.#wakeAll(link.followed);
   }
 
-  /** Called for each tick of the host. */
+  /** Called for each tick of the host; passes it on to the groups that are awake. */
   tick(): void {
     this.#tickCount++;
     const { heartbeatTicks, silenceTicks } = this.#options;
@@ -172,6 +201,20 @@ export class Hibernation {
       const { isReset } = link;
       link.isReset = false;
       this.#send(broker, "link-heartbeat", isReset);
+    }
+    this.#wakeNext();
+    this.#tickAwake();
+  }
+
+  /** Leaders on a crowded host get every second tick. Election timeouts stay exact. */
+  #tickAwake(): void {
+    const { heartbeatTicks, electionTicks, markDirty } = this.#options;
+    const mayHalve = electionTicks >= 2 * heartbeatTicks * HEARTBEATS_PER_ELECTION_MIN;
+    const skipsLeaders = mayHalve && this.#awake.size > AWAKE_MAX && this.#tickCount % 2 === 0;
+    for (const group of this.#awake) {
+      if (skipsLeaders && group.role === "leader") continue;
+      group.node.tick();
+      if (group.node.hasReady()) markDirty(group);
     }
   }
 
@@ -186,6 +229,7 @@ export class Hibernation {
 
   #hibernate(group: HostedGroup): void {
     group.hibernation.isHibernating = true;
+    this.#recent.add(group);
     this.#awake.delete(group);
   }
 
