@@ -38,6 +38,25 @@ export class PersistentMap<K extends string | number, V> implements ReadonlyMap<
     return new PersistentMap<K, V>(buckets, size);
   }
 
+  /**
+   * Makes a function that returns one summary per bucket of a map. Summaries are remembered, so
+   * after a change only the changed buckets are read. `summarize` must be pure.
+   */
+  static summarizer<V, S extends object>(
+    summarize: (values: Iterable<V>) => S,
+  ): <K extends string | number>(map: PersistentMap<K, V>) => readonly S[] {
+    const known = new WeakMap<object, S>();
+    return (map) =>
+      map.#buckets.map((bucket) => {
+        let summary = known.get(bucket);
+        if (summary === undefined) {
+          summary = summarize(bucket.values());
+          known.set(bucket, summary);
+        }
+        return summary;
+      });
+  }
+
   get(key: K): V | undefined {
     return this.#buckets[bucketOf(key)]?.get(key);
   }

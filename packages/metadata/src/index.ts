@@ -26,7 +26,7 @@ export { replayMetadata } from "./core/replay.ts";
 export type { TopicSettingType } from "./core/topic-setting-rule.ts";
 export { metadataFormat, recordsOf } from "./core/snapshot.ts";
 export * from "./core/topic-config.ts";
-export { checkTopicName, isSameForMetrics } from "./core/topic-name.ts";
+export { checkTopicName } from "./core/topic-name.ts";
 export {
   type BrokerSupport,
   type BuildClaim,
@@ -46,3 +46,4 @@ export { planRepairs, type RepairPlan, type RepairPolicy } from "./core/repair/r
 export { waitingChange, wantCommand } from "./core/repair/replica-change.ts";
 export { requestedMove } from "./core/repair/requested-move.ts";
 export { refuseEarlyAccess } from "./core/commands/change-access.ts";
+export { metricsTwinOf } from "./core/topic-totals.ts";

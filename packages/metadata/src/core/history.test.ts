@@ -5,7 +5,9 @@ import { type ControllerCommand, handleControllerCommand } from "./controller-co
 import { emptyImage, type MetadataImage } from "./image.ts";
 import type { MetadataRecord } from "./records.ts";
 import { replayMetadata } from "./replay.ts";
+import { brokersOf, targetReplicas } from "./replica-set.ts";
 import { metadataFormat, recordsOf } from "./snapshot.ts";
+import { metricsTwinOf, partitionTotal, replicaTotals } from "./topic-totals.ts";
 
 const { decodeSnapshot, encodeSnapshot, recordFromJson, recordToJson } = metadataFormat;
 
@@ -94,6 +96,7 @@ function checkInvariants(image: MetadataImage): void {
   const groups = new Set<number>();
   for (const topic of image.topics.values()) {
     expect(image.topicIds.get(topic.name)).toBe(topic.topicId);
+    expect(metricsTwinOf(image, topic.name)).toBe(topic.name);
     topic.partitions.forEach((partition, index) => {
       expect(partition.partition).toBe(index);
       expect(groups.has(partition.group)).toBe(false);
@@ -106,6 +109,15 @@ function checkInvariants(image: MetadataImage): void {
   }
 
   expect(image.topicIds.size).toBe(image.topics.size);
+  expect(partitionTotal(image)).toBe(groups.size);
+  const partitions = [...image.topics.values()].flatMap((topic) => topic.partitions);
+  for (const id of image.brokers.keys()) {
+    const places = partitions.map((each) => brokersOf(targetReplicas(each)).indexOf(id));
+    expect(replicaTotals(image, id)).toEqual({
+      replicaCount: places.filter((place) => place >= 0).length,
+      leaderCount: places.filter((place) => place === 0).length,
+    });
+  }
 }
 
 describe("any history of commands", () => {

@@ -1,7 +1,7 @@
 import { assert, type BrokerId, present, type Random } from "@stratalog/base";
 import { brokerStateOf, stayingBrokers } from "./broker-state.ts";
 import type { BrokerRegistration, MetadataImage } from "./image.ts";
-import { brokersOf, targetReplicas } from "./replica-set.ts";
+import { replicaTotals } from "./topic-totals.ts";
 
 /**
  * Places replicas. For each partition in turn it chooses first the leader, then the followers. Each
@@ -47,7 +47,7 @@ export function placePartitions(
 ): readonly (readonly BrokerId[])[] | undefined {
   const { image, partitionCount, replicationFactor, existing, random } = request;
   assert(replicationFactor >= 1, "at least one replica");
-  const candidates = candidatesOf(image);
+  const candidates = stayingBrokers(image).map((broker) => candidateOf(image, broker));
   assert(replicationFactor <= candidates.length, "a broker for every replica");
   for (const replicas of existing) count(candidates, replicas, "topic");
   if (candidates.every((candidate) => candidate.isFenced)) return undefined;
@@ -61,22 +61,13 @@ export function placePartitions(
   return placed;
 }
 
-function candidatesOf(image: MetadataImage): readonly Candidate[] {
-  const candidates = stayingBrokers(image).map((broker) => candidateOf(image, broker));
-  for (const topic of image.topics.values()) {
-    for (const partition of topic.partitions) {
-      count(candidates, brokersOf(targetReplicas(partition)), "all");
-    }
-  }
-  return candidates;
-}
-
 /** The rack of a broker. One without a rack counts as its own. */
 export function rackOf(image: MetadataImage, broker: BrokerId): string {
   return image.brokers.get(broker)?.rack ?? `broker ${broker}`;
 }
 
 function candidateOf(image: MetadataImage, broker: BrokerRegistration): Candidate {
+  const { leaderCount, replicaCount } = replicaTotals(image, broker.brokerId);
   return {
     brokerId: broker.brokerId,
     rack: rackOf(image, broker.brokerId),
@@ -84,8 +75,8 @@ function candidateOf(image: MetadataImage, broker: BrokerRegistration): Candidat
     isFull: brokerStateOf(image, broker.brokerId).isFull,
     topicLeaders: 0,
     topicReplicas: 0,
-    allLeaders: 0,
-    allReplicas: 0,
+    allLeaders: leaderCount,
+    allReplicas: replicaCount,
   };
 }
 

@@ -41,9 +41,7 @@ export function checkClientTopicName(name: string, featureLevel: number): string
   return isReserved ? `the name ${name} is reserved for the cluster; choose another` : undefined;
 }
 
-/**
- * Whether two names differ only in dots and underscores, which many metric systems treat as equal.
- */
-export function isSameForMetrics(a: string, b: string): boolean {
-  return a.length === b.length && a.replaceAll(".", "_") === b.replaceAll(".", "_");
+/** A name as many metric systems see it: they treat dots and underscores as equal. */
+export function nameForMetrics(name: string): string {
+  return name.replaceAll(".", "_");
 }

@@ -16,7 +16,7 @@ import {
   type TopicConfigOverrides,
   type TopicImage,
   topicsByName,
-  isSameForMetrics,
+  metricsTwinOf,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
@@ -257,7 +257,7 @@ export class TopicService {
   #refuseHiddenTwin(name: string, { principal }: Call): void {
     const { access, metadata } = this.#options;
     if (metadata.image.access.mode !== "enforce") return;
-    const twin = [...metadata.image.topicIds.keys()].find((other) => isSameForMetrics(other, name));
+    const twin = metricsTwinOf(metadata.image, name);
     if (twin === undefined || access.allows(principal, "describeTopic", twin)) return;
     throw new CodedError("INVALID_TOPIC", `the name ${name} is not available; choose another`);
   }
@@ -276,7 +276,9 @@ export class TopicService {
       return live.length * 2 > replicas.length;
     });
     const areLed = (): boolean => {
-      return awaited.every(({ group }) => leaders.leaderOf(group) !== undefined);
+      // Each election calls this, so partitions that have a leader are not looked at again.
+      awaited.length = awaited.findLastIndex(({ group }) => !leaders.leaderOf(group)) + 1;
+      return awaited.length === 0;
     };
     const timeoutMs = Math.max(0, untilMs - clock.monotonicMs());
     await waitForChange(leaders, areLed, { timers, timeoutMs });

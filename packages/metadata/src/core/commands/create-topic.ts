@@ -10,7 +10,8 @@ import {
   checkTopicSetting,
   hasCleanupPolicy,
 } from "../topic-config.ts";
-import { checkClientTopicName, checkTopicName, isSameForMetrics } from "../topic-name.ts";
+import { checkClientTopicName, checkTopicName } from "../topic-name.ts";
+import { metricsTwinOf, partitionTotal } from "../topic-totals.ts";
 import type { ControllerContext, CommandResult } from "./command-result.ts";
 import { partitionImages } from "./partition-images.ts";
 
@@ -123,16 +124,14 @@ function refuseName(
  */
 function refuseCollision(image: MetadataImage, name: string): Refusal | undefined {
   if (!/[._]/.test(name)) return undefined;
-  for (const existing of image.topicIds.keys()) {
-    if (!isSameForMetrics(existing, name)) continue;
-    return refuse(
-      "INVALID_TOPIC",
-      `topic ${name} differs from topic ${existing} only in "." and "_", which metrics take for ` +
-        "the same; choose another name",
-      { topic: name, existing },
-    );
-  }
-  return undefined;
+  const existing = metricsTwinOf(image, name);
+  if (existing === undefined) return undefined;
+  return refuse(
+    "INVALID_TOPIC",
+    `topic ${name} differs from topic ${existing} only in "." and "_", which metrics take for ` +
+      "the same; choose another name",
+    { topic: name, existing },
+  );
 }
 
 function refusePartitionCount(image: MetadataImage, partitionCount: number): Refusal | undefined {
@@ -147,9 +146,7 @@ function refusePartitionCount(image: MetadataImage, partitionCount: number): Ref
 
 /** Refuses more partitions than a cluster may have. */
 export function refusePartitionTotal(image: MetadataImage, added: number): Refusal | undefined {
-  let total = added;
-  for (const topic of image.topics.values()) total += topic.partitions.length;
-  if (total <= PARTITIONS_MAX) return undefined;
+  if (partitionTotal(image) + added <= PARTITIONS_MAX) return undefined;
   return refuse("INVALID_PARTITIONS", `a cluster has at most ${PARTITIONS_MAX} partitions`);
 }
 
