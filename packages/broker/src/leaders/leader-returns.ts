@@ -10,7 +10,7 @@ export interface AwayGroup {
   /** The other brokers with a replica. */
   readonly followers: readonly BrokerId[];
   /** The followers whose log is recent enough for them to take over. */
-  readonly caughtUp: ReadonlySet<BrokerId>;
+  readonly caughtUp: Pick<ReadonlySet<BrokerId>, "has">;
   /** Whether the leader coordinates consumer groups. */
   readonly isCoordinator: boolean;
 }
@@ -51,8 +51,10 @@ export class LeaderReturns {
     nowMs: number,
   ): AwayGroup | undefined {
     this.#follow(away, nowMs);
-    const ready = away.filter((group) => this.#isReady(group, settledSince, nowMs));
-    const next = ready.find(({ isCoordinator }) => !isCoordinator) ?? ready[0];
+    const isReady = (group: AwayGroup): boolean => this.#isReady(group, settledSince, nowMs);
+    const next =
+      away.find((group) => !group.isCoordinator && isReady(group)) ??
+      away.find((group) => group.isCoordinator && isReady(group));
     if (next !== undefined) this.#askedMs.set(next.group, nowMs);
     return next;
   }
@@ -72,11 +74,12 @@ export class LeaderReturns {
   #isReady(away: AwayGroup, settledSince: SettledSince, nowMs: number): boolean {
     const { group, preferred, followers, caughtUp, isCoordinator } = away;
     const readyMs = settledSince(preferred);
-    if (readyMs === undefined || !caughtUp.has(preferred)) return false;
+    if (readyMs === undefined) return false;
     if (nowMs - (this.#led.get(group)?.sinceMs ?? nowMs) < this.#settleMs) return false;
     // A preferred leader is asked once per `REST_MS`, unless it has been away and returned since.
     const askedMs = this.#askedMs.get(group);
     if (askedMs !== undefined && askedMs >= readyMs) return false;
+    if (!caughtUp.has(preferred)) return false;
     return (
       !isCoordinator ||
       followers.every((broker) => caughtUp.has(broker) && settledSince(broker) !== undefined)

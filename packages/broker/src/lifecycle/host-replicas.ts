@@ -65,7 +65,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
       (kind === "coordinator" ? forgetCoordinator : forgetPartition)(keyValue, group),
     leaders,
     isUp: (broker) => peers.isUp(broker),
-    onLedGroupsChange: () => announceLeaders(),
+    onLedGroupsChange: (gained) => announceLeaders(gained),
     timers,
     logger: logger.child({ part: "replicas" }),
   });
@@ -111,7 +111,10 @@ function createCoordinators(parts: JoinedParts): GroupCoordinators {
  * Announces this broker's leaderships to the other brokers, and logs their changes. Returns the
  * function to call when they change.
  */
-async function publishLeaders(parts: JoinedParts, replicas: ReplicaRegistry): Promise<() => void> {
+async function publishLeaders(
+  parts: JoinedParts,
+  replicas: ReplicaRegistry,
+): Promise<(gained: LedGroup | undefined) => void> {
   const { brokerId, environment, peers, leaders, stops, controller } = parts;
   const { timers } = environment.steadyTime;
   const leaderships = new LeadershipLog({
@@ -131,8 +134,8 @@ async function publishLeaders(parts: JoinedParts, replicas: ReplicaRegistry): Pr
   });
   await gossip.start();
   stops.add("leader gossip", () => gossip.stop());
-  return () => {
-    gossip.announceSoon();
+  return (gained) => {
+    if (gained !== undefined) gossip.announceSoon(gained);
     leaderships.changed();
   };
 }

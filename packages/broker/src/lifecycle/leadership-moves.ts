@@ -69,31 +69,38 @@ export class LeadershipMoves {
   /** Groups of topics that this broker leads although another one is preferred. */
   awayGroups(): readonly AwayGroup[] {
     const self = this.#parts.brokerId;
-    return Array.from(this.#leaderships.replicas.running()).flatMap(({ wanted, group }) => {
+    const isIn = (broker: BrokerId): boolean => this.isIn(broker);
+    const away: AwayGroup[] = [];
+    for (const { wanted, group } of this.#leaderships.replicas.running()) {
       // `partition.wanted` is set during a change of replicas, which moves the leadership itself.
-      if (wanted.partition.wanted !== undefined) return [];
-      const brokers = wanted.partition.replicas.map(({ brokerId }) => brokerId);
-      const [preferred] = brokers;
-      if (preferred === undefined || preferred === self || group.role !== "leader") return [];
-      return {
+      if (group.role !== "leader" || wanted.partition.wanted !== undefined) continue;
+      const { replicas } = wanted.partition;
+      const preferred = replicas[0]?.brokerId;
+      if (preferred === undefined || preferred === self) continue;
+      const followers = replicas.map(({ brokerId }) => brokerId).filter((id) => id !== self);
+      away.push({
         group: group.group,
         term: group.term,
         preferred,
-        followers: brokers.filter((broker) => broker !== self),
-        caughtUp: caughtUpFollowers(group, (broker) => this.isIn(broker)),
+        followers,
+        // The progress of followers is costly to read, and is needed of few groups.
+        caughtUp: { has: (broker) => caughtUpFollowers(group, isIn).has(broker) },
         isCoordinator: wanted.topic.kind === "coordinator",
-      };
-    });
+      });
+    }
+    return away;
   }
 
   /** Asks the preferred leader to take over. Resolves with whether it did. */
   async giveBack({ group, preferred }: AwayGroup): Promise<boolean> {
     const isPreferred = ({ brokerId }: ReplicaIdentity): boolean => brokerId === preferred;
     const { stillLed } = await this.#transfer(
-      () =>
-        this.#ledGroups()
-          .filter((led) => led.group.group === group)
-          .map((led) => ({ ...led, replicas: led.replicas.filter(isPreferred) })),
+      () => {
+        const led = this.#leaderships.replicas.runningReplica(group)?.group;
+        return led === undefined
+          ? []
+          : [{ group: led, replicas: votersOf(led).filter(isPreferred) }];
+      },
       this.#parts.config.raft.electionMs,
       (broker) => this.mayLead(broker),
     );
@@ -128,7 +135,7 @@ export class LeadershipMoves {
   }
 
   #transfer(
-    groups: () => readonly LedGroup[],
+    groups: () => readonly Omit<LedGroup, "name">[],
     timeoutMs: number,
     isUp: (broker: BrokerId) => boolean,
   ): Promise<TransferOutcome> {
@@ -139,15 +146,15 @@ export class LeadershipMoves {
   /** Groups that this broker leads, the controller's included. */
   #ledGroups(): readonly LedGroup[] {
     const { group: controller } = this.#parts.controller;
-    const own = controller === undefined ? [] : [{ name: "controller", group: controller }];
-    const running = this.#leaderships.replicas.running();
-    const hosted = Array.from(running, ({ wanted, group }) => ({ name: nameOf(wanted), group }));
-    return [...own, ...hosted]
+    const own = controller?.role === "leader" ? [{ name: "controller", group: controller }] : [];
+    const hosted = [...this.#leaderships.replicas.running()]
       .filter(({ group }) => group.role === "leader")
-      .map((led) => ({
-        ...led,
-        replicas: led.group.membership.confState.voters.map(replicaIdentity),
-      }));
+      .map(({ wanted, group }) => ({ name: nameOf(wanted), group }));
+    return [...own, ...hosted].map(({ name, group }) => ({
+      name,
+      group,
+      replicas: votersOf(group),
+    }));
   }
 
   /** Replicas that are ready to lead: caught up, and on a broker for which `mayLead` holds. */
@@ -155,4 +162,8 @@ export class LeadershipMoves {
     const caughtUp = caughtUpFollowers(group, (broker) => this.mayLead(broker));
     return replicas.filter(({ brokerId }) => caughtUp.has(brokerId));
   }
+}
+
+function votersOf(group: RaftGroup): readonly ReplicaIdentity[] {
+  return group.membership.confState.voters.map(replicaIdentity);
 }

@@ -24,7 +24,9 @@ export function ownReport(
 ): Omit<BrokerReport, "steps"> {
   const { logs } = parts.storage;
   const running = [...replicas.running()];
-  const groups = [parts.controller.group ?? [], running.map(({ group }) => group)].flat();
+  const groups = running.map(({ group }) => group);
+  if (parts.controller.group !== undefined) groups.unshift(parts.controller.group);
+  const active = groups.filter((each) => each.role === "leader" && !each.hibernation.isUnanimous);
   const sizeBytesOf = ({ group }: RaftGroup): number => logs.group(group)?.sizeBytes ?? 0;
   // A new replica first copies segment files. Then it opens and catches up through Raft.
   const copying = Array.from(replicas.copies, ([group, { progress, failure }]) => ({
@@ -42,7 +44,7 @@ export function ownReport(
     logCount: groups.length + replicas.damagedCount,
     troubles: [
       ...ownTroubles(parts, replicas),
-      ...groups.flatMap((led) => followerTroubles(parts, led)),
+      ...active.flatMap((led) => followerTroubles(parts, led)),
     ],
     copies: [...copying, ...catchingUp],
     sizes: withSizes
@@ -85,9 +87,8 @@ function ownTroubles(
   ];
 }
 
-/** The followers that do not keep up with a group; none unless this broker leads the group. */
+/** The followers that do not keep up with a group that this broker leads. */
 function followerTroubles({ controller, peers }: JoinedParts, led: RaftGroup): readonly Trouble[] {
-  if (led.role !== "leader") return [];
   // Followers on fenced brokers are left out: the controller knows that those brokers are gone.
   const isIn = (id: BrokerId): boolean =>
     controller.node.view.image.brokers.get(id)?.isFenced === false;

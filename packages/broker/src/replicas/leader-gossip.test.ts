@@ -56,8 +56,7 @@ describe("LeaderGossip", () => {
   it("publishes all changes of a turn in one message at its end", async () => {
     const { time, led, speaker, table, sent } = await createFixture();
     led.push({ group: groupNumber(4), term: 2 }, { group: groupNumber(5), term: 3 });
-    speaker.announceSoon();
-    speaker.announceSoon();
+    for (const gained of led) speaker.announceSoon(gained);
     time.advance(0);
     expect(sent).toHaveLength(1);
     expect(table.leaderOf(groupNumber(5))).toEqual({ leader: 1, term: 3 });
@@ -71,7 +70,7 @@ describe("LeaderGossip", () => {
     expect(ownTable.currentLeaderOf(groupNumber(4))).toEqual({ leader: 1, term: 2 });
     expect(table.leaderOf(groupNumber(4))).toEqual({ leader: 1, term: 2 });
     await speaker.stop();
-    speaker.announceSoon();
+    speaker.announceSoon({ group: groupNumber(5), term: 3 });
     time.advance(5_000);
     expect(sent).toHaveLength(1);
   });

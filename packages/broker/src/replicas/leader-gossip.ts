@@ -1,4 +1,4 @@
-import type { BrokerId, GroupNumber, Startable, Timer, Timers } from "@stratalog/base";
+import type { BrokerId, Startable, Timer, Timers } from "@stratalog/base";
 import { decodeLedGroups, encodeLedGroups, type LedGroup } from "./led-groups.ts";
 import type { LeaderTable } from "./leader-table.ts";
 
@@ -23,11 +23,10 @@ export class LeaderGossip implements Startable {
   readonly #table: LeaderTable;
   readonly #ledGroups: () => readonly LedGroup[];
   readonly #timers: Timers;
-  /** The groups that were led here at the last announcement, with their terms. */
-  #announced: ReadonlyMap<GroupNumber, number> = new Map();
+  /** Leaderships that were gained in this turn of the event loop. */
+  readonly #gained: LedGroup[] = [];
   /** The timer of the next digest; undefined before `start` and after `stop`. */
   #timer: Timer | undefined;
-  #isQueued = false;
 
   constructor(options: {
     readonly broker: BrokerId;
@@ -56,37 +55,29 @@ export class LeaderGossip implements Startable {
   }
 
   /** Publishes gained leaderships at the end of this turn of the event loop, in one message. */
-  announceSoon(): void {
-    if (this.#isQueued || this.#timer === undefined) return;
-    this.#isQueued = true;
+  announceSoon(gained: LedGroup): void {
+    if (this.#timer === undefined) return;
+    this.#gained.push(gained);
+    if (this.#gained.length > 1) return;
     this.#timers.endOfTurn(() => {
-      this.#isQueued = false;
-      if (this.#timer !== undefined) this.#announce("changes");
+      if (this.#timer !== undefined) this.#announce(this.#gained.splice(0));
     });
   }
 
-  #announce(what: "changes" | "all"): void {
-    const led = this.#ledGroups();
-    const groups =
-      what === "all" ? led : led.filter(({ group, term }) => this.#announced.get(group) !== term);
-    this.#announced = new Map(led.map(({ group, term }) => [group, term]));
-    this.#learn(this.#broker, groups);
+  #announce(groups: readonly LedGroup[]): void {
+    this.#table.learnAll(this.#broker, groups);
     if (groups.length > 0) this.#channel.broadcast(TOPIC, encodeLedGroups(groups));
   }
 
   #receive(from: BrokerId, body: Uint8Array): void {
     // Invalid bytes are ignored; the next full list comes within a second.
-    this.#learn(from, decodeLedGroups(body) ?? []);
-  }
-
-  #learn(leader: BrokerId, groups: readonly LedGroup[]): void {
-    for (const { group, term } of groups) this.#table.learn(group, { leader, term });
+    this.#table.learnAll(from, decodeLedGroups(body) ?? []);
   }
 
   #scheduleDigest(): void {
     this.#timer = this.#timers.after(DIGEST_MS, () => {
       this.#scheduleDigest();
-      this.#announce("all");
+      this.#announce(this.#ledGroups());
     });
   }
 }

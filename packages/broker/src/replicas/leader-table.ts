@@ -1,5 +1,6 @@
-import type { Clock, GroupNumber } from "@stratalog/base";
+import type { BrokerId, Clock, GroupNumber } from "@stratalog/base";
 import type { GroupLeader, Leaders } from "@stratalog/services";
+import type { LedGroup } from "./led-groups.ts";
 
 /**
  * Leaders publish their groups once a second. After this time without a message a leader is gone or
@@ -59,6 +60,16 @@ export class LeaderTable implements Leaders {
     if (entry !== undefined) this.#changeCount++;
     for (const callback of this.#callbacks) callback(group);
     return true;
+  }
+
+  /** Records a broker's report of the groups that it leads. Most of them only renew their entry. */
+  learnAll(leader: BrokerId, groups: readonly LedGroup[]): void {
+    const reportedMs = this.#clock.monotonicMs();
+    for (const { group, term } of groups) {
+      const entry = this.#leaders.get(group);
+      if (entry?.known.term === term) entry.reportedMs = reportedMs;
+      else this.learn(group, { leader, term });
+    }
   }
 
   /** Removes groups that no longer exist. */

@@ -28,8 +28,10 @@ export interface ReconcilerOptions extends ReplicaParts {
 type Task = () => Promise<void>;
 type Wanted = ReadonlyMap<GroupNumber, WantedReplica>;
 
-/** Replicas opened or closed at the same time; each creates and syncs a few files. */
-const PARALLEL_MAX = 8;
+/** Replicas removed at the same time; each syncs and deletes a few files. */
+const REMOVALS_MAX = 8;
+/** Replicas opened at the same time. They share their syncs, and the messages of their elections. */
+const OPENINGS_MAX = 128;
 
 /**
  * Makes the replicas on this broker match an image of the metadata. It reconciles states instead of
@@ -73,7 +75,10 @@ export class ReplicaReconciler {
       if (logs.groups().some(({ group }) => group >= image.nextGroup)) return failures;
     } else {
       const wanted = wantedReplicas(image, broker, changed);
-      failures = await this.#runAll(this.#openings(wanted, () => isCurrent));
+      failures = await this.#runAll(
+        this.#openings(wanted, () => isCurrent),
+        OPENINGS_MAX,
+      );
     }
     const isMatched = failures === 0 && isCurrent && this.copies.all.size === 0;
     if (isMatched) this.#matchedTopics = image.topics;
@@ -121,7 +126,7 @@ export class ReplicaReconciler {
         isCurrent && (isJoining(replica) ? this.copies.ensure(replica) : isSettledReplica(replica))
       );
     };
-    return failures + (await this.#runAll(this.#openings(wanted, mayOpen)));
+    return failures + (await this.#runAll(this.#openings(wanted, mayOpen), OPENINGS_MAX));
   }
 
   /** Deletes the replicas of deleted topics, and sets aside those that moved or were replaced. */
@@ -167,8 +172,8 @@ export class ReplicaReconciler {
     return tasks;
   }
 
-  /** Runs the tasks, `PARALLEL_MAX` at a time. Resolves with the number that failed. */
-  async #runAll(tasks: readonly Task[]): Promise<number> {
+  /** Runs the tasks, `parallelMax` at a time. Resolves with the number that failed. */
+  async #runAll(tasks: readonly Task[], parallelMax = REMOVALS_MAX): Promise<number> {
     const { logger } = this.#options;
     let failures = 0;
     const pending = tasks[Symbol.iterator]();
@@ -182,7 +187,7 @@ export class ReplicaReconciler {
         }
       }
     };
-    await Promise.all(Array.from({ length: PARALLEL_MAX }, work));
+    await Promise.all(Array.from({ length: Math.min(parallelMax, tasks.length) }, work));
     return failures;
   }
 

@@ -56,6 +56,8 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   #reconciling: Promise<void> | undefined;
   /** Something changed since the last reconciliation began, so another must run. */
   #isStale = false;
+  /** The groups with a settled replica here, kept between two probes of readiness. */
+  #settled: { readonly image: MetadataImage; readonly groups: readonly GroupNumber[] } | undefined;
   #stopWatching: (() => void) | undefined;
   #retryTimer: Timer | undefined;
   #maintenanceTimer: Timer | undefined;
@@ -123,8 +125,8 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   /** Groups that this broker leads. */
   ledGroups(): readonly LedGroup[] {
     const led: LedGroup[] = [];
-    for (const [number, { group }] of this.#running) {
-      if (group.role === "leader") led.push({ group: number, term: group.term });
+    for (const { group } of this.#running.values()) {
+      if (group.role === "leader") led.push({ group: group.group, term: group.term });
     }
     return led;
   }
@@ -158,10 +160,12 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   get isComplete(): boolean {
     const { metadata, broker } = this.#options;
     if (this.#hasOtherDirectory) return false;
-    for (const [group, replica] of wantedReplicas(metadata.image, broker)) {
-      if (!this.isHosted(group) && isSettledReplica(replica)) return false;
+    const { image } = metadata;
+    if (this.#settled?.image !== image) {
+      const replicas = [...wantedReplicas(image, broker).values()].filter(isSettledReplica);
+      this.#settled = { image, groups: replicas.map(({ partition }) => partition.group) };
     }
-    return true;
+    return this.#settled.groups.every((group) => this.isHosted(group));
   }
 
   /**

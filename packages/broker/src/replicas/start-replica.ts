@@ -3,6 +3,7 @@ import { foundersOf } from "@stratalog/metadata";
 import type { RaftHost } from "@stratalog/raft-host";
 import type { LogHost, ReplicaOpener, RunningReplica } from "./hosting.ts";
 import type { LeaderTable } from "./leader-table.ts";
+import type { LedGroup } from "./led-groups.ts";
 import { leaderOfRole, observeRole } from "./observe-role.ts";
 import { descriptorOf, type WantedReplica } from "./replica-plan.ts";
 
@@ -16,7 +17,7 @@ export interface ReplicaParts {
   };
   readonly leaders: LeaderTable;
   /** Called when a replica here gained or lost the leadership of its group. */
-  onLedGroupsChange(): void;
+  onLedGroupsChange(gained: LedGroup | undefined): void;
 }
 
 /** Opens or creates a replica's log, and adds its Raft group. Called by `ReplicaReconciler`. */
@@ -39,7 +40,8 @@ export async function startReplica(
     listener: observeRole(replica.listener, (role) => {
       const leader = leaderOfRole(role);
       if (leader !== undefined) leaders.learn(partition.group, leader);
-      parts.onLedGroupsChange();
+      const leads = role.role === "leader";
+      parts.onLedGroupsChange(leads ? { group: partition.group, term: role.term } : undefined);
     }),
     priority: isPreferred ? "preferred" : "normal",
     // Only for a new group: later the preferred replica may be behind the others.

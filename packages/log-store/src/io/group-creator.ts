@@ -4,8 +4,12 @@ import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import { INITIAL_HARD_STATE } from "../core/hard-state.ts";
 import { putGroup } from "./checkpoint-store.ts";
 import { groupDirectory } from "./group-entry.ts";
+import { Semaphore } from "./semaphore.ts";
 import type { LogStoreSettings } from "./store-options.ts";
 import type { WalWriter } from "./wal-writer.ts";
+
+/** Directories that are made at once. A write of the WAL may queue behind one call of each. */
+const CONCURRENCY = 32;
 
 interface Request {
   readonly descriptor: GroupDescriptor;
@@ -58,10 +62,13 @@ export class GroupCreator {
 
   async #createAll(requests: readonly Request[]): Promise<readonly GroupCheckpoint[]> {
     const { fileSystem, directory, keyValue } = this.#settings;
-    // As many at once as there are requests, which the callers bound.
-    await Promise.all(
-      requests.map(({ descriptor }) => makeGroupDirectory(this.#settings, descriptor)),
-    );
+    const semaphore = new Semaphore(CONCURRENCY);
+    const make = ({ descriptor }: Request): Promise<void> =>
+      semaphore.run(() => makeGroupDirectory(this.#settings, descriptor));
+    // A failure is reported only when no work is left that a second attempt could meet.
+    for (const made of await Promise.allSettled(requests.map(make))) {
+      if (made.status === "rejected") throw made.reason;
+    }
     await fileSystem.syncDirectory(`${directory}/groups`);
     // A checkpoint covers all batches up to its own. Earlier batches may hold records of a removed
     // replica of the same group, which recovery must not apply to this one.

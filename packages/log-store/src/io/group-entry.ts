@@ -74,11 +74,11 @@ export function segmentContext(parts: StoreParts, descriptor: GroupDescriptor): 
   const isPartition = descriptor.kind === "partition";
   const segmentBytes = isPartition ? partitionBytes : STATE_MACHINE_SEGMENT_BYTES;
   return {
-    ...parts.resources,
     group: descriptor.group,
     replicaEpoch: descriptor.replicaEpoch,
     directory: groupDirectory(parts.settings, descriptor),
     limits: { segmentBytes, segmentMs, indexRowsMax: INDEX_ROWS_MAX },
+    ...parts.resources,
   };
 }
 

@@ -61,8 +61,8 @@ export class Appender {
     readonly clock: Clock;
     readonly limits: PartitionLimits;
     readonly config: PartitionConfig;
-    readonly pressure?: () => StoragePressure;
-    readonly compressions?: () => readonly Compression[];
+    readonly pressure: (() => StoragePressure) | undefined;
+    readonly compressions: (() => readonly Compression[]) | undefined;
   }) {
     this.#state = options.state;
     this.#pressure = options.pressure ?? (() => "none");

@@ -87,9 +87,11 @@ export class PartitionReplica implements PartitionService, GroupListener {
       appliedEndOffset: snapshot?.nextOffset ?? log.logStartOffset,
     });
     const shared = { clock, deadlines, limits: this.#limits, state: this.#state };
-    this.#appender = new Appender({ ...options, ...shared, producers: this.#producers });
+    const { config, pressure, compressions } = options;
+    const producers = this.#producers;
+    this.#appender = new Appender({ config, pressure, compressions, producers, ...shared });
     this.#reader = new Reader(shared);
-    this.#logStart = new LogStart({ ...shared, logger: options.logger });
+    this.#logStart = new LogStart({ logger: options.logger, ...shared });
     this.#snapshots = new SnapshotKeeper({
       place: options.snapshots,
       last: snapshot,
