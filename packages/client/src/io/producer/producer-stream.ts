@@ -8,6 +8,7 @@ import {
   type ProduceStreamRequest,
   transferMs,
 } from "@stratalog/protocol";
+import { PartialWindow } from "../../core/partial-window.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
 import type { Connection, OutgoingStream } from "../../ports/transport.ts";
@@ -49,6 +50,7 @@ const APPENDS_PER_MESSAGE = 1_024;
  * messages. Created by `Sender`.
  */
 export class ProducerStream {
+  readonly window = new PartialWindow<PartitionQueue>();
   readonly #stream: OutgoingStream<Input<ProduceStreamRequest>>;
   readonly #listener: ProducerStreamListener;
   readonly #messageBytes: number;
@@ -100,7 +102,7 @@ export class ProducerStream {
     const { bytes } = sent.batch;
     if (bytes.length >= this.#messageBytes) this.flush();
     const correlation = ++this.#correlation;
-    const append = { ...place, correlation, batch: bytes };
+    const append = { correlation, batch: bytes, ...place };
     this.#unanswered.set(correlation, { sent, append });
     this.#unansweredBytes += bytes.length;
     this.#gathered.push(append);
@@ -151,6 +153,7 @@ export class ProducerStream {
     if (found === undefined) return undefined;
     this.#unanswered.delete(correlation);
     this.#unansweredBytes -= found.append.batch?.length ?? 0;
+    this.window.release(found.sent.queue);
     return found.sent;
   }
 

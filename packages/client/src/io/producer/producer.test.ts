@@ -42,6 +42,23 @@ describe("a producer", () => {
     expect(stored(1)).toEqual(["a", '{"b":1}']);
   });
 
+  test("gathers records behind unanswered partial batches, but does not wait for those", async () => {
+    cluster.createTopic("wide", 16);
+    const producer = log.producer();
+    const send = (partition: number, value: string) =>
+      producer.send({ topic: "wide", partition, value });
+    const stalled = [2, 4, 6, 8, 10, 12, 14];
+    await Promise.all([0, ...stalled].map((partition) => send(partition, "")));
+    await new Promise((resolve) => setImmediate(resolve));
+    cluster.fateOf = ({ partition }) => (partition === 0 ? "store" : "drop");
+    for (const partition of stalled) send(partition, "x".repeat(200_000)).catch(() => {});
+    const first = send(0, "a");
+    await new Promise((resolve) => setImmediate(resolve));
+    await Promise.all([first, send(0, "b")]);
+    expect(cluster.partition("wide", 0).batches).toHaveLength(2);
+    await producer.close({ timeoutMs: 1 });
+  });
+
   test("uses Kafka's partition for a key", async () => {
     const producer = log.producer();
     const results = await producer.sendBatch({

@@ -23,17 +23,8 @@ import {
 } from "./producer-stream.ts";
 import type { ProducerSettings } from "./producer-options.ts";
 import { QueueAlarms } from "./queue-alarms.ts";
+import type { SenderListener } from "./sender-listener.ts";
 import { checkStalled } from "./stalled-batches.ts";
-
-/** Receives the outcomes of batches. */
-export interface SenderListener {
-  onStored(queue: PartitionQueue, batch: ProduceBatch, baseOffset: number): void;
-  onGivenUp(queue: PartitionQueue, batch: ProduceBatch, error: CodedError): void;
-  /** A batch was too large, and its records are in smaller ones now. */
-  onSplit(batch: ProduceBatch, parts: readonly ProduceBatch[]): void;
-  /** A turn of the event loop with new records has ended. */
-  onTurn(): void;
-}
 
 /** Interval of the check for old batches. */
 const SWEEP_MS = 250;
@@ -171,6 +162,9 @@ export class Sender {
     const queues = [...this.#dirty];
     this.#dirty.clear();
     const nowMs = this.#nowMs();
+    for (const { window } of this.#streams.values()) {
+      for (const queue of window.next()) this.#dispatchQueue(queue, nowMs);
+    }
     for (const queue of queues) this.#dispatchQueue(queue, nowMs);
     for (const stream of this.#streams.values()) stream.flush();
   }
@@ -210,7 +204,7 @@ export class Sender {
     // The stream's `onDrain` schedules every queue with records.
   }
 
-  /** Closes the open batch once the lane is empty and `lingerMs` has passed or `drain` waits. */
+  /** Closes the open batch once the lane is empty and `lingerMs` and the window, or `drain`, allow. */
   #maybeClose(queue: PartitionQueue, nowMs: number): void {
     const { open, lane } = queue;
     if (open === undefined || lane.batchCount > 0) return;
@@ -219,6 +213,9 @@ export class Sender {
       this.#alarms.wakeAfter(queue, remainingMs);
       return;
     }
+    const leader = this.#cluster.cache.leader(queue.topic, queue.partition);
+    const window = leader && this.#streams.get(leader.brokerId)?.window;
+    if (this.#drainCount === 0 && window?.admit(queue, open.sizeBytes) === false) return;
     const batch = queue.closeOpen();
     if (batch === undefined) return;
     this.prepare(queue, batch);
@@ -254,6 +251,8 @@ export class Sender {
     const onEnd = (error: CodedError): void => {
       if (this.#streams.get(brokerId) === stream) this.#streams.delete(brokerId);
       this.#cluster.suspect(brokerId);
+      // Queues may be waiting behind the window of this stream.
+      this.#streamListener.onDrain();
       const { limitBytes } = error.details;
       // A quarter leaves room for the topics and partitions of the batches.
       if (typeof limitBytes === "number") {
@@ -350,6 +349,7 @@ export class Sender {
     const nowMs = this.#nowMs();
     const { deliveryTimeoutMs } = this.#settings;
     const stalledTopics = checkStalled(this.#cluster, this.#streams, this.#settings);
+    for (const { window } of this.#streams.values()) window.reopen();
     for (const topic of stalledTopics) this.#search.refresh(topic);
     for (const queue of this.#busy) {
       if (queue.open !== undefined && queue.lane.needsIdentity) queue.closeOpen();
