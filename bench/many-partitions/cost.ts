@@ -1,0 +1,31 @@
+import { setTimeout as delay } from "node:timers/promises";
+import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { CpuMeter } from "../process-cpu.ts";
+import type { Figure } from "../report/figure.ts";
+
+/** Elapsed time, and the processor time of all brokers within it. */
+export interface Cost {
+  readonly seconds: number;
+  readonly cpuSeconds: number;
+}
+
+/** What `work` costs. */
+export async function costOf(cluster: ProcessCluster, work: () => Promise<unknown>): Promise<Cost> {
+  const meter = new CpuMeter(cluster.brokers);
+  const before = await meter.read();
+  const startMs = performance.now();
+  await work();
+  const seconds = (performance.now() - startMs) / 1000;
+  return { seconds, cpuSeconds: CpuMeter.between(before, await meter.read()).brokersSeconds };
+}
+
+/** Percent of one core that all brokers together use during the next `durationMs`. */
+export async function idlePercent(cluster: ProcessCluster, durationMs: number): Promise<number> {
+  const { seconds, cpuSeconds } = await costOf(cluster, () => delay(durationMs));
+  return (100 * cpuSeconds) / seconds;
+}
+
+/** A figure of one value, of which less is better. */
+export function costFigure(name: string, value: number, unit: string, target?: number): Figure {
+  return { name, unit, isRate: false, values: [value], ...(target !== undefined && { target }) };
+}

@@ -1,0 +1,45 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { connect } from "@stratalog/client";
+import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { Figure } from "../report/figure.ts";
+import { bareFilesMs } from "./bare-files.ts";
+import { costFigure, costOf, idlePercent } from "./cost.ts";
+
+/** Long enough for a checkpoint, which syncs the new segments, to begin and end. */
+const SETTLE_MS = 35_000;
+const IDLE_MS = 10_000;
+
+/** Makes one topic on fresh brokers, sends a record to each partition, and lets them rest. */
+export async function* creationFigures(
+  cluster: ProcessCluster,
+  partitions: number,
+): AsyncIterable<Figure> {
+  await using client = connect({ brokers: cluster.addresses });
+  await using producer = client.producer();
+  const create = (name: string) =>
+    costOf(cluster, () => client.admin().createTopic({ name, partitions }));
+  const perReplica = (name: string, cpuSeconds: number): Figure =>
+    costFigure(name, (1000 * cpuSeconds) / (3 * partitions), "CPU ms/replica", 1);
+  // A new broker fills its first files of the write-ahead log.
+  await delay(3_000);
+  const emptyPercent = await idlePercent(cluster, IDLE_MS / 2);
+  yield costFigure("idle without topics", emptyPercent, "% of a core");
+  const made = await create("first");
+  yield costFigure("create, until all have leaders", made.seconds, "s");
+  yield perReplica("create, until all have leaders", made.cpuSeconds);
+  const records = Array.from({ length: partitions }, (_, partition) => ({ partition, value: "x" }));
+  const sent = await costOf(cluster, () => producer.sendBatch({ topic: "first", records }));
+  yield costFigure("a first record to each", sent.seconds, "s");
+  const settled = await costOf(cluster, () => delay(SETTLE_MS));
+  const laterSeconds = settled.cpuSeconds - (settled.seconds * emptyPercent) / 100;
+  yield perReplica(
+    "create, record and checkpoint",
+    made.cpuSeconds + sent.cpuSeconds + laterSeconds,
+  );
+  yield costFigure("bare files", bareFilesMs(cluster.directory, partitions), "CPU ms/replica");
+  await producer.sendBatch({ topic: "first", records });
+  await delay(IDLE_MS);
+  const percent = await idlePercent(cluster, IDLE_MS);
+  yield costFigure("idle, 10 to 20 s after a record to each", percent, "% of a core", 2);
+  yield perReplica("create a second such topic", (await create("second")).cpuSeconds);
+}

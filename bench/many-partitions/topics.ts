@@ -1,0 +1,64 @@
+import { readFile } from "node:fs/promises";
+import { connect } from "@stratalog/client";
+import type { BrokerProcess } from "../../test/integration/broker-process.ts";
+import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { Figure } from "../report/figure.ts";
+import { costFigure, costOf, idlePercent } from "./cost.ts";
+
+const CALLS_AT_ONCE = 64;
+/** Brokers that use less of a core than this have no files left to write. */
+const RESTING_PERCENT = 25;
+const REST_LOOKS_MAX = 20;
+
+/** Makes topics of one partition with one record, lists them, and restarts a broker twice. */
+export async function* topicFigures(
+  cluster: ProcessCluster,
+  topicCount: number,
+): AsyncIterable<Figure> {
+  await using client = connect({ brokers: cluster.addresses });
+  await using producer = client.producer();
+  const names = Array.from({ length: topicCount }, (_, number) => `topic.${number}`);
+  const pending = names.values();
+  const createRest = async (): Promise<void> => {
+    for (const name of pending) await client.admin().createTopic({ name, partitions: 1 });
+  };
+  const sendToEach = () => Promise.all(names.map((topic) => producer.send({ topic, value: "x" })));
+  yield await timed(`create ${topicCount} topics`, () =>
+    Promise.all(Array.from({ length: CALLS_AT_ONCE }, createRest)),
+  );
+  yield await timed("a first record to each topic", sendToEach);
+  const list = await costOf(cluster, async () => {
+    const { length } = await client.admin().listTopics();
+    if (length !== topicCount) throw new Error(`the list has ${length} topics`);
+  });
+  yield costFigure("list the topics", list.seconds, "s", 2);
+  yield costFigure("idle with the topics", await rest(cluster), "% of a core");
+  const values = await Promise.all(cluster.brokers.map(residentMiB));
+  yield { name: "resident memory of a broker", unit: "MiB", isRate: false, values };
+  const broker = cluster.broker(3);
+  yield await timed("stop a broker", () => broker.stop());
+  yield await timed("start it, until ready", () => broker.start(), 10);
+  await rest(cluster);
+  await broker.kill();
+  yield await timed("start it after kill -9", () => broker.start(), 10);
+  yield await timed("a record to each topic after that", sendToEach);
+}
+
+async function timed(name: string, work: () => Promise<unknown>, target?: number): Promise<Figure> {
+  const startMs = performance.now();
+  await work();
+  return costFigure(name, (performance.now() - startMs) / 1000, "s", target);
+}
+
+/** Waits until the brokers rest, for at most a minute. Returns their last use of a core. */
+async function rest(cluster: ProcessCluster): Promise<number> {
+  for (let look = 1; ; look++) {
+    const percent = await idlePercent(cluster, 3_000);
+    if (percent < RESTING_PERCENT || look === REST_LOOKS_MAX) return percent;
+  }
+}
+
+async function residentMiB({ pid }: BrokerProcess): Promise<number> {
+  const status = await readFile(`/proc/${pid}/status`, "utf8");
+  return Number(/VmRSS:\s*(\d+)/.exec(status)?.[1]) / 1024;
+}
