@@ -33,6 +33,7 @@ export type { RecordHeader, RecordInput, RecordView } from "./core/record.ts";
 export { RecordCursor } from "./core/record-cursor.ts";
 export { sequenceAfter } from "./core/sequence.ts";
 export { decodeSnappy } from "./core/snappy.ts";
+export { BatchFilter, emptiedBatch, type FilteredRecord } from "./node/batch-filter.ts";
 export { compressBatch, decodeBatch, isCodecLoaded, loadCodec, openBatch } from "./node/codecs.ts";
 export { batchTasks } from "./node/batch-tasks.ts";
 export type { DenseBatches, DenseRange } from "./node/dense-batches.ts";

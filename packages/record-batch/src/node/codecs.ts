@@ -51,6 +51,12 @@ export async function loadCodec(compression: Compression): Promise<boolean> {
   return true;
 }
 
+/** A loaded codec that can compress. */
+export function encoderOf(compression: Compression): Codec | undefined {
+  const codec = codecs.get(compression);
+  return codec !== undefined && "compress" in codec ? codec : undefined;
+}
+
 /**
  * Compresses a batch from `BatchBuilder.build`; returns it unchanged when compression does not make
  * it smaller. Rejects with UNSUPPORTED_COMPRESSION for snappy and lz4, which this package can only
@@ -62,8 +68,8 @@ export async function compressBatch(
 ): Promise<Uint8Array> {
   if (compression === "none") return batch;
   await loadCodec(compression);
-  const codec = codecs.get(compression);
-  if (codec === undefined || !("compress" in codec)) {
+  const codec = encoderOf(compression);
+  if (codec === undefined) {
     throw new CodedError(
       "UNSUPPORTED_COMPRESSION",
       `${compression} cannot be written here; use gzip, or Node 22.15 or later for zstd`,
