@@ -3,3 +3,5 @@ export type { ReplicaLog } from "./ports/replica-log.ts";
 export type { StoragePressure } from "./io/appender.ts";
 export { Deadlines } from "./io/deadlines.ts";
 export { PartitionReplica } from "./io/partition-replica.ts";
+export type { CompactionStatus } from "@stratalog/log-store";
+export { Cleaner } from "./io/cleaner.ts";

@@ -1,4 +1,5 @@
 import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import { type CleaningState, isCleaningState } from "./compaction/cleaning-state.ts";
 import { type GroupDescriptor, isCount, parseGroupDescriptor } from "./group-descriptor.ts";
 import type { StoredHardState } from "./hard-state.ts";
 import { parseMembership, type StoredMembership } from "./membership.ts";
@@ -24,6 +25,8 @@ export interface SegmentFacts {
   readonly identity: number;
   /** Sealed: never written again. */
   readonly isSealed: boolean;
+  /** Set when compaction wrote the segment. It keeps the file's name apart from the replaced one. */
+  readonly generation?: number;
 }
 
 /**
@@ -50,6 +53,8 @@ export interface GroupCheckpoint {
   readonly hardState: StoredHardState;
   /** Why the replica may not vote, lead or acknowledge. Stays set until the group is dropped. */
   readonly damage?: string;
+  /** Absent while the log was never compacted. */
+  readonly cleaning?: CleaningState;
 }
 
 /** State of the WAL. */
@@ -64,8 +69,8 @@ export interface WalCheckpoint {
 export type Stored<T> = T | "later" | undefined;
 
 const VERSION = 1;
-/** Version of a value with a membership: an older release must refuse it, not ignore the field. */
-const MEMBERSHIP_VERSION = 2;
+/** For a value with a membership or a generation: an older release must not ignore these fields. */
+const EXTENDED_VERSION = 2;
 const GROUP_DIGITS = 10;
 const INDEX_DIGITS = 20;
 const PREFIX = "log/";
@@ -119,7 +124,7 @@ export function encodeCheckpoint(
   value: GroupCheckpoint | SegmentFacts | WalCheckpoint,
 ): Uint8Array {
   const hasMembership = "membership" in value && value.membership !== undefined;
-  const version = hasMembership ? MEMBERSHIP_VERSION : VERSION;
+  const version = hasMembership || "generation" in value ? EXTENDED_VERSION : VERSION;
   return encodeUtf8(JSON.stringify({ version, ...value }));
 }
 
@@ -141,10 +146,11 @@ export function decodeWalCheckpoint(bytes: Uint8Array): Stored<WalCheckpoint> {
 }
 
 export function decodeSegmentFacts(bytes: Uint8Array): Stored<SegmentFacts> {
-  const fields = parseFields(bytes);
+  const fields = parseFields(bytes, EXTENDED_VERSION);
   if (fields === undefined || fields === "later") return fields;
   const { baseIndex, baseOffset, lastIndex, nextOffset, sizeBytes } = fields;
-  const { maxTimestampMs, createdMs, identity, isSealed } = fields;
+  const { maxTimestampMs, createdMs, identity, isSealed, generation } = fields;
+  if (generation !== undefined && !isCount(generation)) return undefined;
   if (!isCount(baseIndex) || !isCount(baseOffset) || !isCount(lastIndex)) return undefined;
   if (!isCount(nextOffset) || !isCount(sizeBytes) || !isCount(createdMs)) return undefined;
   if (!isCount(identity) || typeof isSealed !== "boolean") return undefined;
@@ -159,11 +165,12 @@ export function decodeSegmentFacts(bytes: Uint8Array): Stored<SegmentFacts> {
     createdMs,
     identity,
     isSealed,
+    ...(generation !== undefined && { generation }),
   };
 }
 
 export function decodeGroupCheckpoint(bytes: Uint8Array): Stored<GroupCheckpoint> {
-  const fields = parseFields(bytes, MEMBERSHIP_VERSION);
+  const fields = parseFields(bytes, EXTENDED_VERSION);
   if (fields === undefined || fields === "later") return fields;
   const checkpoint = parseGroupCheckpoint(fields);
   if (checkpoint === undefined || fields["version"] === VERSION) return checkpoint;
@@ -176,7 +183,8 @@ function parseGroupCheckpoint(fields: Fields): GroupCheckpoint | undefined {
   const hardState = parseHardState(fields["hardState"]);
   if (descriptor === undefined || hardState === undefined) return undefined;
   const { batch, firstIndex, firstOffset, lastIndex, nextOffset } = fields;
-  const { logStartOffset, droppableIndex, termBefore, damage } = fields;
+  const { logStartOffset, droppableIndex, termBefore, damage, cleaning } = fields;
+  if (cleaning !== undefined && !isCleaningState(cleaning)) return undefined;
   if (!isCount(batch) || !isCount(firstIndex) || !isCount(firstOffset)) return undefined;
   if (!isCount(lastIndex) || !isCount(nextOffset) || !isCount(logStartOffset)) return undefined;
   if (!isCount(droppableIndex) || !isCount(termBefore)) return undefined;
@@ -199,6 +207,7 @@ function parseGroupCheckpoint(fields: Fields): GroupCheckpoint | undefined {
     configIndexes,
     hardState,
     ...(damage === undefined ? {} : { damage }),
+    ...(cleaning !== undefined && { cleaning }),
   };
 }
 

@@ -9,6 +9,8 @@ export interface LogOrigin {
 /** Bytes [position, endPosition) of the segment file with a base index. */
 export interface SegmentRange {
   readonly baseIndex: number;
+  /** Of a segment that compaction wrote. */
+  readonly generation?: number;
   readonly position: number;
   readonly endPosition: number;
 }
@@ -25,12 +27,12 @@ export interface Extent extends SegmentRange {
 
 /**
  * The byte ranges of a log's segments that a new replica on another broker may copy. `CopySource`
- * makes the offer, and `LogCopy` receives its extents. Committed frames are the same bytes on every
- * replica, but segment boundaries differ, so the extents are valid for the offering log only.
+ * makes the offer, and `LogCopy` receives its extents. Replicas cut and compact their segments
+ * differently, so the extents are valid for the offering log only.
  */
 export interface CopyOffer {
   readonly origin: LogOrigin;
-  /** From the index that was asked for, or from the origin when that is higher; without a gap. */
+  /** Consecutive, from the frame with the index that was asked for or from a higher origin. */
   readonly extents: readonly Extent[];
   /** All bytes that are left to copy, including extents beyond the length limit of the list. */
   readonly leftBytes: number;

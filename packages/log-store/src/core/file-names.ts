@@ -3,7 +3,7 @@ import { type GroupNumber, groupNumber } from "@stratalog/base";
 const DIGITS = 20;
 const GROUP_DIRECTORY = /^(\d+)-(\d+)$/;
 const SET_ASIDE_DIRECTORY = /^(\d+)-(\d+)\.aside-(\d+)$/;
-const SEGMENT_FILE = /^(\d{20})\.(seg|idx)$/;
+const SEGMENT_FILE = /^(\d{20})(?:-\d+)?\.(seg|idx)$/;
 const WAL_FILE = /^(\d{20})\.wal$/;
 
 /**
@@ -23,9 +23,14 @@ export function parseGroupDirectoryName(
   return { group: Number(match[1]), replicaEpoch: Number(match[2]) };
 }
 
-/** Name of a segment's file (`seg`) or of its index (`idx`). */
-export function segmentFileName(baseIndex: number, kind: "seg" | "idx"): string {
-  return `${String(baseIndex).padStart(DIGITS, "0")}.${kind}`;
+/** Name of a segment's file (`seg`) or of its index (`idx`). Compaction adds a generation. */
+export function segmentFileName(
+  baseIndex: number,
+  kind: "seg" | "idx",
+  generation?: number,
+): string {
+  const suffix = generation === undefined ? "" : `-${generation}`;
+  return `${String(baseIndex).padStart(DIGITS, "0")}${suffix}.${kind}`;
 }
 
 /** The fields of a file name in a group's directory, or undefined for another kind of file. */

@@ -27,7 +27,7 @@ import {
 //
 //   0  1  magic 0xC7                      12  4  payload CRC-32C; for data the batch's own
 //   1  1  type: 1 data, 2 no-op,          16  4  term
-//         3 config, 4 command             20  4  span
+//         3 config, 4 command, 5 gap      20  4  span
 //   2  2  flags, 0                        24  8  index
 //   4  4  payload length                  32  8  base offset
 //   8  4  CRC-32C of [0, 8) and [12, 40), seeded with the group's number
@@ -38,13 +38,14 @@ const MAGIC = 0xc7;
 const CRC_POSITION = 8;
 const BATCH_CRC_START = 21;
 
-const TYPE_OF_KIND: Record<FrameKind, number> = { data: 1, noop: 2, config: 3, command: 4 };
+const TYPE_OF_KIND: Record<FrameKind, number> = { data: 1, noop: 2, config: 3, command: 4, gap: 5 };
 const KIND_OF_TYPE: readonly (FrameKind | undefined)[] = [
   undefined,
   "data",
   "noop",
   "config",
   "command",
+  "gap",
 ];
 
 /**
@@ -67,7 +68,7 @@ export interface FrameHeader {
   readonly term: number;
   readonly index: number;
   readonly baseOffset: number;
-  /** Number of record offsets that the frame takes; 0 unless it is a data frame. */
+  /** Number of record offsets that the frame takes; 0 unless it is a data frame or a gap. */
   readonly span: number;
   readonly payloadBytes: number;
   readonly payloadCrc: number;
@@ -202,7 +203,7 @@ export function decodeFrameHeader(
     payloadBytes <= FRAME_PAYLOAD_BYTES_MAX &&
     Number.isSafeInteger(index) &&
     Number.isSafeInteger(baseOffset) &&
-    (kind === "data" ? span > 0 : span === 0);
+    (kind === "data" || kind === "gap" ? span > 0 : span === 0);
   if (!isSane) return BAD_LENGTH;
   return {
     ok: true,

@@ -2,8 +2,8 @@
  * One Raft entry as it is stored and sent: a 40-byte header and a payload. The bytes are the same
  * on the wire between brokers, in the write-ahead log and in a segment.
  *
- * Invariants: `span` is 0 unless `kind` is "data". The next frame's `baseOffset` is this one's plus
- * `span`. The bytes never change after the frame was appended.
+ * Invariants: `span` is 0 unless `kind` is "data" or "gap". The next frame's `baseOffset` is this
+ * one's plus `span`. Only compaction changes a frame after it was appended.
  */
 export interface Frame {
   readonly kind: FrameKind;
@@ -22,9 +22,9 @@ export interface Frame {
 
 /**
  * data: a record batch; noop: the first entry of a new leader; config: a membership change;
- * command: input of a state machine.
+ * command: input of a state machine; gap: batches that compaction has removed (`gap-frame.ts`).
  */
-export type FrameKind = "data" | "noop" | "config" | "command";
+export type FrameKind = "data" | "noop" | "config" | "command" | "gap";
 
 /** The fields that a frame is created from. */
 export type FrameFields = Omit<Frame, "byteLength">;

@@ -1,5 +1,6 @@
 import { assert } from "@stratalog/base";
 import type { GroupCheckpoint } from "./checkpoint-format.ts";
+import { type CleaningState, NEVER_CLEANED } from "./compaction/cleaning-state.ts";
 import type { Frame } from "./frame.ts";
 import { FrameTail } from "./frame-tail.ts";
 import type { StoredHardState } from "./hard-state.ts";
@@ -60,6 +61,9 @@ export class GroupState implements Evictable {
    * then on.
    */
   damage: string | undefined;
+  cleaning: CleaningState;
+  /** How often compaction has replaced segments since the log was opened. */
+  rewriteCount = 0;
   #pending: PendingChange[] = [];
   #pendingBytes = 0;
   readonly #budget: TailBudget;
@@ -73,6 +77,7 @@ export class GroupState implements Evictable {
     this.logStartOffset = checkpoint.logStartOffset;
     this.droppableIndex = checkpoint.droppableIndex;
     this.flushedIndex = checkpoint.lastIndex;
+    this.cleaning = checkpoint.cleaning ?? NEVER_CLEANED;
   }
 
   /** Bytes of frames that are not yet in a segment. */
@@ -173,6 +178,13 @@ export class GroupState implements Evictable {
    */
   filesWereCut(): void {
     this.generation++;
+  }
+
+  /** Compaction replaced segments up to an index. Memory must not serve what they lack. */
+  rewritten(lastIndex: number): void {
+    this.generation++;
+    this.rewriteCount++;
+    this.#budget.removed(this.evictThrough(lastIndex));
   }
 
   /** Removes the frames below `first`, which are in segments. */

@@ -1,6 +1,7 @@
 import { assert } from "@stratalog/base";
 import type { GroupCheckpoint } from "./checkpoint-format.ts";
 import type { Frame } from "./frame.ts";
+import { lastIndexOf } from "./gap-frame.ts";
 import type { StoredMembership } from "./membership.ts";
 import { TermRuns } from "./term-runs.ts";
 import type { LogReset } from "./wal-records.ts";
@@ -82,9 +83,10 @@ export class LogShape {
       frame.baseOffset === this.#nextOffset,
       () => `group ${this.group}: offset ${frame.baseOffset} after ${this.#nextOffset}`,
     );
-    this.#runs.append(frame);
+    const lastIndex = lastIndexOf(frame);
+    this.#runs.append(frame, lastIndex);
     if (frame.kind === "config") this.#configIndexes.push(frame.index);
-    this.#lastIndex = frame.index;
+    this.#lastIndex = lastIndex;
     this.#nextOffset += frame.span;
   }
 

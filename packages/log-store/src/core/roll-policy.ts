@@ -30,7 +30,7 @@ export interface NextFrameFacts {
 export type RollReason = "size" | "age" | "index-full" | "range";
 
 /** An index row stores indexes and offsets in 32 bits, relative to the segment's base. */
-const RELATIVE_MAX = 0xffff_ffff;
+export const RELATIVE_MAX = 0xffff_ffff;
 
 /**
  * Why the next frame must begin a new segment, or undefined when it fits. An empty segment accepts

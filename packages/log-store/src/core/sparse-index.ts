@@ -89,12 +89,17 @@ export class SparseIndex {
     return this.#floor((at) => (this.#maxTimestamp[at] as number) < timestampMs);
   }
 
+  /** Last row at or before a byte of the segment. */
+  floorByPosition(position: number): IndexEntry | undefined {
+    return this.#floor((at) => (this.#position[at] as number) <= position);
+  }
+
   /**
    * Size of a read from `position` that ends at a row, and so between two frames. It is at most
    * `maxBytes`. When ending at a row would leave less than half of that, returns `maxBytes`.
    */
   wholeFrameBytes(position: number, maxBytes: number): number {
-    const row = this.#floor((at) => (this.#position[at] as number) <= position + maxBytes);
+    const row = this.floorByPosition(position + maxBytes);
     const bytes = (row?.position ?? 0) - position;
     return bytes >= maxBytes / 2 ? bytes : maxBytes;
   }

@@ -80,12 +80,15 @@ export class TermRuns {
     return { epoch, endOffset: later?.startOffset ?? nextOffset };
   }
 
-  /** Adds the next frame. */
-  append(frame: {
-    readonly term: number;
-    readonly index: number;
-    readonly baseOffset: number;
-  }): void {
+  /** Adds the next frame, which stands for the entries up to `lastIndex`. */
+  append(
+    frame: {
+      readonly term: number;
+      readonly index: number;
+      readonly baseOffset: number;
+    },
+    lastIndex = frame.index,
+  ): void {
     assert(
       frame.index === this.#lastIndex + 1,
       () => `frame ${frame.index} after ${this.#lastIndex}`,
@@ -96,7 +99,7 @@ export class TermRuns {
       const { term, index, baseOffset } = frame;
       this.#runs.push({ term, startIndex: index, startOffset: baseOffset });
     }
-    this.#lastIndex = frame.index;
+    this.#lastIndex = lastIndex;
   }
 
   /** Removes every frame at `from` and above. */

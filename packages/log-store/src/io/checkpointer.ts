@@ -45,6 +45,12 @@ export class Checkpointer {
     return this.#running;
   }
 
+  /** Makes a checkpoint that begins after this call. */
+  async runNext(): Promise<void> {
+    await this.#running;
+    await this.run();
+  }
+
   /** Runs work that changes checkpoints itself, while no other checkpoint is in progress. */
   exclusive<T>(work: () => Promise<T>): Promise<T> {
     return this.#exclusive.run(work);

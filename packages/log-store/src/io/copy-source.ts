@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { CopyOffer, Extent, SegmentRange } from "../core/copy-offer.ts";
+import { lastIndexOf } from "../core/gap-frame.ts";
 import type { GroupState } from "../core/group-state.ts";
 import { SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
 import type { GroupReader } from "./group-reader.ts";
@@ -42,16 +43,18 @@ export class CopySource {
 
   /**
    * Reads bytes of an offer without verifying them. Rejects with OFFSET_OUT_OF_RANGE when retention
-   * has removed them, and with STORAGE_DAMAGED.
+   * or compaction has removed them, and with STORAGE_DAMAGED.
    */
   read(
-    { baseIndex, position, endPosition }: SegmentRange,
+    { baseIndex, generation, position, endPosition }: SegmentRange,
     memory?: { take(sizeBytes: number): Uint8Array },
   ): Promise<Uint8Array> {
     const { segments, context, reader } = this.#parts;
     const read = (): Promise<Uint8Array> => {
       const segment = segments.segmentOfIndex(baseIndex);
-      if (segment?.facts.baseIndex !== baseIndex || endPosition > segment.facts.sizeBytes) {
+      const isOffered =
+        segment?.facts.baseIndex === baseIndex && segment.facts.generation === generation;
+      if (!isOffered || endPosition > segment.facts.sizeBytes) {
         const message = `group ${context.group} has no byte ${endPosition - 1} in a segment ${baseIndex}`;
         throw new CodedError("OFFSET_OUT_OF_RANGE", message);
       }
@@ -76,7 +79,7 @@ export class CopySource {
     const extents: Extent[] = [];
     let leftBytes = 0;
     for (const [at, segment] of list.entries()) {
-      const { baseIndex, lastIndex, sizeBytes, createdMs } = segment.facts;
+      const { baseIndex, lastIndex, sizeBytes, createdMs, generation } = segment.facts;
       if (baseIndex > last) break;
       const position = at === 0 ? await positionOf(segment, first) : SEGMENT_HEADER_BYTES;
       const endPosition = lastIndex > last ? await positionOf(segment, last + 1) : sizeBytes;
@@ -84,7 +87,7 @@ export class CopySource {
       leftBytes += endPosition - position;
       // `leftBytes` also counts the segments that do not fit into this offer.
       if (extents.length === EXTENTS_MAX) continue;
-      const range = { baseIndex, position, endPosition };
+      const range = { baseIndex, position, endPosition, ...(generation && { generation }) };
       extents.push({ ...range, createdMs: baseIndex >= first ? createdMs : closedMs });
     }
     return { origin, extents, leftBytes };
@@ -95,8 +98,9 @@ async function positionOf(segment: Segment, index: number): Promise<number> {
   let found: number | undefined;
   const reading = { blockBytes: SEARCH_BLOCK_BYTES };
   await segment.scanFrom({ by: "index", index }, reading, (frame, position) => {
-    if (frame.index === index) found = position;
-    return frame.index < index;
+    if (lastIndexOf(frame) < index) return true;
+    if (frame.index <= index) found = position;
+    return false;
   });
   if (found !== undefined) return found;
   throw new CodedError("STORAGE_DAMAGED", `${segment.path}: frame ${index} is missing`);

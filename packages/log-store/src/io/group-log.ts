@@ -5,8 +5,9 @@ import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import type { GroupState } from "../core/group-state.ts";
 import type { StoredHardState } from "../core/hard-state.ts";
 import type { StoredMembership } from "../core/membership.ts";
+import type { BatchRange, BatchRead } from "./batch-collector.ts";
 import { CopySource } from "./copy-source.ts";
-import { GroupReader, type BatchRange, type BatchRead } from "./group-reader.ts";
+import { GroupReader } from "./group-reader.ts";
 import type { GroupWriter } from "./group-writer.ts";
 import type { Segment } from "./segment.ts";
 import type { SegmentContext } from "./segment-context.ts";
@@ -66,6 +67,22 @@ export class GroupLog {
   /** Offset of the next record. */
   get nextOffset(): number {
     return this.#state.shape.nextOffset;
+  }
+
+  /** Rises when compaction changes committed frames. */
+  get rewriteCount(): number {
+    return this.#state.rewriteCount;
+  }
+
+  /** A reader that continues below this offset may miss deletions; 0 while no tombstone expired. */
+  get tombstonesRemovedBelow(): number {
+    return this.#state.cleaning.tombstonesRemovedBelow;
+  }
+
+  /** Below this offset no replica has a superseded record. At least `tombstonesRemovedBelow`. */
+  get agreedCleanOffset(): number {
+    const { agreements, tombstonesRemovedBelow } = this.#state.cleaning;
+    return Math.max(agreements.at(-1)?.offset ?? 0, tombstonesRemovedBelow);
   }
 
   /** The membership that was written last; undefined when the group's members never changed. */

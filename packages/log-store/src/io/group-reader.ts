@@ -8,37 +8,21 @@ import {
   maxTimestampOf,
 } from "@stratalog/record-batch";
 import type { Frame } from "../core/frame.ts";
+import { entriesOf } from "../core/gap-frame.ts";
 import type { GroupState } from "../core/group-state.ts";
 import { type TimeQuery, TimeSearch } from "../core/time-search.ts";
+import {
+  BatchCollector,
+  type BatchRange,
+  type BatchRead,
+  hasRecords,
+  PooledBlocks,
+} from "./batch-collector.ts";
 import type { BufferPool } from "./buffer-pool.ts";
 import { largestTimestamp } from "./largest-timestamp.ts";
 import type { Segment } from "./segment.ts";
 import type { KeptBlocks } from "./segment-scan.ts";
 import type { SegmentSet } from "./segment-set.ts";
-
-/** A read by offset. */
-export interface BatchRange {
-  readonly fromOffset: number;
-  /** Exclusive bound, such as the high watermark: batches that reach beyond it are not returned. */
-  readonly endOffset: number;
-  /** Maximum bytes of all batches together. The first batch is returned whatever its size. */
-  readonly maxBytes: number;
-}
-
-/** Whole record batches in order. The next read begins at `nextOffset`. */
-export type BatchRead =
-  | {
-      readonly kind: "batches";
-      readonly batches: readonly Uint8Array[];
-      readonly bytes: number;
-      readonly nextOffset: number;
-      /**
-       * Returns the memory of the batches to the pool; the batches must not be used afterwards.
-       * Absent when other readers share the memory. Calling it is optional.
-       */
-      readonly release?: () => void;
-    }
-  | { readonly kind: "below-log-start" };
 
 const BELOW_LOG_START: BatchRead = { kind: "below-log-start" };
 /**
@@ -51,75 +35,8 @@ const READ_MARGIN_BYTES = 8 * 1024;
  * larger blocks would delay commits.
  */
 const READ_BLOCK_BYTES_MAX = 512 * 1024;
-
-/** Collects the data batches of a read until one of its bounds is reached. */
-class BatchCollector {
-  readonly #request: BatchRange;
-  readonly #batches: Uint8Array[] = [];
-  #bytes = 0;
-  #nextOffset: number;
-
-  constructor(request: BatchRange) {
-    this.#request = request;
-    this.#nextOffset = request.fromOffset;
-  }
-
-  get isEmpty(): boolean {
-    return this.#batches.length === 0;
-  }
-
-  /** Collects the frame's batch if the request covers it. False when the read is complete. */
-  take(frame: Frame): boolean {
-    const endOffset = frame.baseOffset + frame.span;
-    if (frame.span === 0 || endOffset <= this.#request.fromOffset) return true;
-    if (endOffset > this.#request.endOffset) return false;
-    const { payload } = frame;
-    if (this.#bytes + payload.length > this.#request.maxBytes && !this.isEmpty) return false;
-    this.#batches.push(payload);
-    this.#bytes += payload.length;
-    this.#nextOffset = endOffset;
-    return this.#bytes < this.#request.maxBytes;
-  }
-
-  result(release?: () => void): BatchRead {
-    return {
-      kind: "batches",
-      batches: this.#batches,
-      bytes: this.#bytes,
-      nextOffset: this.#nextOffset,
-      ...(release !== undefined && { release }),
-    };
-  }
-}
-
-/** The pooled buffers of one read. Its batches are views of them, valid until `release`. */
-class PooledBlocks implements KeptBlocks {
-  readonly #buffers: BufferPool;
-  readonly #collector: BatchCollector;
-  #taken: Uint8Array[] = [];
-
-  constructor(buffers: BufferPool, collector: BatchCollector) {
-    this.#buffers = buffers;
-    this.#collector = collector;
-  }
-
-  /** True ends the scan after the current block: one batch is enough to answer the read. */
-  get isAnswer(): boolean {
-    return !this.#collector.isEmpty;
-  }
-
-  allocate(sizeBytes: number): Uint8Array {
-    const buffer = this.#buffers.take(sizeBytes);
-    this.#taken.push(buffer);
-    return buffer.subarray(0, sizeBytes);
-  }
-
-  release(): void {
-    const taken = this.#taken;
-    this.#taken = [];
-    for (const buffer of taken) this.#buffers.giveBack(buffer);
-  }
-}
+/** A gap of a few bytes may stand for millions of entries. */
+const FETCHED_FRAMES_MAX = 8_192;
 
 /**
  * Reads one Raft group's log by index, offset or timestamp. The log consists of frames (Raft
@@ -190,13 +107,15 @@ export class GroupReader {
         return frames.length > 0;
       },
     };
-    await segment.scanFrom({ by: "index", index: from }, { blockBytes, kept }, (frame) => {
-      if (frame.index < from) return true;
-      if (frame.index >= to) return false;
-      bytes += frame.byteLength;
-      if (bytes > maxBytes && frames.length > 0) return false;
-      frames.push(frame);
-      return bytes < maxBytes;
+    await segment.scanFrom({ by: "index", index: from }, { blockBytes, kept }, (stored) => {
+      for (const frame of entriesOf(stored, from)) {
+        if (frame.index >= to) return false;
+        bytes += frame.byteLength;
+        if (bytes > maxBytes && frames.length > 0) return false;
+        frames.push(frame);
+        if (bytes >= maxBytes || frames.length === FETCHED_FRAMES_MAX) return false;
+      }
+      return true;
     });
     return frames;
   }
@@ -242,6 +161,12 @@ export class GroupReader {
       });
       // The next segment is tried only when this one had no batch to return.
       if (!wantsMore || !collector.isEmpty) break;
+    }
+    if (collector.isEmpty && collector.nextOffset > request.fromOffset) {
+      // The segments ended in a gap. Some clients advance only by the records that they get.
+      kept.release();
+      const rest = { ...request, fromOffset: collector.nextOffset };
+      return this.#batchesInMemory(rest) ?? this.#scanBatches(rest);
     }
     return collector.result(() => kept.release());
   }
@@ -311,7 +236,7 @@ export class GroupReader {
     let isOver = false;
     const visit = (frame: Frame): void => {
       isOver ||= frame.baseOffset >= end;
-      if (isOver || frame.span === 0 || frame.baseOffset + frame.span <= fromOffset) return;
+      if (isOver || !hasRecords(frame) || frame.baseOffset + frame.span <= fromOffset) return;
       // The scan reuses its memory, so the payload must be copied; `slice` of a Buffer would be a
       // view.
       const copy = (): Uint8Array => new Uint8Array(frame.payload);

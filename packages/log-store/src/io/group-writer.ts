@@ -6,6 +6,7 @@ import {
   type SegmentFacts,
   segmentKey,
 } from "../core/checkpoint-format.ts";
+import { NEVER_CLEANED } from "../core/compaction/cleaning-state.ts";
 import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import type { GroupState } from "../core/group-state.ts";
 import type { StoredHardState } from "../core/hard-state.ts";
@@ -67,10 +68,11 @@ export class GroupWriter {
   #staged: { readonly batch: number; readonly segment: Segment } | undefined;
   /** Recovery knows the segments up to this index, from a checkpoint or from the WAL. */
   #recordedIndex: number;
-  /** Commit index of the checkpoint in progress. */
-  #preparedCommit = 0;
   /** How frames that bypass the WAL are written. */
   caching: Caching = "cached";
+  #preparedCheckpoint: GroupCheckpoint | undefined;
+  /** The last checkpoint of this writer that became durable. */
+  durableCheckpoint: GroupCheckpoint | undefined;
 
   constructor(parts: {
     readonly descriptor: GroupDescriptor;
@@ -262,7 +264,7 @@ export class GroupWriter {
       this.#awaitingRemoval = this.#detached;
       this.#detached = [];
       const checkpoint = this.#checkpoint(batch, hardState);
-      this.#preparedCommit = checkpoint.hardState.commit;
+      this.#preparedCheckpoint = checkpoint;
       const { put, removed } = this.#segments.takeChanges();
       this.#unsyncedBytes = 0;
       await this.#segments.sync();
@@ -288,14 +290,17 @@ export class GroupWriter {
       droppableIndex: this.#state.droppableIndex,
       hardState: { ...hardState, commit: Math.min(hardState.commit, bounds.lastIndex) },
       ...(this.#state.damage === undefined ? {} : { damage: this.#state.damage }),
+      ...(this.#state.cleaning !== NEVER_CLEANED && { cleaning: this.#state.cleaning }),
     };
   }
 
   /** The prepared checkpoint is durable: removes the files that only the previous one needed. */
   async completeCheckpoint(): Promise<void> {
     this.#dirtyFrom = this.#dirtyAfter;
+    this.durableCheckpoint = this.#preparedCheckpoint;
     // Uncommitted frames of the checkpoint may have been truncated since.
-    this.#recordedIndex = Math.max(this.#recordedIndex, this.#preparedCommit);
+    const commit = this.durableCheckpoint?.hardState.commit ?? 0;
+    this.#recordedIndex = Math.max(this.#recordedIndex, commit);
     const removable = this.#awaitingRemoval;
     this.#awaitingRemoval = [];
     for (const segment of removable) await segment.remove();
@@ -313,6 +318,29 @@ export class GroupWriter {
   trim(): Promise<void> {
     return this.#serial.run(async () => {
       if (this.#staged === undefined) await this.#segments.list.at(-1)?.trim();
+    });
+  }
+
+  /** Seals the newest segment, so that it can be compacted. */
+  sealNewest(): Promise<void> {
+    return this.#serial.run(async () => {
+      if (this.#staged !== undefined) return;
+      if (this.#hasLeftovers || this.#segments.list.at(-1)?.isEmpty !== false) return;
+      this.#hasNewFacts = true;
+      await this.#segments.sealNewest();
+    });
+  }
+
+  /**
+   * Runs `replace` between two operations. It returns the segments that it took out of the log,
+   * whose files stay until a checkpoint without them is durable. Resolves with false for none.
+   */
+  rewrite(replace: () => readonly Segment[]): Promise<boolean> {
+    return this.#serial.run(() => {
+      const replaced = replace();
+      this.#detached.push(...replaced);
+      this.#hasNewFacts = true;
+      return Promise.resolve(replaced.length > 0);
     });
   }
 

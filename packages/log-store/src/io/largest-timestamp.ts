@@ -22,7 +22,7 @@ export async function largestTimestamp(
   let splitBatch: Uint8Array | undefined;
   const visit = (frame: Frame): void => {
     const frameEnd = frame.baseOffset + frame.span;
-    if (frame.span === 0 || frameEnd <= logStartOffset || frameEnd > endOffset) return;
+    if (frame.kind !== "data" || frameEnd <= logStartOffset || frameEnd > endOffset) return;
     // The log start is inside this batch, so its header may describe a deleted record. The scan
     // reuses its memory, so the payload must be copied.
     if (frame.baseOffset < logStartOffset) splitBatch = new Uint8Array(frame.payload);

@@ -1,8 +1,10 @@
 import { CodedError, type KeyValueChange, present } from "@stratalog/base";
 import { copyKey, type GroupCheckpoint } from "../core/checkpoint-format.ts";
+import { NEVER_CLEANED } from "../core/compaction/cleaning-state.ts";
 import type { Extent, LogOrigin } from "../core/copy-offer.ts";
 import type { Frame } from "../core/frame.ts";
 import { FrameStream } from "../core/frame-stream.ts";
+import { gapFrom, lastIndexOf } from "../core/gap-frame.ts";
 import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import { GroupReplay } from "../core/group-replay.ts";
 import { LogShape } from "../core/log-shape.ts";
@@ -34,6 +36,8 @@ export interface Adoption {
   readonly logStartOffset: number;
   /** The newest membership of a replica that has applied all copied frames. */
   readonly membership?: StoredMembership;
+  /** The highest of the sources. */
+  readonly tombstonesRemovedBelow?: number;
   /** State that is derived from the frames. It is stored atomically with the log. */
   readonly alongWith: readonly KeyValueChange[];
 }
@@ -145,8 +149,10 @@ export class LogCopy {
     const stream = new FrameStream(shape.group);
     let beginsSegment = extent.position === SEGMENT_HEADER_BYTES;
     return (piece) => {
-      const { frames, error, release } = stream.push(piece);
+      const { frames: received, error, release } = stream.push(piece);
       return async (syncBytes) => {
+        // The copy may end inside a gap of this source.
+        const frames = received.map((frame) => gapFrom(frame, shape.lastIndex + 1));
         const frameBytes = checkSequence(shape, frames);
         beginsSegment ||= segments.list.at(-1)?.facts.isSealed ?? true;
         const newSegment = beginsSegment ? extent : undefined;
@@ -164,12 +170,14 @@ export class LogCopy {
   }
 
   /** Makes the copy the group's log, durably. */
-  async adopt({ logStartOffset, membership, alongWith }: Adoption): Promise<void> {
+  async adopt(adoption: Adoption): Promise<void> {
+    const { logStartOffset, membership, tombstonesRemovedBelow = 0, alongWith } = adoption;
     const { segments, shape, writer } = present(this.#files, "files of a copy");
     const checkpoint: GroupCheckpoint = {
       ...firstCheckpoint(this.#descriptor, 0),
       ...shape.bounds(),
       ...(membership && { membership }),
+      ...(tombstonesRemovedBelow > 0 && { cleaning: { ...NEVER_CLEANED, tombstonesRemovedBelow } }),
       logStartOffset: Math.min(Math.max(logStartOffset, shape.firstOffset), shape.nextOffset),
       // No vote was ever given under this replica's identity.
       hardState: { term: shape.runs.lastTerm, vote: 0, commit: shape.lastIndex },
@@ -274,14 +282,15 @@ function checkSequence(shape: LogShape, frames: readonly Frame[]): number {
   let { lastIndex, nextOffset } = shape;
   let { lastTerm } = shape.runs;
   let sizeBytes = 0;
-  for (const { index, baseOffset, term, span, byteLength } of frames) {
+  for (const frame of frames) {
+    const { index, baseOffset, term, span, byteLength } = frame;
     if (index !== lastIndex + 1 || baseOffset !== nextOffset || term < lastTerm) {
       const message =
         `copied frame ${index} (offset ${baseOffset}, term ${term}) of group ${shape.group} ` +
         `does not follow frame ${lastIndex} (next offset ${nextOffset}, term ${lastTerm})`;
       throw new CodedError("CORRUPT_BATCH", message);
     }
-    lastIndex = index;
+    lastIndex = lastIndexOf(frame);
     nextOffset += span;
     lastTerm = term;
     sizeBytes += byteLength;

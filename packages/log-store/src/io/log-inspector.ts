@@ -121,7 +121,7 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
     let nextIndex = firstIndex;
     for (const each of facts) {
       if (each.baseIndex !== nextIndex) {
-        const path = `${folder}/${segmentFileName(each.baseIndex, "seg")}`;
+        const path = `${folder}/${segmentFileName(each.baseIndex, "seg", each.generation)}`;
         problems.push({ path, position: 0, message: `no segment holds index ${nextIndex}` });
       }
       nextIndex = each.lastIndex + 1;

@@ -4,6 +4,7 @@ import type { Frame } from "../core/frame.ts";
 import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import type { GroupChange } from "../core/group-state.ts";
 import { Checkpointer } from "./checkpointer.ts";
+import { LogCleaner } from "./compaction/log-cleaner.ts";
 import { DiskReserve } from "./disk-reserve.ts";
 import { isRefusedAtStop, putWal } from "./checkpoint-store.ts";
 import { FlushScheduler } from "./flush-scheduler.ts";
@@ -154,6 +155,13 @@ export class LogStore {
     const log = this.group(group);
     assert(log !== undefined, () => `no log of group ${group}`);
     return log;
+  }
+
+  /** Creates what compacts the log of a group that must exist. A log may have one at a time. */
+  openCleaner(group: GroupNumber): LogCleaner {
+    const entry = this.#groups.get(group);
+    assert(entry !== undefined, () => `no log of group ${group}`);
+    return new LogCleaner(entry, this.#parts, this.#checkpointer);
   }
 
   /**

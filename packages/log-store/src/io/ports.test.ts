@@ -7,7 +7,7 @@ import { nextPlace, plainFrame } from "../testing/frames.ts";
 import { StoreFixture } from "../testing/store-fixture.ts";
 
 interface PortFrame {
-  readonly kind: "data" | "noop" | "config" | "command";
+  readonly kind: "data" | "noop" | "config" | "command" | "gap";
   readonly term: number;
   readonly index: number;
   readonly baseOffset: number;

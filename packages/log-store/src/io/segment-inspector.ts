@@ -2,6 +2,7 @@ import type { SegmentFacts } from "../core/checkpoint-format.ts";
 import { segmentFileName } from "../core/file-names.ts";
 import type { Frame } from "../core/frame.ts";
 import { decodeFrame } from "../core/frame-codec.ts";
+import { lastIndexOf } from "../core/gap-frame.ts";
 import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import { decodeIndexFile } from "../core/index-file.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
@@ -47,7 +48,7 @@ export class SegmentInspector {
 
   /** Verifies one segment and its index. */
   async inspect(facts: SegmentFacts): Promise<SegmentReport> {
-    const path = `${this.#folder}/${segmentFileName(facts.baseIndex, "seg")}`;
+    const path = `${this.#folder}/${segmentFileName(facts.baseIndex, "seg", facts.generation)}`;
     const { baseIndex, lastIndex, baseOffset, nextOffset, sizeBytes, isSealed } = facts;
     const report = { path, baseIndex, lastIndex, baseOffset, nextOffset, sizeBytes, isSealed };
     if (!(await this.#fileSystem.exists(path))) {
@@ -90,7 +91,7 @@ export class SegmentInspector {
             const what = `frame ${frame.index} at offset ${frame.baseOffset}`;
             this.#problem(path, position + at, `${what}, expected ${next.index} at ${next.offset}`);
           }
-          next = { index: frame.index + 1, offset: frame.baseOffset + frame.span };
+          next = { index: lastIndexOf(frame) + 1, offset: frame.baseOffset + frame.span };
           positions.set(frame.index, position + at);
           this.#onFrame(frame, this.#descriptor);
           at = decoded.endPosition;
@@ -122,7 +123,7 @@ export class SegmentInspector {
 
   /** The index only speeds up searches, but a wrong one is still reported. */
   async #checkIndex(facts: SegmentFacts, positions: ReadonlyMap<number, number>): Promise<number> {
-    const path = `${this.#folder}/${segmentFileName(facts.baseIndex, "idx")}`;
+    const path = `${this.#folder}/${segmentFileName(facts.baseIndex, "idx", facts.generation)}`;
     if (!(await this.#fileSystem.exists(path))) return 0;
     const { rows } = decodeIndexFile(facts, await readWhole(this.#fileSystem, path));
     for (const [at, row] of rows.entries()) {

@@ -4,6 +4,7 @@ import type { SegmentFacts } from "../core/checkpoint-format.ts";
 import type { Frame } from "../core/frame.ts";
 import { FRAME_HEADER_BYTES } from "../core/frame.ts";
 import { decodeFrame, decodeFrameHeader } from "../core/frame-codec.ts";
+import { lastIndexOf } from "../core/gap-frame.ts";
 import { isUnreadable } from "../ports/file-system.ts";
 import type { Semaphore } from "./semaphore.ts";
 import type { HandleCache } from "./handle-cache.ts";
@@ -58,7 +59,7 @@ export function factsWith(
   let { lastIndex, nextOffset, sizeBytes, maxTimestampMs } = facts;
   for (const frame of frames) {
     visit?.(frame, sizeBytes, maxTimestampMs);
-    lastIndex = frame.index;
+    lastIndex = lastIndexOf(frame);
     nextOffset = frame.baseOffset + frame.span;
     sizeBytes += frame.byteLength;
     maxTimestampMs = Math.max(maxTimestampMs, frameTimestamp(frame));

@@ -30,6 +30,10 @@ export class SegmentSet {
     this.#segments = facts.map((each) => new Segment(context, each));
   }
 
+  get context(): SegmentContext {
+    return this.#context;
+  }
+
   get list(): readonly Segment[] {
     return this.#segments;
   }
@@ -109,17 +113,21 @@ export class SegmentSet {
 
   /** Seals the newest segment, and begins one for a frame. */
   async roll(frame: Frame, createdMs: number): Promise<Segment> {
-    const newest = this.#segments.at(-1);
-    if (newest !== undefined && !newest.facts.isSealed) {
-      await newest.seal();
-      this.#changed.add(newest);
-    }
+    await this.sealNewest();
     const base = { index: frame.index, offset: frame.baseOffset, createdMs };
     const created = await Segment.create(this.#context, base);
     this.#isDirectoryDirty = true;
     this.#unsynced.add(created);
     this.#segments.push(created);
     return created;
+  }
+
+  /** Closes the newest segment for appends. */
+  async sealNewest(): Promise<void> {
+    const newest = this.#segments.at(-1);
+    if (newest === undefined || newest.facts.isSealed) return;
+    this.#changed.add(newest);
+    await newest.seal();
   }
 
   /** Why a frame needs a new segment, with `queuedBytes` ahead of it; undefined when it fits. */
@@ -230,6 +238,26 @@ export class SegmentSet {
     return detached;
   }
 
+  /**
+   * Puts synced segments in the place of consecutive ones with the same entries. The caller removes
+   * the old files once a checkpoint without them is durable.
+   */
+  replace(old: readonly Segment[], cleaned: readonly Segment[]): void {
+    const at = this.#segments.findIndex((segment) => segment === old[0]);
+    const isSame =
+      old[0]?.facts.baseIndex === cleaned[0]?.facts.baseIndex &&
+      old.at(-1)?.facts.lastIndex === cleaned.at(-1)?.facts.lastIndex;
+    assert(at !== -1 && isSame, () => `${cleaned[0]?.path} cannot replace ${old[0]?.path}`);
+    this.#segments.splice(at, old.length, ...cleaned);
+    for (const segment of old) {
+      segment.close();
+      this.#forget(segment);
+      this.#removed.add(segment.facts.baseIndex);
+    }
+    for (const segment of cleaned) this.#changed.add(segment);
+    this.#isDirectoryDirty = true;
+  }
+
   async #remove(segment: Segment): Promise<void> {
     this.#forget(segment);
     this.#removed.add(segment.facts.baseIndex);
@@ -243,15 +271,15 @@ export class SegmentSet {
   }
 
   /**
-   * Removes segment files that no checkpoint knows. Their frames are in the WAL too, or were never
-   * acknowledged.
+   * Removes segment files that no checkpoint knows. Their frames are in the WAL or in other
+   * segments too, or were never acknowledged.
    */
   async removeUnknownFiles(): Promise<void> {
     const { fileSystem, directory } = this.#context;
-    const known = new Set(this.#segments.map((segment) => segment.facts.baseIndex));
+    const known = new Set(this.#segments.flatMap(({ path, indexPath }) => [path, indexPath]));
     for (const name of await fileSystem.list(directory)) {
       const parsed = parseSegmentFileName(name);
-      if (parsed === undefined || known.has(parsed.baseIndex)) continue;
+      if (parsed === undefined || known.has(`${directory}/${name}`)) continue;
       await removeIfThere(fileSystem, `${directory}/${name}`);
       this.#isDirectoryDirty = true;
     }

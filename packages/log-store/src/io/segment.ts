@@ -2,6 +2,7 @@ import { assert, CodedError, laterRelease, present } from "@stratalog/base";
 import type { SegmentFacts } from "../core/checkpoint-format.ts";
 import { segmentFileName } from "../core/file-names.ts";
 import type { Frame } from "../core/frame.ts";
+import { lastIndexOf } from "../core/gap-frame.ts";
 import { encodeIndexBlock } from "../core/index-file.ts";
 import {
   decodeSegmentHeader,
@@ -65,8 +66,9 @@ export class Segment {
     this.#context = context;
     this.#scanner = new SegmentScanner(context);
     this.#facts = facts;
-    this.path = `${context.directory}/${segmentFileName(facts.baseIndex, "seg")}`;
-    this.indexPath = `${context.directory}/${segmentFileName(facts.baseIndex, "idx")}`;
+    const { baseIndex, generation } = facts;
+    this.path = `${context.directory}/${segmentFileName(baseIndex, "seg", generation)}`;
+    this.indexPath = `${context.directory}/${segmentFileName(baseIndex, "idx", generation)}`;
   }
 
   /** Creates the file with its header. The caller syncs the directory. */
@@ -198,7 +200,7 @@ export class Segment {
     const endPosition = Math.min(facts.sizeBytes, fileBytes);
     await this.#scanner.scan(this.#range(floor.position, endPosition), (frame, position) => {
       maxTimestampMs = Math.max(maxTimestampMs, frameTimestamp(frame));
-      if (frame.index !== from - 1) return true;
+      if (lastIndexOf(frame) !== from - 1) return true;
       sizeBytes = position + frame.byteLength;
       nextOffset = frame.baseOffset + frame.span;
       return false;

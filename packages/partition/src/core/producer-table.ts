@@ -133,6 +133,12 @@ export class ProducerTable {
     return this.#committed.entries();
   }
 
+  /** Base offsets of all batches in the committed layer. */
+  offsets(): readonly number[] {
+    const batches = [...this.#committed.values()].flatMap(({ history }) => history.batches);
+    return batches.map(({ baseOffset }) => baseOffset);
+  }
+
   /** The committed layer, limited to batches below an offset. */
   entriesBelow(offset: number): readonly (readonly [producerId: number, entry: ProducerEntry])[] {
     const entries: [number, ProducerEntry][] = [];

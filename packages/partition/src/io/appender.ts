@@ -5,6 +5,9 @@ import {
   patchBaseOffset,
   patchLeaderEpoch,
   validateBatch,
+  baseSequenceOf,
+  producerEpochOf,
+  producerIdOf,
 } from "@stratalog/record-batch";
 import type { BatchHeader, Compression } from "@stratalog/record-batch";
 import { AppendQueue, type AppendWaiter, type PendingAppend } from "../core/append-queue.ts";
@@ -319,7 +322,7 @@ export class Appender {
 }
 
 /** The producer fields of a header; undefined when the batch is not idempotent. */
-export function identityOf(header: {
+function identityOf(header: {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly baseSequence: number;
@@ -332,4 +335,17 @@ export function identityOf(header: {
     firstSequence: header.baseSequence,
     recordCount: header.recordCount,
   };
+}
+
+/** The identity of a batch in the log. Compaction removes records, but not their sequences. */
+export function storedIdentity(frame: {
+  readonly payload: Uint8Array;
+  readonly span: number;
+}): BatchIdentity | undefined {
+  return identityOf({
+    producerId: producerIdOf(frame.payload, 0),
+    producerEpoch: producerEpochOf(frame.payload, 0),
+    baseSequence: baseSequenceOf(frame.payload, 0),
+    recordCount: frame.span,
+  });
 }

@@ -6,12 +6,6 @@ import type {
   InstalledSnapshot,
   Replication,
 } from "@stratalog/raft-host";
-import {
-  baseSequenceOf,
-  producerEpochOf,
-  producerIdOf,
-  recordCountOf,
-} from "@stratalog/record-batch";
 import { decodePartitionCommand } from "../core/partition-command.ts";
 import {
   decodePartitionSnapshot,
@@ -40,7 +34,7 @@ import type {
   PartitionReadRequest,
   RecordDeletion,
 } from "../ports/partition-service.ts";
-import { Appender, identityOf } from "./appender.ts";
+import { Appender, storedIdentity } from "./appender.ts";
 import { LogStart } from "./log-start.ts";
 import { Reader } from "./reader.ts";
 import type { PartitionReplicaOptions } from "./replica-options.ts";
@@ -62,6 +56,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
   readonly #logStart: LogStart;
   readonly #snapshots: SnapshotKeeper;
   readonly #clock: Clock;
+  readonly #compaction: PartitionReplicaOptions["compaction"];
   readonly #limits: PartitionLimits;
   /** Wall clock minus monotonic clock when this replica was opened. */
   readonly #steadyStartMs: number;
@@ -73,6 +68,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
     const { log, clock, deadlines } = options;
     this.#limits = { ...PARTITION_LIMITS, ...options.limits };
     this.#clock = clock;
+    this.#compaction = options.compaction;
     this.#producers = new ProducerTable(this.#limits.producersMax);
     this.#steadyStartMs = clock.wallMs() - clock.monotonicMs();
     if (snapshot !== undefined) {
@@ -222,7 +218,13 @@ export class PartitionReplica implements PartitionService, GroupListener {
       pendingAppendCount: this.#appender.pendingCount,
       pendingAppendBytes: this.#appender.pendingBytes,
       fetchWaiterCount: this.#reader.waiterCount,
+      compaction: this.#compaction?.(),
     };
+  }
+
+  /** The batches from which another replica must be able to rebuild the producers' sequences. */
+  producerOffsets(): readonly number[] {
+    return this.#producers.offsets();
   }
 
   onCommitted(frames: readonly Frame[]): void {
@@ -318,6 +320,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
       case "command":
         this.#applyCommand(frame);
         return;
+      case "gap":
       case "noop":
       case "config":
         return;
@@ -325,14 +328,8 @@ export class PartitionReplica implements PartitionService, GroupListener {
   }
 
   #applyBatch(frame: Frame): void {
-    const { payload } = frame;
-    this.#state.committedBytes += payload.byteLength;
-    const identity = identityOf({
-      producerId: producerIdOf(payload, 0),
-      producerEpoch: producerEpochOf(payload, 0),
-      baseSequence: baseSequenceOf(payload, 0),
-      recordCount: recordCountOf(payload, 0),
-    });
+    this.#state.committedBytes += frame.payload.byteLength;
+    const identity = storedIdentity(frame);
     if (identity === undefined) return;
     this.#producers.commit(identity, frame.baseOffset, this.#steadyWallMs());
   }

@@ -1,4 +1,5 @@
 import type { Clock, Logger } from "@stratalog/base";
+import type { CompactionStatus } from "@stratalog/log-store";
 import type { Compression } from "@stratalog/record-batch";
 import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
 import type { ReplicaLog } from "../ports/replica-log.ts";
@@ -23,6 +24,8 @@ export interface PartitionReplicaOptions {
    * producers are refused unless it returns "none", the default.
    */
   readonly pressure?: () => StoragePressure;
+  /** How far the log is compacted, for `describe`. */
+  readonly compaction?: () => CompactionStatus | undefined;
   /** Codecs in which producers may send now. Called before each append. Default: all. */
   readonly compressions?: () => readonly Compression[];
 }

@@ -1,4 +1,5 @@
 import type { Acks, CodedError } from "@stratalog/base";
+import type { CompactionStatus } from "@stratalog/log-store";
 
 /**
  * A partition as the broker's services use it; implemented by `PartitionReplica`. Every rejection
@@ -141,4 +142,6 @@ export interface PartitionStatus {
   readonly pendingAppendCount: number;
   readonly pendingAppendBytes: number;
   readonly fetchWaiterCount: number;
+  /** Absent unless the topic is compacted. */
+  readonly compaction?: CompactionStatus | undefined;
 }

@@ -15,6 +15,10 @@ export interface ReplicaLog {
   /** Offset of the next record, including uncommitted entries. */
   readonly nextOffset: number;
   readonly logStartOffset: number;
+  /** Offset after the last tombstone that compaction has removed for its age. */
+  readonly tombstonesRemovedBelow?: number;
+  /** Below this offset no replica has a superseded record. At least `tombstonesRemovedBelow`. */
+  readonly agreedCleanOffset?: number;
   /** Set by the replica: the last applied index. The log keeps all entries above it. */
   appliedIndex: number;
   /** Bytes on disk and in memory. */

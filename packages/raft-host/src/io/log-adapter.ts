@@ -26,6 +26,7 @@ export class LogAdapter implements LogStorage {
   readonly #options: LogAdapterOptions;
   readonly #view: LogView;
   readonly #fetched = new Map<FrameReader, readonly Frame[]>();
+  #rewriteCount: number | undefined;
 
   constructor(options: LogAdapterOptions) {
     this.#options = options;
@@ -60,6 +61,7 @@ export class LogAdapter implements LogStorage {
     const frames = this.#view.frames(from, to, maxBytes);
     if (frames === "compacted") return frames;
     if (frames !== "pending") return frames.map(entryOf);
+    this.#dropRewritten();
     for (const [reader, run] of this.#fetched) {
       const found = cut(run, from, { to, maxBytes });
       if (found.length === 0) continue;
@@ -76,6 +78,7 @@ export class LogAdapter implements LogStorage {
 
   /** Keeps a fetched run for its reader and drops its previous one. */
   keep(reader: FrameReader, run: readonly Frame[]): void {
+    this.#dropRewritten();
     if (run.length === 0) this.#fetched.delete(reader);
     else this.#fetched.set(reader, run);
   }
@@ -86,6 +89,12 @@ export class LogAdapter implements LogStorage {
       const last = run[run.length - 1];
       if (last === undefined || last.index >= index) this.#fetched.delete(reader);
     }
+  }
+
+  /** An old run could give a new replica a record whose tombstone is gone by now. */
+  #dropRewritten(): void {
+    if (this.#rewriteCount !== this.#view.rewriteCount) this.#fetched.clear();
+    this.#rewriteCount = this.#view.rewriteCount;
   }
 }
 

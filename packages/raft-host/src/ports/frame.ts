@@ -19,9 +19,10 @@ export interface Frame {
 
 /**
  * data: a record batch; noop: the first entry of a new leader; config: a membership change;
- * command: a command of a state machine.
+ * command: a command of a state machine; gap: a committed batch that compaction has removed, which
+ * still takes its offsets.
  */
-export type FrameKind = "data" | "noop" | "config" | "command";
+export type FrameKind = "data" | "noop" | "config" | "command" | "gap";
 
 /** Encodes and decodes frames. log-store implements it. */
 export interface FrameCodec {

@@ -67,6 +67,8 @@ export interface LogView {
   readonly lastIndex: number;
   /** Offset that the next record would take at the end of the log. */
   readonly nextOffset: number;
+  /** Rises when compaction changes committed frames. Those fetched earlier must not be sent. */
+  readonly rewriteCount?: number;
   /** Term at an index in [firstIndex - 1, lastIndex], from memory; never reads the disk. */
   term(index: number): number | "compacted" | "unavailable";
   /** The membership that was written last; undefined when the group's members never changed. */

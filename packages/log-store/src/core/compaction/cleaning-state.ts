@@ -1,0 +1,81 @@
+import { isCount } from "../group-descriptor.ts";
+
+/** Since `wallMs` no replica has a record that a later one below `offset` supersedes. */
+interface Agreement {
+  readonly offset: number;
+  readonly wallMs: number;
+}
+
+/**
+ * How far one replica's log is compacted. It is part of the group's checkpoint, so it is never
+ * ahead of the segments.
+ */
+export interface CleaningState {
+  /** Below this offset each key occurs once. */
+  readonly cleanOffset: number;
+  /**
+   * A pass takes several rounds when its keys do not fit into memory. The records in [resumeOffset,
+   * passEndOffset) have removed their predecessors. Both equal `cleanOffset` between passes.
+   */
+  readonly resumeOffset: number;
+  readonly passEndOffset: number;
+  /** No tombstone is below this offset. */
+  readonly tombstoneOffset: number;
+  /** Offset after the last tombstone that expired here, or at the source of this log's copy. */
+  readonly tombstonesRemovedBelow: number;
+  /** Ascending. */
+  readonly agreements: readonly Agreement[];
+  readonly removedBytes: number;
+  /** Wall clock at the end of the last round; 0 before the first. */
+  readonly cleanedMs: number;
+}
+
+/** The state of a log that was never compacted. */
+export const NEVER_CLEANED: CleaningState = {
+  cleanOffset: 0,
+  resumeOffset: 0,
+  passEndOffset: 0,
+  tombstoneOffset: 0,
+  tombstonesRemovedBelow: 0,
+  agreements: [],
+  removedBytes: 0,
+  cleanedMs: 0,
+};
+
+/** Agreements are kept this much of the tombstones' retention apart, which bounds their number. */
+const AGREEMENT_SPACING = 1 / 8;
+
+/** The offset below which tombstones have been kept long enough. */
+export function expiredOffset(state: CleaningState, nowMs: number, retentionMs: number): number {
+  return state.agreements.findLast(({ wallMs }) => nowMs - wallMs >= retentionMs)?.offset ?? 0;
+}
+
+/** The state with one more agreement. Leaving an older one out only keeps tombstones longer. */
+export function withAgreement(
+  state: CleaningState,
+  agreement: Agreement,
+  retentionMs: number,
+): CleaningState {
+  if (agreement.offset <= (state.agreements.at(-1)?.offset ?? 0)) return state;
+  const expired = expiredOffset(state, agreement.wallMs, retentionMs);
+  const kept = state.agreements.filter(({ offset }) => offset >= expired);
+  const [before, last] = [kept.at(-2), kept.at(-1)];
+  if (before && last && last.wallMs - before.wallMs < retentionMs * AGREEMENT_SPACING) kept.pop();
+  return { ...state, agreements: [...kept, agreement] };
+}
+
+/** Whether parsed JSON is a cleaning state. */
+export function isCleaningState(value: unknown): value is CleaningState {
+  const { agreements: _, ...counts } = NEVER_CLEANED;
+  if (!hasCounts(value, Object.keys(counts))) return false;
+  const { agreements } = value;
+  return (
+    Array.isArray(agreements) && agreements.every((each) => hasCounts(each, ["offset", "wallMs"]))
+  );
+}
+
+function hasCounts(value: unknown, names: readonly string[]): value is Record<string, unknown> {
+  if (typeof value !== "object" || value === null) return false;
+  const fields: Record<string, unknown> = { ...value };
+  return names.every((name) => isCount(fields[name]));
+}

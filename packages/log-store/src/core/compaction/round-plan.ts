@@ -1,0 +1,132 @@
+import type { SegmentFacts } from "../checkpoint-format.ts";
+import { type CleaningState, expiredOffset } from "./cleaning-state.ts";
+
+/** When a log is compacted. */
+export interface CompactionPolicy {
+  /** A segment with a record younger than this is left alone. */
+  readonly minLagMs: number;
+  /** A segment that began this long ago is compacted, whatever the dirty ratio. */
+  readonly maxLagMs: number;
+  /** How long a tombstone stays after every replica has removed its predecessors. */
+  readonly deleteRetentionMs: number;
+  /** Share of dirty bytes from which a pass begins. */
+  readonly minDirtyRatio: number;
+  /** Segments are merged only if they were written within this time: retention removes whole ones. */
+  readonly mergeSpanMs: number;
+}
+
+/** A log as the planner sees it. */
+export interface PlannedLog {
+  readonly segments: readonly SegmentFacts[];
+  /** Entries up to here are committed, applied and in the segments. */
+  readonly stableIndex: number;
+  /** Offset after a record that is committed. That record stays, so that readers reach the end. */
+  readonly committedOffset: number;
+  readonly cleaning: CleaningState;
+}
+
+/** One reading of segments, from the newest to the oldest. */
+export interface RoundPlan {
+  /** Consecutive, oldest first. */
+  readonly segments: readonly SegmentFacts[];
+  /** The records in [keysFrom, keysTo) remove earlier ones of their keys. */
+  readonly keysFrom: number;
+  readonly keysTo: number;
+  readonly passEndOffset: number;
+  /** Tombstones below this offset are removed. */
+  readonly expiredOffset: number;
+}
+
+/** What a round has learnt. */
+export interface RoundOutcome {
+  /** The keys of [coveredFrom, keysTo) fitted into memory. */
+  readonly coveredFrom: number;
+  /** Offset of the first tombstone that stayed. */
+  readonly tombstoneOffset: number | undefined;
+}
+
+/** The wall clock, and one that does not jump while the process runs. */
+export interface PlanTime {
+  readonly wallMs: number;
+  readonly steadyMs: number;
+}
+
+/** The round that is due: the rest of a pass, a new pass, or the removal of expired tombstones. */
+export function planRound(
+  log: PlannedLog,
+  policy: CompactionPolicy,
+  now: PlanTime,
+): RoundPlan | undefined {
+  const { cleaning } = log;
+  const { cleanOffset, resumeOffset, tombstoneOffset } = cleaning;
+  const cleanable = cleanableSegments(log, policy, now.wallMs);
+  const endOffset = cleanable.at(-1)?.nextOffset ?? 0;
+  // After a restart the replica has to apply its log again first.
+  if (endOffset < resumeOffset) return undefined;
+  const expired = Math.min(
+    expiredOffset(cleaning, now.steadyMs, policy.deleteRetentionMs),
+    log.committedOffset - 1,
+  );
+  const plan = { keysFrom: cleanOffset, expiredOffset: expired };
+  if (resumeOffset > cleanOffset) {
+    const segments = cleanable.filter(({ baseOffset }) => baseOffset < resumeOffset);
+    return { ...plan, segments, keysTo: resumeOffset, passEndOffset: cleaning.passEndOffset };
+  }
+  const dirty = cleanable.filter((segment) => isDirty(segment, cleaning));
+  const isDue =
+    dirty.some((segment) => isOverdue(segment, policy, now.wallMs)) ||
+    (dirty.length > 0 && bytesOf(dirty) >= policy.minDirtyRatio * bytesOf(cleanable));
+  if (isDue) return { ...plan, segments: cleanable, keysTo: endOffset, passEndOffset: endOffset };
+  const segments = cleanable.filter(
+    ({ baseOffset, nextOffset }) => nextOffset > tombstoneOffset && baseOffset < expired,
+  );
+  if (tombstoneOffset >= expired || segments.length === 0) return undefined;
+  return { ...plan, segments, keysTo: cleanOffset, passEndOffset: cleanOffset };
+}
+
+/** The state after a round whose segments are all in place. */
+export function afterRound(
+  state: CleaningState,
+  { segments, keysFrom, passEndOffset }: RoundPlan,
+  outcome: RoundOutcome,
+): CleaningState {
+  const isPassOver = outcome.coveredFrom <= keysFrom;
+  const readToOffset = segments.at(-1)?.nextOffset ?? 0;
+  return {
+    ...state,
+    cleanOffset: isPassOver ? passEndOffset : state.cleanOffset,
+    resumeOffset: isPassOver ? passEndOffset : outcome.coveredFrom,
+    passEndOffset,
+    tombstoneOffset: outcome.tombstoneOffset ?? Math.max(state.tombstoneOffset, readToOffset),
+  };
+}
+
+/** Whether a segment has records that no pass has covered. */
+export function isDirty(segment: SegmentFacts, { cleanOffset }: CleaningState): boolean {
+  return segment.nextOffset > Math.max(cleanOffset, segment.baseOffset);
+}
+
+/** Whether the first record of a segment has waited for the longest time that is allowed. */
+export function isOverdue(segment: SegmentFacts, policy: CompactionPolicy, nowMs: number): boolean {
+  return nowMs - segment.createdMs >= policy.maxLagMs;
+}
+
+/** The size of segments together. */
+export function bytesOf(segments: readonly Pick<SegmentFacts, "sizeBytes">[]): number {
+  return segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
+
+function cleanableSegments(
+  { segments, stableIndex, cleaning }: PlannedLog,
+  { minLagMs }: CompactionPolicy,
+  nowMs: number,
+): readonly SegmentFacts[] {
+  const end = segments.findIndex((segment, at) => {
+    if (!segment.isSealed || segment.lastIndex > stableIndex) return true;
+    if (minLagMs === 0 || segment.nextOffset <= cleaning.passEndOffset) return false;
+    // No record is newer than the next segment, whatever its producer's clock said.
+    const closedMs = segments[at + 1]?.createdMs ?? nowMs;
+    return nowMs - Math.min(segment.maxTimestampMs, closedMs) < minLagMs;
+  });
+  return end === -1 ? segments : segments.slice(0, end);
+}

@@ -1,0 +1,113 @@
+import { recordCountOf } from "@stratalog/record-batch";
+import type { Frame } from "../core/frame.ts";
+import type { BufferPool } from "./buffer-pool.ts";
+import type { KeptBlocks } from "./segment-scan.ts";
+
+/** A read by offset. */
+export interface BatchRange {
+  readonly fromOffset: number;
+  /** Exclusive bound, such as the high watermark: batches that reach beyond it are not returned. */
+  readonly endOffset: number;
+  /** Maximum bytes of all batches together. The first batch is returned whatever its size. */
+  readonly maxBytes: number;
+}
+
+/** Whole record batches in order. The next read begins at `nextOffset`. */
+export type BatchRead =
+  | {
+      readonly kind: "batches";
+      readonly batches: readonly Uint8Array[];
+      readonly bytes: number;
+      readonly nextOffset: number;
+      /**
+       * Returns the memory of the batches to the pool; the batches must not be used afterwards.
+       * Absent when other readers share the memory. Calling it is optional.
+       */
+      readonly release?: () => void;
+    }
+  | { readonly kind: "below-log-start" };
+
+/** Whether a frame has something for readers. Compaction leaves gaps and batches without records. */
+export function hasRecords({ kind, payload }: Frame): boolean {
+  return kind === "data" && recordCountOf(payload, 0) > 0;
+}
+
+/** Collects the batches of a read until one of its bounds is reached. Created by `GroupReader`. */
+export class BatchCollector {
+  readonly #request: BatchRange;
+  readonly #batches: Uint8Array[] = [];
+  #bytes = 0;
+  #nextOffset: number;
+
+  constructor(request: BatchRange) {
+    this.#request = request;
+    this.#nextOffset = request.fromOffset;
+  }
+
+  get isEmpty(): boolean {
+    return this.#batches.length === 0;
+  }
+
+  get nextOffset(): number {
+    return this.#nextOffset;
+  }
+
+  /** Collects the frame's batch if the request covers it. False when the read is complete. */
+  take(frame: Frame): boolean {
+    const endOffset = frame.baseOffset + frame.span;
+    if (frame.span === 0 || endOffset <= this.#request.fromOffset) return true;
+    if (!hasRecords(frame)) {
+      // A read with batches ends where its last batch does.
+      if (this.isEmpty) this.#nextOffset = Math.min(endOffset, this.#request.endOffset);
+      return endOffset < this.#request.endOffset;
+    }
+    if (endOffset > this.#request.endOffset) return false;
+    const { payload } = frame;
+    if (this.#bytes + payload.length > this.#request.maxBytes && !this.isEmpty) return false;
+    this.#batches.push(payload);
+    this.#bytes += payload.length;
+    this.#nextOffset = endOffset;
+    return this.#bytes < this.#request.maxBytes;
+  }
+
+  result(release?: () => void): BatchRead {
+    return {
+      kind: "batches",
+      batches: this.#batches,
+      bytes: this.#bytes,
+      nextOffset: this.#nextOffset,
+      ...(release !== undefined && { release }),
+    };
+  }
+}
+
+/** The pooled buffers of one read. Its batches are views of them, valid until `release`. */
+export class PooledBlocks implements KeptBlocks {
+  readonly #buffers: BufferPool;
+  readonly #collector: BatchCollector;
+  #taken: Uint8Array[] = [];
+
+  constructor(buffers: BufferPool, collector: BatchCollector) {
+    this.#buffers = buffers;
+    this.#collector = collector;
+  }
+
+  /** True ends the scan after the current block: one batch is enough to answer the read. */
+  get isAnswer(): boolean {
+    return !this.#collector.isEmpty;
+  }
+
+  allocate(sizeBytes: number): Uint8Array {
+    // The blocks so far had nothing to return.
+    if (this.#collector.isEmpty) this.release();
+    const buffer = this.#buffers.take(sizeBytes);
+    this.#taken.push(buffer);
+    return buffer.subarray(0, sizeBytes);
+  }
+
+  release(): void {
+    const taken = this.#taken;
+    this.#taken = [];
+    for (const buffer of taken) this.#buffers.giveBack(buffer);
+  }
+}

@@ -1,0 +1,77 @@
+import { present } from "@stratalog/base";
+import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import { encodeIndexBlock } from "../../core/index-file.ts";
+import { encodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
+import { SparseIndex } from "../../core/sparse-index.ts";
+import type { CleaningPace } from "../../ports/cleaning-pace.ts";
+import type { SiftedBlock } from "../../ports/sieve.ts";
+import { Segment } from "../segment.ts";
+import type { SegmentContext } from "../segment-context.ts";
+
+/**
+ * Writes consecutive blocks as a sealed segment with its index, and syncs it. The segment is not
+ * part of the log yet, and its name is not durable. A failure leaves no file. Called by
+ * `CleaningRound`.
+ */
+export async function writeCleanedSegment(
+  context: SegmentContext,
+  blocks: readonly SiftedBlock[],
+  options: { readonly generation: number; readonly createdMs: number; readonly pace: CleaningPace },
+): Promise<Segment> {
+  const { generation, createdMs, pace } = options;
+  const { index, ...bounds } = layOut(blocks);
+  const identity = context.nextIdentity();
+  const facts: SegmentFacts = { ...bounds, createdMs, identity, isSealed: true, generation };
+  const segment = new Segment(context, facts);
+  const header = encodeSegmentHeader({ ...context, ...facts });
+  const rows = encodeIndexBlock(facts, index, {
+    fromRow: 0,
+    coveredBytes: facts.sizeBytes,
+    maxTimestamp: facts.maxTimestampMs,
+  });
+  try {
+    await writeSynced(context, segment.path, [header, ...blocks.map(({ bytes }) => bytes)], pace);
+    await writeSynced(context, segment.indexPath, [rows], pace);
+  } catch (error) {
+    await segment.remove();
+    throw error;
+  }
+  return segment;
+}
+
+function layOut(blocks: readonly SiftedBlock[]) {
+  const { index: baseIndex, baseOffset } = present(blocks[0]?.stretches[0], "first frame");
+  const { lastIndex, nextOffset } = present(blocks.at(-1), "last block");
+  const index = new SparseIndex(baseIndex, baseOffset);
+  let sizeBytes = SEGMENT_HEADER_BYTES;
+  let maxTimestampMs = -1;
+  for (const stretch of blocks.flatMap((block) => block.stretches)) {
+    index.addFrame(stretch, sizeBytes, maxTimestampMs);
+    sizeBytes += stretch.sizeBytes;
+    maxTimestampMs = Math.max(maxTimestampMs, stretch.maxTimestampMs);
+  }
+  return { index, baseIndex, baseOffset, lastIndex, nextOffset, sizeBytes, maxTimestampMs };
+}
+
+/** Syncs as it goes, so that a sync of the write-ahead log never waits for many bytes. */
+async function writeSynced(
+  { fileSystem }: SegmentContext,
+  path: string,
+  parts: readonly Uint8Array[],
+  pace: CleaningPace,
+): Promise<void> {
+  const file = await fileSystem.open(path, "exclusive");
+  try {
+    let [from, position, sizeBytes] = [0, 0, 0];
+    for (const [at, part] of parts.entries()) {
+      sizeBytes += part.length;
+      if (sizeBytes < pace.sizes().syncBytes && at + 1 < parts.length) continue;
+      await pace.admit(sizeBytes);
+      await file.write(parts.slice(from, at + 1), position);
+      await file.dataSync();
+      [from, position, sizeBytes] = [at + 1, position + sizeBytes, 0];
+    }
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,227 @@
+import { CodedError, present } from "@stratalog/base";
+import { bytesOf } from "../../core/compaction/round-plan.ts";
+import { RELATIVE_MAX } from "../../core/roll-policy.ts";
+import type { CleaningPace } from "../../ports/cleaning-pace.ts";
+import { isDiskFull } from "../../ports/file-system.ts";
+import type { Sieve, SiftedBlock } from "../../ports/sieve.ts";
+import type { GroupEntry } from "../group-entry.ts";
+import type { Segment } from "../segment.ts";
+import { writeCleanedSegment } from "./cleaned-segment.ts";
+import { SiftedBlocks } from "./sifted-blocks.ts";
+
+/** A cleaned segment is put together in memory, and a later round rewrites it as a whole. */
+const CLEANED_BYTES_MAX = 32 * 1024 * 1024;
+/** Replaced files are removed by a checkpoint. A round asks for one after this many bytes. */
+const REPLACED_BYTES_MAX = 1024 * 1024 * 1024;
+/** Compaction frees space, so it may use the disk's reserve down to this share. */
+const RESERVE_SHARE = 1 / 4;
+
+export interface RoundParts {
+  readonly entry: GroupEntry;
+  /** Consecutive sealed segments, oldest first. */
+  readonly sources: readonly Segment[];
+  readonly sieve: Sieve;
+  readonly pace: CleaningPace;
+  readonly mergeSpanMs: number;
+  readonly diskReserveBytes: number;
+  checkpoint(): Promise<void>;
+  onRemoved(sizeBytes: number): void;
+}
+
+/** Consecutive segments and what stays of them. All lists have the newest first. */
+interface Replacement {
+  readonly sources: Segment[];
+  /** When the newest source got its last frame. */
+  readonly closedMs: number;
+  readonly written: Segment[];
+  /** What stays and is not written yet. */
+  blocks: SiftedBlock[];
+  blockBytes: number;
+  hasNoRoom: boolean;
+}
+
+/**
+ * Sifts segments from the newest to the oldest, and replaces them by what stays: large ones are
+ * split, small neighbours merged, and unchanged ones left alone. The log is valid after each
+ * replacement, so a round may end anywhere. Created by `LogCleaner`.
+ */
+export class CleaningRound {
+  readonly #parts: RoundParts;
+  readonly #blocks: SiftedBlocks;
+  readonly #totalBytes: number;
+  readonly #targetBytes: number;
+  /** Above that of every file of the log, so that no name is taken. */
+  readonly #generation: number;
+  /** Written segments that are not part of the log. */
+  readonly #strays = new Set<Segment>();
+  #replacedBytes = 0;
+  #hasSkipped = false;
+
+  constructor(parts: RoundParts) {
+    const { context, list } = parts.entry.segments;
+    this.#parts = parts;
+    this.#blocks = new SiftedBlocks({ ...parts, fileSystem: context.fileSystem });
+    this.#totalBytes = bytesOf(parts.sources.map(({ facts }) => facts));
+    this.#targetBytes = Math.min(CLEANED_BYTES_MAX, context.limits.segmentBytes);
+    this.#generation = 1 + list.reduce((max, { facts }) => Math.max(max, facts.generation ?? 0), 0);
+  }
+
+  /** The share of its segments that the round has read. */
+  get progress(): number {
+    return this.#blocks.readBytes / Math.max(1, this.#totalBytes);
+  }
+
+  /**
+   * Resolves with false when retention or a reset took a segment that had to be replaced together
+   * with others. Segments without room are skipped, because older ones may free some. The round
+   * then rejects with STORAGE_FULL at its end.
+   */
+  async run(): Promise<boolean> {
+    try {
+      const isComplete = await this.#replaceAll();
+      if (!this.#hasSkipped) return isComplete;
+      throw new CodedError("STORAGE_FULL", "no room for a compacted segment; free some space");
+    } finally {
+      for (const segment of this.#strays) await segment.remove();
+    }
+  }
+
+  async #replaceAll(): Promise<boolean> {
+    let newer: Replacement | undefined;
+    for (const source of this.#parts.sources.toReversed()) {
+      const older = await this.#sift(source);
+      if (older === undefined) break;
+      if (newer !== undefined && this.#canMerge(newer, older)) {
+        newer.sources.push(source);
+        for (const block of older.blocks) addBlock(newer, block);
+        continue;
+      }
+      if (newer !== undefined && !(await this.#replace(newer))) return false;
+      newer = older;
+    }
+    if (newer !== undefined && !(await this.#replace(newer))) return false;
+    // A reset takes all segments, and a crash may still undo it.
+    return !this.#parts.sources.slice(-1).some((source) => this.#isGone(source));
+  }
+
+  /** Undefined when the segment has left the log, and all older ones with it. */
+  async #sift(source: Segment): Promise<Replacement | undefined> {
+    const { segments } = this.#parts.entry;
+    const next = segments.list[segments.list.indexOf(source) + 1];
+    const replacement: Replacement = {
+      sources: [source],
+      closedMs: next?.facts.createdMs ?? segments.context.clock.wallMs(),
+      written: [],
+      blocks: [],
+      blockBytes: 0,
+      hasNoRoom: false,
+    };
+    try {
+      for await (const block of this.#blocks.of(source)) {
+        const { blockBytes, closedMs } = replacement;
+        const isFull = blockBytes > 0 && blockBytes + block.bytes.length > this.#targetBytes;
+        // Retention counts the age of a segment from the creation of the next one.
+        if (isFull) await this.#write(replacement, closedMs);
+        addBlock(replacement, block);
+      }
+    } catch (error) {
+      if (!this.#isGone(source)) throw error;
+    }
+    return this.#isGone(source) ? undefined : replacement;
+  }
+
+  #isGone({ facts }: Segment): boolean {
+    return facts.baseIndex < this.#parts.entry.state.shape.firstIndex;
+  }
+
+  #canMerge(newer: Replacement, older: Replacement): boolean {
+    const first = present(older.sources[0], "source").facts;
+    const last = present(newer.sources[0], "source").facts;
+    return (
+      [newer, older].every(({ written, hasNoRoom }) => written.length === 0 && !hasNoRoom) &&
+      newer.blockBytes + older.blockBytes <= this.#targetBytes &&
+      newer.closedMs - first.createdMs <= this.#parts.mergeSpanMs &&
+      Math.max(last.lastIndex - first.baseIndex, last.nextOffset - first.baseOffset) <= RELATIVE_MAX
+    );
+  }
+
+  async #replace(replacement: Replacement): Promise<boolean> {
+    const { written, blocks, hasNoRoom } = replacement;
+    const sources = replacement.sources.toReversed();
+    const isOneFile = sources.length === 1 && written.length === 0 && !hasNoRoom;
+    if (isOneFile && !blocks.some(({ isChanged }) => isChanged)) return true;
+    await this.#write(replacement, present(sources[0], "source").facts.createdMs);
+    if (replacement.hasNoRoom) return true;
+    const { writer, state, segments } = this.#parts.entry;
+    const cleaned = written.toReversed();
+    const isReplaced = await writer.rewrite(() => {
+      if (this.#parts.entry.isDropped || sources.some((each) => this.#isGone(each))) return [];
+      segments.replace(sources, cleaned);
+      for (const segment of cleaned) this.#strays.delete(segment);
+      state.rewritten(present(sources.at(-1), "source").facts.lastIndex);
+      this.#count(Math.max(0, sizeOf(sources) - sizeOf(cleaned)), blocks.at(-1));
+      return sources;
+    });
+    this.#replacedBytes += sizeOf(sources);
+    if (this.#replacedBytes >= REPLACED_BYTES_MAX) await this.#removeReplaced();
+    return isReplaced;
+  }
+
+  #count(gainBytes: number, oldest: SiftedBlock | undefined): void {
+    const { state } = this.#parts.entry;
+    const { removedBytes, tombstonesRemovedBelow } = state.cleaning;
+    state.cleaning = {
+      ...state.cleaning,
+      removedBytes: removedBytes + gainBytes,
+      tombstonesRemovedBelow: Math.max(tombstonesRemovedBelow, oldest?.tombstonesRemovedBelow ?? 0),
+    };
+    this.#parts.onRemoved(gainBytes);
+  }
+
+  /** Writes the blocks of a replacement as one segment, or gives the replacement up. */
+  async #write(replacement: Replacement, createdMs: number): Promise<void> {
+    const { entry, pace } = this.#parts;
+    const { blocks, blockBytes, written } = replacement;
+    replacement.blocks = [];
+    replacement.blockBytes = 0;
+    if (replacement.hasNoRoom) return;
+    try {
+      if (await this.#makeRoom(blockBytes)) {
+        const { context } = entry.segments;
+        const options = { generation: this.#generation, createdMs, pace };
+        const segment = await writeCleanedSegment(context, blocks.toReversed(), options);
+        this.#strays.add(segment);
+        written.push(segment);
+        return;
+      }
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+    }
+    replacement.hasNoRoom = true;
+    this.#hasSkipped = true;
+    for (const segment of written) await segment.remove();
+  }
+
+  async #makeRoom(sizeBytes: number): Promise<boolean> {
+    const { fileSystem, directory } = this.#parts.entry.segments.context;
+    const { freeBytes } = await fileSystem.space(directory);
+    if (freeBytes - sizeBytes >= this.#parts.diskReserveBytes * RESERVE_SHARE) return true;
+    if (this.#replacedBytes === 0) return false;
+    await this.#removeReplaced();
+    return this.#makeRoom(sizeBytes);
+  }
+
+  #removeReplaced(): Promise<void> {
+    this.#replacedBytes = 0;
+    return this.#parts.checkpoint();
+  }
+}
+
+function addBlock(replacement: Replacement, block: SiftedBlock): void {
+  replacement.blocks.push(block);
+  replacement.blockBytes += block.bytes.length;
+}
+
+function sizeOf(segments: readonly Segment[]): number {
+  return bytesOf(segments.map(({ facts }) => facts));
+}

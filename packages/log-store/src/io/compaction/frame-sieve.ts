@@ -1,0 +1,177 @@
+import { CodedError, laterRelease, present } from "@stratalog/base";
+import {
+  BatchFilter,
+  compressionTypeOf,
+  emptiedBatch,
+  type FilteredRecord,
+  isCodecLoaded,
+  loadCodec,
+} from "@stratalog/record-batch";
+import { KeySet } from "../../core/compaction/key-set.ts";
+import type { RoundOutcome } from "../../core/compaction/round-plan.ts";
+import { FRAME_HEADER_BYTES, type Frame } from "../../core/frame.ts";
+import { createFrame, decodeFrame, writeFrameHeader } from "../../core/frame-codec.ts";
+import { gapsFor, lastIndexOf } from "../../core/gap-frame.ts";
+import type { Sieve, SieveRules, SiftedBlock, Stretch } from "../../ports/sieve.ts";
+import { frameTimestamp } from "../segment-scan.ts";
+import { Semaphore } from "../semaphore.ts";
+
+export interface SieveOptions {
+  /** Memory for the keys of a round. */
+  readonly keyBytes: number;
+  /** Seeds the hash of keys. No result depends on it. */
+  readonly seed: number;
+}
+
+/** The sieve, in the caller's thread. Created by `sieve-thread.ts` (broker) and by simulations. */
+export class FrameSieve implements Sieve {
+  readonly #options: SieveOptions;
+  readonly #serial = new Semaphore(1);
+  #round: SieveRound | undefined;
+
+  constructor(options: SieveOptions) {
+    this.#options = options;
+  }
+
+  begin(rules: SieveRules): Promise<void> {
+    return this.#serial.run(() => {
+      this.#round = new SieveRound(rules, this.#options);
+      return Promise.resolve();
+    });
+  }
+
+  sift(block: Uint8Array<ArrayBuffer>): Promise<SiftedBlock> {
+    return this.#serial.run(() => present(this.#round, "round").sift(block));
+  }
+
+  end(): Promise<RoundOutcome> {
+    return this.#serial.run(() => {
+      const { coveredFrom, tombstoneOffset } = present(this.#round, "round");
+      this.#round = undefined;
+      return Promise.resolve({ coveredFrom, tombstoneOffset });
+    });
+  }
+}
+
+/** Records come newest first, so a record is superseded exactly when its key was seen before. */
+class SieveRound implements RoundOutcome {
+  coveredFrom: number;
+  tombstoneOffset: number | undefined;
+  readonly #rules: SieveRules;
+  readonly #keys: KeySet;
+  readonly #pinned: ReadonlySet<number>;
+  readonly #filter = new BatchFilter();
+  #tombstonesRemovedBelow = 0;
+
+  constructor(rules: SieveRules, { keyBytes, seed }: SieveOptions) {
+    this.#rules = rules;
+    this.#keys = new KeySet(keyBytes, seed);
+    this.#pinned = new Set(rules.pinnedOffsets);
+    this.coveredFrom = rules.keysFrom;
+  }
+
+  async sift(block: Uint8Array<ArrayBuffer>): Promise<SiftedBlock> {
+    const frames = decodeBlock(this.#rules.group, block);
+    await loadCodecs(frames);
+    const rests = frames.toReversed().map((frame) => this.#restOf(frame));
+    const kept: Frame[] = [];
+    const removed: Frame[] = [];
+    let isChanged = false;
+    for (const frame of frames) {
+      const rest = rests.pop();
+      isChanged ||= rest !== frame && frame.kind !== "gap";
+      if (rest === undefined) removed.push(frame);
+      else kept.push(...gapsFor(removed.splice(0)), rest);
+    }
+    kept.push(...gapsFor(removed));
+    const last = present(frames.at(-1), "frame");
+    return {
+      ...encodeBlock(kept, this.#rules),
+      lastIndex: lastIndexOf(last),
+      nextOffset: last.baseOffset + last.span,
+      isChanged: isChanged || kept.length < frames.length,
+      tombstonesRemovedBelow: this.#tombstonesRemovedBelow,
+      spare: block.buffer,
+    };
+  }
+
+  /** What stays of a frame; undefined when a gap can stand for it. */
+  #restOf(frame: Frame): Frame | undefined {
+    const { kind, term, index, baseOffset, span } = frame;
+    if (kind !== "data") return kind === "gap" ? undefined : frame;
+    let payload = this.#filter.filter(frame.payload, this.#keeps);
+    if (this.#pinned.has(baseOffset)) payload ??= emptiedBatch(frame.payload);
+    if (payload === frame.payload) return frame;
+    return payload && createFrame({ kind, term, index, baseOffset, span, payload });
+  }
+
+  readonly #keeps = (record: Readonly<FilteredRecord>, bytes: Uint8Array): boolean => {
+    // A record without a key is older than the topic's policy, and nothing supersedes it.
+    if (record.keyLength < 0) return true;
+    if (this.#isSuperseded(record, bytes)) return false;
+    if (record.hasValue) return true;
+    if (record.offset < this.#rules.expiredOffset) {
+      this.#tombstonesRemovedBelow ||= record.offset + 1;
+      return false;
+    }
+    this.tombstoneOffset = record.offset;
+    return true;
+  };
+
+  #isSuperseded({ offset, keyStart, keyLength }: FilteredRecord, bytes: Uint8Array): boolean {
+    if (offset >= this.#rules.keysTo) return false;
+    if (offset < this.coveredFrom) return this.#keys.has(bytes, keyStart, keyStart + keyLength);
+    const outcome = this.#keys.add(bytes, keyStart, keyStart + keyLength);
+    if (outcome === "full") this.coveredFrom = offset + 1;
+    return outcome === "known";
+  }
+}
+
+/** Verifies every frame: a rewritten batch gets a new checksum, which would hide old damage. */
+function decodeBlock(group: number, block: Uint8Array): readonly Frame[] {
+  const frames: Frame[] = [];
+  for (let position = 0; position < block.length; ) {
+    const decoded = decodeFrame(group, block, position);
+    if (!decoded.ok) {
+      if (decoded.reason === "later-release") throw laterRelease(`a frame of group ${group}`);
+      throw new CodedError("STORAGE_DAMAGED", decoded.reason);
+    }
+    frames.push(decoded.frame);
+    position = decoded.endPosition;
+  }
+  return frames;
+}
+
+/** A batch that stayed unread for want of a codec would outlive the tombstones of its keys. */
+async function loadCodecs(frames: readonly Frame[]): Promise<void> {
+  for (const { kind, payload } of frames) {
+    const codec = kind === "data" ? compressionTypeOf(payload, 0) : undefined;
+    if (codec === undefined || isCodecLoaded(codec) || (await loadCodec(codec))) continue;
+    const message = `${codec} cannot be read here; install the optional dependencies`;
+    throw new CodedError("UNSUPPORTED_COMPRESSION", message);
+  }
+}
+
+function encodeBlock(
+  frames: readonly Frame[],
+  { group, indexIntervalBytes }: SieveRules,
+): Pick<SiftedBlock, "bytes" | "stretches"> {
+  const bytes = new Uint8Array(frames.reduce((sum, frame) => sum + frame.byteLength, 0));
+  const stretches: Stretch[] = [];
+  let position = 0;
+  for (const frame of frames) {
+    const { index, baseOffset, payload, byteLength } = frame;
+    writeFrameHeader(group, frame, bytes, position);
+    bytes.set(payload, position + FRAME_HEADER_BYTES);
+    position += byteLength;
+    const maxTimestampMs = frameTimestamp(frame);
+    const last = stretches.at(-1);
+    if (last === undefined || last.sizeBytes >= indexIntervalBytes) {
+      stretches.push({ index, baseOffset, sizeBytes: byteLength, maxTimestampMs });
+    } else {
+      last.sizeBytes += byteLength;
+      last.maxTimestampMs = Math.max(last.maxTimestampMs, maxTimestampMs);
+    }
+  }
+  return { bytes, stretches };
+}

@@ -1,0 +1,210 @@
+import { CodedError } from "@stratalog/base";
+import {
+  type CleaningState,
+  NEVER_CLEANED,
+  withAgreement,
+} from "../../core/compaction/cleaning-state.ts";
+import {
+  afterRound,
+  bytesOf,
+  type CompactionPolicy,
+  isDirty,
+  isOverdue,
+  planRound,
+  type RoundOutcome,
+  type RoundPlan,
+} from "../../core/compaction/round-plan.ts";
+import type { CleaningPace } from "../../ports/cleaning-pace.ts";
+import type { Sieve } from "../../ports/sieve.ts";
+import type { Checkpointer } from "../checkpointer.ts";
+import type { GroupEntry } from "../group-entry.ts";
+import type { OpenStoreParts } from "../store-parts.ts";
+import { CleaningRound } from "./cleaning-round.ts";
+
+/** How far one replica's log is compacted. */
+export interface CompactionStatus {
+  /** Below this offset each key occurs once. */
+  readonly cleanOffset: number;
+  /** The backlog: bytes that no pass has covered, with those of the active segment. */
+  readonly dirtyBytes: number;
+  /** The gain: bytes that compaction has removed from this replica. */
+  readonly removedBytes: number;
+  /** From 0 to 1 while a round runs. */
+  readonly progress: number | undefined;
+  /** Wall clock at the end of the last round. */
+  readonly lastCleanedMs: number | undefined;
+}
+
+/** What a round needs beside the log. */
+export interface CleaningRequest {
+  readonly policy: CompactionPolicy;
+  readonly sieve: Sieve;
+  readonly pace: CleaningPace;
+  /** The replica's high watermark. */
+  readonly committedOffset: number;
+  /** Base offsets of the batches that the replica remembers of its producers. */
+  pinnedOffsets(): readonly number[];
+  onRemoved?(sizeBytes: number): void;
+}
+
+/**
+ * Compacts one log by key. Callers make one call at a time, and none after the store was closed.
+ * Created by `LogStore`.
+ */
+export class LogCleaner {
+  readonly #entry: GroupEntry;
+  readonly #store: OpenStoreParts;
+  readonly #checkpointer: Checkpointer;
+  /** Wall clock minus monotonic clock at the start. A jump of the wall clock expires no tombstone. */
+  readonly #steadyStartMs: number;
+  #round: CleaningRound | undefined;
+
+  constructor(entry: GroupEntry, store: OpenStoreParts, checkpointer: Checkpointer) {
+    this.#entry = entry;
+    this.#store = store;
+    this.#checkpointer = checkpointer;
+    const { clock } = store.settings;
+    this.#steadyStartMs = clock.wallMs() - clock.monotonicMs();
+  }
+
+  status(): CompactionStatus {
+    const { state, log } = this.#entry;
+    const { cleanOffset, removedBytes, cleanedMs } = state.cleaning;
+    const dirty = log.segments().filter((segment) => isDirty(segment, state.cleaning));
+    return {
+      cleanOffset,
+      dirtyBytes: bytesOf(dirty) + state.pendingBytes,
+      removedBytes,
+      progress: this.#round?.progress,
+      lastCleanedMs: cleanedMs === 0 ? undefined : cleanedMs,
+    };
+  }
+
+  /** The clean offset that survives a crash. Other replicas may rely only on this one. */
+  get durableCleanOffset(): number {
+    return this.#entry.writer.durableCheckpoint?.cleaning?.cleanOffset ?? 0;
+  }
+
+  /** Whether a pass needs more rounds. */
+  get isInPass(): boolean {
+    const { cleanOffset, resumeOffset } = this.#entry.state.cleaning;
+    return resumeOffset > cleanOffset;
+  }
+
+  /** Whether tombstones may be waiting for `agree`. */
+  get awaitsAgreement(): boolean {
+    const { tombstoneOffset, agreements } = this.#entry.state.cleaning;
+    return this.durableCleanOffset > Math.max(tombstoneOffset, agreements.at(-1)?.offset ?? 0);
+  }
+
+  /** Every replica is durably clean below an offset. The retention of tombstones there begins now. */
+  agree(offset: number, { deleteRetentionMs }: CompactionPolicy): void {
+    const agreement = { offset, wallMs: this.#steadyMs() };
+    this.#update(withAgreement(this.#entry.state.cleaning, agreement, deleteRetentionMs));
+  }
+
+  /** Seals the active segment when its records have waited too long. */
+  async sealOverdue(policy: CompactionPolicy): Promise<void> {
+    const { segments, state, writer, isDropped } = this.#entry;
+    const newest = segments.list.at(-1)?.facts;
+    if (isDropped || newest?.isSealed !== false || !isDirty(newest, state.cleaning)) return;
+    if (isOverdue(newest, policy, this.#store.settings.clock.wallMs())) await writer.sealNewest();
+  }
+
+  /**
+   * Runs a round if one is due; resolves with whether one was completed. Readers see its result at
+   * once, and the next checkpoint makes it durable. After a rejection the log is valid, unless the
+   * code is STORAGE_DAMAGED.
+   */
+  async clean(request: CleaningRequest): Promise<boolean> {
+    const { state, writer, log } = this.#entry;
+    const wanted = this.#plan(request, state.hardState.commit);
+    if (wanted === undefined) return false;
+    // Recovery may take facts about newer segments from the WAL, which knows of no rewrite.
+    const checkpointedIndex = (): number => writer.durableCheckpoint?.hardState.commit ?? 0;
+    if ((wanted.segments.at(-1)?.lastIndex ?? 0) > checkpointedIndex()) {
+      writer.factsChanged();
+      await this.#checkpoint();
+    }
+    const plan = this.#plan(request, checkpointedIndex());
+    if (plan === undefined) return false;
+    try {
+      const outcome = await this.#run(plan, request);
+      if (outcome === undefined) return false;
+      const cleanedMs = Math.floor(this.#store.settings.clock.wallMs());
+      this.#update({ ...afterRound(state.cleaning, plan, outcome), cleanedMs });
+      return true;
+    } catch (error) {
+      if (this.#entry.isDropped) return false;
+      if (CodedError.is(error) && error.code === "STORAGE_DAMAGED") log.markDamaged(error.message);
+      throw error;
+    }
+  }
+
+  /** Makes what was cleaned durable, and removes the replaced files. */
+  async persist(): Promise<void> {
+    const { state, writer, isDropped } = this.#entry;
+    const durable = writer.durableCheckpoint?.cleaning ?? NEVER_CLEANED;
+    if (!isDropped && durable !== state.cleaning) await this.#checkpoint();
+  }
+
+  #plan({ policy, committedOffset }: CleaningRequest, commitIndex: number): RoundPlan | undefined {
+    const { state, log, isDropped } = this.#entry;
+    if (isDropped || state.damage !== undefined || this.#store.hasFailed) return undefined;
+    const segments = log.segments();
+    // Segments from before a reset stay in the list until it is flushed.
+    if (segments[0]?.baseIndex !== log.firstIndex) return undefined;
+    const stableIndex = Math.min(commitIndex, state.flushedIndex, state.appliedIndex);
+    const planned = { segments, stableIndex, committedOffset, cleaning: state.cleaning };
+    const wallMs = this.#store.settings.clock.wallMs();
+    return planRound(planned, policy, { wallMs, steadyMs: this.#steadyMs() });
+  }
+
+  async #run(plan: RoundPlan, request: CleaningRequest): Promise<RoundOutcome | undefined> {
+    const { sieve, pace, policy } = request;
+    const { keysFrom, keysTo, expiredOffset } = plan;
+    const { list, context } = this.#entry.segments;
+    const { group, indexIntervalBytes } = context;
+    const planned = new Set(plan.segments);
+    const round = new CleaningRound({
+      entry: this.#entry,
+      sources: list.filter(({ facts }) => planned.has(facts)),
+      sieve,
+      pace,
+      mergeSpanMs: policy.mergeSpanMs,
+      diskReserveBytes: this.#store.settings.diskReserveBytes,
+      checkpoint: () => this.#checkpoint(),
+      onRemoved: (sizeBytes) => request.onRemoved?.(sizeBytes),
+    });
+    const offsets = { keysFrom, keysTo, expiredOffset, pinnedOffsets: request.pinnedOffsets() };
+    await sieve.begin({ group, indexIntervalBytes, ...offsets });
+    this.#round = round;
+    const running = round.run();
+    await Promise.allSettled([running]);
+    this.#round = undefined;
+    const [isComplete, outcome] = await Promise.all([running, sieve.end()]);
+    return isComplete ? outcome : undefined;
+  }
+
+  #update(cleaning: CleaningState): void {
+    const { state, writer } = this.#entry;
+    if (cleaning === state.cleaning) return;
+    state.cleaning = cleaning;
+    writer.factsChanged();
+  }
+
+  async #checkpoint(): Promise<void> {
+    // After a failed sync a checkpoint would vouch for bytes that may be lost.
+    if (this.#store.hasFailed) return;
+    try {
+      await this.#checkpointer.runNext();
+    } catch (error) {
+      this.#store.fail(error);
+      throw error;
+    }
+  }
+
+  #steadyMs(): number {
+    return Math.floor(this.#steadyStartMs + this.#store.settings.clock.monotonicMs());
+  }
+}
