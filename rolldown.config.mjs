@@ -25,8 +25,11 @@ function dependenciesOf(folder) {
   return (id) => names.some((name) => id === name || id.startsWith(`${name}/`));
 }
 
-/** The thread that brokers start, beside the module that starts it. */
-const THREADS = { "recoder-thread": "../../broker/dist/node/recoder-thread" };
+/** The threads that brokers start, beside the module that starts them. */
+const THREADS = {
+  "recoder-thread": "../../broker/dist/node/recoder-thread",
+  "sieve-thread": "../../broker/dist/node/sieve-thread",
+};
 
 /** `entries` are modules of the package's `dist`, by the names that they get in `lib`. */
 function bundle({ name, entries, format, below = "" }) {

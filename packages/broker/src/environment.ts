@@ -19,7 +19,7 @@ import {
   KafkaPort,
   type KafkaPortOptions,
 } from "@stratalog/gateways";
-import { type FileSystem, NodeFileSystem } from "@stratalog/log-store";
+import { type FileSystem, NodeFileSystem, type Sieve } from "@stratalog/log-store";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
 import type { BatchRecoder, TokenIssuer } from "@stratalog/services";
@@ -32,6 +32,7 @@ import { OAuthIssuer } from "./node/oauth-issuer.ts";
 import { createPinoLogger } from "./node/pino-logger.ts";
 import { readTextFile } from "./node/text-file.ts";
 import { ThreadedRecoder } from "./node/threaded-recoder.ts";
+import { ThreadedSieve } from "./node/threaded-sieve.ts";
 import { TlsFiles } from "./node/tls-files.ts";
 import type { BrokerMetrics } from "./telemetry/broker-metrics.ts";
 import { addProcessMetrics } from "./telemetry/process-metrics.ts";
@@ -84,6 +85,8 @@ export interface Environment {
   readConsoleFile(name: string): Promise<Uint8Array>;
   /** Creates what decompresses batches for clients that do not know their codec. */
   openBatchRecoder(): BatchRecoder & { stop(): Promise<void> };
+  /** Creates what computes for compaction, with so much memory for keys. */
+  openSieve(keyBytes: number): Sieve & { stop?(): Promise<void> };
   /** Reads a small file that a setting names. Throws INVALID_CONFIG, which calls the file `what`. */
   readTextFile(path: string, what: string): string;
   /** Creates what checks OAuth tokens. Throws INVALID_CONFIG for an unusable file of keys. */
@@ -187,6 +190,8 @@ export function nodeEnvironment(
     openHttpPort: ({ tls, ...parts }) => new HttpListener({ ...parts, tls: openTls(tls) }),
     readConsoleFile,
     openBatchRecoder: () => new ThreadedRecoder(logger.child({ part: "recoder" })),
+    openSieve: (keyBytes) =>
+      new ThreadedSieve({ keyBytes, seed: random.uint32() }, logger.child({ part: "cleaner" })),
     readTextFile,
     openTokenIssuer: (oauth) =>
       new OAuthIssuer(oauth, machineTime.clock, logger.child({ part: "access" })),

@@ -204,6 +204,7 @@ export interface BrokerConfig {
   readonly topicDefaults: TopicDefaults;
   readonly liveness: LivenessConfig;
   readonly leaderRebalance: LeaderRebalanceConfig;
+  readonly cleaner: CleanerConfig;
   readonly repair: RepairConfig;
   readonly groups: GroupsConfig;
   readonly limits: LimitsConfig;
@@ -213,4 +214,13 @@ export interface BrokerConfig {
   readonly explained: readonly ExplainedSetting[];
   /** Whether a topic is created when a Kafka client asks for it by name. */
   readonly autoCreateTopics: boolean;
+}
+
+/** What compaction may use. */
+interface CleanerConfig {
+  readonly backoffMs: number;
+  readonly keyBytes: number;
+  readonly bytesPerSecond: number;
+  /** The share of the time in which it works while producers write. */
+  readonly busyShare: number;
 }

@@ -164,6 +164,12 @@ function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained"> 
       isEnabled: values["auto.leader.rebalance.enable"],
       delayMs: values["leader.rebalance.delay.ms"],
     },
+    cleaner: {
+      backoffMs: values["log.cleaner.backoff.ms"],
+      keyBytes: values["log.cleaner.dedupe.buffer.size"],
+      bytesPerSecond: values["log.cleaner.io.max.bytes.per.second"],
+      busyShare: values["log.cleaner.busy.percent"] / 100,
+    },
     repair: {
       afterMs: values["repair.after.ms"],
       movesMax: values["repair.concurrent.moves"],

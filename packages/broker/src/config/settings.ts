@@ -1,5 +1,6 @@
 import { PARTITIONS_PER_TOPIC_MAX, TOPIC_CONFIG } from "@stratalog/metadata";
 import { z } from "zod";
+import { cleanerSettings } from "./cleaner-settings.ts";
 import { consoleSettings } from "./console-settings.ts";
 import { limitSettings } from "./limit-settings.ts";
 import {
@@ -248,6 +249,7 @@ export const brokerSettings = z.object({
       "Whether the controller spreads replicas over racks and evens out replicas and preferred " +
         "leaders, so that a new broker fills up.",
     ),
+  ...cleanerSettings,
   "repair.after.ms": wholeOrUnlimited(SECOND_MS, 365 * DAY_MS)
     .default(900 * SECOND_MS)
     .describe(

@@ -43,6 +43,7 @@ export class CopyAttempt {
   readonly #options: CopyAttemptOptions;
   readonly #client: SourceClient;
   readonly #failures = new Map<BrokerId, number>();
+  #tombstonesRemovedBelow = 0;
   #lastError: CodedError | undefined;
 
   constructor(options: CopyAttemptOptions) {
@@ -78,6 +79,8 @@ export class CopyAttempt {
     };
     const offers = (await Promise.all(this.#options.sources().map(ask))).flat();
     if (offers.length === 0) throw this.#noSource();
+    const removed = offers.map((offer) => offer.tombstonesRemovedBelow);
+    this.#tombstonesRemovedBelow = Math.max(this.#tombstonesRemovedBelow, ...removed);
     return offers.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader));
   }
 
@@ -102,6 +105,8 @@ export class CopyAttempt {
     // A log of several segments is copied however small it is. If Raft replicated it, the segments
     // would count as new, and their retention time would start over.
     if (this.#options.copy.sizeBytes === 0 && extents.length > 1) return true;
+    // Raft would send each removed batch of a compacted segment as an entry.
+    if (leftBytes > 0 && extents.some(({ generation }) => generation !== undefined)) return true;
     return leftBytes >= Math.max(REST_BYTES, this.#client.growthBytesPerSecond * REST_SECONDS);
   }
 
@@ -137,6 +142,7 @@ export class CopyAttempt {
           const sizeBytes = await pacer.nextPiece(extent.endPosition - position, signal);
           const range = {
             baseIndex: extent.baseIndex,
+            ...(extent.generation && { generation: extent.generation }),
             position,
             endPosition: position + sizeBytes,
           };
@@ -171,7 +177,11 @@ export class CopyAttempt {
         .catch((error: unknown) => void this.#blame(source, error, FAILURES_MAX));
       if (state === undefined) continue;
       const value = encodeUtf8(state.snapshot);
-      await copy.adopt({ ...state, alongWith: [{ type: "put", key: snapshotKey(group), value }] });
+      await copy.adopt({
+        ...state,
+        tombstonesRemovedBelow: this.#tombstonesRemovedBelow,
+        alongWith: [{ type: "put", key: snapshotKey(group), value }],
+      });
       this.#options.onProgress({ copiedBytes: copy.sizeBytes, totalBytes: copy.sizeBytes });
       logger.info({ ...end, sizeBytes: copy.sizeBytes }, "copied a replica's segments");
       return;

@@ -18,7 +18,12 @@ export const PIECE_BYTES_MAX = 4 * 1024 * 1024;
 const count = shape.integer(0);
 const group = shape.converted(count, groupNumber, "a group");
 /** Bytes [position, endPosition) of the segment file whose first entry has `baseIndex`. */
-const range = { baseIndex: count, position: count, endPosition: count };
+const range = {
+  baseIndex: count,
+  generation: shape.optional(count),
+  position: count,
+  endPosition: count,
+};
 const membership: Shape<StoredMembership> = shape.converted(
   { read: parseMembership },
   (parsed) => present(parsed, "membership"),
@@ -44,6 +49,7 @@ export const OFFER = {
     origin: shape.object({ firstIndex: shape.integer(1), firstOffset: count, termBefore: count }),
     extents: shape.list(shape.object({ ...range, createdMs: count })),
     leftBytes: count,
+    tombstonesRemovedBelow: count,
     isLeader: shape.flag,
     load: shape.oneOf(LOADS),
   }),

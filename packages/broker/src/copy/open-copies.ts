@@ -12,7 +12,7 @@ import type { CopySources } from "./serve-copies.ts";
  */
 export function openCopies(
   parts: JoinedParts,
-  replicas: Pick<CopySources, "runningReplica">,
+  replicas: Pick<CopySources, "runningReplica" | "mayCopy">,
 ): LogCopier {
   const { environment, config, storage, peers, controller, metrics, stops } = parts;
   const copies = new ReplicaCopies({
@@ -23,7 +23,7 @@ export function openCopies(
     logger: environment.logger.child({ part: "copy" }),
     limitBytesPerSecond: config.repair.bytesPerSecond,
     isMember: (broker) => controller.node.view.image.brokers.has(broker),
-    runningReplica: (group) => replicas.runningReplica(group),
+    ...replicas,
   });
   stops.add("copies", () => copies.stop());
   metrics.addLabelledCounter({

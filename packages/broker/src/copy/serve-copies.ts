@@ -32,6 +32,8 @@ export interface CopySources {
   readonly logs: LogStore;
   /** Whether a broker is registered. For `calls`, a seed is a member even before that. */
   isMember(broker: BrokerId): boolean;
+  /** Whether a broker may have a group's records: tombstones wait only for known replicas. */
+  mayCopy?(group: GroupNumber, broker: BrokerId): boolean;
   runningReplica(group: GroupNumber): SourceReplica | undefined;
 }
 
@@ -60,7 +62,8 @@ export function serveCopies(
       return encodeJson(await answer(request, find(sources, from, request.group)));
     });
   serve(OFFER, async ({ fromIndex }, { log, isLeader }) => {
-    return { ...(await log.copySource.offer(fromIndex)), isLeader, load: hooks.load() };
+    const offer = { ...(await log.copySource.offer(fromIndex)), isLeader, load: hooks.load() };
+    return { ...offer, tombstonesRemovedBelow: log.tombstonesRemovedBelow };
   });
   serve(LOAD, (_, { log }) => ({ load: hooks.load(), sizeBytes: log.sizeBytes }));
   serve(STATE, ({ group, ...end }, { log, replica }) => {
@@ -95,6 +98,10 @@ function find(sources: CopySources, from: BrokerId, group: GroupNumber) {
   const log = sources.logs.group(group);
   if (running === undefined || log?.descriptor.kind !== "partition") {
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", `no replica of group ${group} runs here`);
+  }
+  if (sources.mayCopy?.(group, from) === false) {
+    const message = `broker ${from} is not known to get a replica of group ${group} (yet)`;
+    throw new CodedError("BROKER_NOT_AVAILABLE", message);
   }
   return { log, replica: running.replica, isLeader: running.group.role === "leader" };
 }

@@ -1,6 +1,8 @@
 import { type BrokerId, CONTROLLER_GROUP, type DirectoryId } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
+import { openCleaner } from "../cleaner/open-cleaner.ts";
+import { replicaCleaning } from "../cleaner/replica-cleaning.ts";
 import { forgetCoordinator } from "../coordinator/coordinator-replica.ts";
 import { GroupCoordinators } from "../coordinator/group-coordinators.ts";
 import { openCopies } from "../copy/open-copies.ts";
@@ -41,6 +43,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const coordinator = createCoordinators(parts);
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
+  const cleaner = openCleaner(parts);
   const clients = partitionOpener({
     clock,
     deadlines,
@@ -50,6 +53,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     pressure: (replicas) =>
       fullDisks.leaveNoMajority(replicas) ? "full" : pressureOf(storage.logs),
     featureLevel: () => view.image.featureLevel,
+    cleaning: (group) => replicaCleaning({ cleaner, logs: storage.logs, brokerId }, group),
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({
     broker: brokerId,
@@ -60,7 +64,10 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     logs: storage.logs,
     host: peers.raftHost,
     openers: { clients, coordinator: (place) => coordinator.openReplica(place) },
-    copier: openCopies(parts, { runningReplica: (group) => replicas.runningReplica(group) }),
+    copier: openCopies(parts, {
+      runningReplica: (group) => replicas.runningReplica(group),
+      mayCopy: (group, broker) => cleaner.knows(group, broker),
+    }),
     forgetState: ({ group, kind }) =>
       (kind === "coordinator" ? forgetCoordinator : forgetPartition)(keyValue, group),
     leaders,

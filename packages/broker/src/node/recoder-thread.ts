@@ -2,13 +2,14 @@
 import { parentPort } from "node:worker_threads";
 import { present } from "@stratalog/base";
 import { batchTasks } from "@stratalog/record-batch";
+import type { Numbered } from "./task-thread.ts";
 import type { RecoderAnswer, RecoderTask } from "./threaded-recoder.ts";
 
 const port = present(parentPort, "this module is the start of a thread");
 
-async function answer({ id, batch, work }: RecoderTask): Promise<void> {
+async function answer({ id, batch, work }: Numbered<RecoderTask>): Promise<void> {
   const send = (result: unknown, moved: ArrayBuffer[] = []): void => {
-    port.postMessage({ id, result } satisfies RecoderAnswer, moved);
+    port.postMessage({ id, result } satisfies Numbered<RecoderAnswer>, moved);
   };
   switch (work.kind) {
     case "recode": {
@@ -22,4 +23,4 @@ async function answer({ id, batch, work }: RecoderTask): Promise<void> {
   }
 }
 
-port.on("message", (task: RecoderTask) => void answer(task));
+port.on("message", (task: Numbered<RecoderTask>) => void answer(task));

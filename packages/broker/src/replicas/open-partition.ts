@@ -2,6 +2,7 @@ import type { Clock, GroupNumber, KeyValueStore, Logger, ReplicaIdentity } from 
 import { LEVEL, resolveTopicConfig, type TopicConfig, type TopicImage } from "@stratalog/metadata";
 import { type Deadlines, PartitionReplica, type StoragePressure } from "@stratalog/partition";
 import { COMPRESSIONS, FIRST_COMPRESSIONS } from "@stratalog/record-batch";
+import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
 import type { TopicDefaults } from "../config/broker-config.ts";
 import type { HostedLog, ReplicaOpener } from "./hosting.ts";
 
@@ -15,6 +16,8 @@ export interface PartitionOpenerOptions {
   readonly pressure: (replicas: readonly ReplicaIdentity[]) => StoragePressure;
   /** The cluster's feature level now. */
   readonly featureLevel: () => number;
+  /** Without it no replica is compacted. */
+  readonly cleaning?: (group: GroupNumber) => ReplicaCleaning;
 }
 
 /** Opens replicas of topics with client records. */
@@ -22,7 +25,8 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
   const { clock, deadlines, keyValue, logger, defaults, pressure, featureLevel } = options;
   return async ({ topic, partition, log }) => {
     const config = effectiveConfig(topic, defaults);
-    let { replicas } = partition;
+    let current = partition;
+    const cleaning = options.cleaning?.(partition.group);
     configureLog(log, config);
     const replica = await PartitionReplica.open({
       topic: topic.name,
@@ -32,7 +36,8 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       deadlines,
       logger,
       config,
-      pressure: () => pressure(replicas),
+      pressure: () => pressure(current.replicas),
+      compaction: () => cleaning?.status(),
       compressions: () =>
         featureLevel() >= LEVEL.kafkaClients ? COMPRESSIONS : FIRST_COMPRESSIONS,
       snapshots: { store: keyValue, key: snapshotKey(partition.group) },
@@ -41,17 +46,24 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       listener: replica,
       appliedIndex: replica.appliedIndex,
       service: replica,
-      attach: (group) => replica.attach(group),
+      attach: (group) => {
+        replica.attach(group);
+        cleaning?.update(replica, config, current);
+      },
       updateTopic: (changed) => {
-        replicas = changed.partitions[partition.partition]?.replicas ?? replicas;
+        current = changed.partitions[partition.partition] ?? current;
         const next = effectiveConfig(changed, defaults);
         configureLog(log, next);
         replica.updateConfig(next);
+        cleaning?.update(replica, next, current);
       },
       maintain: () => replica.maintain(),
       forgetBelow: (offset) => replica.forgetBelow(offset),
       snapshotAt: (end) => replica.snapshotAt(end),
-      close: (reason) => replica.close(reason),
+      close: (reason) => {
+        cleaning?.close();
+        return replica.close(reason);
+      },
     };
   };
 }

@@ -1,0 +1,63 @@
+import { sleep, type Time } from "@stratalog/base";
+import type { CleaningPace } from "@stratalog/log-store";
+import type { Load } from "../copy/load-watch.ts";
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const IDLE_SIZES = { blockBytes: MIB, syncBytes: 8 * MIB };
+/** Small reads and syncs barely delay those of producers. */
+const BUSY_SIZES = { blockBytes: 256 * KIB, syncBytes: 256 * KIB };
+/** While producers are held up, compaction gets this part of its usual share. It never stops. */
+const HELD_UP_FACTOR = 1 / 4;
+/** A longer time between two calls was spent between rounds or waiting for a checkpoint. */
+const WORK_MS_MAX = 20;
+/** Timers are not finer than this. */
+const PAUSE_MS_MIN = 2;
+
+export interface CleanerPaceOptions {
+  readonly time: Time;
+  readonly bytesPerSecond: number;
+  /** The share of the time in which compaction works while producers write. */
+  readonly busyShare: number;
+  readonly signal: AbortSignal;
+  load(): Load;
+}
+
+/**
+ * The budget of compaction. It is a share of time, because the cost of a byte depends on the size
+ * of the records and on their codec. Created by `openCleaner`.
+ */
+export class CleanerPace implements CleaningPace {
+  throttledMs = 0;
+  readonly #options: CleanerPaceOptions;
+  #resumedMs = 0;
+  #owedMs = 0;
+
+  constructor(options: CleanerPaceOptions) {
+    this.#options = options;
+  }
+
+  sizes(): ReturnType<CleaningPace["sizes"]> {
+    return this.#options.load() === "idle" ? IDLE_SIZES : BUSY_SIZES;
+  }
+
+  async admit(sizeBytes: number): Promise<void> {
+    const { time, bytesPerSecond, signal } = this.#options;
+    const nowMs = time.clock.monotonicMs();
+    const workMs = Math.min(WORK_MS_MAX, nowMs - this.#resumedMs);
+    const allowedMs = Math.max(workMs / this.#share(), (sizeBytes / bytesPerSecond) * 1_000);
+    this.#owedMs += allowedMs - workMs;
+    this.#resumedMs = nowMs;
+    if (this.#owedMs < PAUSE_MS_MIN) return;
+    await sleep(time.timers, this.#owedMs, signal);
+    this.#owedMs = 0;
+    this.#resumedMs = time.clock.monotonicMs();
+    this.throttledMs += this.#resumedMs - nowMs;
+  }
+
+  #share(): number {
+    const load = this.#options.load();
+    if (load === "idle") return 1;
+    return this.#options.busyShare * (load === "busy" ? 1 : HELD_UP_FACTOR);
+  }
+}

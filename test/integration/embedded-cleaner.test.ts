@@ -1,0 +1,27 @@
+import { startTestCluster } from "@stratalog/testing";
+import { expect, test } from "vitest";
+
+const HOUR_MS = 3_600_000;
+
+test("a test cluster compacts in its thread, and tombstones expire by the virtual clock", async () => {
+  const settings = { "log.cleaner.backoff.ms": 20 };
+  await using cluster = await startTestCluster({ clock: "virtual", settings });
+  await using client = cluster.connect();
+  const config = { "cleanup.policy": "compact", "max.compaction.lag.ms": String(HOUR_MS) };
+  await client.admin().createTopic({ name: "state", partitions: 1, config });
+  await using producer = client.producer();
+  const updates = [
+    ["a", "1"],
+    ["b", "1"],
+    ["b", null],
+    ["a", "2"],
+  ] as const;
+  for (const [key, value] of updates) await producer.send({ topic: "state", key, value });
+  const offsetsLater = async (): Promise<readonly bigint[]> => {
+    await cluster.advance(6 * HOUR_MS);
+    const offsets: bigint[] = [];
+    for await (const { offset } of client.replay({ topic: "state" })) offsets.push(offset);
+    return offsets;
+  };
+  await expect.poll(offsetsLater, { timeout: 20_000 }).toEqual([3n]);
+});
