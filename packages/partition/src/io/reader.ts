@@ -123,7 +123,12 @@ export class Reader {
 
   #listed(found: Pick<ListedOffset, "offset" | "timestampMs">): ListedOffset {
     const { log, replication } = this.#state;
-    return { ...found, leaderEpoch: replication.term, recordEpoch: log.epochOf(found.offset) };
+    return {
+      ...found,
+      leaderEpoch: replication.term,
+      recordEpoch: log.epochOf(found.offset),
+      agreedCleanOffset: log.agreedCleanOffset,
+    };
   }
 
   /** Wakes the fetches whose records are now committed. */
@@ -197,6 +202,7 @@ export class Reader {
       highWatermark,
       logStartOffset: log.logStartOffset,
       leaderEpoch: replication.term,
+      tombstonesRemovedBelow: log.tombstonesRemovedBelow,
       ...(read.release !== undefined && { release: read.release }),
     };
   }

@@ -89,11 +89,13 @@ export interface FetchResult {
   /** Whole batches in order. The first one may begin below the requested offset. */
   readonly batches: readonly Uint8Array[];
   readonly bytes: number;
-  /** Offset after the last batch, or the requested offset when there is no batch. */
+  /** Offset after the last batch. Without one: the requested offset, or the end of its hole. */
   readonly nextOffset: number;
   readonly highWatermark: number;
   readonly logStartOffset: number;
   readonly leaderEpoch: number;
+  /** Offset after the last tombstone that compaction had removed when the read ended. */
+  readonly tombstonesRemovedBelow?: number | undefined;
   /**
    * Returns the memory of the batches to the pool; the batches must not be used afterwards. Calling
    * it is optional. Absent when other readers share the memory.
@@ -110,6 +112,8 @@ export interface ListedOffset {
   readonly leaderEpoch: number;
   /** The leader epoch of the record at `offset`; at the log's end, that of the last entry. */
   readonly recordEpoch: number;
+  /** No replica has a record that a later one below this offset supersedes. */
+  readonly agreedCleanOffset?: number | undefined;
 }
 
 /** Deletes the records below an offset; "end": all that are committed. */

@@ -454,6 +454,8 @@ export interface LedPartition {
   readonly highWatermark: number;
   /** Size of the leader's replica, in bytes. */
   readonly sizeBytes: number;
+  /** True when the topic is compacted, so that it may have fewer records than offsets. */
+  readonly compacted: boolean;
 }
 
 /** Progress of one replica. */

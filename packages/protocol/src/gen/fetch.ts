@@ -200,6 +200,11 @@ export interface ConsumePush {
    * number, at the broker that the error names.
    */
   readonly error: WireError | null;
+  /**
+   * Offset after the last tombstone that compaction has removed; 0 for none. A client that reads
+   * below it may miss the deletion of a record that it read earlier: see agreed_clean_offset.
+   */
+  readonly tombstonesRemovedBelow: number;
 }
 
 /** A read of one partition. */
@@ -314,4 +319,27 @@ export interface OffsetAnswer {
   readonly leaderEpoch: number;
   /** Present when the query failed. */
   readonly error: WireError | null;
+  /**
+   * No replica has a record that a later one below this offset supersedes; 0 without compaction.
+   * A client that begins to read now needs no tombstone below it.
+   */
+  readonly agreedCleanOffset: number;
+  /** Present when the topic is compacted. */
+  readonly compaction: Compaction | null;
+}
+
+/** How far the leader's replica of a partition is compacted. */
+export interface Compaction {
+  /** Below this offset each key occurs once. */
+  readonly cleanOffset: number;
+  /** Size of the replica, in bytes. */
+  readonly sizeBytes: number;
+  /** Bytes from clean_offset on, which wait for compaction. */
+  readonly dirtyBytes: number;
+  /** Bytes that compaction has removed so far. */
+  readonly removedBytes: number;
+  /** From 0 to 100 while a compaction runs; otherwise absent. */
+  readonly progressPercent?: number;
+  /** End of the last compaction, in milliseconds since 1970; absent before the first. */
+  readonly lastCleanedMs?: number;
 }

@@ -11,7 +11,10 @@ interface FollowerView {
   readonly isInSync: boolean;
 }
 
-type LogExtent = Pick<PartitionStatus, "logStartOffset" | "highWatermark" | "sizeBytes">;
+type LogExtent = Pick<
+  PartitionStatus,
+  "logStartOffset" | "highWatermark" | "sizeBytes" | "compaction"
+>;
 
 /** A partition that this broker leads. */
 export interface LedPartitionView extends LogExtent {
@@ -61,8 +64,8 @@ export function replicationView(sources: ReplicationSources): ReplicationView {
 function extentOf({ replicas }: ReplicationSources, { topic, partition }: LedPartition): LogExtent {
   const place = replicas.lookup(topic, partition);
   if (place.kind !== "local") return { logStartOffset: 0, highWatermark: 0, sizeBytes: 0 };
-  const { logStartOffset, highWatermark, sizeBytes } = place.replica.describe();
-  return { logStartOffset, highWatermark, sizeBytes };
+  const { logStartOffset, highWatermark, sizeBytes, compaction } = place.replica.describe();
+  return { logStartOffset, highWatermark, sizeBytes, compaction };
 }
 
 /** Number of partitions led here with a replica that is unreachable or behind. */

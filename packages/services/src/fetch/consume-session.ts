@@ -354,6 +354,7 @@ export class ConsumeSession {
       highWatermark,
       logStartOffset,
       leaderEpoch,
+      tombstonesRemovedBelow: result.tombstonesRemovedBelow,
       release: result.release,
     });
   }

@@ -6,6 +6,7 @@ import type {
   ListedOffset,
   OffsetTarget,
   PartitionService,
+  PartitionStatus,
   RecordDeletion,
 } from "@stratalog/partition";
 import type { Principal } from "../access/principal.ts";
@@ -21,7 +22,7 @@ export interface OffsetQuery extends PartitionName {
 
 /** Answer to one query. */
 export type OffsetAnswer =
-  | { readonly ok: true; readonly listed: ListedOffset }
+  | { readonly ok: true; readonly listed: ListedOffset; readonly status: PartitionStatus }
   | { readonly ok: false; readonly error: unknown };
 
 /** The result of a call for one partition, or why it failed. */
@@ -49,11 +50,11 @@ export class OffsetsService {
     principal: Principal,
   ): Promise<readonly OffsetAnswer[]> {
     const access = { operation: "describeTopic", principal } as const;
-    const answers = await this.#each(queries, access, (replica, { at, leaderEpoch }) => {
-      return replica.listOffset(at, leaderEpoch);
+    const answers = await this.#each(queries, access, async (replica, { at, leaderEpoch }) => {
+      return { listed: await replica.listOffset(at, leaderEpoch), status: replica.describe() };
     });
     return answers.map((answer) => {
-      return answer.ok ? { ok: true, listed: answer.result } : answer;
+      return answer.ok ? { ok: true, ...answer.result } : answer;
     });
   }
 

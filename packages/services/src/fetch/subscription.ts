@@ -45,6 +45,7 @@ export type ConsumePush =
       readonly highWatermark: number;
       readonly logStartOffset: number;
       readonly leaderEpoch: number;
+      readonly tombstonesRemovedBelow?: number | undefined;
       /** Called once the batches were copied; see `FetchResult`. */
       readonly release?: (() => void) | undefined;
     }

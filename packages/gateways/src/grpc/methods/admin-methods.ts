@@ -110,8 +110,10 @@ function clusterDescription({
   });
 }
 
-function progressToWire({ followers, ...partition }: LedPartitionView): Input<LedPartition> {
+function progressToWire(led: LedPartitionView): Input<LedPartition> {
+  const { followers, compaction, ...partition } = led;
   return {
+    compacted: compaction !== undefined,
     ...partition,
     followers: followers.map(({ isInSync: inSync, ...follower }) => ({ ...follower, inSync })),
   };

@@ -132,7 +132,8 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     }
     const { batches, nextOffset, highWatermark, logStartOffset, leaderEpoch } = push;
     const bounds = { nextOffset, highWatermark, logStartOffset, leaderEpoch };
-    return { subscription, generation, batches, ...bounds };
+    const { tombstonesRemovedBelow } = push;
+    return { subscription, generation, batches, tombstonesRemovedBelow, ...bounds };
   }
 }
 

@@ -91,6 +91,10 @@ function targetOf(query: Omit<WireQuery, "topic" | "partition">): OffsetTarget {
 }
 
 function answerOf(environment: MethodEnvironment, answer: OffsetAnswer): Input<WireAnswer> {
-  if (answer.ok) return answer.listed;
-  return { offset: -1, error: toWireError(localized(environment, answer.error)) };
+  if (!answer.ok) return { offset: -1, error: toWireError(localized(environment, answer.error)) };
+  const { compaction, sizeBytes } = answer.status;
+  if (compaction === undefined) return answer.listed;
+  const { progress, ...figures } = compaction;
+  const progressPercent = progress === undefined ? undefined : Math.floor(100 * progress);
+  return { ...answer.listed, compaction: { ...figures, sizeBytes, progressPercent } };
 }
