@@ -14,6 +14,8 @@ export interface ReplayPartition {
   readonly wantedEnd: number;
   readonly earliest: number;
   readonly latest: number;
+  /** A reader that begins now needs no tombstone below this offset: their records are gone. */
+  readonly agreedCleanOffset?: number;
 }
 
 /** The ranges to read, or the first partition whose requested start is out of range. */

@@ -12,7 +12,7 @@ export interface LeaderQuestion {
 }
 
 /** The offset in an answer; `timestampMs` is that of its record, for lookups by time. */
-export interface FoundOffset {
+export interface FoundOffset extends Pick<OffsetAnswer, "agreedCleanOffset" | "compaction"> {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -115,8 +115,9 @@ async function takeAnswers<Question extends LeaderQuestion>(
     } else if (answer.error !== null) {
       failures.push({ asked, error: fromWireError(answer.error) });
     } else {
-      const { offset, timestampMs } = answer;
-      work.found[asked.index] = { topic, partition, offset, timestampMs };
+      const { offset, timestampMs, agreedCleanOffset, compaction } = answer;
+      const place = { topic, partition, offset, timestampMs };
+      work.found[asked.index] = { ...place, agreedCleanOffset, compaction };
     }
   }
   return failures;

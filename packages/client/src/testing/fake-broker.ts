@@ -266,7 +266,9 @@ export class FakeBroker {
         if (found.leader !== this.id) {
           return { topic, partition, offset: -1, error: toWireError(this.notLeader(found)) };
         }
-        if (at === "earliest") return { topic, partition, offset: found.start };
+        if (at === "earliest") {
+          return { topic, partition, offset: found.start, agreedCleanOffset: found.cleanOffset };
+        }
         if (at === "latest") return { topic, partition, offset: found.end };
         return { topic, partition, offset: found.offsetAt(timestampMs ?? 0) };
       }),

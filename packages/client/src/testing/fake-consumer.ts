@@ -69,7 +69,8 @@ export class FakeConsumer {
       this.#call.write({ pushes: [{ subscription: id, error }] });
       return;
     }
-    const facts = { highWatermark: log.end, logStartOffset: log.start, leaderEpoch: 1 };
+    const { end: highWatermark, start: logStartOffset, tombstonesRemovedBelow } = log;
+    const facts = { highWatermark, logStartOffset, tombstonesRemovedBelow, leaderEpoch: 1 };
     for (const batch of log.read(subscription.offset)) {
       if (this.#creditBytes <= 0) return;
       this.#creditBytes -= batch.length;

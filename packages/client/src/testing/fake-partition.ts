@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import {
   baseSequenceOf,
+  BatchFilter,
   type BatchHeader,
   decodeBatch,
   patchBaseOffset,
@@ -31,6 +32,8 @@ export class FakePartition {
   maxMessageBytes = 1 << 20;
   end = 0;
   start = 0;
+  cleanOffset = 0;
+  tombstonesRemovedBelow = 0;
   leader: number;
   leaderEpoch = 1;
 
@@ -57,6 +60,23 @@ export class FakePartition {
     this.end += header.recordCount;
     if (header.producerId >= 0) this.#remember(header, baseOffset);
     return { baseOffset, duplicate: false };
+  }
+
+  /** Keeps the last record of each key, and tombstones only if asked to. */
+  compact(tombstones: "keep" | "remove"): void {
+    const seen = new Set<string>();
+    for (const batch of this.batches.splice(0).toReversed()) {
+      const left = new BatchFilter().filter(batch, (record, bytes) => {
+        const key = bytes.subarray(record.keyStart, record.keyStart + record.keyLength).join();
+        if (seen.has(key)) return false;
+        seen.add(key);
+        if (record.hasValue || tombstones === "keep") return true;
+        this.tombstonesRemovedBelow = Math.max(this.tombstonesRemovedBelow, record.offset + 1);
+        return false;
+      });
+      if (left !== undefined) this.batches.unshift(left);
+    }
+    this.cleanOffset = this.end;
   }
 
   /** Whole batches that hold offsets from `offset` on. */

@@ -29,6 +29,11 @@ import type {
   UpgradeDescription,
 } from "./admin-types.ts";
 import { takeOptions } from "../take-options.ts";
+import {
+  describeCompaction,
+  type DescribeCompactionOptions,
+  type PartitionCompaction,
+} from "./compaction.ts";
 import { deleteRecords } from "./delete-records.ts";
 import { changeDrain, describeDrain } from "./drain.ts";
 import { groupLag, planReset, refuseMembers } from "./group-offsets.ts";
@@ -239,6 +244,14 @@ export class Admin extends RepairAdmin {
     options: DeleteRecordsOptions,
   ): Promise<readonly PartitionOffset[]> {
     return await deleteRecords(this.#cluster, topic, options);
+  }
+
+  /** How far each partition is compacted; empty for a topic without the policy "compact". */
+  async describeCompaction(
+    topic: string,
+    options: DescribeCompactionOptions = {},
+  ): Promise<readonly PartitionCompaction[]> {
+    return await describeCompaction(this.#cluster, topic, options);
   }
 
   /** The groups of all brokers that answer, by name. */

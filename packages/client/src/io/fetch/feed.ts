@@ -1,3 +1,4 @@
+import type { ConsumePush } from "@stratalog/protocol";
 import type { FetchStream } from "./fetch-stream.ts";
 
 /**
@@ -17,6 +18,8 @@ export interface Feed {
   highWatermark: number;
   logStartOffset: number;
   leaderEpoch: number;
+  /** Compaction may have removed tombstones below this offset before the feed reached them. */
+  missedTombstonesBelow: number;
   /** Grows with every seek, pause and removal: batches of an earlier generation are dropped. */
   generation: number;
   /**
@@ -34,6 +37,39 @@ export interface Feed {
   wakeAtMs: number;
   /** Time of the last push for it, monotonic. */
   lastPushMs: number;
+}
+
+/** A feed that is not subscribed yet. */
+export function newFeed(topic: string, partition: number, offset: number): Feed {
+  return {
+    topic,
+    partition,
+    topicId: undefined,
+    isConfirmed: false,
+    position: offset,
+    highWatermark: -1,
+    logStartOffset: 0,
+    leaderEpoch: 0,
+    missedTombstonesBelow: 0,
+    generation: 0,
+    state: "unrouted",
+    subscription: 0,
+    brokerId: 0,
+    stream: undefined,
+    attempts: 0,
+    wakeAtMs: 0,
+    lastPushMs: 0,
+  };
+}
+
+/** Takes the partition's facts from a push, before the feed's position passes its batches. */
+export function notePush(feed: Feed, push: ConsumePush): void {
+  feed.highWatermark = push.highWatermark;
+  feed.logStartOffset = push.logStartOffset;
+  feed.leaderEpoch = push.leaderEpoch;
+  if (push.tombstonesRemovedBelow > Math.max(feed.position, feed.missedTombstonesBelow)) {
+    feed.missedTombstonesBelow = push.tombstonesRemovedBelow;
+  }
 }
 
 /** A fetched batch, with the feed's generation at that time. */

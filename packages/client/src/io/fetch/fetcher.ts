@@ -5,7 +5,7 @@ import { backoffMs, LEADER_BACKOFF, waitAfter } from "../../core/backoff.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { FetchStream } from "./fetch-stream.ts";
-import { type Feed, type FetchedBatch, isCurrent } from "./feed.ts";
+import { type Feed, type FetchedBatch, isCurrent, newFeed, notePush } from "./feed.ts";
 import { topicRecreated, interrupted, permanentFailure } from "./fetch-errors.ts";
 
 /** Receives the fetcher's events. */
@@ -68,24 +68,7 @@ export class Fetcher {
 
   /** Begins to read a partition at an offset. */
   add(topic: string, partition: number, offset: number): Feed {
-    const feed: Feed = {
-      topic,
-      partition,
-      topicId: undefined,
-      isConfirmed: false,
-      position: offset,
-      highWatermark: -1,
-      logStartOffset: 0,
-      leaderEpoch: 0,
-      generation: 0,
-      state: "unrouted",
-      subscription: 0,
-      brokerId: 0,
-      stream: undefined,
-      attempts: 0,
-      wakeAtMs: 0,
-      lastPushMs: 0,
-    };
+    const feed = newFeed(topic, partition, offset);
     this.#feeds.add(feed);
     this.#scheduleRoute();
     this.#watchTimer ??= this.#cluster.environment.timers.after(SILENT_MS, () => this.#watch());
@@ -289,9 +272,7 @@ export class Fetcher {
     if (feed.attempts > 0) this.#cluster.trust(feed.brokerId);
     feed.attempts = 0;
     feed.lastPushMs = this.#nowMs();
-    feed.highWatermark = push.highWatermark;
-    feed.logStartOffset = push.logStartOffset;
-    feed.leaderEpoch = push.leaderEpoch;
+    notePush(feed, push);
     for (const bytes of push.batches) {
       const { generation } = feed;
       const from = feed.position;

@@ -1,6 +1,7 @@
 import { CodedError, decodeUtf8Strict } from "@stratalog/base";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { publicResult } from "../../core/public-result.ts";
+import type { ReplayPartition } from "../../core/replay-plan.ts";
 import { json, type Serde } from "../../core/serde.ts";
 import { viewKeyOf } from "../../core/view-header.ts";
 import type { Cluster } from "../cluster.ts";
@@ -13,6 +14,20 @@ import { MemorySnapshotStore } from "./snapshot-store.ts";
 import { ViewSnapshots } from "./view-snapshots.ts";
 
 const SNAPSHOT_EVERY = 10_000;
+/** How often one refresh begins again from the start. */
+const REBUILDS_MAX = 3;
+
+/** The result of a fold so far. */
+class Folded<State> {
+  readonly states = new Map<string, State>();
+  /** Offset of the next record, by partition. */
+  readonly positions = new Map<number, number>();
+  /** By partition: the tombstones below this offset delete nothing that was folded. */
+  readonly tombstonesNeededFrom = new Map<number, number>();
+}
+
+/** Whether a pass had a record at each offset, lacked some, or may have lacked a deletion. */
+type PassOutcome = "dense" | "compacted" | "missed-tombstones";
 
 /**
  * The states of a topic's keys, folded from its records. Holds every state in memory. Made by
@@ -22,8 +37,9 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   readonly #cluster: Cluster;
   readonly #options: MaterializeOptions<State, Key, Value>;
   readonly #snapshots: ViewSnapshots<State>;
-  readonly #states = new Map<string, State>();
-  readonly #positions = new Map<number, number>();
+  #folded = new Folded<State>();
+  /** What the application sees. During a rebuild it is the previous result. */
+  #shown = this.#folded;
   #topicId = "";
   #foldedCount = 0;
   #resumedKeys = 0;
@@ -48,17 +64,17 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   /** The state of a key; undefined when it has none. Text stands for its UTF-8 bytes. */
   get(key: string | Uint8Array): State | undefined {
     const text = typeof key === "string" ? key : viewKeyOf(key, decodeUtf8Strict(key));
-    return this.#states.get(text);
+    return this.#shown.states.get(text);
   }
 
   /** Number of keys that have a state. */
   get size(): number {
-    return this.#states.size;
+    return this.#shown.states.size;
   }
 
   /** Every key with its state, in no promised order. */
   entries(): IterableIterator<[key: string, state: State]> {
-    return this.#states.entries();
+    return this.#shown.states.entries();
   }
 
   [Symbol.iterator](): IterableIterator<[key: string, state: State]> {
@@ -67,7 +83,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
 
   /** Offset of the next record to fold, by partition. */
   get offsets(): Readonly<Record<number, bigint>> {
-    const offsets = [...this.#positions].map(([at, offset]) => [at, BigInt(offset)] as const);
+    const offsets = [...this.#shown.positions].map(([at, offset]) => [at, BigInt(offset)] as const);
     return publicResult(Object.fromEntries(offsets));
   }
 
@@ -85,7 +101,8 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
    * Folds the records up to the current ends of the partitions, or up to `to`. The view then has
    * every record that was acknowledged before the call. Calls run one after the other. Rejects with
    * OFFSET_OUT_OF_RANGE when retention has deleted records that the view lacks, or when the view is
-   * past `to`.
+   * past `to`. When compaction has removed tombstones that the view lacks, the view is folded again
+   * from the start.
    */
   refresh(
     options: { readonly to?: "end" | ReplayPoint; readonly signal?: AbortSignal } = {},
@@ -102,27 +119,52 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   async load(): Promise<void> {
     const { topic, signal } = this.#options;
     this.#topicId = (await newestTopic(this.#cluster, topic, signal)).topicId;
-    const positions = await this.#snapshots.load(this.#topicId, this.#states);
-    for (const [partition, offset] of positions) this.#positions.set(partition, offset);
-    this.#resumedKeys = this.#states.size;
+    const positions = await this.#snapshots.load(this.#topicId, this.#folded.states);
+    for (const [partition, offset] of positions) this.#folded.positions.set(partition, offset);
+    this.#resumedKeys = this.#folded.states.size;
   }
 
   async #foldNewRecords(options: {
     to?: "end" | ReplayPoint;
     signal?: AbortSignal;
   }): Promise<void> {
-    const { topic, partitions, key, value, bufferBytes, onProgress } = this.#options;
     const { to = "end", signal = this.#options.signal } = options;
+    for (let rebuildCount = 0; ; ) {
+      const outcome = await this.#foldPass(await this.#boundsUpTo(to, signal), signal);
+      if (outcome === "missed-tombstones") {
+        if (rebuildCount++ === REBUILDS_MAX) throw tooSlow(this.#options.topic);
+        await this.#clear();
+        continue;
+      }
+      // Compaction may have removed a key's record in favour of one beyond the end of the pass.
+      // So the view is complete only after a pass that lacked no record.
+      if (outcome === "dense" || to !== "end") break;
+    }
+    this.#shown = this.#folded;
+    if (this.#snapshots.changeCount > 0) await this.#save();
+  }
+
+  async #clear(): Promise<void> {
+    await this.#snapshots.clear();
+    this.#folded = new Folded();
+    this.#resumedKeys = 0;
+  }
+
+  async #boundsUpTo(
+    to: "end" | ReplayPoint,
+    signal: AbortSignal | undefined,
+  ): Promise<readonly ReplayPartition[]> {
+    const { topic, partitions } = this.#options;
     const range = {
       topic,
       ...(partitions === undefined ? {} : { partitions }),
-      from: { offsets: Object.fromEntries(this.#positions) },
+      from: { offsets: Object.fromEntries(this.#folded.positions) },
       to,
     };
     const bounds = await resolveBounds(this.#cluster, range, signal);
     this.#checkTopic();
     for (const { partition, wantedStart, wantedEnd } of bounds) {
-      if (wantedStart > wantedEnd && this.#positions.has(partition)) {
+      if (wantedStart > wantedEnd && this.#folded.positions.has(partition)) {
         throw new CodedError(
           "OFFSET_OUT_OF_RANGE",
           `the view has ${topic}/${partition} up to ${wantedStart} and cannot go back to ` +
@@ -131,7 +173,12 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
         );
       }
     }
-    const replay = new Replay<Key, Value>(
+    return bounds;
+  }
+
+  #replay(bounds: readonly ReplayPartition[], signal: AbortSignal | undefined): Replay<Key, Value> {
+    const { topic, key, value, bufferBytes, onProgress } = this.#options;
+    return new Replay<Key, Value>(
       this.#cluster,
       {
         topic,
@@ -143,28 +190,45 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       },
       bounds,
     );
+  }
+
+  async #foldPass(
+    bounds: readonly ReplayPartition[],
+    signal: AbortSignal | undefined,
+  ): Promise<PassOutcome> {
+    const { positions, tombstonesNeededFrom } = this.#folded;
+    for (const { partition, agreedCleanOffset = 0 } of bounds) {
+      if (!positions.has(partition)) tombstonesNeededFrom.set(partition, agreedCleanOffset);
+    }
+    const replay = this.#replay(bounds, signal);
+    const hasMissed = ({ partition }: { readonly partition: number }): boolean =>
+      replay.missedTombstonesBelow(partition) > (tombstonesNeededFrom.get(partition) ?? 0);
+    let recordCount = 0;
     for await (const batch of replay.batches()) {
+      // Checked first, so that no snapshot has a position beyond a missed tombstone.
+      if (hasMissed(batch)) return "missed-tombstones";
+      recordCount += batch.count;
       for (const record of batch) this.#apply(record);
       if (this.#isSnapshotDue()) await this.#save();
     }
-    // A range may end with control batches, which have no records for `#apply`. This moves each
-    // position past them.
+    if (bounds.some(hasMissed)) return "missed-tombstones";
+    // A range may end with offsets that have no record for `#apply`.
     for (const { partition, wantedStart, wantedEnd, latest } of bounds) {
       const end = Math.max(wantedStart, Math.min(wantedEnd, latest));
-      this.#positions.set(partition, Math.max(end, this.#positions.get(partition) ?? 0));
+      positions.set(partition, Math.max(end, positions.get(partition) ?? 0));
     }
-    if (this.#snapshots.changeCount > 0) await this.#save();
+    return recordCount < replay.progress.total ? "compacted" : "dense";
   }
 
   #apply(record: ConsumedRecord<Key, Value>): void {
     const key = this.#keyOf(record);
     if (key !== null) {
-      const next = this.#options.fold(this.#states.get(key), record);
-      if (next === undefined) this.#states.delete(key);
-      else this.#states.set(key, next);
+      const next = this.#options.fold(this.#folded.states.get(key), record);
+      if (next === undefined) this.#folded.states.delete(key);
+      else this.#folded.states.set(key, next);
     }
     this.#snapshots.note(key);
-    this.#positions.set(record.partition, record.position + 1);
+    this.#folded.positions.set(record.partition, record.position + 1);
     this.#foldedCount += 1;
   }
 
@@ -184,7 +248,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   }
 
   async #save(): Promise<void> {
-    await this.#snapshots.save(this.#topicId, this.#positions, this.#states);
+    await this.#snapshots.save(this.#topicId, this.#folded.positions, this.#folded.states);
   }
 
   #checkTopic(): void {
@@ -197,4 +261,12 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       { details: { topic } },
     );
   }
+}
+
+function tooSlow(topic: string): CodedError {
+  return new CodedError(
+    "OFFSET_OUT_OF_RANGE",
+    `tombstones of ${topic} expire before the view reaches them: raise delete.retention.ms`,
+    { details: { topic } },
+  );
 }

@@ -63,6 +63,13 @@ export class ViewSnapshots<State> {
     return header.positions;
   }
 
+  /** Deletes the snapshot, and forgets the changes since. */
+  async clear(): Promise<void> {
+    await this.#store.clear(this.#name);
+    this.#changed.clear();
+    this.#changeCount = 0;
+  }
+
   async save(
     topicId: string,
     positions: ReadonlyMap<number, number>,

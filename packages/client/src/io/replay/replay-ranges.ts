@@ -30,17 +30,18 @@ export async function resolveBounds(
   const known = await newestTopic(cluster, topic, signal);
   const all = known.leaders.map((_leader, partition) => partition);
   const partitions = [...new Set(options.partitions ?? all)];
-  const resolve = async (at: OffsetSpec): Promise<readonly number[]> => {
+  const ask = (at: OffsetSpec) => {
     const questions = partitions.map((partition) => ({ topic, partition, at }));
-    const found = await listOffsets(cluster, questions, signal);
-    return found.map(({ offset }) => offset);
+    return listOffsets(cluster, questions, signal);
   };
+  const resolve = async (at: OffsetSpec) => (await ask(at)).map(({ offset }) => offset);
   // The end is looked up first, so that records that are appended meanwhile are not part of the
   // replay.
   const latest = await resolve("latest");
   const place = { partitions, resolve };
   const wantedEnd = await resolvePoint(options.to ?? "end", { ...place, named: latest });
-  const earliest = await resolve("earliest");
+  const starts = await ask("earliest");
+  const earliest = starts.map(({ offset }) => offset);
   // A start by time may find a record that was appended after `latest` was looked up. Clamping
   // makes such a range empty instead of out of range.
   const start = await resolvePoint(options.from ?? "earliest", { ...place, named: earliest });
@@ -54,6 +55,7 @@ export async function resolveBounds(
     wantedEnd: wantedEnd[index] ?? 0,
     earliest: earliest[index] ?? 0,
     latest: latest[index] ?? 0,
+    agreedCleanOffset: starts[index]?.agreedCleanOffset ?? 0,
   }));
 }
 

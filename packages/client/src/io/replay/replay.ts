@@ -20,6 +20,9 @@ const TOPIC_CHECK_MS = 500;
  * Reads the existing records of a topic, then ends. The end of each partition is fixed when the
  * first record is requested. Records are in order within a partition. Iterate once:
  * `for await (const record of replay)`, or `replay.batches()` for the fastest way.
+ *
+ * Of a compacted topic it reads what is left. A key can be missing when a record beyond the end
+ * has replaced it; `materialize` reads on in that case.
  */
 export class Replay<Key = Uint8Array, Value = Uint8Array>
   implements AsyncIterable<ConsumedRecord<Key, Value>>
@@ -29,6 +32,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   readonly #scope: Scope;
   /** The end offset for each feed, which is the fetcher's reading state of one partition. */
   readonly #ends = new Map<Feed, number>();
+  readonly #feeds = new Map<number, Feed>();
   readonly #filter: KeyFilter | undefined;
   readonly #meter: ProgressMeter;
   readonly #bufferBytes: number;
@@ -58,6 +62,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   /** The progress; empty before the first record is requested. */
   get progress(): ReplayProgress {
     return this.#meter.progress();
+  }
+
+  /** @internal Compaction may have removed tombstones below this offset before they were read. */
+  missedTombstonesBelow(partition: number): number {
+    return this.#feeds.get(partition)?.missedTombstonesBelow ?? 0;
   }
 
   /**
@@ -190,7 +199,9 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     this.#meter.begin(ranges);
     for (const { topic, partition, start, end } of ranges) {
       if (start === end) continue;
-      this.#ends.set(queue.fetcher.add(topic, partition, start), end);
+      const feed = queue.fetcher.add(topic, partition, start);
+      this.#feeds.set(partition, feed);
+      this.#ends.set(feed, end);
     }
     this.#queue = queue;
     return queue;
