@@ -1,5 +1,7 @@
+import { formatBytes } from "@stratalog/base";
 import type {
   OffsetLookup,
+  PartitionCompaction,
   PartitionDescription,
   TopicClient,
   TopicDescription,
@@ -83,8 +85,11 @@ function addCreate(topic: Command, context: CliContext): void {
 Examples:
   strata topic create orders --partitions 12
   strata topic create audit -r 3 -c retention.ms=604800000 -c max.message.bytes=2097152
+  strata topic create prices -c cleanup.policy=compact
 
-Configuration: segment.bytes, segment.ms, retention.ms, retention.bytes, max.message.bytes.`,
+Configuration: segment.bytes, segment.ms, retention.ms, retention.bytes, max.message.bytes,
+cleanup.policy, min.compaction.lag.ms, max.compaction.lag.ms, delete.retention.ms,
+min.cleanable.dirty.ratio.`,
     )
     .action(async (name: string, options: CreateOptions) => {
       await useClient(options, async (client) => {
@@ -146,7 +151,7 @@ Examples:
 
 function addDescribe(topic: Command, context: CliContext): void {
   withFormatOptions(topic.command("describe <topic>"))
-    .description("Shows partitions, leaders, offsets and configuration of a topic.")
+    .description("Shows partitions, leaders, offsets, compaction and configuration of a topic.")
     .addHelpText(
       "after",
       `
@@ -171,9 +176,11 @@ Examples:
           startOffset: starts.get(partition.partition),
           endOffset: ends.get(partition.partition),
         }));
+        const asked = { partitions: lookup.partitions, signal };
+        const compaction = await client.admin().describeCompaction(name, asked);
         const clients = await client.admin().listTopicClients(name, { signal });
         await printFacts(context, options, {
-          json: { ...described, partitions, clients },
+          json: { ...described, partitions, compaction, clients },
           headings: ["partition", "leader", "epoch", "replicas", "start", "end"],
           rows: partitions.map((each) => [
             each.partition,
@@ -185,6 +192,7 @@ Examples:
           ]),
         });
         if (options.output === "table") {
+          await printCompaction(context, compaction);
           context.output.line("");
           await printConfig(context, options, described);
           await printClients(context, clients);
@@ -196,6 +204,29 @@ Examples:
 function replicasText({ replicas, move }: PartitionDescription): string {
   if (move === undefined) return replicas.join(" ");
   return `${move.before.join(" ")} -> ${move.after.join(" ")} (${move.reason})`;
+}
+
+async function printCompaction(
+  context: CliContext,
+  partitions: readonly PartitionCompaction[],
+): Promise<void> {
+  if (partitions.length === 0) return;
+  context.output.line("");
+  const headings = ["partition", "compacted to", "size", "backlog", "removed", "last compaction"];
+  const rows = partitions.map((each) => [
+    each.partition,
+    Number(each.cleanOffset),
+    formatBytes(each.sizeBytes),
+    formatBytes(each.dirtyBytes),
+    formatBytes(each.removedBytes),
+    lastCompactionText(each),
+  ]);
+  await printFacts(context, { output: "table" }, { json: partitions, headings, rows });
+}
+
+function lastCompactionText({ progressPercent, lastCleanedMs }: PartitionCompaction): string {
+  if (progressPercent !== undefined) return `running, ${progressPercent}%`;
+  return lastCleanedMs === undefined ? "never" : new Date(lastCleanedMs).toISOString();
 }
 
 async function printClients(context: CliContext, clients: readonly TopicClient[]): Promise<void> {

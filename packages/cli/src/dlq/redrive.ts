@@ -122,7 +122,12 @@ class Redrive implements RedriveResult {
         }
         // Later records, perhaps letters that failed again, are left to the next redrive.
         if (batch.endOffset >= end) consumer.pause([{ topic, partition }]);
-        if (this.#isAtMax || signal.aborted || (await this.#isComplete(ends))) break;
+        if (this.#isAtMax || signal.aborted) break;
+        // Compaction may have removed the last letters before the end, in favour of later ones.
+        if (batch.endOffset > end && !(await this.#isComplete(new Map([[partition, end]])))) {
+          await consumer.commit([{ topic, partition, offset: end }]);
+        }
+        if (await this.#isComplete(ends)) break;
       }
     } finally {
       endWatch();

@@ -92,14 +92,20 @@ function roleOf(brokerId: number, led: PartitionPicture["led"]): ReplicaRole {
   return isInSync ? "follower" : "behind";
 }
 
+interface Kept {
+  readonly recordCount: number;
+  /** Stands before the count. The offsets of a compacted topic are only an upper bound. */
+  readonly countPrefix: "" | "≤ ";
+  readonly sizeBytes: number;
+}
+
 /** What the partitions keep. Undefined while one has no leader: a smaller sum would look like a loss. */
-export function keptBy(
-  partitions: readonly PartitionPicture[],
-): { readonly recordCount: number; readonly sizeBytes: number } | undefined {
+export function keptBy(partitions: readonly PartitionPicture[]): Kept | undefined {
   const reports = partitions.flatMap(({ led }) => led ?? []);
   if (reports.length < partitions.length) return undefined;
   return {
     recordCount: totalOf(reports, (led) => led.highWatermark - led.logStartOffset),
+    countPrefix: reports.some((led) => led.compacted) ? "≤ " : "",
     sizeBytes: totalOf(reports, (led) => led.sizeBytes),
   };
 }

@@ -107,16 +107,13 @@ export async function* sendAllBack(
     while (!stop.aborted) {
       const start = await currentProgress(topic, partition);
       if (start >= end) break;
-      const records = await inWorker("readSome", topic, {
-        partition,
-        start,
-        end: Math.min(end, start + CHUNK_LETTERS),
-      });
+      const span = { partition, start, end: Math.min(end, start + CHUNK_LETTERS) };
+      const records = await inWorker("readSome", topic, span);
       if (stop.aborted) return;
-      await callInOrder(
-        topic,
-        records.flatMap((record) => [...returnOf(record), commitAfter(topic, record)]),
-      );
+      const calls = records.flatMap((record) => [...returnOf(record), commitAfter(topic, record)]);
+      // Compaction may have removed all letters of the span.
+      if (calls.length === 0) calls.push(commitAfter(topic, { partition, offset: span.end - 1 }));
+      await callInOrder(topic, calls);
       const sentCount = records.filter(
         ({ headers }) => readDeadLetter(headers) !== undefined,
       ).length;
@@ -148,7 +145,10 @@ function returnOf(record: PlacedRecord): readonly ApiCall[] {
   ];
 }
 
-function commitAfter(topic: string, { partition, offset }: PlacedRecord): ApiCall {
+function commitAfter(
+  topic: string,
+  { partition, offset }: Pick<PlacedRecord, "partition" | "offset">,
+): ApiCall {
   const offsets = [{ topic, partition, offset: offset + 1 }];
   return { method: "commitOffsets", request: { groupId: redriveGroupOf(topic), offsets } };
 }

@@ -1,4 +1,5 @@
 import type { TopicPartition } from "@stratalog/client";
+import type { OffsetAnswer } from "@stratalog/protocol";
 import { partitionLabel } from "../core/cluster-picture.ts";
 import { answered, callApi } from "./api.ts";
 
@@ -32,11 +33,13 @@ export async function placesOf(names: readonly string[]): Promise<readonly LedPl
     );
 }
 
-/** Asks each leader for one offset of its partitions. */
-export async function lookUpOffsets(
+type OffsetAt = "earliest" | "latest" | { readonly timestampMs: number };
+
+/** Asks each leader for one offset of its partitions. Leaves out those without an answer. */
+export async function offsetAnswers(
   places: readonly LedPlace[],
-  at: "earliest" | "latest" | { readonly timestampMs: number },
-): Promise<FoundOffsets> {
+  at: OffsetAt,
+): Promise<readonly OffsetAnswer[]> {
   const target = typeof at === "string" ? { [at]: {} } : at;
   const calls = [...new Set(places.map(({ leaderId }) => leaderId))].flatMap((broker) => {
     const own = places.filter(({ leaderId }) => leaderId === broker);
@@ -44,9 +47,17 @@ export async function lookUpOffsets(
       (queries) => callApi("listOffsets", { queries }, { broker, timeoutMs: TIMEOUT_MS }),
     );
   });
-  const found = (await answered(calls))
+  return (await answered(calls))
     .flatMap(({ answers }) => answers)
     .filter(({ offset }) => offset >= 0);
+}
+
+/** One offset of each partition. */
+export async function lookUpOffsets(
+  places: readonly LedPlace[],
+  at: OffsetAt,
+): Promise<FoundOffsets> {
+  const found = await offsetAnswers(places, at);
   const offsets = new Map(found.map((answer) => [partitionLabel(answer), answer.offset]));
   return (place) => offsets.get(partitionLabel(place));
 }

@@ -51,12 +51,16 @@ export async function loadPlaces(
   return places.flatMap((place) => loaded.get(placeText(place)) ?? []);
 }
 
-/** The first records of a span, at least one and without a gap. */
+/** The first records of a span, with none left out. Empty when compaction has removed all. */
 export async function readSome(topic: string, span: OffsetSpan): Promise<readonly PlacedRecord[]> {
-  const block = await readBlock(topic, span);
-  const records = recordsWithin(block, span.start, span.end);
-  if (block.problem !== undefined || records.length === 0) throw missing(span.start, block.problem);
-  return records.map((record) => detached(span.partition, record));
+  for (let { start } = span; start < span.end; ) {
+    const block = await readBlock(topic, { ...span, start });
+    if (block.problem !== undefined) throw missing(start, block.problem);
+    const records = recordsWithin(block, start, span.end);
+    if (records.length > 0) return records.map((record) => detached(span.partition, record));
+    start = block.end;
+  }
+  return [];
 }
 
 function missing(offset: number, problem: string | undefined): CodedError {

@@ -152,7 +152,9 @@ function TopicRows({
         <th scope="rowgroup" colSpan={picture.brokers.length}>
           <div class="bar">
             <a href={linkTo(["topics", name])}>{name}</a>
-            <small class="grow">{kept && plural(kept.recordCount, "record")}</small>
+            <small class="grow">
+              {kept && kept.countPrefix + plural(kept.recordCount, "record")}
+            </small>
             {shown.length < partitions.length && (
               <a href={linkTo(["topics", name, "partitions"])}>
                 All {plural(partitions.length, "partition")}

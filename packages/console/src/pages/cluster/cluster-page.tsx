@@ -103,7 +103,7 @@ function Totals({ watch: { picture, rate } }: { watch: ClusterWatch }) {
         <small>with {plural(partitions.length, "partition")}</small>
       </Stat>
       <Stat label="Records kept">
-        {kept ? countText(kept.recordCount) : "–"}{" "}
+        {kept ? kept.countPrefix + countText(kept.recordCount) : "–"}{" "}
         <small>{kept ? `in ${formatBytes(kept.sizeBytes)}` : "unknown without all leaders"}</small>
       </Stat>
       <Stat label="Records a second">

@@ -16,6 +16,7 @@ import { IfAllowed } from "../../parts/rights.tsx";
 import { HistoryTab } from "../records/history-tab.tsx";
 import { RecordsTab } from "../records/records-tab.tsx";
 import { SendDialog } from "../records/send-dialog.tsx";
+import { CompactionTab } from "./compaction-tab.tsx";
 import { DeleteTopicDialog, GrowTopicDialog, TopicSettingDialog } from "./topic-dialogs.tsx";
 
 const POLL_MS = 3_000;
@@ -23,8 +24,16 @@ const TABS = {
   "": "Records",
   history: "Key history",
   partitions: "Partitions",
+  compaction: "Compaction",
   settings: "Settings",
 };
+
+function tabsOf(topic: TopicDescription | undefined): readonly [path: string, label: string][] {
+  const policy = topic?.config.find(({ name }) => name === "cleanup.policy")?.value ?? "";
+  return Object.entries(TABS).filter(
+    ([path]) => path !== "compaction" || policy.includes("compact"),
+  );
+}
 
 export function TopicPage({ name, tab }: { name: string; tab: string }) {
   const load = async () =>
@@ -62,7 +71,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
         )}
       </PageHead>
       <nav class="tabs" aria-label="Topic">
-        {Object.entries(TABS).map(([path, label]) => (
+        {tabsOf(topic).map(([path, label]) => (
           <a key={path} href={linkTo(["topics", name, path])} aria-current={path === tab && "page"}>
             {label}
           </a>
@@ -80,6 +89,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
         </IfAllowed>
       )}
       {topic && tab === "partitions" && <PartitionsTab topic={topic} />}
+      {topic && tab === "compaction" && <CompactionTab topic={name} />}
       {topic && tab === "settings" && <SettingsTab topic={topic} />}
     </>
   );

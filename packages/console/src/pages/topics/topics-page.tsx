@@ -138,7 +138,14 @@ function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<Topi
       ),
     },
     { title: "Partitions", look: "number extra", cell: ({ partitions }) => partitions.length },
-    { title: "Records", look: "number", cell: ({ partitions }) => keptBy(partitions)?.recordCount },
+    {
+      title: "Records",
+      look: "number",
+      cell: ({ partitions }) => {
+        const kept = keptBy(partitions);
+        return kept && kept.countPrefix + countText(kept.recordCount);
+      },
+    },
     {
       title: "Size",
       look: "number",
