@@ -27,7 +27,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
   /** The offset as a plain number: the same as `offset`, for arithmetic. */
   readonly position: number;
   readonly #origin: RecordOrigin<Key, Value>;
-  readonly #bytes: Uint8Array;
+  readonly #views: RecordCursor["views"];
   readonly #keyStart: number;
   readonly #keyLength: number;
   readonly #valueStart: number;
@@ -38,7 +38,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
     this.#origin = origin;
     this.timestamp = cursor.timestampMs;
     this.position = cursor.offset;
-    this.#bytes = cursor.bytes;
+    this.#views = cursor.views;
     this.#keyStart = cursor.keyStart;
     this.#keyLength = cursor.keyLength;
     this.#valueStart = cursor.valueStart;
@@ -78,14 +78,12 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
 
   /** The key as it was sent; null for none. A view of the batch. */
   get keyBytes(): Uint8Array | null {
-    if (this.#keyLength < 0) return null;
-    return this.#bytes.subarray(this.#keyStart, this.#keyStart + this.#keyLength);
+    return this.#views.of(this.#keyStart, this.#keyLength);
   }
 
   /** The value as it was sent; null for a deletion. A view of the batch. */
   get valueBytes(): Uint8Array | null {
-    if (this.#valueLength < 0) return null;
-    return this.#bytes.subarray(this.#valueStart, this.#valueStart + this.#valueLength);
+    return this.#views.of(this.#valueStart, this.#valueLength);
   }
 
   /** The key as UTF-8 text; null for a null key. */

@@ -24,6 +24,7 @@ export class OpenBatch {
   readonly #waiters: RecordWaiter[] = [];
   /** For each waiter, the index of its record in the batch. */
   readonly #waiterIndexes: number[] = [];
+  readonly #waiterTags: number[] = [];
   /** Called when the batch is stored or given up. */
   readonly settledListeners: (() => void)[] = [];
 
@@ -51,7 +52,8 @@ export class OpenBatch {
   }
 
   /** Notifies `waiter` of the outcome of the record that was added last. */
-  addWaiter(waiter: RecordWaiter): void {
+  addWaiter(waiter: RecordWaiter, tag = waiter.tag ?? 0): void {
+    this.#waiterTags.push(tag);
     this.#waiters.push(waiter);
     this.#waiterIndexes.push(this.#builder.recordCount - 1);
   }
@@ -87,6 +89,7 @@ export class OpenBatch {
       expectedOffset,
       waiters: this.#waiters,
       waiterIndexes: this.#waiterIndexes,
+      waiterTags: this.#waiterTags,
       settledListeners: this.settledListeners,
       sequence,
       phase: "ready",

@@ -44,6 +44,8 @@ export class PartitionQueue {
   readonly partition: number;
   readonly kind: "plain" | "conditional";
   readonly lane: ProduceLane;
+  /** The sender dispatches this queue at the end of the turn. */
+  isDirty = false;
   #maxBatchBytes: number;
   readonly #buffers: BatchBuffers;
   #open: OpenBatch | undefined;

@@ -10,9 +10,11 @@ export interface ProducerIdentity {
   readonly producerEpoch: number;
 }
 
-/** Gets the outcome of one record of a batch. */
+/** Gets the outcome of each record that it was added with. */
 export interface RecordWaiter {
-  onStored(partition: number, offset: number): void;
+  /** Read whenever a record is added with this waiter, and given back with that record's place. */
+  readonly tag?: number;
+  onStored(partition: number, offset: number, tag: number): void;
   onFailed(error: CodedError): void;
 }
 
@@ -29,6 +31,7 @@ export interface ProduceBatch {
   readonly waiters: readonly RecordWaiter[];
   /** For each waiter, the index of its record in the batch, from 0. */
   readonly waiterIndexes: readonly number[];
+  readonly waiterTags: readonly number[];
   /** Called once when the batch is stored or given up. */
   readonly settledListeners: (() => void)[];
   /** Sequence number of the first record, by which the broker detects a repeated batch. */
@@ -45,6 +48,14 @@ export interface ProduceBatch {
 /** Whether a batch is neither in flight nor being compressed, so that it can be given up. */
 export function isWaiting({ phase }: ProduceBatch): boolean {
   return phase === "ready" || phase === "failed";
+}
+
+/** Gives each waiter of a stored batch the place of its record. */
+export function reportStored(batch: ProduceBatch, partition: number, baseOffset: number): void {
+  const { waiters, waiterIndexes, waiterTags } = batch;
+  for (let at = 0; at < waiters.length; at++) {
+    waiters[at]?.onStored(partition, baseOffset + (waiterIndexes[at] ?? 0), waiterTags[at] ?? 0);
+  }
 }
 
 /** Writes the producer's identity and the sequence number into the batch's bytes if they differ. */

@@ -145,7 +145,7 @@ class World {
     if (typeof error === "number") {
       this.#queue.lane.onStored(batch);
       for (const [at, waiter] of batch.waiters.entries()) {
-        waiter.onStored(0, error + (batch.waiterIndexes[at] ?? 0));
+        waiter.onStored(0, error + (batch.waiterIndexes[at] ?? 0), 0);
       }
       return;
     }
@@ -337,6 +337,7 @@ function batchOf(lane: ProduceLane, value: number): ProduceBatch {
     expectedOffset: undefined,
     waiters: [],
     waiterIndexes: [],
+    waiterTags: [],
     settledListeners: [],
     sequence: lane.takeSequence(1),
     phase: "ready",

@@ -12,6 +12,7 @@ function batchAt(sequence: number): ProduceBatch {
     expectedOffset: undefined,
     waiters: [],
     waiterIndexes: [],
+    waiterTags: [],
     settledListeners: [],
     sequence,
     phase: "ready",

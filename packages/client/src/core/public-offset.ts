@@ -2,9 +2,14 @@ import { CodedError } from "@stratalog/base";
 
 // Offsets are bigints in the public API and safe integers inside; only this file converts them.
 
+/** `BigInt(offset)` calls into V8's runtime, and costs twice as much as this detour. */
+const SCRATCH = new DataView(new ArrayBuffer(8));
+
 /** The public form of an offset. */
 export function toPublicOffset(offset: number): bigint {
-  return BigInt(offset);
+  if (offset >>> 0 !== offset) return BigInt(offset);
+  SCRATCH.setUint32(0, offset, true);
+  return SCRATCH.getBigInt64(0, true);
 }
 
 /**

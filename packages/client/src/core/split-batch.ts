@@ -42,7 +42,7 @@ export function splitBatch(
     }
     const waiter = batch.waiters[waiterIndex];
     if (waiter !== undefined && batch.waiterIndexes[waiterIndex] === recordIndex) {
-      part.addWaiter(waiter);
+      part.addWaiter(waiter, batch.waiterTags[waiterIndex]);
       waiterIndex++;
     }
     recordIndex++;

@@ -11,6 +11,8 @@ export class Scope {
   readonly #timers: Timers;
   readonly #controller = new AbortController();
   readonly #unlink: (() => void) | undefined;
+  /** Repeats `signal.aborted`, whose getter is too slow to call for each record. */
+  #isClosed = false;
 
   constructor(what: string, timers: Timers, parent?: Scope) {
     this.#what = what;
@@ -38,11 +40,12 @@ export class Scope {
   }
 
   get isClosed(): boolean {
-    return this.#controller.signal.aborted;
+    return this.#isClosed;
   }
 
   close(): void {
     if (this.isClosed) return;
+    this.#isClosed = true;
     this.#unlink?.();
     this.#controller.abort(this.closedError());
   }

@@ -1,4 +1,5 @@
 import { decodeUtf8 } from "@stratalog/base";
+import { ByteViews } from "./byte-views.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffsetOf,
@@ -69,6 +70,7 @@ export class RecordCursor {
   isCorrupt = false;
 
   #bytes: Uint8Array;
+  #views: ByteViews | undefined;
   #section: RecordSection;
   #position: number;
   #headersStart = 0;
@@ -85,6 +87,11 @@ export class RecordCursor {
   /** The bytes that the positions refer to. */
   get bytes(): Uint8Array {
     return this.#bytes;
+  }
+
+  /** Makes views of `bytes`, also after the cursor has moved on. */
+  get views(): ByteViews {
+    return (this.#views ??= new ByteViews(this.#bytes));
   }
 
   /** Moves to the next record; false at the end and at damage. */
@@ -179,7 +186,7 @@ export class RecordCursor {
   }
 
   #view(start: number, length: number): Uint8Array | null {
-    return length < 0 ? null : this.#bytes.subarray(start, start + length);
+    return this.views.of(start, length);
   }
 
   #becomeCorrupt(): false {

@@ -133,6 +133,7 @@ export class SimProducer {
       expectedOffset: undefined,
       waiters: [],
       waiterIndexes: [],
+      waiterTags: [],
       settledListeners: [],
       sequence: this.#lane.takeSequence(recordCount),
       phase: "ready",

@@ -5,10 +5,9 @@ import { BatchResults } from "./batch-results.ts";
 describe("BatchResults", () => {
   it("gives the places in the order of the records, whatever order they come in", async () => {
     const results = new BatchResults("orders", 3);
-    const [first, second, third] = [0, 1, 2].map((index) => results.waiterOf(index));
-    third?.onStored(1, 70);
-    first?.onStored(0, 5);
-    second?.onStored(0, 6);
+    results.onStored(1, 70, 2);
+    results.onStored(0, 5, 0);
+    results.onStored(0, 6, 1);
     expect(await results.settled).toEqual([
       { topic: "orders", partition: 0, offset: 5n },
       { topic: "orders", partition: 0, offset: 6n },
@@ -18,7 +17,6 @@ describe("BatchResults", () => {
 
   it("waits for every record and then fails with the first failure", async () => {
     const results = new BatchResults("orders", 3);
-    const [first, second, third] = [0, 1, 2].map((index) => results.waiterOf(index));
     let isSettled = false;
     results.settled.then(
       () => {},
@@ -26,11 +24,11 @@ describe("BatchResults", () => {
         isSettled = true;
       },
     );
-    second?.onFailed(new CodedError("STORAGE_FULL", "full"));
-    first?.onFailed(new CodedError("THROTTLED", "busy"));
+    results.onFailed(new CodedError("STORAGE_FULL", "full"));
+    results.onFailed(new CodedError("THROTTLED", "busy"));
     await Promise.resolve();
     expect(isSettled).toBe(false);
-    third?.onStored(0, 1);
+    results.onStored(0, 1, 2);
     // One of the records is stored: the call had an effect.
     const failure = { code: "STORAGE_FULL", outcomeUnknown: true };
     await expect(results.settled).rejects.toMatchObject(failure);

@@ -3,20 +3,25 @@ import type { RecordWaiter } from "../../core/produce-batch.ts";
 import { type SendResult, StoredPlace } from "./send-waiter.ts";
 
 /**
- * The results of records that were sent together, with one promise for all. A promise for each
- * record would cost as much as its encoding. Created by `Producer`.
+ * The waiter of all records that were sent together, with one promise for them. It holds no object
+ * per record while they are in flight, because each collection of young objects would copy those.
+ * Created by `Producer`.
  */
-export class BatchResults {
+export class BatchResults implements RecordWaiter {
+  /** Index of the record that is added next. */
+  tag = 0;
   readonly #topic: string;
-  readonly #results: SendResult[] = [];
+  /** Partition and offset of each record. */
+  readonly #places: Float64Array;
   readonly #done: Deferred<readonly SendResult[]> = deferred();
   #restCount: number;
   #failure: CodedError | undefined;
-  /** Whether a failed record may be stored. */
-  #isInDoubt = false;
+  /** Whether a record is or may be stored. */
+  #hasEffect = false;
 
   constructor(topic: string, recordCount: number) {
     this.#topic = topic;
+    this.#places = new Float64Array(2 * recordCount);
     this.#restCount = recordCount;
   }
 
@@ -25,46 +30,29 @@ export class BatchResults {
     return this.#done.promise;
   }
 
-  /** The waiter of the record at `index`. */
-  waiterOf(index: number): RecordWaiter {
-    return new ResultWaiter(this, index);
-  }
-
-  store(index: number, partition: number, offset: number): void {
-    this.#results[index] = new StoredPlace(this.#topic, partition, offset);
-    this.#settleOne();
-  }
-
-  fail(error: CodedError): void {
-    this.#failure ??= error;
-    this.#isInDoubt ||= error.outcomeUnknown;
-    this.#settleOne();
-  }
-
-  #settleOne(): void {
-    this.#restCount--;
-    if (this.#restCount > 0) return;
-    // When some records are or may be stored, the error must not claim that nothing was written.
-    const hasEffect = this.#isInDoubt || this.#results.length > 0;
-    if (this.#failure === undefined) this.#done.resolve(this.#results);
-    else this.#done.reject(hasEffect ? this.#failure.withOutcomeUnknown() : this.#failure);
-  }
-}
-
-class ResultWaiter implements RecordWaiter {
-  readonly #results: BatchResults;
-  readonly #index: number;
-
-  constructor(results: BatchResults, index: number) {
-    this.#results = results;
-    this.#index = index;
-  }
-
-  onStored(partition: number, offset: number): void {
-    this.#results.store(this.#index, partition, offset);
+  onStored(partition: number, offset: number, tag: number): void {
+    this.#places[2 * tag] = partition;
+    this.#places[2 * tag + 1] = offset;
+    this.#hasEffect = true;
+    if (--this.#restCount === 0) this.#settle();
   }
 
   onFailed(error: CodedError): void {
-    this.#results.fail(error);
+    this.#failure ??= error;
+    this.#hasEffect ||= error.outcomeUnknown;
+    if (--this.#restCount === 0) this.#settle();
+  }
+
+  #settle(): void {
+    if (this.#failure !== undefined) {
+      this.#done.reject(this.#hasEffect ? this.#failure.withOutcomeUnknown() : this.#failure);
+      return;
+    }
+    const places = this.#places;
+    const results: SendResult[] = [];
+    for (let at = 0; at < places.length; at += 2) {
+      results.push(new StoredPlace(this.#topic, (places[at] ?? 0) | 0, places[at + 1] ?? 0));
+    }
+    this.#done.resolve(results);
   }
 }

@@ -2,7 +2,7 @@ import { CodedError, deferred } from "@stratalog/base";
 import type { RecordInput } from "@stratalog/record-batch";
 import { hasPartition, type KnownTopic } from "../../core/metadata-cache.ts";
 import { PartitionQueue } from "../../core/partition-queue.ts";
-import type { ProduceBatch, RecordWaiter } from "../../core/produce-batch.ts";
+import { type ProduceBatch, type RecordWaiter, reportStored } from "../../core/produce-batch.ts";
 import { fromPublicOffset } from "../../core/public-offset.ts";
 import type { Cluster } from "../cluster.ts";
 import { Scope } from "../scope.ts";
@@ -141,13 +141,14 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     // Prevents an unhandled rejection when the loop below throws before this promise is awaited.
     results.settled.catch(() => {});
     const wait = abortableWait(options.signal);
-    for (const [index, record] of records.entries()) {
+    for (const record of records) {
       try {
-        const admitted = this.#buffer(topic, record, results.waiterOf(index), wait);
+        const admitted = this.#buffer(topic, record, results, wait);
         if (admitted !== undefined) await admitted;
+        results.tag++;
       } catch (error) {
         // The records before it may be stored.
-        throw index > 0 && error instanceof CodedError ? error.withOutcomeUnknown() : error;
+        throw results.tag > 0 && error instanceof CodedError ? error.withOutcomeUnknown() : error;
       }
     }
     return await (wait === undefined ? results.settled : wait.race(results.settled));
@@ -374,9 +375,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     this.#memory.giveBack(batch.bufferedBytes);
     // The buffer of a retried batch is not reused: an earlier send may still be reading it.
     if (batch.attempts === 1) this.#settings.buffers.giveBack(batch.bytes);
-    for (const [at, waiter] of batch.waiters.entries()) {
-      waiter.onStored(queue.partition, baseOffset + (batch.waiterIndexes[at] ?? 0));
-    }
+    reportStored(batch, queue.partition, baseOffset);
     for (const listener of batch.settledListeners) listener();
   }
 

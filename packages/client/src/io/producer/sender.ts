@@ -45,7 +45,7 @@ export class Sender {
   readonly #listener: SenderListener;
   readonly #identities: IdentitySource;
   /** Queues that may have something to send. */
-  readonly #dirty = new Set<PartitionQueue>();
+  readonly #dirty: PartitionQueue[] = [];
   /** Queues with records, which `#sweep` checks for old batches. */
   readonly #busy = new Set<PartitionQueue>();
   readonly #awaitingIdentity = new Set<PartitionQueue>();
@@ -86,7 +86,9 @@ export class Sender {
 
   /** Schedules a queue for dispatch at the end of this turn of the event loop. */
   markDirty(queue: PartitionQueue): void {
-    this.#dirty.add(queue);
+    if (queue.isDirty) return;
+    queue.isDirty = true;
+    this.#dirty.push(queue);
     this.#busy.add(queue);
     if (this.#isScheduled || this.#scope.isClosed) return;
     this.#isScheduled = true;
@@ -148,7 +150,6 @@ export class Sender {
       }
     }
     this.#busy.clear();
-    this.#dirty.clear();
   }
 
   #nowMs(): number {
@@ -159,8 +160,8 @@ export class Sender {
     this.#isScheduled = false;
     this.#listener.onTurn();
     if (this.#scope.isClosed) return;
-    const queues = [...this.#dirty];
-    this.#dirty.clear();
+    const queues = this.#dirty.splice(0);
+    for (const queue of queues) queue.isDirty = false;
     const nowMs = this.#nowMs();
     for (const { window } of this.#streams.values()) {
       for (const queue of window.next()) this.#dispatchQueue(queue, nowMs);
@@ -174,7 +175,7 @@ export class Sender {
     lane.settle();
     this.#maybeClose(queue, nowMs);
     if (queue.isEmpty) {
-      this.#busy.delete(queue);
+      if (!queue.isDirty) this.#busy.delete(queue);
       return;
     }
     if (lane.needsIdentity) {
