@@ -84,7 +84,7 @@ async function compare(bare: readonly BareCluster[], rounds: number): Promise<vo
 const { rounds } = toolOptions({ rounds: 10 });
 const bare: BareCluster[] = [];
 try {
-  for (const addedUs of ADDED_US) bare.push(await BareCluster.start(2, addedUs));
+  for (const addedUs of ADDED_US) bare.push(await BareCluster.start("ring and segment", addedUs));
   await compare(bare, rounds);
 } finally {
   for (const cluster of bare) await cluster[Symbol.asyncDispose]();

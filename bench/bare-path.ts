@@ -1,15 +1,15 @@
 /**
  * What this machine can do at all: `npm run bench -- bare-path [--rounds N]`.
  *
- * The canonical workload's bytes (see canonical.ts) go three ways in turn, in one run: through
- * three brokers; through three Node processes that only pass them on over plain sockets, write them
- * to a file and sync it; and once more with a second file behind the first, as segments are behind
- * a write-ahead log. No gRPC, no Raft, no records, no offsets, nothing to read them with. A target
+ * The canonical workload's bytes (see canonical.ts) go through three brokers, and in turn through
+ * three Node processes that only pass them on over plain sockets, write and sync them: into one
+ * file that is overwritten round and round, into that and a growing file, or into growing files only.
+ * No gRPC, no Raft, no records, no offsets, nothing to read them with. A target
  * that these miss is out of reach on the machine, whatever the log does; where they do not, the
  * distance is the log's own.
  */
 import { toolOptions } from "../scripts/tool-options.ts";
-import { BareCluster } from "./bare-path/bare-cluster.ts";
+import { BareCluster, type BareStorage } from "./bare-path/bare-cluster.ts";
 import { WARM_SECONDS } from "./canonical/latency-load.ts";
 import { openLoopTimes } from "./canonical/open-loop.ts";
 import { type PhaseRecord, runOnce, type Volumes } from "./canonical/run.ts";
@@ -19,9 +19,6 @@ import { median, whole } from "./storage/figures.ts";
 
 const MB = 1_000_000;
 const RECORD_BYTES = 1_024;
-/** As large as the batches that a producer makes, and as much on its way. */
-const MESSAGE_BYTES = 256 * 1024;
-const WINDOW_MESSAGES = 96;
 const TOTAL_BYTES = 400 * MB;
 const WARM_BYTES = 320 * MB;
 const RECORDS_PER_SECOND = 1_000;
@@ -39,12 +36,12 @@ interface Outcome {
   readonly latencyMs: Percentiles;
 }
 
-async function throughBare(copies: 1 | 2): Promise<Outcome> {
-  await using cluster = await BareCluster.start(copies);
+async function throughBare(storage: BareStorage): Promise<Outcome> {
+  await using cluster = await BareCluster.start(storage);
   const meter = new CpuMeter(cluster.processes);
-  await stream(cluster, WARM_BYTES);
+  await cluster.stream(WARM_BYTES);
   const [before, startMs] = [await meter.read(), performance.now()];
-  await stream(cluster, TOTAL_BYTES);
+  await cluster.stream(TOTAL_BYTES);
   const seconds = (performance.now() - startMs) / 1000;
   const { brokersSeconds, clientSeconds } = CpuMeter.between(before, await meter.read());
   return {
@@ -52,15 +49,6 @@ async function throughBare(copies: 1 | 2): Promise<Outcome> {
     cpuSecondsPer100Mb: ((brokersSeconds + clientSeconds) * 100 * MB) / TOTAL_BYTES,
     latencyMs: await latency(cluster),
   };
-}
-
-async function stream(cluster: BareCluster, totalBytes: number): Promise<void> {
-  let leftCount = Math.ceil(totalBytes / MESSAGE_BYTES);
-  const payload = new Uint8Array(MESSAGE_BYTES).fill(7);
-  const work = async (): Promise<void> => {
-    while (leftCount-- > 0) await cluster.write(payload);
-  };
-  await Promise.all(Array.from({ length: WINDOW_MESSAGES }, work));
 }
 
 async function latency(cluster: BareCluster): Promise<Percentiles> {
@@ -107,8 +95,9 @@ function medians(outcomes: readonly Outcome[]): Outcome {
 
 const { rounds } = toolOptions({ rounds: 3 });
 const WAYS = {
-  "bare, one file": () => throughBare(1),
-  "bare, two files": () => throughBare(2),
+  "bare, one file": () => throughBare("ring"),
+  "bare, two files": () => throughBare("ring and segment"),
+  "bare, kept once": () => throughBare("kept"),
   "three brokers": throughBrokers,
 } as const;
 const outcomes = new Map<string, Outcome[]>();

@@ -8,12 +8,21 @@ import { headerOf, MessageReader } from "./framing.ts";
 
 const PROGRAM = join(import.meta.dirname, "node-main.ts");
 const NODES = 3;
+/** As large as the batches that a producer makes, and as much on its way. */
+const MESSAGE_BYTES = 256 * 1024;
+const WINDOW_MESSAGES = 96;
+
+/**
+ * ring: one file that is overwritten round and round, so nothing is kept. ring and segment: also a
+ * growing file, as behind a write-ahead log. kept: large messages go to growing files only, with a
+ * checksum, and the copies of other nodes past the page cache.
+ */
+export type BareStorage = "ring" | "ring and segment" | "kept";
 
 /**
  * Three processes that do nothing but what any replicated log has to do with the same bytes: take
  * them, pass them on to the two others, write them to one file, sync it, and answer once two have
- * done so. With two copies each also writes them to a second file, as a log does that has segments
- * behind its write-ahead log.
+ * done so.
  */
 export class BareCluster {
   readonly processes: readonly ChildProcess[];
@@ -40,14 +49,14 @@ export class BareCluster {
   }
 
   /** Starts the processes; each message and each sync takes them `workUs` more than it must. */
-  static async start(copies: 1 | 2, workUs = 0): Promise<BareCluster> {
+  static async start(storage: BareStorage, workUs = 0): Promise<BareCluster> {
     const directory = await mkdtemp(join(tmpdir(), "strata-bare-"));
     const processes: ChildProcess[] = [];
     const ports: number[] = [];
     for (let node = 0; node < NODES; node++) {
       const own = join(directory, String(node));
       await mkdir(own);
-      const child = fork(PROGRAM, [own, String(copies), String(workUs)], {
+      const child = fork(PROGRAM, [own, storage, String(workUs)], {
         execArgv: ["--import", "tsx"],
       });
       processes.push(child);
@@ -70,6 +79,16 @@ export class BareCluster {
     socket.write(payload);
     socket.uncork();
     return new Promise((resolve) => this.#waiting.set(number, resolve));
+  }
+
+  /** Sends large messages as fast as they are synced. */
+  async stream(totalBytes: number): Promise<void> {
+    let leftCount = Math.ceil(totalBytes / MESSAGE_BYTES);
+    const payload = new Uint8Array(MESSAGE_BYTES).fill(7);
+    const work = async (): Promise<void> => {
+      while (leftCount-- > 0) await this.write(payload);
+    };
+    await Promise.all(Array.from({ length: WINDOW_MESSAGES }, work));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -4,14 +4,21 @@ import { join } from "node:path";
 import process from "node:process";
 import { headerOf, type Message, MessageReader } from "./framing.ts";
 import { GrowingFile } from "./growing-file.ts";
+import { KeptFile } from "./kept-file.ts";
 import { SyncedFile } from "./synced-file.ts";
 
 /** Of three. */
 const MAJORITY = 2;
+const LARGE_BYTES = 64 * 1024;
 
-const [directory = "", copies = "", workUs = "0"] = process.argv.slice(2);
+const [directory = "", storage = "", workUs = "0"] = process.argv.slice(2);
 const file = await SyncedFile.create(join(directory, "log"));
-const segment = copies === "2" ? await GrowingFile.create(join(directory, "segment")) : undefined;
+const segment =
+  storage === "ring and segment" ? await GrowingFile.create(join(directory, "segment")) : undefined;
+const kept = {
+  write: await KeptFile.create(join(directory, "own"), "write"),
+  copy: await KeptFile.create(join(directory, "copies"), "appendUncached"),
+};
 const peers: Socket[] = [];
 const underWay = new Map<number, () => void>();
 let nextNumber = 0;
@@ -32,7 +39,7 @@ function work(): void {
 function receive(from: Socket, { kind, number, payload }: Message): void {
   work();
   const answer = (): void => send(from, headerOf("stored", number, 0), []);
-  if (kind === "copy") store(payload, answer);
+  if (kind === "copy") store(kind, payload, answer);
   else if (kind === "stored") underWay.get(number)?.();
   else replicate(payload, answer);
 }
@@ -52,11 +59,13 @@ function replicate(payload: readonly Uint8Array[], onMajority: () => void): void
     payload.reduce((sum, part) => sum + part.length, 0),
   );
   for (const peer of peers) send(peer, header, payload);
-  store(payload, oneMore);
+  store("write", payload, oneMore);
 }
 
-function store(payload: readonly Uint8Array[], onSynced: () => void): void {
-  file.append(payload, () => {
+function store(kind: "write" | "copy", payload: readonly Uint8Array[], onSynced: () => void): void {
+  const isLarge = payload.reduce((sum, part) => sum + part.length, 0) >= LARGE_BYTES;
+  const target = storage === "kept" && isLarge ? kept[kind] : file;
+  target.append(payload, () => {
     work();
     onSynced();
     segment?.append(payload);

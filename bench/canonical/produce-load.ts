@@ -38,12 +38,13 @@ export async function produceLoad(client: Stratalog, load: ProduceLoad): Promise
       wake = resolve;
     });
   while (sentCount < recordCount) {
-    const records = Array.from({ length: Math.min(CALL_COUNT, recordCount - sentCount) }, () => {
+    const records = [];
+    while (records.length < CALL_COUNT && sentCount < recordCount) {
       const key = keys[sentCount % keys.length] ?? "";
       const value = values[sentCount % values.length] ?? new Uint8Array(0);
       sentCount++;
-      return { key, value };
-    });
+      records.push({ key, value });
+    }
     producer.sendBatch({ topic, records }).then(
       (results) => {
         placedCount += results.length;

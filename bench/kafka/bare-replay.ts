@@ -7,6 +7,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import type { Writable } from "node:stream";
 import { crc32c } from "@stratalog/record-batch";
 import { median } from "../report/figure.ts";
 
@@ -23,31 +24,40 @@ const server = require("node:net").createServer((socket) => {
 server.listen(0, "127.0.0.1", () => console.log(String(server.address().port)));
 `;
 
-/**
- * Processor seconds per 100 MB for the least that a replay needs in Node: blocks are read from the
- * page cache, checksummed and written to a socket.
- */
-export async function bareReplaySeconds(): Promise<number> {
+/** A file in the page cache, whose blocks `sendTo` reads, checksums and writes. */
+export async function blockFile(): Promise<
+  AsyncDisposable & { sendTo(sink: Writable): Promise<void> }
+> {
   const directory = await mkdtemp(join(tmpdir(), "stratalog-bare-replay-"));
-  await using file = await open(join(directory, "blocks"), "wx+");
+  const file = await open(join(directory, "blocks"), "wx+");
   // The file lasts until it is closed.
   await rm(directory, { recursive: true });
   const block = randomBytes(BLOCK_BYTES);
   for (let position = 0; position < FILE_BYTES; position += BLOCK_BYTES) await file.write(block);
   const checksum = crc32c(block);
+  return {
+    [Symbol.asyncDispose]: () => file.close(),
+    async sendTo(sink) {
+      for (let position = 0; position < FILE_BYTES; position += BLOCK_BYTES) {
+        readSync(file.fd, block, { position });
+        if (crc32c(block) !== checksum) throw new Error(`the block at byte ${position} is damaged`);
+        await new Promise((resolve) => {
+          sink.write(block, resolve);
+        });
+      }
+    },
+  };
+}
 
+/** Processor seconds per 100 MB for the least that a replay needs in Node, over a plain socket. */
+export async function bareReplaySeconds(): Promise<number> {
+  await using file = await blockFile();
   const [port] = await once(spawn(process.execPath, ["--eval", RECEIVER]).stdout, "data");
   const socket = connect(Number(String(port)), "127.0.0.1");
   const passSeconds: number[] = [];
   while (passSeconds.length < PASS_COUNT) {
     const before = process.cpuUsage();
-    for (let position = 0; position < FILE_BYTES; position += BLOCK_BYTES) {
-      readSync(file.fd, block, { position });
-      if (crc32c(block) !== checksum) throw new Error(`the block at byte ${position} is damaged`);
-      await new Promise((resolve) => {
-        socket.write(block, resolve);
-      });
-    }
+    await file.sendTo(socket);
     const { user, system } = process.cpuUsage(before);
     passSeconds.push((user + system) / 1e6);
   }

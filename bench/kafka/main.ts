@@ -10,18 +10,13 @@
 import { spawnSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import process from "node:process";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { ApacheKafka } from "../../test/kafka/tools/apache-kafka.ts";
 import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
-import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
-import { CpuMeter } from "../process-cpu.ts";
 import { describeMachine, machine } from "../report/machine.ts";
 import { bareReplaySeconds } from "./bare-replay.ts";
+import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "./clusters.ts";
 import { comparison, type Sample } from "./comparison.ts";
-import { LoadClient } from "./load-client.ts";
-import type { Target } from "./target.ts";
 import { measureLatency, measureRates } from "./workload.ts";
 
 /** Records of 1 KiB and of 100 B, which each client produces in about two seconds. */
@@ -30,48 +25,6 @@ const CLIENTS = [
   { name: "kafkajs", largeCount: 50_000, smallCount: 80_000 },
   { name: "platformatic", largeCount: 80_000, smallCount: 120_000 },
 ];
-const SETTINGS = { "group.initial.rebalance.delay.ms": 0 };
-/** Heap and collector as Kafka's start scripts set them. */
-const KAFKA_JVM = [
-  "-Xms1G",
-  "-Xmx1G",
-  "-XX:+UseG1GC",
-  "-XX:MaxGCPauseMillis=20",
-  "-XX:InitiatingHeapOccupancyPercent=35",
-];
-
-function startKafka(jars: string): Promise<ApacheKafka> {
-  // Files that were deleted later would be deleted during another target's turn.
-  const settings = {
-    ...SETTINGS,
-    "log.segment.delete.delay.ms": 100,
-    "auto.create.topics.enable": "false",
-  };
-  return ApacheKafka.start(jars, { brokers: 3, jvmFlags: KAFKA_JVM, settings });
-}
-
-function targetsOf(stratalog: ProcessCluster, kafka: ApacheKafka | undefined): readonly Target[] {
-  const ours = {
-    name: "Stratalog",
-    bootstrap: stratalog.kafkaAddresses.join(","),
-    meter: new CpuMeter(stratalog.brokers),
-    topicSettings: {},
-  };
-  if (kafka === undefined) return [ours];
-  const theirs = { bootstrap: kafka.bootstrap, meter: new CpuMeter(kafka.brokers) };
-  return [
-    ours,
-    { ...theirs, name: "Kafka, synced", topicSettings: { "flush.messages": "1" } },
-    { ...theirs, name: "Kafka, not synced", topicSettings: {} },
-  ];
-}
-
-function startClient(name: string, jars = ""): LoadClient {
-  const here = import.meta.dirname;
-  return name === "java"
-    ? new LoadClient("java", ["-cp", join(jars, "*"), join(here, "JavaLoad.java")])
-    : new LoadClient(process.execPath, ["--import", "tsx", join(here, "node-load.ts"), name]);
-}
 
 /** Replaces the section with the same heading, so that other clients keep their figures. */
 async function saveSection(heading: string, body: string): Promise<void> {
@@ -98,7 +51,7 @@ const clients = CLIENTS.filter(({ name }) => {
 if (clients.length === 0) throw new Error(`there is no client "${options.client}"; see --help`);
 
 await using kafka = jars === undefined || options.alone ? undefined : await startKafka(jars);
-const settings = { ...PRODUCTION_SETTINGS, ...SETTINGS };
+const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
 const targets = targetsOf(stratalog, kafka);
 const samples: Sample[] = [];

@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { cpus } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import kafkajs, { type Admin } from "kafkajs";
 import type { CpuMeter } from "../process-cpu.ts";
@@ -14,6 +15,19 @@ export interface Target {
 
 const PARTITIONS = 12;
 const LEADERS_MS_MAX = 30_000;
+
+const QUIET = { windowMs: 200, windowsMax: 15, busyCores: 0.4 };
+
+/** Waits until the step before has stopped writing and compiling, for three seconds at most. */
+export async function quietMachine(): Promise<void> {
+  execFileSync("sync");
+  const busyMs = (): number => cpus().reduce((sum, { times }) => sum + times.user + times.sys, 0);
+  for (let window = 0; window < QUIET.windowsMax; window++) {
+    const beforeMs = busyMs();
+    await delay(QUIET.windowMs);
+    if (busyMs() - beforeMs < QUIET.busyCores * QUIET.windowMs) return;
+  }
+}
 
 /** Creates a topic whose leaders serve. Disposing deletes it. */
 export async function temporaryTopic(
@@ -31,8 +45,7 @@ export async function temporaryTopic(
     waitForLeaders: false,
   });
   await leadersServe(admin, topic);
-  // What the step before left in the page cache is not written at the cost of this one.
-  execFileSync("sync");
+  await quietMachine();
   return {
     name: topic,
     [Symbol.asyncDispose]: async () => {

@@ -24,6 +24,7 @@ export async function measureRates(
   client: LoadClient,
   target: Target,
   volume: Volume,
+  replayCount = REPLAY_COUNT,
 ): Promise<Measured> {
   await using topic = await temporaryTopic(target);
   const load = { bootstrap: target.bootstrap, topic: topic.name, ...volume };
@@ -32,7 +33,7 @@ export async function measureRates(
   // The first replay competes with the writes that producing left behind.
   const first = await run("replay");
   const replays: StepFigures[] = [];
-  while (replays.length < REPLAY_COUNT) replays.push(await run("replay"));
+  while (replays.length < replayCount) replays.push(await run("replay"));
   const limits = replays.flatMap(({ clientLimit }) => clientLimit ?? []);
   const size = `${volume.valueBytes} B`;
   return {
@@ -75,6 +76,11 @@ export async function measureLatency(
   const { bootstrap } = target;
   await using topic = await temporaryTopic(target);
   const timesMs = await client.run({ phase: "latency", bootstrap, topic: topic.name, ...volume });
+  return latencyFigures(timesMs);
+}
+
+/** The percentiles of the second half of the times. */
+export function latencyFigures(timesMs: readonly number[]): Measured {
   const { p50, p99 } = percentilesOf(timesMs.slice(timesMs.length / 2));
   return { "1,000/s, end to end p50, ms": p50, "1,000/s, end to end p99, ms": p99 };
 }

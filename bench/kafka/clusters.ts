@@ -1,0 +1,60 @@
+import { join } from "node:path";
+import process from "node:process";
+import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { ApacheKafka } from "../../test/kafka/tools/apache-kafka.ts";
+import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
+import { CpuMeter } from "../process-cpu.ts";
+import { LoadClient } from "./load-client.ts";
+import type { Target } from "./target.ts";
+
+const SETTINGS = { "group.initial.rebalance.delay.ms": 0 };
+export const STRATALOG_SETTINGS = { ...PRODUCTION_SETTINGS, ...SETTINGS };
+/** Heap and collector as Kafka's start scripts set them. */
+const KAFKA_JVM = [
+  "-Xms1G",
+  "-Xmx1G",
+  "-XX:+UseG1GC",
+  "-XX:MaxGCPauseMillis=20",
+  "-XX:InitiatingHeapOccupancyPercent=35",
+];
+
+export function startKafka(jars: string): Promise<ApacheKafka> {
+  // Files that were deleted later would be deleted during another target's turn.
+  const settings = {
+    ...SETTINGS,
+    "log.segment.delete.delay.ms": 100,
+    "auto.create.topics.enable": "false",
+  };
+  return ApacheKafka.start(jars, { brokers: 3, jvmFlags: KAFKA_JVM, settings });
+}
+
+interface RunningKafka {
+  readonly bootstrap: string;
+  readonly brokers: readonly { readonly pid?: number | undefined }[];
+}
+
+export function targetsOf(
+  stratalog: ProcessCluster,
+  kafka: RunningKafka | undefined,
+): readonly Target[] {
+  const ours = {
+    name: "Stratalog",
+    bootstrap: stratalog.kafkaAddresses.join(","),
+    meter: new CpuMeter(stratalog.brokers),
+    topicSettings: {},
+  };
+  if (kafka === undefined) return [ours];
+  const theirs = { bootstrap: kafka.bootstrap, meter: new CpuMeter(kafka.brokers) };
+  return [
+    ours,
+    { ...theirs, name: "Kafka, synced", topicSettings: { "flush.messages": "1" } },
+    { ...theirs, name: "Kafka, not synced", topicSettings: {} },
+  ];
+}
+
+export function startClient(name: string, jars = ""): LoadClient {
+  const here = import.meta.dirname;
+  return name === "java"
+    ? new LoadClient("java", ["-cp", join(jars, "*"), join(here, "JavaLoad.java")])
+    : new LoadClient(process.execPath, ["--import", "tsx", join(here, "node-load.ts"), name]);
+}
