@@ -16,9 +16,13 @@ import {
   type PeerHello,
   type PeerMessageKind,
 } from "../ports/peer-link.ts";
-import { allocate, BLOCK_BYTES } from "./block-pool.ts";
+import { BLOCK_BYTES } from "./block-pool.ts";
 import { readSocket } from "./socket-reader.ts";
 import type { TcpLimits } from "./tcp-options.ts";
+import { UncountedMemory } from "./uncounted-memory.ts";
+
+/** One for the process, because its connections share a heap. */
+const MESSAGE_MEMORY = new UncountedMemory(192 * 1024 * 1024);
 
 export interface HelloAnswer {
   readonly hello: PeerHello;
@@ -77,7 +81,7 @@ export class IncomingConnection {
       limits.messageBytesMax,
       (kind, payload) => this.#deliver(kind, payload),
       (sizeBytes) =>
-        this.#sender?.lane === "copy" ? options.copyMemory.take(sizeBytes) : allocate(sizeBytes),
+        (this.#sender?.lane === "copy" ? options.copyMemory : MESSAGE_MEMORY).take(sizeBytes),
     );
     const socket = readSocket(options.socket, {
       target: () => (this.#sender === undefined ? this.#handshakeMemory : this.#assembler.target),

@@ -1,0 +1,15 @@
+import { expect, test } from "vitest";
+import { UncountedMemory } from "./uncounted-memory.ts";
+
+test("large buffers are uncounted up to the limit", () => {
+  const memory = new UncountedMemory(250_000);
+  const sizes = [100, 100_000, 100_000, 100_000];
+  const taken = sizes.map((sizeBytes) => memory.take(sizeBytes));
+  expect(taken.map(({ length }) => length)).toEqual(sizes);
+  expect(taken.map(({ buffer }) => buffer instanceof SharedArrayBuffer)).toEqual([
+    false,
+    true,
+    true,
+    false,
+  ]);
+});
