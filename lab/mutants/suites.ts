@@ -79,6 +79,7 @@ export const SUITES: readonly MutantSuite[] = [
       "lab/mutants",
     ],
     checks: [
+      check("packages/log-store/src/io/wal-bypass"),
       check("packages/record-batch"),
       check("packages/partition"),
       check("packages/log-store/src/core"),

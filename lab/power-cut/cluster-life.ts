@@ -55,6 +55,8 @@ interface Cut {
 /** Small files and short terms: every cut has rolls, checkpoints and recycled files near it. */
 const SETTINGS = {
   "wal.file.bytes": 1024 * 1024,
+  // Commits of both kinds: with the records in the write-ahead log, and in their segments only.
+  "wal.bypass.bytes": 2 * 1024,
   "wal.checkpoint.interval.ms": 300,
   "segment.bytes": 1024 * 1024,
   "segment.flush.ms": 50,
