@@ -151,7 +151,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
         throw results.tag > 0 && error instanceof CodedError ? error.withOutcomeUnknown() : error;
       }
     }
-    return await (wait === undefined ? results.settled : wait.race(results.settled));
+    // An `await` would keep the caller's records in memory until they are stored.
+    return wait === undefined ? results.settled : wait.race(results.settled);
   }
 
   /**
