@@ -73,7 +73,10 @@ export class FaultyDisk implements FileSystem {
         await handle.write(parts, position);
         if (writes === "synced") await dataSync();
       },
-      appendUncached: (parts, position) => handle.appendUncached(parts, position),
+      appendUncached: async (parts, position) => {
+        await handle.appendUncached(parts, position);
+        if (writes === "synced") await dataSync();
+      },
       dataSync,
       truncate: (sizeBytes) => handle.truncate(sizeBytes),
       close: () => handle.close(),

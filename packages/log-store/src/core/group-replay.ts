@@ -39,7 +39,7 @@ export interface GroupPlan {
   /** The log in synced segments: the checkpoint, advanced to the last of the `placements`. */
   readonly synced: GroupCheckpoint;
   readonly placements: readonly Placement[];
-  /** Headers of the frames that bypassed the WAL and are still in the log, ascending. */
+  /** Headers of the WAL's frames that are kept from the segments instead of appended, ascending. */
   readonly placed: readonly FrameHeader[];
   /** The group was dropped: recovery removes its keys and files. */
   readonly isDropped: boolean;
@@ -70,7 +70,7 @@ export class GroupReplay {
   readonly #checkpoint: GroupCheckpoint;
   #synced: GroupCheckpoint;
   readonly #placements: Placement[] = [];
-  #placed: FrameHeader[] = [];
+  #headers: FrameHeader[] = [];
   /** The log after the records so far. */
   readonly #shape: LogShape;
   #isDropped = false;
@@ -109,7 +109,7 @@ export class GroupReplay {
         if (this.#append(record.header, at)) this.#addToRun(record.header.index, at);
         break;
       case "placed":
-        if (this.#append(record.header, at)) this.#placed.push(record.header);
+        this.#append(record.header, at);
         break;
       case "segments":
         this.#applySegments(record.segments);
@@ -127,7 +127,7 @@ export class GroupReplay {
         this.#runs = [];
         this.#mustBeginRun = true;
         this.#reset = record.reset;
-        this.#placed = [];
+        this.#headers = [];
         this.#shape.reset(record.reset);
         this.#cutIndex = record.reset.index;
         this.#cutOffset = record.reset.nextOffset;
@@ -150,6 +150,7 @@ export class GroupReplay {
       return false;
     }
     this.#shape.append(header);
+    this.#headers.push(header);
     return true;
   }
 
@@ -191,7 +192,7 @@ export class GroupReplay {
     const last = this.#runs.at(-1);
     if (last !== undefined && last.toIndex >= from) last.toIndex = from - 1;
     this.#mustBeginRun = true;
-    this.#placed = this.#placed.filter(({ index }) => index < from);
+    this.#headers.length = this.#headers.findLastIndex(({ index }) => index < from) + 1;
     this.#shape.truncateSuffix(from, nextOffset);
     if (from <= this.#cutIndex) {
       this.#cutIndex = from - 1;
@@ -215,7 +216,7 @@ export class GroupReplay {
       checkpoint: this.#checkpoint,
       synced: this.#synced,
       placements: this.#placements,
-      placed: this.#placed,
+      placed: this.#headers.filter(({ index }) => index <= this.#cutIndex),
       isDropped: this.#isDropped,
       reset: this.#reset,
       cutIndex: this.#cutIndex,

@@ -144,11 +144,13 @@ export function encodeWalBatch(
     isHead: place.head !== undefined,
     isSeal: place.isSeal,
   });
-  const parts = [header, head.bytes, table, ...batch.payloads];
   const written = header.length + head.bytes.length + table.length + batch.payloadBytes;
-  return { parts, sizeBytes: alignUp(written, WAL_ALIGNMENT_BYTES) };
+  const sizeBytes = alignUp(written, WAL_ALIGNMENT_BYTES);
+  const padding = PADDING.subarray(0, sizeBytes - written);
+  return { parts: [header, head.bytes, table, ...batch.payloads, padding], sizeBytes };
 }
 
+const PADDING = new Uint8Array(WAL_ALIGNMENT_BYTES);
 const NO_HEAD = new WalRecordTable(0);
 
 function encodeHead(head: ReadonlyMap<number, StoredHardState> | undefined): WalRecordTable {

@@ -120,7 +120,7 @@ async function verifyKept(
   return sizes;
 }
 
-/** Reads the frames that bypassed the WAL, as recovery reads those in it, so that damage is found. */
+/** Compares the frames above the checkpoint with their headers in the WAL, to find damage now. */
 async function verifyPlaced(plan: GroupPlan, segment: Segment, fileBytes: number): Promise<void> {
   const { baseIndex, lastIndex } = segment.facts;
   const headers = plan.placed.filter(({ index }) => index >= baseIndex && index <= lastIndex);

@@ -64,6 +64,9 @@ export class GroupWriter {
   #unsyncedBytes = 0;
   /** A flush failed on a full disk: the segments may hold frames above `#flushedShape`. */
   #hasLeftovers = false;
+  #isCutting = false;
+  /** `sealNewest` met staged frames. The flush that takes them seals the segment. */
+  #isSealDue = false;
   /** The frames of this WAL batch are synced behind the end of this segment. */
   #staged: { readonly batch: number; readonly segment: Segment } | undefined;
   /** Recovery knows the segments up to this index, from a checkpoint or from the WAL. */
@@ -129,10 +132,12 @@ export class GroupWriter {
   async stage(batch: number): Promise<readonly SegmentFacts[] | undefined> {
     const frames = this.#state.appendedIn(batch);
     if (frames === undefined || this.#state.damage !== undefined) return undefined;
-    // Loading an index can take a scan of the segment, for which other groups must not wait.
-    if (this.#segments.list.at(-1)?.isIndexLoaded === false) return undefined;
+    // Cutting files or loading an index can take long, and other groups must not wait for that.
+    if (this.#isCutting || this.#segments.list.at(-1)?.isIndexLoaded === false) return undefined;
     return this.#serial.run(async () => {
       if ((await this.#flush(batch - 1)) === "full") return undefined;
+      // A flush that failed for good has lost its frames.
+      if (frames[0]?.index !== this.#flushedShape.lastIndex + 1) return undefined;
       const segment = this.#segments.segmentWithRoom(frames);
       const unrecorded = this.#unrecordedSegments();
       if (segment === undefined || unrecorded === undefined) return undefined;
@@ -174,10 +179,12 @@ export class GroupWriter {
 
   async #flush(throughBatch: number): Promise<FlushOutcome> {
     this.#takeStaged(throughBatch);
+    if (this.#isSealDue) await this.#seal();
     const changes = this.#state.takePending(throughBatch);
     if (changes.length === 0) return "taken";
     const net = netChange(changes);
     const cutsFiles = this.#hasLeftovers || net.reset !== undefined || net.truncate !== undefined;
+    this.#isCutting = cutsFiles;
     try {
       if (this.#hasLeftovers) {
         const { lastIndex, nextOffset } = this.#flushedShape;
@@ -194,6 +201,7 @@ export class GroupWriter {
       this.#state.giveBack(changes);
       return "full";
     } finally {
+      this.#isCutting = false;
       if (cutsFiles) this.#state.filesWereCut();
     }
     this.#unsyncedBytes += net.frameBytes;
@@ -323,12 +331,15 @@ export class GroupWriter {
 
   /** Seals the newest segment, so that it can be compacted. */
   sealNewest(): Promise<void> {
-    return this.#serial.run(async () => {
-      if (this.#staged !== undefined) return;
-      if (this.#hasLeftovers || this.#segments.list.at(-1)?.isEmpty !== false) return;
-      this.#hasNewFacts = true;
-      await this.#segments.sealNewest();
-    });
+    return this.#serial.run(() => this.#seal());
+  }
+
+  async #seal(): Promise<void> {
+    this.#isSealDue = this.#staged !== undefined;
+    if (this.#isSealDue) return;
+    if (this.#hasLeftovers || this.#segments.list.at(-1)?.isEmpty !== false) return;
+    this.#hasNewFacts = true;
+    await this.#segments.sealNewest();
   }
 
   /**

@@ -108,7 +108,8 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
     BatchContent.read(readOnlyHandles(fileSystem), batch, "records"),
   );
   const groups: GroupReport[] = [];
-  for (const { synced, placements } of plans) {
+  for (const { synced, placements, isDropped, reset, cutIndex } of plans) {
+    if (isDropped) continue;
     const { descriptor, firstIndex, lastIndex, logStartOffset } = synced;
     const { group, replicaEpoch } = descriptor;
     const folder = `${directory}/groups/${groupDirectoryName(group, replicaEpoch)}`;
@@ -119,13 +120,15 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
     const inspector = new SegmentInspector({ ...options, folder, descriptor, problems });
     const segments: SegmentReport[] = [];
     let nextIndex = firstIndex;
-    for (const each of facts) {
+    // A truncation or reset in the WAL may have cut or removed files already.
+    const keptIndex = reset === undefined ? cutIndex : -1;
+    for (const each of facts.filter(({ baseIndex }) => baseIndex <= keptIndex)) {
       if (each.baseIndex !== nextIndex) {
         const path = `${folder}/${segmentFileName(each.baseIndex, "seg", each.generation)}`;
         problems.push({ path, position: 0, message: `no segment holds index ${nextIndex}` });
       }
       nextIndex = each.lastIndex + 1;
-      segments.push(await inspector.inspect(each));
+      segments.push(await inspector.inspect(each, keptIndex));
     }
     await checkFolder({ fileSystem, folder, facts, problems });
     groups.push({ descriptor, firstIndex, lastIndex, logStartOffset, segments });

@@ -113,6 +113,7 @@ export class LogStore {
       bypass: new WalBypass(settings, groups),
       buffers: parts.resources.buffers,
       clock,
+      checkStore: () => assert(!parts.isBroken, "the log store has failed"),
       onDurable: (batch) => parts.onDurable(batch),
       onFatal: parts.fail,
     });

@@ -46,6 +46,7 @@ async function mapped<T>(operation: string, path: string, work: Promise<T>): Pro
 }
 
 const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL, O_NOFOLLOW, O_DSYNC, O_DIRECT } = fs.constants;
+const DIRECT_FLAGS = O_RDWR | O_NOFOLLOW | O_DIRECT;
 const OPEN_FLAGS = {
   read: O_RDONLY,
   write: O_RDWR,
@@ -212,14 +213,16 @@ class NodeFileHandle implements FileHandle {
   async appendUncached(parts: readonly Uint8Array[], position: number): Promise<void> {
     this.#check("write");
     if (!CAN_SKIP_CACHE) return this.write(parts, position);
-    const { path } = this;
     this.#appender ??= new UncachedAppender({
       memory: ALIGNED_MEMORY,
       cached: this,
-      openDirect: async () =>
-        new NodeFileHandle(path, await fs.promises.open(path, O_RDWR | O_NOFOLLOW | O_DIRECT)),
+      openDirect: () => this.openDirect(),
     });
     if (!(await this.#appender.append(parts, position))) await this.write(parts, position);
+  }
+
+  protected async openDirect(): Promise<FileHandle> {
+    return new NodeFileHandle(this.path, await fs.promises.open(this.path, DIRECT_FLAGS));
   }
 
   async dataSync(): Promise<void> {
@@ -241,7 +244,9 @@ class NodeFileHandle implements FileHandle {
 
   async truncate(sizeBytes: number): Promise<void> {
     this.#check("truncate");
-    this.#appender?.fileChanged();
+    // A segment is cut when it is sealed, and needs its second descriptor no longer.
+    await this.#appender?.close();
+    this.#appender = undefined;
     await mapped("truncate", this.path, this.#handle.truncate(sizeBytes));
   }
 
@@ -270,6 +275,10 @@ class NodeFileHandle implements FileHandle {
 
 /** A file whose writes are synced, by the kernel in the same call where possible. */
 class SyncedFileHandle extends NodeFileHandle {
+  protected override async openDirect(): Promise<FileHandle> {
+    return new SyncedFileHandle(this.path, await fs.promises.open(this.path, DIRECT_FLAGS | O_DSYNC));
+  }
+
   override async write(parts: readonly Uint8Array[], position: number): Promise<void> {
     try {
       await super.write(parts, position);

@@ -46,8 +46,8 @@ export class SegmentInspector {
     this.#onFrame = options.onFrame ?? (() => {});
   }
 
-  /** Verifies one segment and its index. */
-  async inspect(facts: SegmentFacts): Promise<SegmentReport> {
+  /** Verifies one segment and its index, up to the frame `keptIndex`. */
+  async inspect(facts: SegmentFacts, keptIndex: number): Promise<SegmentReport> {
     const path = `${this.#folder}/${segmentFileName(facts.baseIndex, "seg", facts.generation)}`;
     const { baseIndex, lastIndex, baseOffset, nextOffset, sizeBytes, isSealed } = facts;
     const report = { path, baseIndex, lastIndex, baseOffset, nextOffset, sizeBytes, isSealed };
@@ -55,13 +55,20 @@ export class SegmentInspector {
       this.#problem(path, 0, "the file is missing");
       return { ...report, frames: 0, indexRows: 0 };
     }
-    const positions = await this.#walk(path, facts);
-    const indexRows = await this.#checkIndex(facts, positions);
+    const positions = await this.#walk(path, facts, keptIndex);
+    const indexRows = await this.#checkIndex(
+      { ...facts, lastIndex: Math.min(lastIndex, keptIndex) },
+      positions,
+    );
     return { ...report, frames: positions.size, indexRows };
   }
 
   /** Verifies all frames; returns the position of each. */
-  async #walk(path: string, facts: SegmentFacts): Promise<ReadonlyMap<number, number>> {
+  async #walk(
+    path: string,
+    facts: SegmentFacts,
+    keptIndex: number,
+  ): Promise<ReadonlyMap<number, number>> {
     const positions = new Map<number, number>();
     const handle = await this.#fileSystem.open(path, "read");
     try {
@@ -94,6 +101,7 @@ export class SegmentInspector {
           next = { index: lastIndexOf(frame) + 1, offset: frame.baseOffset + frame.span };
           positions.set(frame.index, position + at);
           this.#onFrame(frame, this.#descriptor);
+          if (frame.index === keptIndex && keptIndex < facts.lastIndex) return positions;
           at = decoded.endPosition;
           decoded = decodeFrame(group, bytes, at);
         }

@@ -175,7 +175,12 @@ export class Segment {
   /** Removes the zeros behind an uncached append. No frames may be staged. */
   async trim(): Promise<void> {
     if (!this.#isPadded) return;
-    await this.#context.handles.write(this.path, (file) => file.truncate(this.#facts.sizeBytes));
+    try {
+      await this.#context.handles.write(this.path, (file) => file.truncate(this.#facts.sizeBytes));
+    } catch (error) {
+      // A copy-on-write file system needs space for this. Recovery cuts the zeros too.
+      if (!isDiskFull(error)) throw error;
+    }
     this.#isPadded = false;
   }
 

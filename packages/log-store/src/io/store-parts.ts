@@ -59,6 +59,8 @@ export interface OpenStoreParts extends StoreParts {
   /** Reports the first error, once; the store cannot be used afterwards. */
   readonly fail: (error: unknown) => void;
   hasFailed: boolean;
+  /** The failure was fatal, not the end of a wait for space at a stop. */
+  isBroken: boolean;
   /** Called when damage of a group was found, so that a checkpoint stores it. */
   onDamaged: () => void;
 }
@@ -75,6 +77,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
     // A stop interrupted a checkpoint that waited for disk space. That is not fatal: the WAL still
     // has every change.
     if (isRefusedAtStop(error)) return;
+    parts.isBroken = true;
     logger.error({ error }, "storage failed; the process must end");
     settings.onFatal(error instanceof Error ? error : new Error(String(error)));
   };
@@ -92,6 +95,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
     },
     fail,
     hasFailed: false,
+    isBroken: false,
     resources: {
       fileSystem,
       clock,

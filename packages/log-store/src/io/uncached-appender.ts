@@ -53,7 +53,7 @@ export class UncachedAppender {
       // Some file systems refuse O_DIRECT when the file is opened, others at the first write.
       const isInvalid = error instanceof FileSystemError && error.code === "EINVAL";
       if (this.#direct !== undefined && !isInvalid) throw error;
-      this.#isRefused = true;
+      this.#isRefused = isInvalid;
       return false;
     } finally {
       memory.giveBack(slabs);

@@ -103,6 +103,8 @@ describe("a large append", () => {
     const hardState = { term: 2, vote: 0, commit: 1 };
     await fixture.write([{ group: GROUP, truncateFrom: 2, frames, hardState }]);
     await fixture.time.advanceAsync(2_000);
+    const report = await inspectLogs({ ...fixture.disk(), directory: FIXTURE_DIRECTORY });
+    expect(report.problems).toEqual([]);
     await expectDurable(fixture);
     await fixture.appendData(GROUP, 1, LARGE_BYTES);
     await expectDurable(fixture);
@@ -151,6 +153,43 @@ describe("a large append", () => {
     expect(store.groups()).toMatchObject([
       { state: "damaged", reason: expect.stringContaining(path) },
     ]);
+  });
+
+  test("has recovery verify the small frames before it too", async () => {
+    const fixture = await open({ segmentBytes: 5_000 });
+    await fixture.appendData(GROUP, 3);
+    const [path] = segmentOf(fixture);
+    while (fixture.store.view(GROUP).segments().length < 2) await fixture.appendData(GROUP, 1);
+    await fixture.appendData(GROUP, 1, 1_000);
+    fixture.fileSystem.damage(path, 200, Uint8Array.of(0xff));
+    expect((await fixture.restart(OPTIONS)).store.groups()).toMatchObject([{ state: "damaged" }]);
+  });
+
+  test("is not acknowledged behind frames whose flush has failed", async () => {
+    const fixture = await open();
+    await fixture.time.advanceAsync(2_000);
+    fixture.fileSystem.observer = ({ operation, path }) => {
+      if (operation !== "write" || !path.endsWith(".seg")) return;
+      fixture.fileSystem.observer = undefined;
+      throw new FileSystemError("EIO", operation, path);
+    };
+    await fixture.appendData(GROUP, 1);
+    await fixture.time.advanceAsync(2_000);
+    const acknowledged = await framesOf(fixture);
+    fixture.store.write([uncommitted(fixture)], () => expect.unreachable());
+    await fixture.time.advanceAsync(100);
+    expect(await framesOf(await afterPowerCut(fixture))).toEqual(acknowledged);
+  });
+
+  test("does not make the WAL wait for a cut of its segment", async () => {
+    const fixture = await open();
+    const frames = [dataFrame(nextPlace(fixture.store.view(GROUP), 1), Uint8Array.of(1), [1])];
+    await fixture.write([uncommitted(fixture)]);
+    fixture.fileSystem.observer = ({ operation }) =>
+      operation === "truncate" ? deferred<void>().promise : undefined;
+    await fixture.write([{ group: GROUP, truncateFrom: 2, frames }]);
+    await fixture.time.advanceAsync(2_000);
+    await expect(fixture.write([uncommitted(fixture)])).resolves.toBeUndefined();
   });
 
   test("of a follower leaves no padding after a clean stop", async () => {

@@ -237,7 +237,7 @@ export class WalFiles {
       }
       if (this.#isClosed && position > 0) return;
       const part = zeros.subarray(0, Math.min(zeros.length, sizeBytes - position));
-      await handle.write([part], position);
+      await handle.appendUncached([part], position);
     }
   }
 }

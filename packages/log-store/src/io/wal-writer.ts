@@ -58,6 +58,7 @@ export class WalWriter {
   readonly #buffers: BufferPool;
   readonly #clock: Clock;
   readonly #onDurable: (batch: number) => void;
+  readonly #checkStore: () => void;
   readonly #onFatal: (error: unknown) => void;
   readonly #live: LiveFile[] = [];
   readonly #queue: WalBatch[] = [];
@@ -98,6 +99,8 @@ export class WalWriter {
     readonly nextBatch: number;
     readonly hardStates: ReadonlyMap<number, StoredHardState>;
     readonly onDurable: (batch: number) => void;
+    /** Throws when another write of the store has failed: nothing may be acknowledged then. */
+    readonly checkStore: () => void;
     readonly onFatal: (error: unknown) => void;
   }) {
     this.#files = options.files;
@@ -106,6 +109,7 @@ export class WalWriter {
     this.#buffers = options.buffers;
     this.#clock = options.clock;
     this.#onDurable = options.onDurable;
+    this.#checkStore = options.checkStore;
     this.#onFatal = options.onFatal;
     this.#durableBatch = options.nextBatch - 1;
     this.#replayFrom = options.nextBatch;
@@ -219,6 +223,7 @@ export class WalWriter {
         assert(batch !== undefined, "a batch is queued");
         this.#writing = batch;
         await this.#write(batch, "commit");
+        this.#checkStore();
         this.#writing = undefined;
         for (const complete of batch.completions) complete();
       }
@@ -244,6 +249,7 @@ export class WalWriter {
     const { payloadBytes } = batch;
     const diverting = this.#bypass.divert(batch);
     if (diverting !== undefined) await diverting;
+    this.#checkStore();
     this.stats.bypassedBytes += payloadBytes - batch.payloadBytes;
     const current = this.#live.at(-1);
     const fits =
@@ -276,14 +282,14 @@ export class WalWriter {
   }
 
   /**
-   * Durable when it resolves, because WAL files are opened for synced writes. A batch that is
-   * larger than its file makes the file grow. On a full disk the write is retried until there is
-   * space, so that votes wait and are not lost.
+   * Durable when it resolves, because WAL files are opened for synced writes. They skip the page
+   * cache, since only a recovery reads them. A batch that is larger than its file makes the file
+   * grow. On a full disk the write is retried until there is space, so that votes are not lost.
    */
   async #writeParts(file: WalFile, parts: readonly Uint8Array[]): Promise<void> {
     for (;;) {
       try {
-        await file.handle.write(parts, this.#position);
+        await file.handle.appendUncached(parts, this.#position);
         return;
       } catch (error) {
         if (!isDiskFull(error) || !(await this.#files.waitForSpace())) throw error;

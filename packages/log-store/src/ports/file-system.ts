@@ -55,7 +55,7 @@ export interface FileHandle {
   write(parts: readonly Uint8Array[], position: number): Promise<void>;
   /**
    * Like `write` at the end of the file's content, but past the page cache where the system allows
-   * it. It may put up to 4 KiB of zeros behind the parts. Durable after a `dataSync`.
+   * it. It may put up to 4 KiB of zeros behind the parts.
    */
   appendUncached(parts: readonly Uint8Array[], position: number): Promise<void>;
   /** Makes the file's bytes (and its size when that changed) durable. */
