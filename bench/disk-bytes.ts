@@ -18,6 +18,8 @@ const REPLICAS = 3;
 const RECORD_BYTES = 4 * KIB;
 const TOPIC = "batches";
 const PARTITIONS = 12;
+/** A new broker fills a file of its write-ahead log with zeros. That is over after these bytes. */
+const WARM_BYTES = 100 * KIB * KIB;
 
 const options = toolOptions({ seconds: 2, rounds: 1, border: false });
 
@@ -53,8 +55,8 @@ async function start(own: Readonly<Record<string, number>>): Promise<ProcessClus
   const cluster = await ProcessCluster.start({ brokers: REPLICAS, settings });
   await using client = connect({ brokers: cluster.addresses });
   await client.admin().createTopic({ name: TOPIC, partitions: PARTITIONS });
-  // Compiles code, and takes the write-ahead logs past their first small file.
-  for (const batchKib of [32, 256, 256]) await measure(cluster, batchKib, PARTITIONS);
+  while (writtenBytes(cluster) < REPLICAS * WARM_BYTES) await measure(cluster, 32, PARTITIONS);
+  await measure(cluster, 256, PARTITIONS);
   return cluster;
 }
 
