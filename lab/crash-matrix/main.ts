@@ -1,13 +1,16 @@
 /**
  * Crashes the log store at every call of many seeded workloads: `npm run lab -- crash-matrix [--seeds
- * N] [--from S] [--states N] [--steps N]`. It ends when both enough seeds and enough states are
+ * N] [--from S] [--states N] [--steps N] [--compaction]`. Every fourth seed compacts a log, and
+ * `--compaction` runs only those. It ends when both enough seeds and enough states are
  * done. The run can be stopped and goes on where it was: what is done at the same sources stands in
  * test-results/crash-matrix.jsonl. Exit code 1 when a recovered log was wrong.
  */
 import { join } from "node:path";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import {
+  COMPACTION_EVENTS,
   CRASH_EVENTS,
+  crashCompactionEverywhere,
   crashCopyEverywhere,
   crashEverywhere,
   type CrashOutcome,
@@ -20,6 +23,8 @@ import { RunLedger } from "../run-ledger/run-ledger.ts";
 const EVENT_COUNT_MIN = 3;
 /** Seeds that are a multiple of this copy a log past the write-ahead log. */
 const COPY_EVERY = 3;
+/** Seeds that are a multiple of this compact a log. */
+const COMPACTION_EVERY = 4;
 const DENSITY = { killEvery: 40, failedSyncEvery: 12, nestedEvery: 4 };
 
 interface Entry extends CrashOutcome {
@@ -34,7 +39,11 @@ function add(into: Record<string, number>, counts: Readonly<Record<string, numbe
 }
 
 /** Says what all runs together met; gives whether that was enough and nothing was wrong. */
-function conclude(entries: readonly Entry[], statesWanted: number): boolean {
+function conclude(
+  entries: readonly Entry[],
+  statesWanted: number,
+  events: readonly string[],
+): boolean {
   const tally: Record<string, number> = {};
   const counts: Record<string, number> = {};
   let states = 0;
@@ -58,7 +67,7 @@ function conclude(entries: readonly Entry[], statesWanted: number): boolean {
       `snapshot installs ${counts["reset"] ?? 0}, ` +
       `crashes inside recovery ${inRecovery + inRecoveryAfterSync}`,
   );
-  const missing = CRASH_EVENTS.filter((event) => (counts[event] ?? 0) < EVENT_COUNT_MIN);
+  const missing = events.filter((event) => (counts[event] ?? 0) < EVENT_COUNT_MIN);
   if (missing.length > 0) console.log(`too rare to count: ${missing.join(", ")}`);
   const failed = entries.filter(({ failures }) => failures.length > 0).length;
   console.log(
@@ -75,7 +84,7 @@ function describe(counts: Readonly<Record<string, number>>): string {
 }
 
 async function main(): Promise<void> {
-  const options = toolOptions({ seeds: 1, from: 1, states: 20000, steps: 80 });
+  const options = toolOptions({ seeds: 1, from: 1, states: 20000, steps: 80, compaction: false });
   const commit = sourcesState(["packages/base", "packages/record-batch", "packages/log-store"]);
   const { from: first, states: statesWanted, steps } = options;
   const ledger = new RunLedger<Entry>(join(repositoryRoot, "test-results", "crash-matrix.jsonl"));
@@ -84,10 +93,13 @@ async function main(): Promise<void> {
   const entries: Entry[] = [];
   let states = 0;
   for (let seed = first; seed < first + options.seeds || states < statesWanted; seed++) {
+    const compacts = seed % COMPACTION_EVERY === 0;
+    if (options.compaction && !compacts) continue;
     let entry = known.get(seed);
     if (entry === undefined) {
       const startMs = performance.now();
-      const crash = seed % COPY_EVERY === 0 ? crashCopyEverywhere : crashEverywhere;
+      const other = seed % COPY_EVERY === 0 ? crashCopyEverywhere : crashEverywhere;
+      const crash = compacts ? crashCompactionEverywhere : other;
       const outcome = await crash({ seed, steps, density: DENSITY });
       const seconds = Math.round((performance.now() - startMs) / 100) / 10;
       entry = { commit, seed, steps, seconds, ...outcome };
@@ -98,7 +110,13 @@ async function main(): Promise<void> {
     entries.push(entry);
     states += entry.states;
   }
-  process.exitCode = conclude(entries, statesWanted) ? 0 : 1;
+  process.exitCode = conclude(
+    entries,
+    statesWanted,
+    options.compaction ? COMPACTION_EVENTS : CRASH_EVENTS,
+  )
+    ? 0
+    : 1;
 }
 
 await main();

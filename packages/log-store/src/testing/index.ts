@@ -14,3 +14,5 @@ export type { LogStoreOptions } from "../io/store-options.ts";
 export type { DiskSpace, FileHandle, OpenMode, WriteMode } from "../ports/file-system.ts";
 export { GroupLog } from "../io/group-log.ts";
 export { crashCopyEverywhere, describeFrames } from "./copy-crash-run.ts";
+export { COMPACTION_EVENTS, crashCompactionEverywhere } from "./compaction-crash-run.ts";
+export { type KeyedRecord, keyedRecords, readKeyed } from "./keyed-log.ts";

@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import type { SparseIndex } from "../../core/sparse-index.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
-import { type FileHandle, type FileSystem, isUnreadable } from "../../ports/file-system.ts";
+import { type FileHandle, type FileSystem, FileSystemError } from "../../ports/file-system.ts";
 import type { Sieve, SiftedBlock } from "../../ports/sieve.ts";
 import type { Segment } from "../segment.ts";
 
@@ -29,7 +29,9 @@ export class SiftedBlocks {
   async *of(segment: Segment): AsyncGenerator<SiftedBlock, void, void> {
     const { fileSystem, pace } = this.#parts;
     const index = await segment.index();
-    const file = await fileSystem.open(segment.path, "read");
+    const file = await fileSystem.open(segment.path, "read").catch((error: unknown) => {
+      throw asDamage(error, segment.path);
+    });
     const window: Promise<SiftedBlock>[] = [];
     let lastRead: Promise<unknown> = Promise.resolve();
     try {
@@ -72,13 +74,17 @@ export class SiftedBlocks {
       this.#spares.push(sifted.spare);
       return sifted;
     } catch (error) {
-      const isDamage = CodedError.is(error) && error.code === "STORAGE_DAMAGED";
-      if (!isDamage && !isUnreadable(error)) throw error;
-      const reason = isDamage ? error.message : "the disk cannot read it";
-      const message = `${where}: ${reason}; the replica has to be replaced`;
-      throw new CodedError("STORAGE_DAMAGED", message);
+      throw asDamage(error, where);
     }
   }
+}
+
+/** Names the place of an error that means lost bytes. Any other error is returned as it is. */
+function asDamage(error: unknown, where: string): unknown {
+  const hasCode = CodedError.is(error) || error instanceof FileSystemError;
+  if (!hasCode || !["STORAGE_DAMAGED", "EIO", "ENOENT"].includes(error.code)) return error;
+  const message = `${where}: ${error.message}; the replica has to be replaced`;
+  return new CodedError("STORAGE_DAMAGED", message);
 }
 
 /** Frames cannot be read backwards, so a block begins at a row of the index. */

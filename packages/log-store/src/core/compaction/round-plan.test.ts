@@ -1,0 +1,53 @@
+import { describe, expect, it } from "vitest";
+import { expiredOffset, NEVER_CLEANED, withAgreement } from "./cleaning-state.ts";
+import { planRound } from "./round-plan.ts";
+
+const POLICY = {
+  minLagMs: 0,
+  maxLagMs: Infinity,
+  deleteRetentionMs: 0,
+  minDirtyRatio: 0.5,
+  mergeSpanMs: 0,
+};
+
+/** Four sealed segments and an active one. Each has 10 offsets and was written in 100 ms. */
+function segments(aheadMs: number) {
+  return [0, 1, 2, 3, 4].map((at) => ({
+    baseIndex: at + 1,
+    lastIndex: at + 1,
+    baseOffset: 10 * at,
+    nextOffset: 10 * at + 10,
+    sizeBytes: 1_000,
+    createdMs: 100 * at,
+    maxTimestampMs: 100 * at + 100 + aheadMs,
+    identity: at,
+    isSealed: at < 4,
+  }));
+}
+
+describe("A pass", () => {
+  it.each([
+    ["begins at the dirty ratio", 20, {}, 0, 40],
+    ["waits below it", 30, { maxLagMs: 201 }, 0, undefined],
+    ["begins below it after the longest lag", 30, { maxLagMs: 200 }, 0, 40],
+    ["leaves young records alone", 0, { minLagMs: 201 }, 0, 20],
+    ["is not held up by timestamps in the future", 0, { minLagMs: 200 }, 1e9, 30],
+    ["needs a dirty segment", 40, { minDirtyRatio: 0, maxLagMs: 1 }, 0, undefined],
+  ])("%s", (_, cleanOffset, policy, aheadMs, endOffset) => {
+    const offsets = { cleanOffset, resumeOffset: cleanOffset, passEndOffset: cleanOffset };
+    const cleaning = { ...NEVER_CLEANED, ...offsets };
+    const log = { segments: segments(aheadMs), stableIndex: 5, committedOffset: 50, cleaning };
+    const plan = planRound(log, { ...POLICY, ...policy }, { wallMs: 500, steadyMs: 500 });
+    expect(plan?.passEndOffset).toBe(endOffset);
+  });
+});
+
+it("frequent agreements stay few, and tombstones expire late by at most an eighth", () => {
+  let state = NEVER_CLEANED;
+  for (let nowMs = 1; nowMs < 400; nowMs++) {
+    state = withAgreement(state, { offset: nowMs, wallMs: nowMs }, 80);
+    expect(state.agreements.length).toBeLessThan(12);
+    expect(expiredOffset(state, nowMs, 80)).toBeLessThanOrEqual(Math.max(0, nowMs - 80));
+    expect(expiredOffset(state, nowMs, 80)).toBeGreaterThanOrEqual(nowMs - 90);
+  }
+});

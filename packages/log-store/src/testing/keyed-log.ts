@@ -1,0 +1,140 @@
+import { assert, decodeUtf8, encodeUtf8, present } from "@stratalog/base";
+import {
+  BatchBuilder,
+  decodeBatch,
+  patchBaseOffset,
+  patchLeaderEpoch,
+} from "@stratalog/record-batch";
+import type { CompactionPolicy } from "../core/compaction/round-plan.ts";
+import type { Frame } from "../core/frame.ts";
+import { createFrame } from "../core/frame-codec.ts";
+import { FrameSieve } from "../io/compaction/frame-sieve.ts";
+import type { CleaningRequest } from "../io/compaction/log-cleaner.ts";
+import type { GroupLog } from "../io/group-log.ts";
+import type { FramePlace } from "./frames.ts";
+
+/** A key and its value; null deletes. */
+export type Update = readonly [key: string | null, value: string | null];
+
+/** A record as text. */
+export interface KeyedRecord {
+  readonly offset: number;
+  readonly timestampMs: number;
+  readonly key: string | null;
+  readonly value: string | null;
+}
+
+/** Compacts whatever there is, at once. */
+export const EAGER_POLICY: CompactionPolicy = {
+  minLagMs: 0,
+  maxLagMs: 0,
+  deleteRetentionMs: 0,
+  minDirtyRatio: 0,
+  mergeSpanMs: Infinity,
+};
+
+/** A request for a round in small blocks, without pauses. */
+export function eagerRequest(committedOffset: number, keyBytes = 4_096): CleaningRequest {
+  return {
+    policy: EAGER_POLICY,
+    sieve: new FrameSieve({ keyBytes, seed: 1 }),
+    pace: { sizes: () => ({ blockBytes: 500, syncBytes: 700 }), admit: () => Promise.resolve() },
+    committedOffset,
+    pinnedOffsets: () => [],
+  };
+}
+
+/** A data frame. The timestamp of a record is its offset. */
+export function keyedFrame(place: FramePlace, updates: readonly Update[]): Frame {
+  const bytesOf = (text: string | null) => (text === null ? null : encodeUtf8(text));
+  const builder = new BatchBuilder();
+  for (const [at, [key, value]] of updates.entries()) {
+    builder.append({
+      key: bytesOf(key),
+      value: bytesOf(value),
+      timestampMs: place.baseOffset + at,
+    });
+  }
+  const payload = builder.build();
+  patchBaseOffset(payload, 0, place.baseOffset);
+  patchLeaderEpoch(payload, 0, place.term);
+  return createFrame({ kind: "data", ...place, span: updates.length, payload });
+}
+
+/** The records of a batch. */
+export function keyedRecords(batch: Uint8Array): readonly KeyedRecord[] {
+  return [...decodeBatch(batch)].map(({ offset, timestampMs, key, value }) => {
+    return { offset, timestampMs, key: key && decodeUtf8(key), value: value && decodeUtf8(value) };
+  });
+}
+
+/** What a reader from the log start gets. */
+export async function readKeyed(log: GroupLog): Promise<readonly KeyedRecord[]> {
+  const { logStartOffset, nextOffset: endOffset } = log;
+  const records: KeyedRecord[] = [];
+  for (let fromOffset = logStartOffset; fromOffset < endOffset; ) {
+    const read = await log.readBatches({ fromOffset, endOffset, maxBytes: 4_000 });
+    assert(read.kind === "batches" && read.batches.length > 0, `no batch from ${fromOffset} on`);
+    records.push(...read.batches.flatMap(keyedRecords));
+    fromOffset = read.nextOffset;
+    read.release?.();
+  }
+  return records.filter(({ offset }) => offset >= logStartOffset);
+}
+
+/** Every frame that was ever appended to a log, against which its compacted form is checked. */
+export class FullLog {
+  readonly #frames = new Map<string, Frame>();
+
+  add(frame: Frame): void {
+    this.#frames.set(`${frame.term}/${frame.index}`, frame);
+  }
+
+  /** Throws unless Raft finds all entries, and a reader the view of the full log. */
+  async check(log: GroupLog, cleanOffset: number): Promise<void> {
+    const all = await this.#originalRecords(log);
+    const full = all.filter(({ offset }) => offset >= log.logStartOffset);
+    const left = await readKeyed(log);
+    const known = new Set(full.map((record) => JSON.stringify(record)));
+    assert(
+      left.every((record) => known.delete(JSON.stringify(record))),
+      "a record has changed",
+    );
+    assert(viewOf(left) === viewOf(full), () => `the view ${viewOf(left)} is not ${viewOf(full)}`);
+    const cleanKeys = left.filter(({ offset }) => offset < cleanOffset).map(({ key }) => key);
+    assert(new Set(cleanKeys).size === cleanKeys.length, `a key is twice below ${cleanOffset}`);
+    const offsets = new Set(left.map(({ offset }) => offset));
+    for (const { offset } of lastRecords(full)) {
+      assert(offsets.has(offset) || offset < log.tombstonesRemovedBelow, `${offset} is missing`);
+    }
+  }
+
+  async #originalRecords(log: GroupLog): Promise<readonly KeyedRecord[]> {
+    const records: KeyedRecord[] = [];
+    for (let next = log.firstIndex; next <= log.lastIndex; ) {
+      const frames = await log.fetchFrames(next, log.lastIndex + 1, 900);
+      assert(frames !== "compacted" && frames.length > 0, `no entry ${next}`);
+      for (const { kind, term, index, baseOffset, span } of frames) {
+        const original = present(this.#frames.get(`${term}/${index}`), `entry ${term}/${index}`);
+        const isSame = baseOffset === original.baseOffset && span === original.span;
+        assert(index === next++ && isSame && log.term(index) === term, `entry ${index} has moved`);
+        if (original.kind === "data") records.push(...keyedRecords(original.payload));
+        else assert(kind === original.kind, `the ${original.kind} at ${index} is gone`);
+      }
+    }
+    return records;
+  }
+}
+
+function lastRecords(records: readonly KeyedRecord[]): readonly KeyedRecord[] {
+  return [...new Map(records.map((record) => [record.key, record])).values()];
+}
+
+/** The offsets of the live records. */
+function viewOf(records: readonly KeyedRecord[]): string {
+  const live = lastRecords(records).filter(({ value }) => value !== null);
+  return live
+    .map(({ offset }) => offset)
+    .toSorted((a, b) => a - b)
+    .join();
+}
