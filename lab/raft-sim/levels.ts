@@ -1,3 +1,4 @@
+import { present } from "@stratalog/base";
 import {
   type CoreSimulationReport,
   type PartitionSimulationReport,
@@ -65,6 +66,17 @@ function partitionLevel(changesMembers: boolean): SimulationLevel {
   };
 }
 
+const compaction: SimulationLevel = {
+  ...partitionLevel(false),
+  name: "compaction",
+  flags: " --level compaction",
+  run: async (seed) => {
+    const report = await runPartitionSimulation({ seed, compacts: true });
+    const { roundCount, gapCount, copyCount } = present(report.compaction, "counts");
+    return `${describePartition(report)}; ${roundCount} rounds, ${gapCount} gaps, ${copyCount} copies`;
+  },
+};
+
 /** The level that a command line names; throws `RangeError` when it names none. */
 export function levelOf(options: {
   readonly level?: string | undefined;
@@ -77,7 +89,10 @@ export function levelOf(options: {
   if (name === "host") return hostLevel(isLogStore ? "log-store" : "memory", changesMembers);
   if (name === "core" && !isLogStore) return core;
   if (name === "partition" && !isLogStore) return partitionLevel(changesMembers);
-  throw new RangeError("--level is core, host or partition, and --log-store goes with host");
+  if (name === "compaction" && !isLogStore) return compaction;
+  throw new RangeError(
+    "--level is core, host, partition or compaction, and --log-store goes with host",
+  );
 }
 
 function describeCore(report: CoreSimulationReport): string {

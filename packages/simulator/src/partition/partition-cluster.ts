@@ -18,9 +18,11 @@ import { checkLogsMatch } from "../raft/log-rules.ts";
 import { LogStoreDisk } from "../raft/log-store-disk.ts";
 import type { LogFacts } from "../raft/sim-disk.ts";
 import { WireRules } from "../raft/wire-rules.ts";
-import { PARTITION_GROUP, PartitionProcess, type PartitionWorld } from "./partition-process.ts";
+import { PARTITION_GROUP } from "./partition-names.ts";
+import { PartitionProcess, type PartitionWorld } from "./partition-process.ts";
 import type { PlantedFault } from "./planted-fault.ts";
 import { RecordLedger } from "./record-ledger.ts";
+import { SimCompaction } from "./sim-compaction.ts";
 
 export interface PartitionClusterOptions {
   readonly nodeCount: number;
@@ -31,6 +33,7 @@ export interface PartitionClusterOptions {
   /** Free bytes below which a disk counts as full. */
   readonly reserveBytes: number;
   readonly fault: PlantedFault | undefined;
+  readonly compacts: boolean;
 }
 
 /** One machine. */
@@ -65,6 +68,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     ["failed-call", (member: PartitionMember) => member.disk.failSoon()],
   ]);
   readonly fault: PlantedFault | undefined;
+  readonly compaction: SimCompaction | undefined;
   readonly #random: Random;
   readonly #commits: CommitLedger;
   readonly #wire: WireRules;
@@ -73,6 +77,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     this.kernel = kernel;
     this.network = new SimNetwork(kernel);
     this.fault = options.fault;
+    this.compaction = options.compacts ? new SimCompaction(this) : undefined;
     this.#random = kernel.random.fork("restarts");
     this.members = Array.from({ length: options.nodeCount }, (_, i) =>
       this.#member(i + 1, options),
@@ -157,7 +162,8 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
 
   onCommitted(member: PartitionMember, raft: RaftGroup, frames: readonly Frame[]): void {
     this.#commits.members.checkReplica(raft, this.#logOf(member).firstIndex);
-    for (const frame of frames) {
+    for (const delivered of frames) {
+      const frame = this.compaction?.ledger.restore(delivered) ?? delivered;
       this.#commits.deliver(member.id, frame);
       this.records.commit(frame);
     }

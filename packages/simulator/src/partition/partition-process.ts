@@ -1,6 +1,7 @@
-import { groupNumber, present, silentLogger } from "@stratalog/base";
+import { type BrokerId, CodedError, present, silentLogger } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
-import { Deadlines, PartitionReplica } from "@stratalog/partition";
+import type { GroupLog } from "@stratalog/log-store/testing";
+import { type Cleaner, Deadlines, PartitionReplica } from "@stratalog/partition";
 import { PARTITION_CONFIG_DEFAULTS } from "@stratalog/partition/testing";
 import type { Frame, RaftGroup } from "@stratalog/raft-host";
 import type { SimNetwork } from "../network/sim-network.ts";
@@ -8,16 +9,17 @@ import type { CommitLedger } from "../raft/commit-ledger.ts";
 import { type SimHost, startHost } from "../raft/sim-host.ts";
 import { must } from "../raft/violation.ts";
 import type { PartitionMember } from "./partition-cluster.ts";
+import { PARTITION_GROUP, snapshotKeyOf } from "./partition-names.ts";
 import { hastyStorage, type PlantedFault, withoutProducers } from "./planted-fault.ts";
-
-/** The Raft group of the only partition. */
-export const PARTITION_GROUP = groupNumber(1);
+import type { SimCompaction } from "./sim-compaction.ts";
+import { simCopy } from "./sim-copy.ts";
 
 /** What a process needs from the simulated cluster, and the events that it reports to it. */
 export interface PartitionWorld {
   readonly network: SimNetwork;
   readonly members: readonly PartitionMember[];
   readonly fault: PlantedFault | undefined;
+  readonly compaction: SimCompaction | undefined;
   ledger(): CommitLedger;
   /** A process has recovered its log and has not sent anything yet. */
   onRecovered(member: PartitionMember, self: number): void;
@@ -35,6 +37,7 @@ const REPLICA_LIMITS = { snapshotFrames: 30 };
  */
 export class PartitionProcess {
   readonly store: LogStore;
+  readonly cleaner: Cleaner | undefined;
   /** Both undefined while this broker has no replica. */
   replica: PartitionReplica | undefined;
   raft: RaftGroup | undefined;
@@ -45,6 +48,7 @@ export class PartitionProcess {
 
   private constructor(world: PartitionWorld, member: PartitionMember, store: LogStore) {
     this.store = store;
+    this.cleaner = world.compaction?.openCleaner(member);
     this.#world = world;
     this.#member = member;
     this.#host = startHost({
@@ -83,16 +87,34 @@ export class PartitionProcess {
     this.isReplacing = true;
     this.replica = undefined;
     this.raft = undefined;
+    this.cleaner?.delete(PARTITION_GROUP);
     await Promise.all([this.#host.host.removeGroup(PARTITION_GROUP), replica?.close("deleted")]);
+    if (self !== undefined) await this.#copySometimes(self);
     await this.#member.disk.place(PARTITION_GROUP, self);
     if (self !== undefined) await this.#open(self);
     this.isReplacing = false;
   }
 
+  /** The log, for a broker that copies it. Throws when that broker may not have it. */
+  logFor(broker: BrokerId): GroupLog {
+    if (this.replica === undefined || this.cleaner?.knows(PARTITION_GROUP, broker) !== true) {
+      throw new CodedError("BROKER_NOT_AVAILABLE", `no log for broker ${broker}`);
+    }
+    return this.store.view(PARTITION_GROUP);
+  }
+
+  async #copySometimes(self: number): Promise<void> {
+    const [{ compaction, members }, member, store] = [this.#world, this.#member, this.store];
+    if (compaction === undefined || member.node.random.below(3) === 0) return;
+    await member.disk.place(PARTITION_GROUP, undefined);
+    await simCopy({ member, store, self, sources: members.filter((each) => each !== member) });
+    if (store.group(PARTITION_GROUP) !== undefined) compaction.copyCount++;
+  }
+
   async #open(self: number): Promise<void> {
     const [world, member, store] = [this.#world, this.#member, this.store];
     const { node, disk } = member;
-    const snapshots = { store: disk.keyValue, key: `partition ${self}` };
+    const snapshots = { store: disk.keyValue, key: snapshotKeyOf(self) };
     const replica = await PartitionReplica.open({
       topic: "simulated",
       partition: 0,
@@ -109,10 +131,18 @@ export class PartitionProcess {
     this.replica = replica;
     this.raft = this.#addGroup(replica, self);
     replica.attach(this.raft);
+    this.cleaner?.set(PARTITION_GROUP, {
+      self,
+      placed: () => [...new Set(world.ledger().placements.viewOf(member.id).sets.flat())],
+      policy: present(world.compaction, "compaction").policy,
+      log: store.openCleaner(PARTITION_GROUP),
+      replica,
+    });
   }
 
   /** Stops gracefully. */
   async stop(): Promise<void> {
+    if (this.cleaner !== undefined) await this.cleaner.stop();
     await this.replica?.close("stop");
     await this.#host.host.stop();
     await this.store.close();

@@ -10,11 +10,14 @@ import { SimProducer } from "./sim-producer.ts";
 import { SimReader } from "./sim-reader.ts";
 import { SimRetention } from "./sim-retention.ts";
 import { StoragePressure } from "./storage-pressure.ts";
+import { ViewReader } from "./view-reader.ts";
 
 export interface PartitionSimulationOptions {
   readonly seed: number;
   /** Changes the members all the time, under a sparse load. Default false. */
   readonly changesMembers?: boolean;
+  /** Compacts the partition. The seed then decides whether members change. Default false. */
+  readonly compacts?: boolean;
   /** A planted fault of the replicas, to prove that the rules detect it. */
   readonly fault?: PlantedFault;
 }
@@ -27,6 +30,8 @@ export interface PartitionSimulationReport {
   readonly readCount: number;
   /** Changes of members that the controller recorded as complete. */
   readonly settledCount: number;
+  /** Rounds, entries that were delivered as gaps, and replicas that began as a copy. */
+  readonly compaction: Record<"roundCount" | "gapCount" | "copyCount", number> | undefined;
   readonly faults: readonly string[];
   /** Equal for equal histories. */
   readonly digest: string;
@@ -62,20 +67,25 @@ async function simulate(
   // Draws the set-up of this run: cluster size, disks and retention.
   const shape = kernel.random.fork("shape");
   const hasFullDisks = shape.below(3) === 0;
-  const { changesMembers = false } = options;
+  const { compacts = false, changesMembers = compacts && shape.below(2) === 0 } = options;
   const cluster = new PartitionCluster(kernel, {
     nodeCount: changesMembers ? 3 + shape.below(3) : 3,
     founderCount: changesMembers && shape.below(4) === 0 ? 1 : 3,
     latencyMs: shape.below(2) === 0 ? [0.1, 2] : [1, 40],
     reserveBytes: hasFullDisks ? RESERVE_BYTES : 0,
     fault: options.fault,
+    compacts,
   });
+  const { compaction } = cluster;
   kernel.onEvent = () => {
     if (kernel.eventCount % LOG_CHECK_EVENTS === 0) cluster.checkLogs();
   };
-  const length = changesMembers ? 1 : PRODUCER_COUNT;
-  const producers = Array.from({ length }, (_, i) => new SimProducer(cluster, i, changesMembers));
-  const reader = new SimReader(cluster, changesMembers);
+  const length = changesMembers && !compacts ? 1 : PRODUCER_COUNT;
+  const isSparse = compacts ? shape.below(8) > 0 : changesMembers;
+  const producers = Array.from({ length }, (_, i) => new SimProducer(cluster, i, isSparse));
+  const reader = compaction
+    ? new ViewReader(cluster, compaction)
+    : new SimReader(cluster, changesMembers);
   const faults = new FaultPlan(cluster);
   const changes = changesMembers ? [new MemberChanges(cluster, faults)] : [];
   const trouble = [
@@ -95,6 +105,7 @@ async function simulate(
   must(hasProgress, "progress: something is not stored although nothing is wrong any more");
   cluster.checkLogs();
   cluster.records.checkAcknowledged();
+  await compaction?.checkEnd();
   return {
     seed: options.seed,
     eventCount: kernel.eventCount,
@@ -102,6 +113,11 @@ async function simulate(
     acknowledgedCount: cluster.records.acknowledgedCount,
     readCount: reader.batchCount,
     settledCount: cluster.ledger().placements.settledCount,
+    compaction: compaction && {
+      roundCount: compaction.roundCount,
+      gapCount: compaction.ledger.gapCount,
+      copyCount: compaction.copyCount,
+    },
     faults: faults.kinds,
     digest: kernel.trace.digest,
   };
@@ -109,5 +125,6 @@ async function simulate(
 
 /** Some runs keep all records, so that old ones can be read. */
 function retention(shape: Random, cluster: PartitionCluster): readonly SimRetention[] {
-  return shape.below(4) > 0 ? [new SimRetention(cluster)] : [];
+  const keptQuarters = cluster.compaction === undefined ? 1 : 3;
+  return shape.below(4) >= keptQuarters ? [new SimRetention(cluster)] : [];
 }

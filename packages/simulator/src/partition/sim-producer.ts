@@ -123,7 +123,7 @@ export class SimProducer {
     const recordCount = 1 + this.#random.below(RECORDS_MAX);
     for (let record = 0; record < recordCount; record++) {
       const value = this.#random.bytes(this.#random.below(VALUE_BYTES_MAX));
-      builder.append({ key: null, value, timestampMs });
+      builder.append({ key: null, value, timestampMs, ...this.#cluster.compaction?.nextUpdate() });
     }
     this.#lane.add({
       bytes: builder.build(),

@@ -1,0 +1,34 @@
+import { CodedError } from "@stratalog/base";
+import type { PartitionMember } from "./partition-cluster.ts";
+import type { PartitionProcess } from "./partition-process.ts";
+
+const LATENCY_MS_MAX = 20;
+const TIMEOUT_MS = 500;
+
+/**
+ * Runs `answer` in another member's process, after a delay in each direction. Rejects with a
+ * CodedError when that process fails or is silent. Never settles once the caller has crashed.
+ */
+export function simCall<T>(
+  { node }: PartitionMember,
+  to: PartitionMember,
+  answer: (process: PartitionProcess) => T | Promise<T>,
+): Promise<T> {
+  const { runNumber } = node;
+  const later = (work: () => void): void => {
+    if (node.runNumber !== runNumber || node.state === "down") return;
+    node.schedule(node.random.fraction() * LATENCY_MS_MAX, work);
+  };
+  return new Promise((resolve, reject) => {
+    node.schedule(TIMEOUT_MS, () => reject(new CodedError("REQUEST_TIMED_OUT", "no answer")));
+    later(() => {
+      if (to.process === undefined || to.isStopping || to.node.state !== "running") return;
+      Promise.resolve(to.process)
+        .then(answer)
+        .then(
+          (value) => later(() => resolve(value)),
+          (error: unknown) => later(() => reject(CodedError.from(error))),
+        );
+    });
+  });
+}

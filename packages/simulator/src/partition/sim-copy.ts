@@ -1,0 +1,75 @@
+import { CodedError, present, replicaIdentity } from "@stratalog/base";
+import type { LogCopy, LogStore } from "@stratalog/log-store";
+import type { PartitionMember } from "./partition-cluster.ts";
+import { PARTITION_GROUP, snapshotKeyOf } from "./partition-names.ts";
+import { simCall } from "./sim-call.ts";
+
+const OFFERS_MAX = 6;
+const PIECE_BYTES = 900;
+
+export interface SimCopyOptions {
+  readonly member: PartitionMember;
+  readonly store: LogStore;
+  readonly self: number;
+  readonly sources: readonly PartitionMember[];
+}
+
+/**
+ * Copies segments for a new replica, a few pieces from each of several sources, while these compact
+ * them. Whatever it does not get is left to Raft. Called by `PartitionProcess`.
+ */
+export function simCopy(options: SimCopyOptions): Promise<void> {
+  const { member, store, self, sources } = options;
+  const { replicaEpoch } = replicaIdentity(self);
+  const { random } = member.node;
+  const descriptor = { group: PARTITION_GROUP, kind: "partition", replicaEpoch } as const;
+  return store.copies.fill(descriptor, async (copy) => {
+    for (let count = 0; count < OFFERS_MAX; count++) {
+      const source = present(sources[random.below(sources.length)], "source");
+      try {
+        await pull(member, source, copy);
+        if (copy.sizeBytes > 0 && random.below(2) === 0) return await adopt(options, source, copy);
+      } catch (error) {
+        if (!CodedError.is(error) || copy.hasFailed) throw error;
+      }
+    }
+  });
+}
+
+async function pull(
+  member: PartitionMember,
+  source: PartitionMember,
+  copy: LogCopy,
+): Promise<void> {
+  const { origin, extents } = await simCall(member, source, (process) =>
+    process.logFor(member.id).copySource.offer(copy.nextIndex),
+  );
+  if (origin.firstIndex > copy.nextIndex) await copy.begin(origin);
+  for (const extent of extents) {
+    const sink = copy.receive(extent);
+    for (let { position } = extent; position < extent.endPosition; position += PIECE_BYTES) {
+      const endPosition = Math.min(extent.endPosition, position + PIECE_BYTES);
+      const piece = await simCall(member, source, (process) =>
+        process.logFor(member.id).copySource.read({ ...extent, position, endPosition }),
+      );
+      await sink(piece)(PIECE_BYTES);
+      if (member.node.random.below(4) === 0) return;
+    }
+  }
+}
+
+async function adopt(
+  { member, self }: SimCopyOptions,
+  source: PartitionMember,
+  copy: LogCopy,
+): Promise<void> {
+  const end = { index: copy.nextIndex - 1, nextOffset: copy.nextOffset };
+  const adoption = await simCall(member, source, (process) => {
+    const { logStartOffset, membership } = process.logFor(member.id);
+    const value = process.replica?.snapshotAt(end);
+    if (value === undefined) throw new CodedError("OFFSET_NOT_AVAILABLE", "not applied yet");
+    const alongWith = [{ type: "put", key: snapshotKeyOf(self), value } as const];
+    return { logStartOffset, alongWith, ...(membership && { membership }) };
+  });
+  await copy.adopt(adoption);
+}
