@@ -7,11 +7,13 @@ import {
   type FileSystem,
   FileSystemError,
   type FileSystemErrorCode,
+  type Freeing,
   isDiskFull,
   type OpenMode,
   type WriteMode,
 } from "../ports/file-system.ts";
 import { AlignedMemory } from "./aligned-memory.ts";
+import { GradualRemover } from "./gradual-remover.ts";
 import { UncachedAppender } from "./uncached-appender.ts";
 
 const KNOWN_CODES: readonly string[] = [
@@ -76,6 +78,8 @@ const DIRECTORY_MODE = 0o700;
  * (broker) and `inspectDataDirectory` (broker).
  */
 export class NodeFileSystem implements FileSystem {
+  readonly #remover = new GradualRemover();
+
   async open(path: string, mode: OpenMode, writes: WriteMode = "cached"): Promise<FileHandle> {
     const isSynced = writes === "synced";
     // Refuses a link, which could redirect reads and writes to another user's file.
@@ -103,8 +107,16 @@ export class NodeFileSystem implements FileSystem {
     await mapped("rename", from, fs.promises.rename(from, to));
   }
 
-  async remove(path: string): Promise<void> {
-    await mapped("remove", path, fs.promises.unlink(path));
+  async remove(path: string, freeing: Freeing = "at-once"): Promise<void> {
+    // An open file keeps its space. One that cannot be opened is freed at once.
+    const opening =
+      freeing === "gradually" ? fs.promises.open(path, O_RDWR | O_NOFOLLOW) : undefined;
+    const file = await opening?.catch(() => undefined);
+    try {
+      await mapped("remove", path, fs.promises.unlink(path));
+    } finally {
+      if (file !== undefined) void this.#remover.free(file);
+    }
   }
 
   async removeDirectory(directory: string): Promise<void> {

@@ -1,12 +1,13 @@
-import { FileSystemError } from "../ports/file-system.ts";
+import { FileSystemError, type Freeing } from "../ports/file-system.ts";
 
 /** Removes a file that may not exist. */
 export async function removeIfThere(
-  fileSystem: { remove(path: string): Promise<void> },
+  fileSystem: { remove(path: string, freeing?: Freeing): Promise<void> },
   path: string,
+  freeing?: Freeing,
 ): Promise<void> {
   try {
-    await fileSystem.remove(path);
+    await fileSystem.remove(path, freeing);
   } catch (error) {
     if (!(error instanceof FileSystemError && error.code === "ENOENT")) throw error;
   }

@@ -251,6 +251,7 @@ export class SegmentSet {
     this.#segments.splice(at, old.length, ...cleaned);
     for (const segment of old) {
       segment.close();
+      segment.freeing = "gradually";
       this.#forget(segment);
       this.#removed.add(segment.facts.baseIndex);
     }

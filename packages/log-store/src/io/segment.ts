@@ -12,7 +12,7 @@ import {
   SEGMENT_HEADER_BYTES,
 } from "../core/segment-format.ts";
 import { type IndexEntry, SparseIndex } from "../core/sparse-index.ts";
-import { FileSystemError, isDiskFull, isUnreadable } from "../ports/file-system.ts";
+import { FileSystemError, type Freeing, isDiskFull, isUnreadable } from "../ports/file-system.ts";
 import { loadIndex, readIndexFile } from "./index-loader.ts";
 import { removeIfThere } from "./remove-if-there.ts";
 import type { SegmentContext } from "./segment-context.ts";
@@ -53,6 +53,7 @@ export class Segment {
   readonly #scanner: SegmentScanner;
   readonly path: string;
   readonly indexPath: string;
+  freeing: Freeing = "at-once";
   #facts: SegmentFacts;
   #index: SparseIndex | undefined;
   #loading: Promise<SparseIndex> | undefined;
@@ -358,7 +359,7 @@ export class Segment {
   /** Closes the files and removes them. */
   async remove(): Promise<void> {
     this.close();
-    await removeIfThere(this.#context.fileSystem, this.path);
+    await removeIfThere(this.#context.fileSystem, this.path, this.freeing);
     await removeIfThere(this.#context.fileSystem, this.indexPath);
   }
 

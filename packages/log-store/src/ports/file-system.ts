@@ -17,7 +17,8 @@ export interface FileSystem {
    */
   makeDirectory(directory: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
-  remove(path: string): Promise<void>;
+  /** The name goes at once. With "gradually" the space may return over the next seconds. */
+  remove(path: string, freeing?: Freeing): Promise<void>;
   /** Removes a directory with all its content. */
   removeDirectory(directory: string): Promise<void>;
   /** Makes creations, renames and removals in this directory durable. */
@@ -32,6 +33,9 @@ export type OpenMode = "read" | "write" | "create" | "exclusive";
 
 /** `cached`, the default: durable after a `dataSync`; `synced`: durable when the write settles. */
 export type WriteMode = "cached" | "synced";
+
+/** How the space of a removed file is freed. Default "at-once". */
+export type Freeing = "at-once" | "gradually";
 
 /** Size of a disk, and the bytes that an unprivileged process may still write. */
 export interface DiskSpace {
