@@ -22,6 +22,7 @@ const REPORTS = jsonCall(
 export function openCleaner(parts: JoinedParts): Cleaner {
   const { environment, config, storage, peers, metrics, stops } = parts;
   const { calls } = peers.hub;
+  const { view } = parts.controller.node;
   const time = environment.steadyTime;
   const stopping = new AbortController();
   const watch = new LoadWatch(time, () => storage.logs.stats());
@@ -34,6 +35,8 @@ export function openCleaner(parts: JoinedParts): Cleaner {
     time,
     logger: environment.logger.child({ part: "cleaner" }),
     backoffMs: config.cleaner.backoffMs,
+    hasCurrentPolicies: () =>
+      view.image.brokers.get(parts.brokerId)?.incarnation === peers.incarnation,
     ask: (broker, groups) => REPORTS.ask(calls, broker, groups, ASK_TIMEOUT_MS),
   });
   REPORTS.serve(calls, (groups) => cleaner.reports(groups));

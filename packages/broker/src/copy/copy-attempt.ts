@@ -104,7 +104,10 @@ export class CopyAttempt {
   #isWorthCopying({ extents, leftBytes }: Offer): boolean {
     // A log of several segments is copied however small it is. If Raft replicated it, the segments
     // would count as new, and their retention time would start over.
-    if (this.#options.copy.sizeBytes === 0 && extents.length > 1) return true;
+    const isFirst = this.#options.copy.sizeBytes === 0;
+    if (isFirst && extents.length > 1) return true;
+    // Only a copy passes on that tombstones have expired.
+    if (isFirst && leftBytes > 0 && this.#tombstonesRemovedBelow > 0) return true;
     // Raft would send each removed batch of a compacted segment as an entry.
     if (leftBytes > 0 && extents.some(({ generation }) => generation !== undefined)) return true;
     return leftBytes >= Math.max(REST_BYTES, this.#client.growthBytesPerSecond * REST_SECONDS);

@@ -6,6 +6,9 @@ import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
 import type { TopicDefaults } from "../config/broker-config.ts";
 import type { HostedLog, ReplicaOpener } from "./hosting.ts";
 
+/** A very short `max.compaction.lag.ms` must not make a file of each write. */
+const LAG_SEGMENT_MS_MIN = 1_000;
+
 export interface PartitionOpenerOptions {
   readonly clock: Clock;
   readonly deadlines: Deadlines;
@@ -92,5 +95,7 @@ function effectiveConfig(topic: TopicImage, defaults: TopicDefaults): TopicConfi
 
 function configureLog(log: HostedLog, config: TopicConfig): void {
   log.segmentBytes = config.segmentBytes;
-  log.segmentMs = config.segmentMs;
+  // The cleaner seals an overdue segment only between two writes, which a busy log may never allow.
+  const lagMs = Math.max(LAG_SEGMENT_MS_MIN, config.compaction?.maxLagMs ?? Infinity);
+  log.segmentMs = Math.min(config.segmentMs, lagMs);
 }

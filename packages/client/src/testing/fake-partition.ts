@@ -74,7 +74,7 @@ export class FakePartition {
         this.tombstonesRemovedBelow = Math.max(this.tombstonesRemovedBelow, record.offset + 1);
         return false;
       });
-      if (left !== undefined) this.batches.unshift(left);
+      if (typeof left === "object") this.batches.unshift(left);
     }
     this.cleanOffset = this.end;
   }

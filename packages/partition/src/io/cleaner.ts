@@ -29,6 +29,8 @@ export interface CleanerOptions {
   readonly logger: Logger;
   /** The pause after a sweep that left nothing to continue. */
   readonly backoffMs: number;
+  /** Whether the policies are at least as new as this start. A stored one may be withdrawn. */
+  hasCurrentPolicies(): boolean;
   /** Calls `reports` of another broker's cleaner. Rejects when that broker does not answer. */
   ask(broker: BrokerId, groups: readonly number[]): Promise<readonly CleanReport[]>;
 }
@@ -116,6 +118,7 @@ export class Cleaner {
   /** A failure concerns one log alone, which is tried again later. */
   async #forEach(work: (cleaned: CleanedReplica, group: number) => Promise<void>): Promise<void> {
     const { time, backoffMs, logger } = this.#options;
+    if (!this.#options.hasCurrentPolicies()) return;
     for (const [group, cleaned] of this.#replicas) {
       const failed = this.#failed.get(cleaned.log);
       if (failed !== undefined && time.clock.monotonicMs() < failed.retryMs) continue;
@@ -133,8 +136,12 @@ export class Cleaner {
     }
   }
 
-  #has(group: number, { log }: CleanedReplica): boolean {
-    return !this.#isStopped && this.#replicas.get(group)?.log === log;
+  /** Whether a replica is still compacted, by a policy that keeps no more than it did. */
+  #has(group: number, { log, policy }: CleanedReplica): boolean {
+    const current = this.#replicas.get(group);
+    if (this.#isStopped || current?.log !== log) return false;
+    const { minLagMs, deleteRetentionMs } = current.policy;
+    return minLagMs <= policy.minLagMs && deleteRetentionMs <= policy.deleteRetentionMs;
   }
 
   async #clean(cleaned: CleanedReplica, group: number): Promise<boolean> {
@@ -147,7 +154,7 @@ export class Cleaner {
         sizes: () => pace.sizes(),
         admit: async (sizeBytes) => {
           await pace.admit(sizeBytes);
-          if (!this.#has(group, cleaned)) throw new Error("the replica is not compacted any more");
+          if (!this.#has(group, cleaned)) throw new Error("the round is outdated");
         },
       },
       committedOffset: replica.highWatermark,

@@ -40,15 +40,15 @@ export class BatchFilter {
 
   /**
    * Asks `keeps` about each record, the last one first; `bytes` contains the key. Returns `batch`
-   * itself when all stay, and undefined when none does. A batch with malformed records stays whole,
-   * and `keeps` sees none of them. The batch's codec must be loaded.
+   * itself when all stay, and undefined when none does. Of "unreadable" records, which are
+   * malformed or too large, `keeps` sees none. The batch's codec must be loaded.
    */
   filter(
     batch: Uint8Array,
     keeps: (record: Readonly<FilteredRecord>, bytes: Uint8Array) => boolean,
-  ): Uint8Array | undefined {
+  ): Uint8Array | undefined | "unreadable" {
     const listed = this.#list(batch);
-    if (listed === undefined) return batch;
+    if (listed === undefined) return "unreadable";
     const { bytes, count } = listed;
     const kept: Row[] = [];
     for (let at = count - 1; at >= 0; at--) {

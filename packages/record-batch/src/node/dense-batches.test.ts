@@ -17,7 +17,8 @@ function sparseBatch(keeps: readonly boolean[]): Uint8Array {
   }
   const whole = builder.build();
   const left = new BatchFilter().filter(whole, ({ offset }) => keeps[offset] === true);
-  return left ?? emptiedBatch(whole);
+  const rest = left ?? emptiedBatch(whole);
+  return rest === "unreadable" ? expect.unreachable() : rest;
 }
 
 function textOf({ offset, timestampMs, key, value, headers }: RecordView): string {

@@ -63,6 +63,7 @@ export class SimCompaction {
       time: member.node,
       logger: { ...silentLogger, warn },
       backoffMs: this.#pick([100, 200, 1_000]),
+      hasCurrentPolicies: () => true,
       ask: (broker, groups) =>
         simCall(member, present(members[broker - 1], "member"), (process) =>
           present(process.cleaner, "cleaner").reports(groups),

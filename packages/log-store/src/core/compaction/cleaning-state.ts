@@ -23,6 +23,8 @@ export interface CleaningState {
   readonly tombstoneOffset: number;
   /** Offset after the last tombstone that expired here, or at the source of this log's copy. */
   readonly tombstonesRemovedBelow: number;
+  /** Offsets [from, to) include all batches that stayed because they could not be read. */
+  readonly unreadable?: { readonly from: number; readonly to: number } | undefined;
   /** Ascending. */
   readonly agreements: readonly Agreement[];
   readonly removedBytes: number;
@@ -44,6 +46,16 @@ export const NEVER_CLEANED: CleaningState = {
 
 /** Agreements are kept this much of the tombstones' retention apart, which bounds their number. */
 const AGREEMENT_SPACING = 1 / 8;
+
+/**
+ * The offset below which the log has no predecessor of a tombstone. An unreadable batch may hold
+ * any key, so later tombstones stay for as long as it does.
+ */
+export function provenOffset(state: CleaningState, logStartOffset: number): number {
+  const { cleanOffset, unreadable } = state;
+  if (unreadable === undefined || unreadable.to <= logStartOffset) return cleanOffset;
+  return Math.min(cleanOffset, unreadable.from);
+}
 
 /** The offset below which tombstones have been kept long enough. */
 export function expiredOffset(state: CleaningState, nowMs: number, retentionMs: number): number {
@@ -68,7 +80,8 @@ export function withAgreement(
 export function isCleaningState(value: unknown): value is CleaningState {
   const { agreements: _, ...counts } = NEVER_CLEANED;
   if (!hasCounts(value, Object.keys(counts))) return false;
-  const { agreements } = value;
+  const { agreements, unreadable } = value;
+  if (unreadable !== undefined && !hasCounts(unreadable, ["from", "to"])) return false;
   return (
     Array.isArray(agreements) && agreements.every((each) => hasCounts(each, ["offset", "wallMs"]))
   );

@@ -27,13 +27,14 @@ function segments(aheadMs: number) {
 
 describe("A pass", () => {
   it.each([
-    ["begins at the dirty ratio", 20, {}, 0, 40],
-    ["waits below it", 30, { maxLagMs: 201 }, 0, undefined],
-    ["begins below it after the longest lag", 30, { maxLagMs: 200 }, 0, 40],
-    ["leaves young records alone", 0, { minLagMs: 201 }, 0, 20],
-    ["is not held up by timestamps in the future", 0, { minLagMs: 200 }, 1e9, 30],
-    ["needs a dirty segment", 40, { minDirtyRatio: 0, maxLagMs: 1 }, 0, undefined],
-  ])("%s", (_, cleanOffset, policy, aheadMs, endOffset) => {
+    ["begins at the dirty ratio", 20, {}, 40],
+    ["waits below it", 30, { maxLagMs: 201 }, undefined],
+    ["begins below it after the longest lag", 30, { maxLagMs: 200 }, 40],
+    ["leaves young records alone", 0, { minLagMs: 201 }, 20],
+    ["is not held up by timestamps in the future", 0, { minLagMs: 200, aheadMs: 1e9 }, 30],
+    ["needs a dirty segment", 40, { minDirtyRatio: 0, maxLagMs: 1 }, undefined],
+  ])("%s", (_, cleanOffset, differences, endOffset) => {
+    const { aheadMs, ...policy } = { aheadMs: 0, ...differences };
     const offsets = { cleanOffset, resumeOffset: cleanOffset, passEndOffset: cleanOffset };
     const cleaning = { ...NEVER_CLEANED, ...offsets };
     const log = { segments: segments(aheadMs), stableIndex: 5, committedOffset: 50, cleaning };

@@ -43,6 +43,7 @@ export interface RoundOutcome {
   readonly coveredFrom: number;
   /** Offset of the first tombstone that stayed. */
   readonly tombstoneOffset: number | undefined;
+  readonly unreadable: CleaningState["unreadable"];
 }
 
 /** The wall clock, and one that does not jump while the process runs. */
@@ -92,8 +93,12 @@ export function afterRound(
 ): CleaningState {
   const isPassOver = outcome.coveredFrom <= keysFrom;
   const readToOffset = segments.at(-1)?.nextOffset ?? 0;
+  const [known, found] = [state.unreadable, outcome.unreadable];
+  const both = known &&
+    found && { from: Math.min(known.from, found.from), to: Math.max(known.to, found.to) };
   return {
     ...state,
+    unreadable: both ?? known ?? found,
     cleanOffset: isPassOver ? passEndOffset : state.cleanOffset,
     resumeOffset: isPassOver ? passEndOffset : outcome.coveredFrom,
     passEndOffset,
@@ -118,14 +123,16 @@ export function bytesOf(segments: readonly Pick<SegmentFacts, "sizeBytes">[]): n
 
 function cleanableSegments(
   { segments, stableIndex, cleaning }: PlannedLog,
-  { minLagMs }: CompactionPolicy,
+  { minLagMs, maxLagMs }: CompactionPolicy,
   nowMs: number,
 ): readonly SegmentFacts[] {
   const end = segments.findIndex((segment, at) => {
     if (!segment.isSealed || segment.lastIndex > stableIndex) return true;
     if (minLagMs === 0 || segment.nextOffset <= cleaning.passEndOffset) return false;
     // No record is newer than the next segment, whatever its producer's clock said.
-    const closedMs = segments[at + 1]?.createdMs ?? nowMs;
+    // The last segment was sealed for the longest lag.
+    const sealedMs = segment.maxTimestampMs > nowMs ? segment.createdMs + maxLagMs : nowMs;
+    const closedMs = segments[at + 1]?.createdMs ?? sealedMs;
     return nowMs - Math.min(segment.maxTimestampMs, closedMs) < minLagMs;
   });
   return end === -1 ? segments : segments.slice(0, end);

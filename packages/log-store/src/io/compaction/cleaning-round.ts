@@ -13,8 +13,11 @@ import { SiftedBlocks } from "./sifted-blocks.ts";
 const CLEANED_BYTES_MAX = 32 * 1024 * 1024;
 /** Replaced files are removed by a checkpoint. A round asks for one after this many bytes. */
 const REPLACED_BYTES_MAX = 1024 * 1024 * 1024;
-/** Compaction frees space, so it may use the disk's reserve down to this share. */
-const RESERVE_SHARE = 1 / 4;
+/**
+ * The share of the disk's reserve that stays free. One file may reach into it, so that a full disk
+ * can be cleaned. The further parts of a large segment must not make the broker refuse producers.
+ */
+const RESERVE_SHARES = { firstFile: 1 / 4, furtherFiles: 5 / 4 };
 
 export interface RoundParts {
   readonly entry: GroupEntry;
@@ -37,6 +40,7 @@ interface Replacement {
   /** What stays and is not written yet. */
   blocks: SiftedBlock[];
   blockBytes: number;
+  isChanged: boolean;
   hasNoRoom: boolean;
 }
 
@@ -114,6 +118,7 @@ export class CleaningRound {
       written: [],
       blocks: [],
       blockBytes: 0,
+      isChanged: false,
       hasNoRoom: false,
     };
     try {
@@ -137,6 +142,9 @@ export class CleaningRound {
   #canMerge(newer: Replacement, older: Replacement): boolean {
     const first = present(older.sources[0], "source").facts;
     const last = present(newer.sources[0], "source").facts;
+    // Retention never removes the last segment of a log.
+    const endsLog = newer.sources[0] === this.#parts.entry.segments.list.at(-1);
+    if (endsLog && Number.isFinite(this.#parts.mergeSpanMs)) return false;
     return (
       [newer, older].every(({ written, hasNoRoom }) => written.length === 0 && !hasNoRoom) &&
       newer.blockBytes + older.blockBytes <= this.#targetBytes &&
@@ -146,12 +154,15 @@ export class CleaningRound {
   }
 
   async #replace(replacement: Replacement): Promise<boolean> {
-    const { written, blocks, hasNoRoom } = replacement;
+    const { written, blocks, isChanged } = replacement;
     const sources = replacement.sources.toReversed();
-    const isOneFile = sources.length === 1 && written.length === 0 && !hasNoRoom;
-    if (isOneFile && !blocks.some(({ isChanged }) => isChanged)) return true;
+    const isOneFile = sources.length === 1 && written.length === 0;
+    if (isOneFile && !isChanged) return true;
     await this.#write(replacement, present(sources[0], "source").facts.createdMs);
-    if (replacement.hasNoRoom) return true;
+    if (replacement.hasNoRoom) {
+      this.#hasSkipped ||= isChanged;
+      return true;
+    }
     const { writer, state, segments } = this.#parts.entry;
     const cleaned = written.toReversed();
     const isReplaced = await writer.rewrite(() => {
@@ -185,8 +196,9 @@ export class CleaningRound {
     replacement.blocks = [];
     replacement.blockBytes = 0;
     if (replacement.hasNoRoom) return;
+    const share = RESERVE_SHARES[written.length === 0 ? "firstFile" : "furtherFiles"];
     try {
-      if (await this.#makeRoom(blockBytes)) {
+      if (await this.#makeRoom(blockBytes + share * this.#parts.diskReserveBytes)) {
         const { context } = entry.segments;
         const options = { generation: this.#generation, createdMs, pace };
         const segment = await writeCleanedSegment(context, blocks.toReversed(), options);
@@ -198,14 +210,13 @@ export class CleaningRound {
       if (!isDiskFull(error)) throw error;
     }
     replacement.hasNoRoom = true;
-    this.#hasSkipped = true;
     for (const segment of written) await segment.remove();
   }
 
   async #makeRoom(sizeBytes: number): Promise<boolean> {
     const { fileSystem, directory } = this.#parts.entry.segments.context;
     const { freeBytes } = await fileSystem.space(directory);
-    if (freeBytes - sizeBytes >= this.#parts.diskReserveBytes * RESERVE_SHARE) return true;
+    if (freeBytes >= sizeBytes) return true;
     if (this.#replacedBytes === 0) return false;
     await this.#removeReplaced();
     return this.#makeRoom(sizeBytes);
@@ -218,6 +229,7 @@ export class CleaningRound {
 }
 
 function addBlock(replacement: Replacement, block: SiftedBlock): void {
+  replacement.isChanged ||= block.isChanged;
   replacement.blocks.push(block);
   replacement.blockBytes += block.bytes.length;
 }

@@ -46,9 +46,9 @@ export class FrameSieve implements Sieve {
 
   end(): Promise<RoundOutcome> {
     return this.#serial.run(() => {
-      const { coveredFrom, tombstoneOffset } = present(this.#round, "round");
+      const { coveredFrom, tombstoneOffset, unreadable } = present(this.#round, "round");
       this.#round = undefined;
-      return Promise.resolve({ coveredFrom, tombstoneOffset });
+      return Promise.resolve({ coveredFrom, tombstoneOffset, unreadable });
     });
   }
 }
@@ -57,6 +57,7 @@ export class FrameSieve implements Sieve {
 class SieveRound implements RoundOutcome {
   coveredFrom: number;
   tombstoneOffset: number | undefined;
+  unreadable: RoundOutcome["unreadable"];
   readonly #rules: SieveRules;
   readonly #keys: KeySet;
   readonly #pinned: ReadonlySet<number>;
@@ -100,6 +101,10 @@ class SieveRound implements RoundOutcome {
     const { kind, term, index, baseOffset, span } = frame;
     if (kind !== "data") return kind === "gap" ? undefined : frame;
     let payload = this.#filter.filter(frame.payload, this.#keeps);
+    if (payload === "unreadable") {
+      this.unreadable = { from: baseOffset, to: this.unreadable?.to ?? baseOffset + span };
+      return frame;
+    }
     if (this.#pinned.has(baseOffset)) payload ??= emptiedBatch(frame.payload);
     if (payload === frame.payload) return frame;
     return payload && createFrame({ kind, term, index, baseOffset, span, payload });

@@ -1,5 +1,5 @@
 import { groupNumber, present } from "@stratalog/base";
-import { recordCountOf } from "@stratalog/record-batch";
+import { crc32c, recordCountOf, writeInt32 } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import { FileSystemError } from "../../ports/file-system.ts";
 import { pullFrom } from "../../testing/copy-crash-run.ts";
@@ -20,6 +20,14 @@ const group = groupNumber(1);
 const FOLDER = `${FIXTURE_DIRECTORY}/groups/1-1`;
 const LARGE_BLOCKS = { blockBytes: 10_000, syncBytes: 10_000 };
 
+/** `logOf` stores this batch with a wrong offset in its record. */
+const MALFORMED: readonly Update[] = [["a", "1"]];
+
+function breakRecords(batch: Uint8Array): void {
+  batch[64] = 2;
+  writeInt32(batch, 17, crc32c(batch, 21));
+}
+
 /** 60 batches of one to three records that update `keyCount` keys in turn; 120 offsets. */
 function cycle(keyCount: number): readonly (readonly Update[])[] {
   let count = 0;
@@ -35,6 +43,7 @@ async function logOf(batches: readonly (readonly Update[])[], commit = batches.l
   const full = new FullLog();
   for (const updates of batches) {
     const frame = keyedFrame(nextPlace(log, 1), updates);
+    if (updates === MALFORMED) breakRecords(frame.payload);
     full.add(frame);
     await fixture.write([{ group, frames: [frame], hardState: { term: 1, vote: 0, commit } }]);
   }
@@ -95,7 +104,7 @@ describe("Compaction", () => {
     const { fixture, log, cleaner, clean, offsets } = await logOf([updates]);
     const policy = { ...EAGER_POLICY, deleteRetentionMs: 100 };
     const after = async (waitMs: number): Promise<readonly number[]> => {
-      await fixture.time.advance(waitMs);
+      fixture.time.advance(waitMs);
       await clean({ policy });
       return offsets();
     };
@@ -105,6 +114,30 @@ describe("Compaction", () => {
     expect(await after(99)).toEqual([0, 2, 3, 4]);
     expect(await after(1)).toEqual([0, 3, 4]);
     expect([log.tombstonesRemovedBelow, await clean({ policy })]).toEqual([3, false]);
+  });
+
+  it("does not vouch for offsets after an unreadable batch until that is deleted", async () => {
+    const { fixture, log, cleaner, clean } = await logOf([[["z", "1"]], MALFORMED, [["a", null]]]);
+    await clean();
+    expect((await fixture.restart()).store.openCleaner(group).durableCleanOffset).toBe(1);
+    log.setLogStart(2);
+    await fixture.store.checkpoint();
+    expect(cleaner.durableCleanOffset).toBe(3);
+  });
+
+  it("merges nothing into the last segment while retention applies", async () => {
+    const { log, clean } = await logOf(cycle(2));
+    await clean({ policy: { ...EAGER_POLICY, mergeSpanMs: 1_000 } });
+    expect(log.segments()).toHaveLength(2);
+  });
+
+  it("splits no segment at the cost of the disk's reserve", async () => {
+    const { fixture, log, clean } = await logOf(cycle(120));
+    const before = log.segments().slice(0, -1);
+    log.segmentBytes = 600;
+    fixture.fileSystem.capacityBytes = fixture.fileSystem.usedBytes() + 256 * 1024 * 1024;
+    expect(await clean()).toBe(true);
+    expect(log.segments().slice(0, -1)).toEqual(before);
   });
 
   it("keeps the header of a pinned batch for Raft, and hides it from readers", async () => {

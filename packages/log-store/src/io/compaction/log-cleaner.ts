@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import {
   type CleaningState,
   NEVER_CLEANED,
+  provenOffset,
   withAgreement,
 } from "../../core/compaction/cleaning-state.ts";
 import {
@@ -82,7 +83,8 @@ export class LogCleaner {
 
   /** The clean offset that survives a crash. Other replicas may rely only on this one. */
   get durableCleanOffset(): number {
-    return this.#entry.writer.durableCheckpoint?.cleaning?.cleanOffset ?? 0;
+    const durable = this.#entry.writer.durableCheckpoint;
+    return provenOffset(durable?.cleaning ?? NEVER_CLEANED, durable?.logStartOffset ?? 0);
   }
 
   /** Whether a pass needs more rounds. */
@@ -131,6 +133,11 @@ export class LogCleaner {
     try {
       const outcome = await this.#run(plan, request);
       if (outcome === undefined) return false;
+      if (outcome.unreadable !== undefined && outcome.unreadable.to > log.logStartOffset) {
+        const message =
+          "compaction cannot read batches between these offsets; later tombstones stay";
+        this.#store.settings.logger.warn({ group: state.group, ...outcome.unreadable }, message);
+      }
       const cleanedMs = Math.floor(this.#store.settings.clock.wallMs());
       this.#update({ ...afterRound(state.cleaning, plan, outcome), cleanedMs });
       return true;

@@ -38,8 +38,8 @@ export class SiftedBlocks {
       for (let end = segment.facts.sizeBytes; end > SEGMENT_HEADER_BYTES; ) {
         const start = blockStart(index, end, pace.sizes().blockBytes);
         await pace.admit(end - start);
-        // Reads overlap, but the sieve gets the blocks in order.
-        const read = Promise.all([this.#read(file, start, end), lastRead]).then(([block]) => block);
+        // One read at a time: a sync of the write-ahead log queues behind them at the disk.
+        const read = lastRead.then(this.#read.bind(this, file, start, end));
         const sifted = this.#sift(read, `${segment.path} between bytes ${start} and ${end}`);
         // A failure is reported when the block's turn comes.
         sifted.catch(() => {});

@@ -1,0 +1,37 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { silentLogger } from "@stratalog/base";
+import { FrameSieve } from "@stratalog/log-store";
+import { EAGER_POLICY, StoreFixture } from "@stratalog/log-store/testing";
+import { expect, test } from "vitest";
+import { Cleaner } from "./cleaner.ts";
+
+test.each([
+  ["compacts by a current policy", true, 0, 1],
+  ["does not by one from before its start", false, 0, 0],
+  ["ends a round when the policy keeps more", true, 1, 0],
+])("a cleaner %s", async (_, isCurrent, laterLagMs, rounds) => {
+  const fixture = await StoreFixture.open();
+  const group = await fixture.group(1);
+  await fixture.appendData(group, 2);
+  await fixture.store.checkpoint();
+  const replica = { highWatermark: 4, producerOffsets: () => [] };
+  const cleaned = { self: 1, placed: () => [1], log: fixture.store.openCleaner(group), replica };
+  const setLag = (minLagMs: number): void =>
+    cleaner.set(group, { ...cleaned, policy: { ...EAGER_POLICY, minLagMs } });
+  const cleaner = new Cleaner({
+    sieve: new FrameSieve({ keyBytes: 1_024, seed: 0 }),
+    pace: {
+      sizes: () => ({ blockBytes: 500, syncBytes: 500 }),
+      admit: () => Promise.resolve(laterLagMs).then(setLag),
+    },
+    time: { clock: fixture.time, timers: fixture.time },
+    logger: silentLogger,
+    backoffMs: 10,
+    hasCurrentPolicies: () => isCurrent,
+    ask: () => Promise.resolve([]),
+  });
+  setLag(0);
+  fixture.time.advance(10);
+  await nextTurn();
+  expect(cleaner.counts).toMatchObject({ rounds, failures: 0 });
+});
