@@ -1,10 +1,13 @@
 import type { MutantSuite } from "./mutant.ts";
 import { PLANTED_IN_ACCESS } from "./planted/access.ts";
+import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
 import { PLANTED_IN_RAFT_HOST } from "./planted/raft-host.ts";
 import { PLANTED_IN_RAFT } from "./planted/raft.ts";
 import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
 import { PLANTED_IN_STORAGE } from "./planted/storage.ts";
+
+const COMPACTION_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/compaction-check.ts"];
 
 /** A run of one package's tests in one thread, which starts in half the time. */
 function check(folder: string): readonly string[] {
@@ -54,6 +57,18 @@ export const SUITES: readonly MutantSuite[] = [
       check("packages/broker/src/copy/copy-budget"),
       check("packages/broker/src/replicas"),
     ],
+  },
+  {
+    name: "compaction",
+    planted: PLANTED_IN_COMPACTION,
+    dependsOn: [...packages("log-store", "raft-host", "partition", "simulator"), "lab/mutants"],
+    checks: [COMPACTION_CHECK],
+  },
+  {
+    name: "compaction-crashes",
+    planted: PLANTED_IN_REWRITES,
+    dependsOn: [...packages("record-batch", "log-store"), "lab/mutants"],
+    checks: [[...COMPACTION_CHECK, "crashes"]],
   },
   {
     name: "access",

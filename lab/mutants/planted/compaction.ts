@@ -1,0 +1,105 @@
+import type { Mutant } from "../mutant.ts";
+
+/** Bugs that the simulator's level must find alone, the suite `compaction`. */
+export const PLANTED_IN_COMPACTION: readonly Mutant[] = [
+  {
+    id: "a tombstone does not wait for a silent replica",
+    path: "packages/partition/src/core/clean-reports.ts",
+    find: "return isComplete ?",
+    replace: "return true ?",
+  },
+  {
+    id: "a tombstone waits only for the fastest replica",
+    path: "packages/partition/src/core/clean-reports.ts",
+    find: "Math.min(",
+    replace: "Math.max(",
+  },
+  {
+    id: "a tombstone goes without its retention",
+    path: "packages/log-store/src/core/compaction/cleaning-state.ts",
+    find: "nowMs - wallMs >= retentionMs",
+    replace: "true",
+  },
+  {
+    id: "the last record of the log is removed",
+    path: "packages/log-store/src/core/compaction/round-plan.ts",
+    find: "log.committedOffset - 1",
+    replace: "log.committedOffset",
+  },
+  {
+    id: "the batches that producers may repeat become gaps",
+    path: "packages/log-store/src/io/compaction/frame-sieve.ts",
+    find: "this.#pinned.has(baseOffset)",
+    replace: "false",
+  },
+  {
+    id: "sequences count only the records that are left",
+    path: "packages/partition/src/io/appender.ts",
+    find: "recordCount: frame.span",
+    replace: "recordCount: Math.max(1, frame.payload[60] ?? 0)",
+  },
+  {
+    id: "memory serves records that segments have lost",
+    path: "packages/log-store/src/core/group-state.ts",
+    find: "this.#budget.removed(this.evictThrough(lastIndex));",
+    replace: "",
+  },
+  {
+    id: "a follower that ends inside a gap gets wrong offsets",
+    path: "packages/log-store/src/core/gap-frame.ts",
+    find: "baseOffset += skipped * span",
+    replace: "baseOffset += skipped",
+  },
+  {
+    id: "a pass ends although its keys did not fit",
+    path: "packages/log-store/src/io/compaction/frame-sieve.ts",
+    find: 'if (outcome === "full") this.coveredFrom = offset + 1;',
+    replace: "",
+  },
+];
+
+/** Bugs that the crash matrix must find alone, the suite `compaction-crashes`. */
+export const PLANTED_IN_REWRITES: readonly Mutant[] = [
+  {
+    id: "a cleaned segment is not synced",
+    path: "packages/log-store/src/io/compaction/cleaned-segment.ts",
+    find: "await file.dataSync();",
+    replace: "",
+  },
+  {
+    id: "the name of a cleaned segment is not synced",
+    path: "packages/log-store/src/io/segment-set.ts",
+    find: "this.#changed.add(segment);\n    this.#isDirectoryDirty = true;",
+    replace: "this.#changed.add(segment);",
+  },
+  {
+    id: "replaced files go before the checkpoint",
+    path: "packages/log-store/src/io/group-writer.ts",
+    find: "this.#detached.push(...replaced);",
+    replace: "for (const segment of replaced) void segment.remove();",
+  },
+  {
+    id: "recovery leaves an unfinished segment",
+    path: "packages/log-store/src/core/file-names.ts",
+    find: "(?:-\\d+)?",
+    replace: "",
+  },
+  {
+    id: "a clean offset is reported before it is durable",
+    path: "packages/log-store/src/io/compaction/log-cleaner.ts",
+    find: "provenOffset(durable?.cleaning ?? NEVER_CLEANED",
+    replace: "provenOffset(this.#entry.state.cleaning",
+  },
+  {
+    id: "a segment without room counts as clean",
+    path: "packages/log-store/src/io/compaction/cleaning-round.ts",
+    find: "this.#hasSkipped ||= isChanged;",
+    replace: "",
+  },
+  {
+    id: "entries are compacted before they are committed",
+    path: "packages/log-store/src/io/compaction/log-cleaner.ts",
+    find: "Math.min(commitIndex, ",
+    replace: "Math.min(",
+  },
+];
