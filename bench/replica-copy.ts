@@ -19,6 +19,7 @@ import { openLoopTimes } from "./canonical/open-loop.ts";
 import { CpuMeter } from "./process-cpu.ts";
 import { diskRate, fileCopyRate, lineRate } from "./replica-copy/bare-rates.ts";
 import { machine } from "./report/machine.ts";
+import { judge, note } from "./report/verdict.ts";
 import { Latencies, median, whole } from "./storage/figures.ts";
 
 const MIB = 1024 * 1024;
@@ -46,15 +47,6 @@ const options = toolOptions({
   "source-dir": String,
 });
 const sizeBytes = options.mib * MIB;
-
-function judge(holds: boolean, figure: string): void {
-  console.log(`${holds ? "holds " : "MISSED"}  ${figure}`);
-  if (!holds) process.exitCode = 1;
-}
-
-function note(figure: string): void {
-  console.log(`        ${figure}`);
-}
 
 function rateText(bytesPerSecond: number): string {
   return `${whole(bytesPerSecond / MIB)} MiB/s`;
