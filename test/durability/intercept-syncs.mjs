@@ -9,8 +9,7 @@ const { O_DSYNC } = fs.constants;
  * each write is followed by a sync. Before the code that is to be seen through.
  */
 export function interceptSyncs(sync) {
-  const { fdatasync, writev } = fs;
-  const { open } = fs.promises;
+  const { fdatasync, open, writev } = fs;
   const syncedFiles = new Set();
   fs.fdatasync = (fd, done) => sync(fd, done, fdatasync);
   fs.writev = (fd, parts, position, done) => {
@@ -19,12 +18,14 @@ export function interceptSyncs(sync) {
       else fs.fdatasync(fd, (failure) => done(failure, count));
     });
   };
-  fs.promises.open = async (path, flags, mode) => {
+  fs.open = (path, flags, ...rest) => {
+    const done = rest.pop();
     const syncs = typeof flags === "number" && (flags & O_DSYNC) !== 0;
-    const handle = await open(path, syncs ? flags & ~O_DSYNC : flags, mode);
-    if (syncs) syncedFiles.add(handle.fd);
-    else syncedFiles.delete(handle.fd);
-    return handle;
+    open(path, syncs ? flags & ~O_DSYNC : flags, ...rest, (error, fd) => {
+      if (syncs) syncedFiles.add(fd);
+      else syncedFiles.delete(fd);
+      done(error, fd);
+    });
   };
   syncBuiltinESMExports();
 }

@@ -183,7 +183,10 @@ export const brokerSettings = z.object({
     .describe("Size at which new records of a partition are written to its segment."),
   "segment.flush.ms": whole(1, 60_000)
     .default(1_000)
-    .describe("Longest time before new records are written to their segment."),
+    .describe(
+      "Time before new records are written to their segment. With more than 256 busy partitions " +
+        "they take turns, which takes longer.",
+    ),
   "index.interval.bytes": whole(256, GIB)
     .default(4096)
     .describe("Bytes of records between two entries of a segment's index."),

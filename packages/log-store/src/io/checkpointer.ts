@@ -10,6 +10,8 @@ import type { WalWriter } from "./wal-writer.ts";
  * writers would otherwise have to stop in the end.
  */
 const CONCURRENCY_MAX = 4;
+/** Groups that are synced at once when no commit can be delayed. */
+const CLOSING_CONCURRENCY = 32;
 
 /**
  * Makes checkpoints, which free files of the write-ahead log (WAL). It syncs the segments, then
@@ -23,6 +25,9 @@ export class Checkpointer {
   readonly #walFilesMax: number;
   readonly #groups: ReadonlyMap<number, GroupEntry>;
   readonly #exclusive = new Semaphore(1);
+  /** Limits the groups of the checkpoint in progress. */
+  #semaphore = new Semaphore(1);
+  #concurrencyMin = 1;
   #running: Promise<void> | undefined;
 
   constructor(parts: {
@@ -51,6 +56,12 @@ export class Checkpointer {
     await this.run();
   }
 
+  /** The store takes no more writes: checkpoints may use the whole disk. */
+  hurry(): void {
+    this.#concurrencyMin = CLOSING_CONCURRENCY;
+    this.#semaphore.raiseLimit(CLOSING_CONCURRENCY);
+  }
+
   /** Runs work that changes checkpoints itself, while no other checkpoint is in progress. */
   exclusive<T>(work: () => Promise<T>): Promise<T> {
     return this.#exclusive.run(work);
@@ -59,7 +70,8 @@ export class Checkpointer {
   async #checkpoint(): Promise<void> {
     const prepared: GroupEntry[] = [];
     const changes: KeyValueChange[] = [];
-    const semaphore = new Semaphore(1);
+    const semaphore = new Semaphore(this.#concurrencyMin);
+    this.#semaphore = semaphore;
     const prepare = async (entry: GroupEntry): Promise<void> => {
       if (entry.isDropped) return;
       const outcome = await entry.writer.prepareCheckpoint();

@@ -15,6 +15,11 @@ const CONCURRENCY = 2;
  * `flushMs` and all of it. A timer checks for due groups this many times per `flushMs`.
  */
 const CHECKS_PER_FLUSH = 8;
+/**
+ * Groups that one check flushes for their age. With more due, they take turns and gather more for
+ * each write. Their frames are durable in the WAL meanwhile.
+ */
+const DUE_PER_CHECK_MAX = 32;
 /** `(group * GOLDEN_RATIO) % 1` spreads consecutive group numbers evenly over [0, 1). */
 const GOLDEN_RATIO = 0.618_033_988_75;
 
@@ -31,8 +36,8 @@ const SYNC_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
  * Decides when frames are written from memory to segments: a group is flushed when it has
- * `flushBytes` pending, within `flushMs` of a change, or when memory runs short. Created by
- * `LogStore`.
+ * `flushBytes` pending, about `flushMs` after a change, or, oldest first, while memory is short.
+ * Created by `LogStore`.
  */
 export class FlushScheduler {
   readonly #clock: Clock;
@@ -42,7 +47,7 @@ export class FlushScheduler {
   readonly #flushMs: number;
   readonly #durableBatch: () => number;
   readonly #onFatal: (error: unknown) => void;
-  /** Groups with changes that are not yet in segments, and the latest time of their flush. */
+  /** Groups with changes that are not yet in segments, oldest first, and when they are due. */
   readonly #dirty = new Map<GroupEntry, number>();
   /** Groups to flush as soon as their changes are durable in the WAL. */
   readonly #urgent = new Set<GroupEntry>();
@@ -50,8 +55,6 @@ export class FlushScheduler {
   readonly #syncSemaphore = new Semaphore(1);
   #lastSyncMs = 0;
   #timer: Timer | undefined;
-  /** At the last change, unflushed frames took more than half of the memory budget. */
-  #wasTight = false;
   #isStopped = false;
   /** Whether the last segment write failed because the disk was full. */
   isDiskFull = false;
@@ -77,19 +80,22 @@ export class FlushScheduler {
   /** A group has changes that are not yet in its segments. */
   changed(entry: GroupEntry): void {
     if (!this.#dirty.has(entry)) this.#dirty.set(entry, this.#dueMs(entry));
-    const isTight = this.#budget.pinnedBytes * 2 > this.#budget.limitBytes;
-    // When memory becomes short, all groups are flushed once, then each one as it changes.
-    if (isTight && !this.#wasTight) this.#markDue(Number.POSITIVE_INFINITY);
-    this.#wasTight = isTight;
-    if (isTight || entry.state.pendingBytes >= this.#flushBytes) this.#urgent.add(entry);
+    if (entry.state.pendingBytes >= this.#flushBytes) this.#urgent.add(entry);
     if (this.#timer === undefined) this.#setTimer();
   }
 
   /** Starts flushes; called when another WAL batch is durable. */
   pump(): void {
     if (this.#isStopped) return;
+    this.#start(this.#urgent);
+    // On a full disk only the timer tries again.
+    const isTight = this.#budget.pinnedBytes * 2 > this.#budget.limitBytes;
+    if (isTight && !this.isDiskFull) this.#start(this.#dirty.keys());
+  }
+
+  #start(entries: Iterable<GroupEntry>): void {
     const durable = this.#durableBatch();
-    for (const entry of this.#urgent) {
+    for (const entry of entries) {
       if (this.#running.size >= CONCURRENCY) return;
       const oldest = entry.state.oldestPendingBatch;
       if (this.#running.has(entry) || (oldest !== undefined && oldest > durable)) continue;
@@ -115,9 +121,8 @@ export class FlushScheduler {
     const { oldestPendingBatch, pendingBytes } = entry.state;
     // After a full disk the group stays dirty, even if a checkpoint has written its frames since.
     // Only another flush clears `isDiskFull`, and no write starts one while records are refused.
-    if (outcome === "taken" && (oldestPendingBatch === undefined || entry.isDropped)) {
-      this.#dirty.delete(entry);
-    } else {
+    this.#dirty.delete(entry);
+    if (outcome === "full" || (oldestPendingBatch !== undefined && !entry.isDropped)) {
       this.#dirty.set(entry, this.#dueMs(entry));
       if (pendingBytes >= this.#flushBytes && !this.isDiskFull) this.#urgent.add(entry);
     }
@@ -148,9 +153,14 @@ export class FlushScheduler {
     return this.#clock.monotonicMs() + this.#flushMs * share;
   }
 
-  /** Marks every group whose flush is due. */
+  /** Marks the oldest groups whose flush is due. */
   #markDue(nowMs: number): void {
-    for (const [entry, dueMs] of this.#dirty) if (dueMs <= nowMs) this.#urgent.add(entry);
+    let count = 0;
+    for (const [entry, dueMs] of this.#dirty) {
+      if (dueMs > nowMs) continue;
+      this.#urgent.add(entry);
+      if (++count === DUE_PER_CHECK_MAX) return;
+    }
   }
 
   #setTimer(): void {

@@ -36,13 +36,12 @@ export async function cutGroup(
 ): Promise<RecoveringGroup> {
   const { synced: checkpoint } = plan;
   const context = segmentContext(parts, checkpoint.descriptor);
-  const { fileSystem } = context;
-  await fileSystem.makeDirectory(context.directory);
   const segments = new SegmentSet(context, placeSegments(facts, plan.placements));
   segments.supersede(facts);
   // After a reset (a snapshot replaced the log) no segment is kept.
   const cutFrom = plan.reset === undefined ? plan.cutIndex + 1 : 0;
   const kept = segments.list.filter((segment) => segment.facts.baseIndex < cutFrom);
+  if (kept.length === 0) await context.fileSystem.makeDirectory(context.directory);
   const fileBytes = await verifyKept(plan, kept).catch((error: unknown) => {
     // A later file of the same name must not get the handle of this one.
     for (const segment of kept) segment.close();

@@ -316,6 +316,7 @@ export class LogStore {
    * because the first call may only join a checkpoint that began before the last writes.
    */
   async #seal(): Promise<void> {
+    this.#checkpointer.hurry();
     await this.#table.dropped();
     this.#scheduler.stop();
     await this.#checkpointer.run();

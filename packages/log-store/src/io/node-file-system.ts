@@ -47,6 +47,24 @@ async function mapped<T>(operation: string, path: string, work: Promise<T>): Pro
   }
 }
 
+/** Runs a call of Node's callback interface, which costs a third of its promise interface. */
+function call<T = void>(
+  operation: string,
+  path: string,
+  start: (done: (error: Error | null, result?: T) => void) => void,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    start((error, result) => {
+      if (error === null) resolve(result as T);
+      else reject(mapError(error, operation, path));
+    });
+  });
+}
+
+function openFile(path: string, flags: number): Promise<number> {
+  return call("open", path, (done) => fs.open(path, flags, FILE_MODE, done));
+}
+
 const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL, O_NOFOLLOW, O_DSYNC, O_DIRECT } = fs.constants;
 const DIRECT_FLAGS = O_RDWR | O_NOFOLLOW | O_DIRECT;
 const OPEN_FLAGS = {
@@ -84,12 +102,12 @@ export class NodeFileSystem implements FileSystem {
     const isSynced = writes === "synced";
     // Refuses a link, which could redirect reads and writes to another user's file.
     const flags = OPEN_FLAGS[mode] | O_NOFOLLOW | (isSynced && CAN_SYNC_WRITES ? O_DSYNC : 0);
-    const handle = await mapped("open", path, fs.promises.open(path, flags, FILE_MODE));
-    return isSynced ? new SyncedFileHandle(path, handle) : new NodeFileHandle(path, handle);
+    const fd = await openFile(path, flags);
+    return isSynced ? new SyncedFileHandle(path, fd) : new NodeFileHandle(path, fd);
   }
 
   async list(directory: string): Promise<readonly string[]> {
-    const names = await mapped("list", directory, fs.promises.readdir(directory));
+    const names = await call<string[]>("list", directory, (done) => fs.readdir(directory, done));
     return names.toSorted();
   }
 
@@ -125,23 +143,18 @@ export class NodeFileSystem implements FileSystem {
 
   async syncDirectory(directory: string): Promise<void> {
     if (!CAN_SYNC_DIRECTORIES) return;
-    const handle = await mapped("open", directory, fs.promises.open(directory, "r"));
+    const fd = await openFile(directory, O_RDONLY);
     try {
-      await mapped("syncDirectory", directory, handle.sync());
+      await call("syncDirectory", directory, (done) => fs.fsync(fd, done));
     } finally {
-      await handle.close();
+      await call("close", directory, (done) => fs.close(fd, done));
     }
   }
 
-  async exists(path: string): Promise<boolean> {
-    try {
-      await fs.promises.stat(path);
-      return true;
-    } catch (error) {
-      const failure = mapError(error, "exists", path);
-      if (failure.code === "ENOENT") return false;
-      throw failure;
-    }
+  exists(path: string): Promise<boolean> {
+    return call("exists", path, (done) =>
+      fs.access(path, (error) => done(error?.code === "ENOENT" ? null : error, error === null)),
+    );
   }
 
   async space(directory: string): Promise<DiskSpace> {
@@ -169,22 +182,23 @@ async function makeOne(directory: string): Promise<boolean> {
 /** Node passes the length of a read as a 32-bit number: a read of 4 GiB would read nothing. */
 const READ_BYTES_MAX = 1024 ** 3;
 
-type Failure = NodeJS.ErrnoException | null;
-
 class NodeFileHandle implements FileHandle {
   readonly path: string;
-  readonly #handle: fs.promises.FileHandle;
+  /** Undefined once closed: the number may then belong to another file. */
+  #fd: number | undefined;
+  #callCount = 0;
+  #onIdle: (() => void) | undefined;
   #isPoisoned = false;
   #appender: UncachedAppender | undefined;
 
-  constructor(path: string, handle: fs.promises.FileHandle) {
+  constructor(path: string, fd: number) {
     this.path = path;
-    this.#handle = handle;
+    this.#fd = fd;
   }
 
   async sizeBytes(): Promise<number> {
     this.#check("sizeBytes");
-    const stats = await mapped("sizeBytes", this.path, this.#handle.stat());
+    const stats = await this.#call<fs.Stats>("sizeBytes", (fd, done) => fs.fstat(fd, done));
     return stats.size;
   }
 
@@ -193,7 +207,7 @@ class NodeFileHandle implements FileHandle {
     let filled = 0;
     while (filled < target.length) {
       const wanted = Math.min(target.length - filled, READ_BYTES_MAX);
-      const count = await this.#call("read", (fd, done: (e: Failure, n: number) => void) =>
+      const count = await this.#call<number>("read", (fd, done) =>
         fs.read(fd, target, filled, wanted, position + filled, done),
       );
       if (count === 0) break;
@@ -211,7 +225,7 @@ class NodeFileHandle implements FileHandle {
     while (restBytes > 0) {
       const pending = rest;
       const start = at;
-      const count = await this.#call("write", (fd, done: (e: Failure, n: number) => void) =>
+      const count = await this.#call<number>("write", (fd, done) =>
         fs.writev(fd, pending, start, done),
       );
       if (count === 0) throw new FileSystemError("EIO", "write", this.path);
@@ -234,15 +248,13 @@ class NodeFileHandle implements FileHandle {
   }
 
   protected async openDirect(): Promise<FileHandle> {
-    return new NodeFileHandle(this.path, await fs.promises.open(this.path, DIRECT_FLAGS));
+    return new NodeFileHandle(this.path, await openFile(this.path, DIRECT_FLAGS));
   }
 
   async dataSync(): Promise<void> {
     this.#check("dataSync");
     try {
-      await this.#call("dataSync", (fd, done: (e: Failure, n: number) => void) =>
-        fs.fdatasync(fd, (error) => done(error, 0)),
-      );
+      await this.#call("dataSync", (fd, done) => fs.fdatasync(fd, done));
     } catch (error) {
       this.poison();
       throw error;
@@ -259,28 +271,39 @@ class NodeFileHandle implements FileHandle {
     // A segment is cut when it is sealed, and needs its second descriptor no longer.
     await this.#appender?.close();
     this.#appender = undefined;
-    await mapped("truncate", this.path, this.#handle.truncate(sizeBytes));
+    await this.#call("truncate", (fd, done) => fs.ftruncate(fd, sizeBytes, done));
   }
 
   async close(): Promise<void> {
     await this.#appender?.close();
-    await mapped("close", this.path, this.#handle.close());
+    const fd = this.#fd;
+    if (fd === undefined) return;
+    this.#fd = undefined;
+    // A call that is still queued would reach the next file with this number.
+    if (this.#callCount > 0) {
+      await new Promise<void>((resolve) => {
+        this.#onIdle = resolve;
+      });
+    }
+    await call("close", this.path, (done) => fs.close(fd, done));
   }
 
   #check(operation: string): void {
     if (this.#isPoisoned) throw new FileSystemError("POISONED", operation, this.path);
   }
 
-  /** The callback interface costs a third of the promise interface per call. */
-  #call(
+  #call<T = void>(
     operation: string,
-    start: (fd: number, done: (error: Failure, count: number) => void) => void,
-  ): Promise<number> {
-    return new Promise((resolve, reject) => {
-      start(this.#handle.fd, (error, count) => {
-        if (error === null) resolve(count);
-        else reject(mapError(error, operation, this.path));
+    start: (fd: number, done: (error: Error | null, result?: T) => void) => void,
+  ): Promise<T> {
+    const fd = this.#fd;
+    return call(operation, this.path, (done) => {
+      if (fd === undefined) return done(new Error("the file is closed"));
+      start(fd, (error, result) => {
+        if (--this.#callCount === 0) this.#onIdle?.();
+        done(error, result);
       });
+      this.#callCount++;
     });
   }
 }
@@ -288,7 +311,7 @@ class NodeFileHandle implements FileHandle {
 /** A file whose writes are synced, by the kernel in the same call where possible. */
 class SyncedFileHandle extends NodeFileHandle {
   protected override async openDirect(): Promise<FileHandle> {
-    return new SyncedFileHandle(this.path, await fs.promises.open(this.path, DIRECT_FLAGS | O_DSYNC));
+    return new SyncedFileHandle(this.path, await openFile(this.path, DIRECT_FLAGS | O_DSYNC));
   }
 
   override async write(parts: readonly Uint8Array[], position: number): Promise<void> {

@@ -22,7 +22,7 @@ import { BatchContent, type StoredBatch } from "./wal-reader.ts";
 import { searchWal } from "./wal-search.ts";
 
 /** Number of groups whose files are verified or synced at once. */
-const CONCURRENT_GROUPS = 8;
+const CONCURRENT_GROUPS = 64;
 /** Suffix of a dropped group's directory, which is renamed before it is removed. */
 export const DELETED_SUFFIX = ".deleted";
 

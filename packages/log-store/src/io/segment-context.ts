@@ -22,6 +22,7 @@ export interface SegmentResources {
   readonly clock: Clock;
   /** Bytes of segment between two rows of its index. */
   readonly indexIntervalBytes: number;
+  readonly indexLagBytes: number;
   /** Returns a number that no earlier segment has. */
   nextIdentity(): number;
 }

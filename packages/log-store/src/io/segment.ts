@@ -90,7 +90,8 @@ export class Segment {
     };
     const segment = new Segment(context, facts);
     segment.#index = new SparseIndex(base.index, base.offset);
-    const header = encodeSegmentHeader({ ...context, ...facts });
+    const { group, replicaEpoch } = context;
+    const header = encodeSegmentHeader({ group, replicaEpoch, ...facts });
     await context.handles.create(segment.path);
     try {
       await context.handles.write(segment.path, (handle) => handle.write([header], 0));
@@ -254,7 +255,9 @@ export class Segment {
     const persisted = this.#persisted ?? { rows: 0, fileBytes: 0 };
     const rows = index.count;
     if (rows === persisted.rows) return;
-    const { sizeBytes, maxTimestampMs } = this.#facts;
+    const { sizeBytes, maxTimestampMs, isSealed } = this.#facts;
+    const lagBytes = sizeBytes - index.entry(persisted.rows).position;
+    if (!isSealed && lagBytes < this.#context.indexLagBytes) return;
     const block = encodeIndexBlock(this.#facts, index, {
       fromRow: persisted.rows,
       coveredBytes: sizeBytes,
@@ -263,7 +266,7 @@ export class Segment {
     try {
       await this.#context.handles.write(this.indexPath, async (handle) => {
         await handle.write([block], persisted.fileBytes);
-        await handle.truncate(persisted.fileBytes + block.length);
+        if (persisted.fileBytes === 0) await handle.truncate(block.length);
       });
     } catch (error) {
       // On a full disk the index can wait: its rows stay in memory.

@@ -44,13 +44,18 @@ export interface LogStoreOptions {
   readonly segmentMs?: number;
   /** Bytes of segment between two index rows. Default 4,096. */
   readonly indexIntervalBytes?: number;
+  /**
+   * Bytes at the end of an open segment that its index file need not cover. A scan finds their rows
+   * after a start. Default 256 KiB, which is one read.
+   */
+  readonly indexLagBytes?: number;
   /** Memory for the newest frames of all groups. Default 64 MiB. */
   readonly tailCacheBytes?: number;
   /**
    * A group's frames are written to its segment when this many bytes are pending. Default 64 KiB.
    */
   readonly flushBytes?: number;
-  /** Longest time before pending frames are written to their segment. Default 1,000. */
+  /** Time before pending frames go to their segment; longer with hundreds of groups. Default 1,000. */
   readonly flushMs?: number;
   /**
    * Maximum number of open files that are not in use; should exceed the number of written
@@ -84,6 +89,7 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     checkpointIntervalMs: 30_000,
     segmentBytes: 1024 * MIB,
     indexIntervalBytes: 4 * KIB,
+    indexLagBytes: 256 * KIB,
     tailCacheBytes: 64 * MIB,
     flushBytes: 64 * KIB,
     flushMs: 1_000,

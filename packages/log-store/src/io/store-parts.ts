@@ -105,6 +105,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
       copyReadSemaphore: new Semaphore(1),
       buffers: new BufferPool(BUFFERS_KEPT_MAX),
       indexIntervalBytes: indexInterval(settings.indexIntervalBytes),
+      indexLagBytes: settings.indexLagBytes,
       nextIdentity: () => {
         identityCounter = (identityCounter + 1) % IDENTITY_COUNTER_MAX;
         return clock.wallMs() * IDENTITY_COUNTER_MAX + identityCounter;

@@ -26,6 +26,7 @@ export function openTightStore(
     walBypassBytes: 300,
     segmentBytes: 2 * 1024,
     indexIntervalBytes: 256,
+    indexLagBytes: 256,
     tailCacheBytes: 8 * 1024,
     flushBytes: 600,
     openFilesMax: 4,

@@ -33,6 +33,7 @@ export function openFlipStore(
     walBypassBytes: 200,
     segmentBytes: 3 * 1024,
     indexIntervalBytes: 512,
+    indexLagBytes: 0,
     flushBytes: 1024,
     onFatal: (error) => {
       throw error;

@@ -52,6 +52,7 @@ export class StoreFixture {
       logger: silentLogger,
       directory: FIXTURE_DIRECTORY,
       walFileBytes: 16 * 1024,
+      indexLagBytes: 0,
       onFatal: (error) => fatal.push(error),
       ...options,
     });
