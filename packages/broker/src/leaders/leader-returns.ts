@@ -36,6 +36,8 @@ export class LeaderReturns {
   readonly #settleMs: number;
   /** Since when this broker leads a group. */
   #led: ReadonlyMap<GroupNumber, { readonly term: number; readonly sinceMs: number }> = new Map();
+  /** The list that `#led` was made from. */
+  #followed: readonly AwayGroup[] | undefined;
   /** When the preferred leader of a group was asked to take over. */
   readonly #askedMs = new Map<GroupNumber, number>();
 
@@ -50,7 +52,7 @@ export class LeaderReturns {
     settledSince: SettledSince,
     nowMs: number,
   ): AwayGroup | undefined {
-    this.#follow(away, nowMs);
+    if (away !== this.#followed) this.#follow(away, nowMs);
     const isReady = (group: AwayGroup): boolean => this.#isReady(group, settledSince, nowMs);
     const next =
       away.find((group) => !group.isCoordinator && isReady(group)) ??
@@ -60,6 +62,7 @@ export class LeaderReturns {
   }
 
   #follow(away: readonly AwayGroup[], nowMs: number): void {
+    this.#followed = away;
     this.#led = new Map(
       away.map(({ group, term }) => {
         const known = this.#led.get(group);
@@ -78,7 +81,7 @@ export class LeaderReturns {
     if (nowMs - (this.#led.get(group)?.sinceMs ?? nowMs) < this.#settleMs) return false;
     // A preferred leader is asked once per `REST_MS`, unless it has been away and returned since.
     const askedMs = this.#askedMs.get(group);
-    if (askedMs !== undefined && askedMs >= readyMs) return false;
+    if (askedMs !== undefined && askedMs >= readyMs && nowMs - askedMs < REST_MS) return false;
     if (!caughtUp.has(preferred)) return false;
     return (
       !isCoordinator ||

@@ -33,6 +33,8 @@ export class PreferredLeaders {
   readonly #returns: LeaderReturns;
   /** Monotonic time of the earliest transfer. */
   readonly #firstMs: number;
+  /** Listing the groups reads every replica, so transfers in quick succession share a list. */
+  #away: { readonly groups: readonly AwayGroup[]; readonly listedMs: number } | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
 
@@ -58,6 +60,7 @@ export class PreferredLeaders {
 
   async #returnAll(): Promise<void> {
     const { logger } = this.#options;
+    this.#away = undefined;
     for (;;) {
       const next = this.#next();
       if (next === undefined) return;
@@ -75,6 +78,9 @@ export class PreferredLeaders {
     if (this.#isStopped || nowMs < this.#firstMs) return undefined;
     const settledSince = (broker: AwayGroup["preferred"]): number | undefined =>
       this.#settled.settledSinceMs(broker, nowMs);
-    return this.#returns.next(options.awayGroups(), settledSince, nowMs);
+    if (this.#away === undefined || nowMs - this.#away.listedMs >= CHECK_MS) {
+      this.#away = { groups: options.awayGroups(), listedMs: nowMs };
+    }
+    return this.#returns.next(this.#away.groups, settledSince, nowMs);
   }
 }

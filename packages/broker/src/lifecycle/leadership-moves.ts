@@ -96,10 +96,9 @@ export class LeadershipMoves {
     const isPreferred = ({ brokerId }: ReplicaIdentity): boolean => brokerId === preferred;
     const { stillLed } = await this.#transfer(
       () => {
-        const led = this.#leaderships.replicas.runningReplica(group)?.group;
-        return led === undefined
-          ? []
-          : [{ group: led, replicas: votersOf(led).filter(isPreferred) }];
+        const running = this.#leaderships.replicas.runningReplica(group);
+        if (running === undefined || running.wanted.partition.wanted !== undefined) return [];
+        return [{ group: running.group, replicas: votersOf(running.group).filter(isPreferred) }];
       },
       this.#parts.config.raft.electionMs,
       (broker) => this.mayLead(broker),
