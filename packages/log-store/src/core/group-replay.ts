@@ -36,6 +36,8 @@ export interface RecordPlace {
 /** What recovery has to do for one group. */
 export interface GroupPlan {
   readonly checkpoint: GroupCheckpoint;
+  /** The WAL adds nothing to the checkpoint. */
+  readonly isCurrent: boolean;
   /** The log in synced segments: the checkpoint, advanced to the last of the `placements`. */
   readonly synced: GroupCheckpoint;
   readonly placements: readonly Placement[];
@@ -73,6 +75,7 @@ export class GroupReplay {
   #headers: FrameHeader[] = [];
   /** The log after the records so far. */
   readonly #shape: LogShape;
+  #hasLogRecords = false;
   #isDropped = false;
   #reset: LogReset | undefined;
   /** Last frame that is kept from the segments; those of the WAL follow. */
@@ -104,6 +107,7 @@ export class GroupReplay {
   /** Applies the next record of the group, unless the checkpoint already covers it. */
   apply(record: WalRecord, at: RecordPlace): void {
     if (at.batch <= this.#checkpoint.batch || this.#isDropped) return;
+    this.#hasLogRecords ||= record.type !== "hard-state";
     switch (record.type) {
       case "entry":
         if (this.#append(record.header, at)) this.#addToRun(record.header.index, at);
@@ -212,8 +216,11 @@ export class GroupReplay {
         `the log ends at ${this.#shape.lastIndex}, below the commit point ${commit}: ` +
         `kv/ has an old value of "${key}", or wal/ lacks its end`;
     }
+    const [old, now] = [this.#checkpoint.hardState, this.#hardState];
+    const isSameState = old.term === now.term && old.vote === now.vote && old.commit === now.commit;
     return {
       checkpoint: this.#checkpoint,
+      isCurrent: isSameState && !this.#hasLogRecords,
       synced: this.#synced,
       placements: this.#placements,
       placed: this.#headers.filter(({ index }) => index <= this.#cutIndex),

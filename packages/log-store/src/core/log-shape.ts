@@ -44,7 +44,8 @@ export class LogShape {
     this.#firstOffset = bounds.firstOffset;
     this.#lastIndex = bounds.lastIndex;
     this.#nextOffset = bounds.nextOffset;
-    this.#runs = new TermRuns({ ...bounds, runs: bounds.termRuns });
+    const { firstIndex, lastIndex, termBefore, termRuns: runs } = bounds;
+    this.#runs = new TermRuns({ firstIndex, lastIndex, termBefore, runs });
     this.#configIndexes = [...bounds.configIndexes];
   }
 

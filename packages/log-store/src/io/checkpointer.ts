@@ -10,6 +10,8 @@ import type { WalWriter } from "./wal-writer.ts";
  * writers would otherwise have to stop in the end.
  */
 const CONCURRENCY_MAX = 4;
+/** It also rises by one for this many groups: thousands, one by one, would take minutes. */
+const GROUPS_PER_SYNC = 256;
 /** Groups that are synced at once when no commit can be delayed. */
 const CLOSING_CONCURRENCY = 32;
 
@@ -88,6 +90,7 @@ export class Checkpointer {
       entry.log.removeDroppable();
       if (entry.writer.needsCheckpoint) waiting.push(semaphore.run(() => prepare(entry)));
     }
+    semaphore.raiseLimit(Math.min(CONCURRENCY_MAX, Math.ceil(waiting.length / GROUPS_PER_SYNC)));
     await Promise.all(waiting);
     const replayFrom = this.#replayFrom(new Set(prepared));
     changes.push(putWal({ replayFrom, syncedThrough: this.#wal.durableBatch }));

@@ -42,8 +42,8 @@ export class GroupLog {
     this.#writer = parts.writer;
     this.#context = parts.context;
     this.#onDamage = parts.onDamage;
-    this.#reader = new GroupReader({ ...parts, flushed: () => parts.writer.drained() });
-    this.copySource = new CopySource({ ...parts, reader: this.#reader });
+    this.#reader = new GroupReader({ flushed: () => parts.writer.drained(), ...parts });
+    this.copySource = new CopySource({ reader: this.#reader, ...parts });
   }
 
   /** Marks this replica as damaged, also after a restart. */

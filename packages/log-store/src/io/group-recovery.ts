@@ -50,6 +50,11 @@ export async function cutGroup(
   await segments.removeFrom(cutFrom);
   await segments.removeUnknownFiles();
   await cutKept({ plan, segments, kept, fileBytes });
+  if (plan.isCurrent && !segments.hasChanges) {
+    const entry = openGroupEntry(parts, checkpoint, segments, context);
+    entry.writer.durableCheckpoint = checkpoint;
+    return { entry, runs: [] };
+  }
   const bounds = new LogShape(checkpoint.descriptor.group, checkpoint);
   if (plan.reset !== undefined) bounds.reset(plan.reset);
   else if (plan.cutIndex < bounds.lastIndex) bounds.truncateSuffix(cutFrom, plan.cutOffset);

@@ -68,10 +68,10 @@ export class GroupTable {
     const open = [...this.#groups].filter(([group]) => !this.#dropping.has(group));
     return [
       ...open.map(([, { descriptor, state }]): RecoveredGroup => {
-        const found = { group: descriptor.group, descriptor };
+        const { group } = descriptor;
         return state.damage === undefined
-          ? { ...found, state: "ready" }
-          : { ...found, state: "damaged", reason: state.damage };
+          ? { group, descriptor, state: "ready" }
+          : { group, descriptor, state: "damaged", reason: state.damage };
       }),
       ...[...this.#damaged.values()].map(({ checkpoint, reason }): RecoveredGroup => {
         const { descriptor } = checkpoint;

@@ -74,7 +74,7 @@ export class GroupWriter {
   /** How frames that bypass the WAL are written. */
   caching: Caching = "cached";
   #preparedCheckpoint: GroupCheckpoint | undefined;
-  /** The last checkpoint of this writer that became durable. */
+  /** The last checkpoint that recovery kept, or that this writer made durable. */
   durableCheckpoint: GroupCheckpoint | undefined;
 
   constructor(parts: {

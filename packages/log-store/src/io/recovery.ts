@@ -239,9 +239,10 @@ export class Recovery {
     // All groups are checkpointed: the next start begins with a batch that is not written yet.
     changes.push(putWal({ replayFrom: nextBatch, syncedThrough: nextBatch - 1 }));
     const entries = [...recovering.values()].map((each) => each.entry);
-    for (const change of await prepareAll(entries)) changes.push(change);
+    const changed = entries.filter(({ writer }) => writer.needsCheckpoint);
+    for (const change of await prepareAll(changed)) changes.push(change);
     await this.#parts.settings.keyValue.write(changes, { sync: true });
-    for (const { writer } of entries) await writer.completeCheckpoint();
+    for (const { writer } of changed) await writer.completeCheckpoint();
     return { entries, damaged, mustKeepOldFiles };
   }
 

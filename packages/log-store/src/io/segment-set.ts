@@ -38,6 +38,13 @@ export class SegmentSet {
     return this.#segments;
   }
 
+  /** Whether a checkpoint has anything to sync or to store. */
+  get hasChanges(): boolean {
+    return (
+      this.#isDirectoryDirty || this.#changed.size + this.#removed.size + this.#unsynced.size > 0
+    );
+  }
+
   /** Highest index in any segment; undefined when there is none. */
   get lastIndex(): number | undefined {
     return this.#segments.at(-1)?.facts.lastIndex;

@@ -65,6 +65,6 @@ export class BatchContent {
   frame(record: WalRecord & { readonly type: "entry" }): LogFrame {
     const { header, payloadPosition } = record;
     const payload = this.payloads.subarray(payloadPosition, payloadPosition + header.payloadBytes);
-    return new LogFrame({ ...header, payload });
+    return new LogFrame({ payload, ...header });
   }
 }
