@@ -81,7 +81,8 @@ async function simulate(
     if (kernel.eventCount % LOG_CHECK_EVENTS === 0) cluster.checkLogs();
   };
   const length = changesMembers && !compacts ? 1 : PRODUCER_COUNT;
-  const isSparse = compacts ? shape.below(8) > 0 : changesMembers;
+  // Under steady load a single voter outruns its learners, and a change of members need not end.
+  const isSparse = (compacts && shape.below(8) > 0) || changesMembers;
   const producers = Array.from({ length }, (_, i) => new SimProducer(cluster, i, isSparse));
   const reader = compaction
     ? new ViewReader(cluster, compaction)
