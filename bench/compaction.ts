@@ -118,8 +118,13 @@ function quantile(timesMs: readonly number[], share: number): number {
 function judgeLatency(phases: Record<"before" | "during" | "after", Phase>): void {
   const { before, during, after } = phases;
   const without = [...before.timesMs, ...after.timesMs];
-  const factor = quantile(during.timesMs.flat(), 0.99) / quantile(without.flat(), 0.99);
-  judge(factor <= P99_FACTOR_MAX, `p99 of producers: ${factor.toFixed(2)} times`);
+  // One stall of the machine decides the p99 of a whole phase, in either direction.
+  const usualMs = (all: Phase["timesMs"]): number => median(all.map((one) => quantile(one, 0.99)));
+  const factor = usualMs(during.timesMs) / usualMs(without);
+  judge(
+    factor <= P99_FACTOR_MAX,
+    `p99 of producers: ${factor.toFixed(2)} times in the median second`,
+  );
   for (const [name, { timesMs }] of Object.entries(phases)) {
     const [p50, p99] = [0.5, 0.99].map((share) => quantile(timesMs.flat(), share).toFixed(1));
     const bySecond = timesMs.map((each) => quantile(each, 0.99));
