@@ -133,13 +133,25 @@ describe("a view of a compacted topic", () => {
     expect([...seen, view.get("a")]).toEqual(["1", undefined]);
   });
 
-  test("fails when tombstones expire during each attempt", async () => {
+  test("ends at an offset only if compaction has not passed it", async () => {
+    append("a1 a2");
+    partition.compact("keep");
+    append("a3 a4");
+    const upTo = (offset: number) => orders.log.materialize({ ...latest, to: { offset } });
+    await expect(upTo(1)).rejects.toThrow("its state at 1 is gone");
+    expect((await upTo(3)).get("a")).toBe("3");
+  });
+
+  test.each([
+    ["remove", "delete.retention.ms"],
+    ["keep", "min.compaction.lag.ms"],
+  ] as const)("fails when it is always overtaken; tombstones: %s", async (kept, setting) => {
     append("a1");
     const onProgress = beforePasses(Number.POSITIVE_INFINITY, () => {
       append("a b1");
-      partition.compact("remove");
+      partition.compact(kept);
     });
     const view = orders.log.materialize({ ...latest, onProgress });
-    await expect(view).rejects.toThrow("raise delete.retention.ms");
+    await expect(view).rejects.toThrow(`raise ${setting}`);
   });
 });

@@ -16,6 +16,8 @@ import { ViewSnapshots } from "./view-snapshots.ts";
 const SNAPSHOT_EVERY = 10_000;
 /** How often one refresh begins again from the start. */
 const REBUILDS_MAX = 3;
+/** How often one refresh moves its end, because compaction has overtaken it. */
+const PASSES_MAX = 20;
 
 /** The result of a fold so far. */
 class Folded<State> {
@@ -101,8 +103,8 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
    * Folds the records up to the current ends of the partitions, or up to `to`. The view then has
    * every record that was acknowledged before the call. Calls run one after the other. Rejects with
    * OFFSET_OUT_OF_RANGE when retention has deleted records that the view lacks, or when the view is
-   * past `to`. When compaction has removed tombstones that the view lacks, the view is folded again
-   * from the start.
+   * past `to`, or compaction is. When compaction has removed tombstones that the view lacks, the
+   * view is folded again from the start.
    */
   refresh(
     options: { readonly to?: "end" | ReplayPoint; readonly signal?: AbortSignal } = {},
@@ -128,23 +130,28 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     to?: "end" | ReplayPoint;
     signal?: AbortSignal;
   }): Promise<void> {
+    const { topic } = this.#options;
     const { to = "end", signal = this.#options.signal } = options;
-    for (let rebuildCount = 0; ; ) {
+    for (let rebuildCount = 0, passCount = 1; ; passCount++) {
       const outcome = await this.#foldPass(await this.#boundsUpTo(to, signal), signal);
       if (outcome === "missed-tombstones") {
-        if (rebuildCount++ === REBUILDS_MAX) throw tooSlow(this.#options.topic);
+        if (rebuildCount++ === REBUILDS_MAX) throw tooSlow(topic, "delete.retention.ms");
         await this.#clear();
         continue;
       }
       // Compaction may have removed a key's record in favour of one beyond the end of the pass.
       // So the view is complete only after a pass that lacked no record.
       if (outcome === "dense" || to !== "end") break;
+      if (passCount >= PASSES_MAX) throw tooSlow(topic, "min.compaction.lag.ms");
     }
     this.#shown = this.#folded;
     if (this.#snapshots.changeCount > 0) await this.#save();
   }
 
   async #clear(): Promise<void> {
+    const { topic } = this.#options;
+    const message = `the view has missed expired tombstones of ${topic}, and is folded again`;
+    this.#cluster.environment.logger.warn({ topic }, message);
     await this.#snapshots.clear();
     this.#folded = new Folded();
     this.#resumedKeys = 0;
@@ -173,6 +180,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
         );
       }
     }
+    if (to !== "end") for (const each of bounds) checkUncompacted(each);
     return bounds;
   }
 
@@ -263,10 +271,22 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   }
 }
 
-function tooSlow(topic: string): CodedError {
+/** The state at an offset is lost once later records have replaced earlier ones. */
+function checkUncompacted(bounds: ReplayPartition): void {
+  const { topic, partition, wantedStart, wantedEnd, agreedCleanOffset = 0 } = bounds;
+  if (wantedEnd <= wantedStart || wantedEnd >= agreedCleanOffset) return;
+  throw new CodedError(
+    "OFFSET_OUT_OF_RANGE",
+    `${topic}/${partition} is compacted up to ${agreedCleanOffset}, so its state at ${wantedEnd} ` +
+      "is gone: fold to the end",
+    { details: { topic, partition, offset: wantedEnd } },
+  );
+}
+
+function tooSlow(topic: string, setting: string): CodedError {
   return new CodedError(
     "OFFSET_OUT_OF_RANGE",
-    `tombstones of ${topic} expire before the view reaches them: raise delete.retention.ms`,
+    `${topic} is compacted faster than the view reads it: raise ${setting}`,
     { details: { topic } },
   );
 }

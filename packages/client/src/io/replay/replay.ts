@@ -21,8 +21,8 @@ const TOPIC_CHECK_MS = 500;
  * first record is requested. Records are in order within a partition. Iterate once:
  * `for await (const record of replay)`, or `replay.batches()` for the fastest way.
  *
- * Of a compacted topic it reads what is left. A key can be missing when a record beyond the end
- * has replaced it; `materialize` reads on in that case.
+ * Of a compacted topic it reads what is left. A key's last record, also a tombstone, can be missing
+ * when one beyond the end has replaced it; `materialize` reads on in that case.
  */
 export class Replay<Key = Uint8Array, Value = Uint8Array>
   implements AsyncIterable<ConsumedRecord<Key, Value>>
