@@ -8,6 +8,7 @@ import {
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { eventually } from "../integration/eventually.ts";
 import { isRequired } from "../skips.ts";
 import { launchChromium } from "./chromium.ts";
 import { ConsoleTab, canUseBrowser } from "./console-tab.ts";
@@ -71,7 +72,8 @@ async function expectAccessible(): Promise<void> {
 
 describe.skipIf(!canUseBrowser())("the console in a browser", () => {
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([startTestCluster({ brokers: 3 }), launchChromium()]);
+    const starting = startTestCluster({ brokers: 3, settings: { "log.cleaner.backoff.ms": 100 } });
+    [cluster, browser] = await Promise.all([starting, launchChromium()]);
     log = cluster.connect();
     tab = await ConsoleTab.open(browser, cluster.consoleUrls[0]!);
   });
@@ -304,6 +306,35 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     expect(
       JSON.parse(execFileSync("sh", ["-c", `npx() { cat; }; ${line}`], { encoding: "utf8" })),
     ).toEqual(parts);
+  });
+
+  it("reads a compacted topic across its holes, and sends its letters back", async () => {
+    const name = "sparse.dlq";
+    const config = { "cleanup.policy": "compact", "max.compaction.lag.ms": "1" };
+    await log.admin().createTopic({ name, partitions: 1, config });
+    await send("sparse", []);
+    for (const keys of [["first"], numbers(300).map(() => "x"), ["x", "middle", "x"], ["x"]]) {
+      const headers = letterHeaders("sparse", 0, "no");
+      await send(
+        name,
+        keys.map((key) => ({ key, value: "v", headers })),
+      );
+    }
+    await eventually("three are left", async () => (await stored(name)).length === 3);
+    await tab.go(`topics/${name}`);
+    await expect.poll(() => shownKeys(9)).toEqual(["x", "middle", "first"]);
+    await tab.sees("3 of 3 records");
+    await tab.go(`topics/${name}`, { from: "offset", at: "5" });
+    await expect.poll(() => shownKeys(9)).toEqual(["middle", "x"]);
+    await tab.go(`topics/${name}/compaction`);
+    await tab.sees(/Partition 0\s+305/);
+    await expectAccessible();
+    await log.admin().resetOffsets(`${name}.redrive`, { to: "earliest", topics: [name] });
+    await tab.go(`dead-letters/${name}`);
+    await tab.press("Send all back");
+    await tab.press("Send back");
+    await tab.sees("No letter is waiting");
+    expect(await stored("sparse")).toHaveLength(3);
   });
 
   it("sends 100 letters back once each, although its page is closed half way", async () => {

@@ -35,6 +35,11 @@ export class PartitionWalk {
     return this.#span.start >= this.#span.end;
   }
 
+  /** Offsets that are still to read. */
+  get leftCount(): number {
+    return Math.max(0, this.#span.end - this.#span.start);
+  }
+
   async forward(visit: Visit): Promise<void> {
     const span = this.#span;
     const block = await readBlock(this.#topic, span, this.#nextStepBytes());

@@ -167,11 +167,15 @@ export class RecordScan {
     const isBackward = this.#query.from === "newest";
     let rows: readonly RecordRow[] = [];
     let last: RecordView | undefined;
+    let expectedCount = walk.leftCount;
     try {
       await walk[isBackward ? "backward" : "forward"]((records, block) => {
         rows = rows.concat(this.#rowsOf(partition, records, block));
         last ??= records.at(isBackward ? 0 : -1);
+        expectedCount -= records.length;
       });
+      // The total began as a count of offsets, and compaction leaves some without a record.
+      this.progress.totalCount -= expectedCount - walk.leftCount;
       this.#merge.add(partition, {
         rows: isBackward ? rows.toReversed() : rows,
         last,
