@@ -111,6 +111,29 @@ export function describeClient(client: KafkaClient, serverOf: () => KafkaServer)
       }
     });
 
+    it.runIf(isRequired("kafka-clients"))("writes and reads a compacted topic", async () => {
+      const server = serverOf();
+      const topic = `${name}-compacted`;
+      await run(["create", topic, 1]);
+      await server.compact(topic);
+      // Of each batch only records in the middle stay.
+      const recordsOf = (label: string, value: string) =>
+        ["x", `${label}-a`, "x", `${label}-b`, "x"].map((key) => {
+          return { key, value: key === "x" ? "old" : value, headers: {}, timestamp: START_MS };
+        });
+      for (const codec of codecs) {
+        const lines = recordsOf(codec, "v".repeat(500)).map((record) => JSON.stringify(record));
+        await run(["produce", topic, codec], lines);
+      }
+      // These take several fetches, each of which ends in a hole.
+      for (let at = 0; at < 40; at++)
+        await server.write(topic, recordsOf(`${at}`, "v".repeat(25_000)));
+      await server.compact(topic);
+      const stored = await server.read(topic);
+      expect(stored).toHaveLength(2 * (codecs.length + 40) + 1);
+      expect(await read(topic, 0, stored.length)).toEqual(stored);
+    });
+
     it("loses and doubles nothing and keeps the order when a leader is killed under load", async () => {
       const server = serverOf();
       const topic = `${name}-load`;

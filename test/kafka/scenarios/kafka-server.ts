@@ -16,6 +16,8 @@ export interface KafkaServer extends AsyncDisposable {
   write(topic: string, records: readonly SentRecord[]): Promise<void>;
   /** Every record of a topic, as the second client reads them. */
   read(topic: string): Promise<readonly StoredRecord[]>;
+  /** Makes a topic a compacted one, and waits until compaction has reached its end. */
+  compact(topic: string): Promise<void>;
   describeGroup(group: string, topic: string): Promise<GroupState>;
   /** `kill -9` of the broker that leads partition 0; gives a function that starts it again. */
   killLeader(topic: string): Promise<() => Promise<void>>;

@@ -1,4 +1,5 @@
 import { connect, type Stratalog } from "@stratalog/client";
+import { eventually } from "../../integration/eventually.ts";
 import { ProcessCluster } from "../../integration/process-cluster.ts";
 import type { GroupState, KafkaServer } from "./kafka-server.ts";
 import type { SentRecord, StoredRecord } from "./records.ts";
@@ -14,7 +15,7 @@ export class StratalogServer implements KafkaServer {
   }
 
   static async start(): Promise<StratalogServer> {
-    const settings = { "group.initial.rebalance.delay.ms": 0 };
+    const settings = { "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 200 };
     const cluster = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
     return new StratalogServer(cluster);
   }
@@ -43,6 +44,16 @@ export class StratalogServer implements KafkaServer {
       });
     }
     return records;
+  }
+
+  async compact(topic: string): Promise<void> {
+    const admin = this.client.admin();
+    const set = { "cleanup.policy": "compact", "max.compaction.lag.ms": "1" };
+    await admin.alterConfig(topic, { set });
+    await eventually(`${topic} is compacted`, async () => {
+      const partitions = await admin.describeCompaction(topic);
+      return partitions.length > 0 && partitions.every(({ dirtyBytes }) => dirtyBytes === 0);
+    });
   }
 
   async describeGroup(group: string, topic: string): Promise<GroupState> {

@@ -8,7 +8,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "../../integration/free-ports.ts";
 
 const CLUSTER_ID = "c3RyYXRhbG9nLXRvb2xzMQ";
-const QUICK_START_JVM = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+/** Flags for a JVM that runs for minutes at most. */
+export const QUICK_START_JVM = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 const START_MS_MAX = 120_000;
 
 interface ApacheKafkaOptions {

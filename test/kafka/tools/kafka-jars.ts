@@ -6,11 +6,14 @@ import { repositoryRoot } from "../../skips.ts";
 
 const run = promisify(execFile);
 
-/** The folder of Kafka's jars, which Maven fills the first time. */
-export async function kafkaJars(): Promise<string> {
-  const directory = join(repositoryRoot, "test-results/kafka-jars");
+/** The folder of the jars in `source`'s pom.xml, which Maven fills the first time. */
+export async function kafkaJars(
+  source = import.meta.dirname,
+  name = "kafka-jars",
+): Promise<string> {
+  const directory = join(repositoryRoot, "test-results", name);
   await mkdir(directory, { recursive: true });
-  const pom = join(import.meta.dirname, "pom.xml");
+  const pom = join(source, "pom.xml");
   const copy = ["dependency:copy-dependencies", `-DoutputDirectory=${directory}`];
   await run("mvn", ["-q", "-B", "-f", pom, ...copy]);
   return directory;
