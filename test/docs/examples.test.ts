@@ -40,7 +40,8 @@ declare global {
 it("the guide's examples compile", async () => {
   const folder = await mkdtemp(join(tmpdir(), "stratalog-examples-"));
   const guide = await readFile(join(repositoryRoot, "packages/client/README.md"), "utf8");
-  const examples = blocksOf(guide).filter(({ language }) => language === "ts");
+  const compaction = await readFile(join(repositoryRoot, "docs/compaction.md"), "utf8");
+  const examples = blocksOf(guide + compaction).filter(({ language }) => language === "ts");
   expect(examples.length).toBeGreaterThan(6);
   await writeFile(join(folder, "given.mts"), GIVEN);
   for (const [number, { code }] of examples.entries()) {

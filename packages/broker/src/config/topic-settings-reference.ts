@@ -30,7 +30,9 @@ function allowed(name: string): string {
   const rule = topicSettingRule(name);
   switch (rule?.kind) {
     case "choice":
-      return rule.choices.join(" or ");
+      return rule.type === "list"
+        ? `a list of ${rule.choices.join(", ")}`
+        : rule.choices.join(" or ");
     case "number": {
       const orUnlimited = rule.unlimited === undefined ? "" : ` or ${rule.unlimited}`;
       return rule.max === Number.MAX_SAFE_INTEGER
