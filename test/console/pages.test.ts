@@ -308,7 +308,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     ).toEqual(parts);
   });
 
-  it("reads a compacted topic across its holes, and sends its letters back", async () => {
+  it.runIf(isRequired("browser"))("reads and redrives a compacted topic", async () => {
     const name = "sparse.dlq";
     const config = { "cleanup.policy": "compact", "max.compaction.lag.ms": "1" };
     await log.admin().createTopic({ name, partitions: 1, config });

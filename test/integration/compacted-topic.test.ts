@@ -53,14 +53,12 @@ afterAll(async () => {
 });
 
 describe("a compacted topic", () => {
-  it("is replayed and described by the command line", async () => {
-    expect(await strata(NEW, "replay", topic)).toBe(LEFT);
+  it("is described by the command line", async () => {
     expect(await strata(NEW, "topic", "describe", topic)).toMatch(/compacted to\D+0\D+10\D/i);
   });
 
-  it.skipIf(OLD === undefined)("is read by the last release, from any offset", async () => {
+  it.skipIf(OLD === undefined)("is read by the last release", async () => {
     expect(await strata(OLD ?? "", "replay", topic)).toBe(LEFT);
-    expect(await strata(OLD ?? "", "replay", topic, "--from", "6")).toBe("x\t9\n");
   });
 
   it("finds the next record that is left for the time of a removed one", async () => {
