@@ -288,9 +288,14 @@ export class Segment {
     if (this.#facts.isSealed) this.#context.indexes.touch(this);
     if (this.#index !== undefined) return this.#index;
     const endPosition = Math.min(this.#facts.sizeBytes, fileBytes);
-    this.#loading ??= readIndexFile(this.#context, this.indexPath).then((file) =>
-      this.#loadIndex(endPosition, file),
-    );
+    // A segment with one row is read as fast as its index file.
+    const isTiny =
+      endPosition < Math.min(this.#context.indexIntervalBytes, this.#context.indexLagBytes);
+    this.#loading ??= isTiny
+      ? this.#loadIndex(endPosition, new Uint8Array(0))
+      : readIndexFile(this.#context, this.indexPath).then((file) =>
+          this.#loadIndex(endPosition, file),
+        );
     try {
       this.#index = await this.#loading;
       return this.#index;

@@ -109,6 +109,8 @@ export interface HostStats {
 export interface GroupHost {
   /** The group has work, which the host does at the end of this turn of the event loop. */
   markDirty(group: HostedGroup): void;
+  /** Like `markDirty`, for work that needs no other replica: the group does not wake up. */
+  resume(group: HostedGroup): void;
   send(to: number, message: WireMessage): void;
   sendSnapshot(group: GroupNumber, message: SnapshotMessage): void;
   /** Whether a recent snapshot of the group was too large to send: another one would be too. */

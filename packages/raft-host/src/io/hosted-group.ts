@@ -242,7 +242,7 @@ export class HostedGroup implements RaftGroup {
     this.#reportCommit(turn.state);
     this.#reads.release(this.#delivery.index);
     for (const want of turn.wants) this.#options.host.fetch(this, want);
-    if (this.node.hasReady()) this.#options.host.markDirty(this);
+    if (this.node.hasReady()) this.#options.host.resume(this);
   }
 
   /** Called when a write of this group is durable. */
@@ -256,7 +256,7 @@ export class HostedGroup implements RaftGroup {
     const { host } = this.#options;
     if (message.to === this.self) {
       this.node.step(message);
-      host.markDirty(this);
+      host.resume(this);
     } else if (message.type === "snapshot") {
       host.sendSnapshot(this.group, message);
     } else {
@@ -301,7 +301,7 @@ export class HostedGroup implements RaftGroup {
     // If the log was truncated during the read, all frames are dropped and the core asks again.
     if (current.length > 0 && current.length === frames.length) this.#adapter.keep(reader, current);
     this.node.entriesAvailable(reader);
-    this.#options.host.markDirty(this);
+    this.#options.host.resume(this);
   }
 
   /** Stops this replica for good: it no longer votes, leads or acknowledges. */

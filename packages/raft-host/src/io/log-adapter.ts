@@ -1,4 +1,4 @@
-import { assert, type GroupNumber } from "@stratalog/base";
+import { assert, CONTROLLER_GROUP, type GroupNumber } from "@stratalog/base";
 import type { Entry, InitialState, LogStorage, Snapshot, Want } from "raft-ts";
 import { entryOf } from "../core/entry-frames.ts";
 import type { Frame } from "../ports/frame.ts";
@@ -152,6 +152,8 @@ export class FetchQueue {
   add(request: LogFetch): void {
     const key = `${request.group} ${request.want.for}`;
     if (this.#underWay.has(key)) return;
+    // No broker becomes ready before the metadata is read, so that waits for no partition.
+    if (request.group === CONTROLLER_GROUP) return this.#start(key, request);
     this.#waiting.set(key, request);
     this.#startNext();
   }
@@ -167,13 +169,17 @@ export class FetchQueue {
     for (const [key, request] of this.#waiting) {
       if (this.#underWay.size >= this.#countMax) return;
       this.#waiting.delete(key);
-      this.#underWay.add(key);
-      const { from, to, maxBytes } = request.want;
-      request.view.fetchFrames(from, to, maxBytes).then(
-        (frames) => this.#finish(key, () => request.onFrames(frames)),
-        (error: unknown) => this.#finish(key, () => request.onError(error)),
-      );
+      this.#start(key, request);
     }
+  }
+
+  #start(key: string, request: LogFetch): void {
+    this.#underWay.add(key);
+    const { from, to, maxBytes } = request.want;
+    request.view.fetchFrames(from, to, maxBytes).then(
+      (frames) => this.#finish(key, () => request.onFrames(frames)),
+      (error: unknown) => this.#finish(key, () => request.onError(error)),
+    );
   }
 
   #finish(key: string, deliver: () => void): void {

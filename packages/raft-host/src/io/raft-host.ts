@@ -282,6 +282,9 @@ export class RaftHost {
       onRole: (from, to) => this.#elections.handleRole(from, to),
       onCandidateRefused: (group) => this.#elections.handleRefused(group),
       markDirty: (group) => this.#markDirty(group),
+      resume: (group) => {
+        if (this.#groups.get(group.group) === group) this.#turns.add(group);
+      },
       send: (to, message) => this.#send(to, message),
       sendSnapshot: (group, message) => this.#sendSnapshot(group, message),
       wasTooLarge: (group) => this.#wasTooLarge(group),

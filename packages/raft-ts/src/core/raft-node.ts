@@ -230,9 +230,13 @@ export class RaftNode {
   /**
    * Whether this replica is idle: its whole log is applied, and it only exchanges heartbeats. On a
    * leader every member must also have the whole log, except those for which `isAbsent` is true.
+   * With `mayAwaitEntries`, committed entries may still wait for `entriesAvailable`.
    */
-  isSettled(isAbsent: (peer: ReplicaId) => boolean = () => false): boolean {
-    return isSettled(this.#state, isAbsent);
+  isSettled(
+    isAbsent: (peer: ReplicaId) => boolean = () => false,
+    mayAwaitEntries = false,
+  ): boolean {
+    return isSettled(this.#state, isAbsent, mayAwaitEntries);
   }
 
   /** The cheap part of `status()`: allocates only the returned object. */

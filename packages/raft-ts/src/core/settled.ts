@@ -10,10 +10,15 @@ import { NO_REPLICA, type ReplicaId } from "./types.ts";
  * The caller may omit the ticks and heartbeats of a settled replica while it knows by other means
  * that the other replicas are alive.
  */
-export function isSettled(state: ReplicaState, isAbsent: (peer: ReplicaId) => boolean): boolean {
+export function isSettled(
+  state: ReplicaState,
+  isAbsent: (peer: ReplicaId) => boolean,
+  mayAwaitEntries: boolean,
+): boolean {
   const { log, role, confState, leader } = state;
   const { lastIndex } = log;
-  if (leader === NO_REPLICA || log.applied !== lastIndex) return false;
+  const doneIndex = mayAwaitEntries && log.applyIsPending ? log.committed : log.applied;
+  if (leader === NO_REPLICA || doneIndex !== lastIndex) return false;
   if (log.unstable.hasEntries || log.unstable.snapshot !== undefined) return false;
   if (confState.votersOutgoing.length > 0) return false;
   if (role.name === "follower") return true;

@@ -37,7 +37,10 @@ export class GroupHibernation {
   get isSettled(): boolean {
     const { node, storage, isAbsent, isChanging } = this.#options;
     if (storage.pendingCount > 0) return false;
-    return !node.hasReady() && node.isSettled(isAbsent) && !isChanging();
+    // After a crash thousands of groups wait to replay their logs. Their heartbeats would starve
+    // those reads, so they hibernate meanwhile.
+    const mayAwaitEntries = true;
+    return !node.hasReady() && node.isSettled(isAbsent, mayAwaitEntries) && !isChanging();
   }
 
   /** Whether this replica leads, and hibernates with every other member. */

@@ -1,4 +1,4 @@
-import { brokerId, groupNumber } from "@stratalog/base";
+import { brokerId, deferred, groupNumber } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { HostCluster, testReplica } from "../../testing/host-cluster.ts";
 
@@ -191,6 +191,27 @@ describe("idle groups", () => {
     cluster.startBroker(1);
     await cluster.time.advanceAsync(3000);
     expect(host.stats().hibernatingCount).toBe(0);
+  });
+
+  it("hibernate while they wait for the disk after a restart, and apply without waking", async () => {
+    const cluster = await rested();
+    cluster.group(1).group.propose({ kind: "data", payload, span: 1 });
+    await cluster.time.advanceAsync(2000);
+    cluster.startBroker(3, cluster.crash(3));
+    const { storage } = cluster.broker(3);
+    const view = storage.view(groupNumber(1));
+    storage.view = () => view;
+    const stored = view.fetchFrames(1, 3, 1_000);
+    const disk = deferred<void>();
+    view.frames = () => "pending";
+    view.fetchFrames = () => disk.promise.then(() => stored);
+    cluster.addGroupAt(3, 1, {});
+    await cluster.time.advanceAsync(1000);
+    const seen = () => [hibernatingCounts(cluster), cluster.group(3).listener.texts()];
+    expect(seen()).toEqual([[1, 1, 1], []]);
+    disk.resolve();
+    await cluster.time.advanceAsync(20);
+    expect(seen()).toEqual([[1, 1, 1], ["x"]]);
   });
 
   it("never hibernate without a majority", async () => {
