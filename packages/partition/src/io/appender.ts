@@ -92,7 +92,9 @@ export class Appender {
       // `#produce` throws only before it has proposed, so a refused batch is never stored.
       const refuse = (error: unknown): void => {
         this.#noteRefused(request.batch);
-        reject(error);
+        const isOutOfOrder = CodedError.is(error) && error.code === "OUT_OF_ORDER_SEQUENCE";
+        if (isOutOfOrder) this.#refuseAsLeader(error, request.timeoutMs, reply);
+        else reject(error);
       };
       if (request.waitsForRoom === true) {
         const attempt = (timeoutMs: number): void =>
@@ -156,6 +158,27 @@ export class Appender {
     this.#checkExpectedOffset(request.expectedOffset);
     this.#checkPressure();
     this.#propose({ request, header, identity, reply });
+  }
+
+  /**
+   * Refuses a sequence number once a majority has confirmed this leader. Its producer concludes
+   * that the batch is not stored, and renumbers it. The successor of a deposed leader may have it.
+   */
+  #refuseAsLeader(error: CodedError, timeoutMs: number, reply: Reply): void {
+    const unconfirmed = (): CodedError =>
+      new CodedError(
+        "LEADER_NOT_AVAILABLE",
+        `no majority confirms the leader of ${this.#state.name}; retry`,
+      );
+    const deadline = this.#deadlines.add(timeoutMs, () => reply.reject(unconfirmed()));
+    const answer = (refusal: CodedError): void => {
+      this.#deadlines.remove(deadline);
+      reply.reject(refusal);
+    };
+    this.#state.replication.confirmLeadership().then(
+      () => answer(error),
+      () => answer(unconfirmed()),
+    );
   }
 
   /** Keeps a new producer's later batches from overtaking the retry of this refused one. */

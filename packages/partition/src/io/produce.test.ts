@@ -156,6 +156,21 @@ describe("an idempotent producer's retry", () => {
     await expect(retry).resolves.toMatchObject({ baseOffset: 0, duplicate: false });
   });
 
+  it.each(["denies", "silent"] as const)(
+    "is not called out of order by an unconfirmed leader (%s)",
+    async (quorum) => {
+      const { replica, raft, time } = await openLeader();
+      const first = replica.produce({ ...acksAll, batch: from(0) });
+      raft.commit();
+      await first;
+      // A newer leader may have stored the sequences 1 to 5.
+      raft.quorum = quorum;
+      const retry = replica.produce({ ...acksAll, batch: from(5) });
+      if (quorum === "silent") time.advance(acksAll.timeoutMs);
+      await expect(retry).rejects.toMatchObject({ code: "LEADER_NOT_AVAILABLE", retriable: true });
+    },
+  );
+
   it("that skips a sequence or comes from an older epoch is refused", async () => {
     const { replica, raft } = await openLeader();
     const first = replica.produce({ ...acksAll, batch: from(0, ["a"], 2) });
