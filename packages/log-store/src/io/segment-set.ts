@@ -4,6 +4,7 @@ import { parseSegmentFileName } from "../core/file-names.ts";
 import type { Frame } from "../core/frame.ts";
 import type { NetChange } from "../core/pending-changes.ts";
 import { rollReason } from "../core/roll-policy.ts";
+import { isDiskFull } from "../ports/file-system.ts";
 import { removeIfThere } from "./remove-if-there.ts";
 import { type Caching, Segment } from "./segment.ts";
 import type { SegmentContext } from "./segment-context.ts";
@@ -24,6 +25,8 @@ export class SegmentSet {
   readonly #removed = new Set<number>();
   readonly #unsynced = new Set<Segment>();
   #isDirectoryDirty = false;
+  /** After a failed sync names may be lost. A checkpoint that waited for it must fail too. */
+  #directoryFailure: unknown;
 
   constructor(context: SegmentContext, facts: readonly SegmentFacts[]) {
     this.#context = context;
@@ -306,9 +309,16 @@ export class SegmentSet {
 
   /** Makes the names of the files durable. */
   async syncDirectory(): Promise<void> {
+    if (this.#directoryFailure !== undefined) throw this.#directoryFailure;
     if (!this.#isDirectoryDirty) return;
     this.#isDirectoryDirty = false;
-    await this.#context.fileSystem.syncDirectory(this.#context.directory);
+    try {
+      await this.#context.fileSystem.syncDirectory(this.#context.directory);
+    } catch (error) {
+      this.#isDirectoryDirty = true;
+      if (!isDiskFull(error)) this.#directoryFailure = error;
+      throw error;
+    }
   }
 
   /** Has the next checkpoint replace `stored`, the facts of the last one, where they differ. */

@@ -185,6 +185,18 @@ describe("Compaction", () => {
     expect([cleaner.status().cleanOffset, fixture.fatal]).toEqual([0, []]);
   });
 
+  it("keeps the old files when a sync of the directory has failed before", async () => {
+    const { fixture, cleaner } = await logOf(cycle(2));
+    await cleaner.clean(eagerRequest(120));
+    fixture.fileSystem.observer = ({ operation, path }) => {
+      if (operation === "syncDirectory") throw new FileSystemError("EIO", operation, path);
+    };
+    await expect(fixture.store.checkpoint()).rejects.toMatchObject({ code: "EIO" });
+    fixture.fileSystem.observer = undefined;
+    cleaner.agree(1, EAGER_POLICY);
+    await expect(fixture.store.checkpoint()).rejects.toMatchObject({ code: "EIO" });
+  });
+
   it.each(["changed", "missing"])("reports a %s segment as damage", async (fault) => {
     const { fixture, clean } = await logOf(cycle(2));
     const path = `${FOLDER}/${"1".padStart(20, "0")}.seg`;
