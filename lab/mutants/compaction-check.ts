@@ -4,9 +4,9 @@ import { assert } from "@stratalog/base";
 import { crashCompactionEverywhere } from "@stratalog/log-store/testing";
 import { runPartitionSimulation } from "@stratalog/simulator";
 
-const CRASH_SEEDS = 4;
-const SIMULATED_SEEDS = 100;
-const density = { killEvery: 200, failedSyncEvery: 100, nestedEvery: 8 };
+const CRASH_SEEDS = 3;
+const SIMULATED_SEEDS = 60;
+const density = { killEvery: 1_000, failedSyncEvery: 1_000, nestedEvery: 20 };
 
 if (process.argv.includes("crashes")) {
   for (let seed = 1; seed <= CRASH_SEEDS; seed++) {

@@ -31,7 +31,7 @@ export class Sandbox {
     }
     symlinkSync(join(root, "node_modules"), join(this.#folder, "node_modules"));
     const members = readdirSync(join(root, "packages")).map((name) => join("packages", name));
-    for (const member of [...members, "test", "bench"]) this.#linkModules(root, member);
+    for (const member of [...members, "test", "bench", "lab"]) this.#linkModules(root, member);
     // Released packages find ours in the root's modules, which lead back to the work tree.
     const ours = join(this.#folder, "packages", "testing", "node_modules", "@stratalog");
     mkdirSync(ours, { recursive: true });
