@@ -64,7 +64,7 @@ export class DirectWriter {
       // The copy has no reader yet, and loaded indexes would make memory grow with its size.
       sealed?.unloadIndex();
     }
-    await segments.append(frames, "uncached");
+    await segments.append(frames);
     for (const frame of frames) {
       shape.append(frame);
       this.#unsyncedBytes += frame.byteLength;
@@ -76,7 +76,6 @@ export class DirectWriter {
 
   /** Makes everything that was appended durable, and records its place. */
   async commit(): Promise<void> {
-    await this.#options.segments.list.at(-1)?.trim();
     if (this.#unrecordedBytes > 0) await this.#beginSync({ records: true });
     await this.settled();
   }

@@ -6,7 +6,7 @@ import type { NetChange } from "../core/pending-changes.ts";
 import { rollReason } from "../core/roll-policy.ts";
 import { isDiskFull } from "../ports/file-system.ts";
 import { removeIfThere } from "./remove-if-there.ts";
-import { type Caching, Segment } from "./segment.ts";
+import { Segment } from "./segment.ts";
 import type { SegmentContext } from "./segment-context.ts";
 
 /** Maximum bytes of one segment write. */
@@ -79,7 +79,7 @@ export class SegmentSet {
   }
 
   /** Appends frames, and begins new segments as the limits demand. */
-  async append(frames: readonly Frame[], caching?: Caching): Promise<void> {
+  async append(frames: readonly Frame[]): Promise<void> {
     const { lastIndex = -1 } = this;
     assert(
       frames[0] === undefined || frames[0].index > lastIndex,
@@ -89,7 +89,7 @@ export class SegmentSet {
     while (written < frames.length) {
       const segment = await this.#openSegmentFor(frames[written] as Frame);
       const end = this.#fittingEnd(segment, frames, written);
-      await segment.append(frames.slice(written, end), caching);
+      await segment.append(frames.slice(written, end));
       this.#changed.add(segment);
       this.#unsynced.add(segment);
       written = end;

@@ -144,9 +144,9 @@ export class Segment {
   }
 
   /** Appends frames at the end, in one vectored write. */
-  async append(frames: readonly Frame[], caching: Caching = "cached"): Promise<void> {
+  async append(frames: readonly Frame[]): Promise<void> {
     await this.index();
-    await this.stage(frames, caching);
+    await this.stage(frames, "cached");
     this.extend(frames);
   }
 
