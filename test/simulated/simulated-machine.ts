@@ -46,6 +46,7 @@ function configOf(id: number, count: number, settings: readonly string[]): Broke
   const storage = {
     ...config.storage,
     walFileBytes: 6 * 1024,
+    walBypassBytes: 100,
     flushBytes: 1_024,
     indexIntervalBytes: 512,
     checkpointIntervalMs: 4_000,

@@ -38,15 +38,16 @@ async function modeOf(path: string): Promise<number> {
   return (await stat(path)).mode & 0o777;
 }
 
-/** The flags of an open file of this process. */
-async function openFlags(path: string): Promise<number> {
+/** The flags of each descriptor that this process has of a file. */
+async function openFlags(path: string): Promise<readonly number[]> {
+  const found: number[] = [];
   for (const fd of await readdir("/proc/self/fd")) {
     // The descriptor of the listing itself is closed already.
     if ((await readlink(`/proc/self/fd/${fd}`).catch(() => "")) !== path) continue;
     const flags = /^flags:\s+([0-7]+)$/m.exec(await readFile(`/proc/self/fdinfo/${fd}`, "utf8"));
-    return Number.parseInt(flags?.[1] ?? "", 8);
+    found.push(Number.parseInt(flags?.[1] ?? "", 8));
   }
-  throw new Error(`${path} is not open`);
+  return found;
 }
 
 test.runIf(isPosix)("what it makes is its user's alone", async () => {
@@ -67,10 +68,10 @@ test.runIf(process.platform === "linux")("synced writes are the kernel's busines
   const path = `${await scratch()}/file`;
   for (const writes of ["cached", "synced"] as const) {
     const handle = await fileSystem.open(path, "create", writes);
-    expect([writes, (await openFlags(path)) & constants.O_DSYNC]).toEqual([
-      writes,
-      writes === "synced" ? constants.O_DSYNC : 0,
-    ]);
+    // This opens a second descriptor where the file system allows O_DIRECT.
+    await handle.appendUncached([Uint8Array.of(1)], 0);
+    const syncs = (await openFlags(path)).map((flags) => (flags & constants.O_DSYNC) !== 0);
+    expect(new Set(syncs)).toEqual(new Set([writes === "synced"]));
     await handle.close();
   }
 });

@@ -79,8 +79,8 @@ const CAN_SYNC_WRITES = process.platform === "linux";
 
 const CAN_SKIP_CACHE = process.platform === "linux";
 
-/** For all uncached appends of this process: one group commit of 16 MiB, and some copies. */
-const ALIGNED_MEMORY = new AlignedMemory(48 * 1024 * 1024);
+/** For the uncached appends of this process: twice the usual limit of a group commit. */
+const ALIGNED_MEMORY = new AlignedMemory(32 * 1024 * 1024);
 
 /** Windows cannot open directories like files, and NTFS journals its names. */
 const CAN_SYNC_DIRECTORIES = process.platform !== "win32";
