@@ -9,6 +9,7 @@ import {
   replayAll,
 } from "../integration/acknowledged-load.ts";
 import type { BrokerProcess } from "../integration/broker-process.ts";
+import { figureOf } from "../failover/caught-up.ts";
 import { ProcessCluster } from "../integration/process-cluster.ts";
 import { settled } from "../integration/settled.ts";
 import { storedRecords } from "../integration/stored-records.ts";
@@ -100,6 +101,16 @@ async function finishUnderLoad(client: Stratalog): Promise<readonly Acknowledged
   return load.acknowledged;
 }
 
+/** Whether large batches bypass the write-ahead log, which the last release cannot recover. */
+async function writesOnce(cluster: ProcessCluster, client: Stratalog, topic: string) {
+  await client.admin().createTopic({ name: topic, partitions: 1 });
+  await using producer = client.producer();
+  for (let sent = 0; sent < 5; sent++)
+    await producer.send({ topic, value: new Uint8Array(100_000) });
+  const figures = cluster.brokers.map((broker) => figureOf(broker, "wal_bypassed_bytes_total"));
+  return (await Promise.all(figures)).some((bytes = 0) => bytes > 0);
+}
+
 /** Starts the last release on a directory that a newer one has written to. */
 async function refuseOld(broker: BrokerProcess, old: string): Promise<void> {
   await broker.stop();
@@ -141,7 +152,9 @@ describe.skipIf(OLD === undefined)("an upgrade, broker by broker, and the way ba
     expect(controllers).toEqual(new Set([old, NEW]));
     const upgraded = await client.admin().describeUpgrade();
     expect(upgraded).toMatchObject({ featureLevel: 1, isHeld: false });
+    expect(await writesOnce(cluster, client, "before")).toBe(false);
     acknowledged.push(...(await finishUnderLoad(client)));
+    expect(await writesOnce(cluster, client, "after")).toBe(true);
     await refuseOld(cluster.broker(2), old);
     await settled(cluster);
     const records = await replayAll(client, TOPIC);
