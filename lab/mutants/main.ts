@@ -36,7 +36,7 @@ async function runJob(
   try {
     // The tests of the changed package first: most bugs fall to them.
     const isOwn = ({ command }: TimedCheck): boolean =>
-      mutant.path.startsWith(`${command.at(-1)}/`);
+      mutant.path.startsWith(`${command.at(-1)?.split("/src")[0]}/`);
     const checks = timed.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)));
     for (const { command, timeoutMs } of checks) {
       const outcome = await sandbox.run(command, timeoutMs);

@@ -98,6 +98,7 @@ export const SUITES: readonly MutantSuite[] = [
       check("packages/record-batch"),
       check("packages/partition"),
       check("packages/log-store/src/core"),
+      check("packages/log-store/src/io/crash"),
       check("packages/log-store"),
     ],
   },
