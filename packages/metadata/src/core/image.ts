@@ -137,7 +137,14 @@ export function topicByName(image: MetadataImage, name: string): TopicImage | un
   return topicId === undefined ? undefined : image.topics.get(topicId);
 }
 
+/** Each page of a list asks for the order again. */
+const sortedTopics = new WeakMap<MetadataImage["topics"], readonly TopicImage[]>();
+
 /** All topics, sorted by name. */
 export function topicsByName(image: MetadataImage): readonly TopicImage[] {
-  return [...image.topics.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const known = sortedTopics.get(image.topics);
+  if (known !== undefined) return known;
+  const sorted = [...image.topics.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  sortedTopics.set(image.topics, sorted);
+  return sorted;
 }
