@@ -140,7 +140,7 @@ export interface LogFetch {
 export class FetchQueue {
   readonly #countMax: number;
   readonly #waiting = new Map<string, LogFetch>();
-  readonly #underWay = new Set<string>();
+  readonly #underWay = new Map<string, LogFetch>();
 
   constructor(countMax: number) {
     this.#countMax = countMax;
@@ -158,10 +158,13 @@ export class FetchQueue {
     this.#startNext();
   }
 
-  /** Drops the queued reads of a group. */
+  /** Forgets the reads of a group, so that a running one does not stand in for its next replica's. */
   drop(group: GroupNumber): void {
     for (const [key, request] of this.#waiting) {
       if (request.group === group) this.#waiting.delete(key);
+    }
+    for (const [key, request] of this.#underWay) {
+      if (request.group === group) this.#underWay.delete(key);
     }
   }
 
@@ -174,16 +177,16 @@ export class FetchQueue {
   }
 
   #start(key: string, request: LogFetch): void {
-    this.#underWay.add(key);
+    this.#underWay.set(key, request);
     const { from, to, maxBytes } = request.want;
     request.view.fetchFrames(from, to, maxBytes).then(
-      (frames) => this.#finish(key, () => request.onFrames(frames)),
-      (error: unknown) => this.#finish(key, () => request.onError(error)),
+      (frames) => this.#finish(key, request, () => request.onFrames(frames)),
+      (error: unknown) => this.#finish(key, request, () => request.onError(error)),
     );
   }
 
-  #finish(key: string, deliver: () => void): void {
-    this.#underWay.delete(key);
+  #finish(key: string, request: LogFetch, deliver: () => void): void {
+    if (this.#underWay.get(key) === request) this.#underWay.delete(key);
     deliver();
     this.#startNext();
   }
