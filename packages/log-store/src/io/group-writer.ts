@@ -65,6 +65,8 @@ export class GroupWriter {
   /** A flush failed on a full disk: the segments may hold frames above `#flushedShape`. */
   #hasLeftovers = false;
   #isCutting = false;
+  /** A flush failed for good and lost its changes. No checkpoint may claim to cover them. */
+  #failure: unknown;
   /** `sealNewest` met staged frames. The flush that takes them seals the segment. */
   #isSealDue = false;
   /** The frames of this WAL batch are synced behind the end of this segment. */
@@ -136,8 +138,6 @@ export class GroupWriter {
     if (this.#isCutting || this.#segments.list.at(-1)?.isIndexLoaded === false) return undefined;
     return this.#serial.run(async () => {
       if ((await this.#flush(batch - 1)) === "full") return undefined;
-      // A flush that failed for good has lost its frames.
-      if (frames[0]?.index !== this.#flushedShape.lastIndex + 1) return undefined;
       const segment = this.#segments.segmentWithRoom(frames);
       const unrecorded = this.#unrecordedSegments();
       if (segment === undefined || unrecorded === undefined) return undefined;
@@ -178,6 +178,7 @@ export class GroupWriter {
   }
 
   async #flush(throughBatch: number): Promise<FlushOutcome> {
+    if (this.#failure !== undefined) throw this.#failure;
     this.#takeStaged(throughBatch);
     if (this.#isSealDue) await this.#seal();
     const changes = this.#state.takePending(throughBatch);
@@ -194,7 +195,10 @@ export class GroupWriter {
       this.#hasLeftovers = false;
       await this.#cutting(net.truncate, () => this.#segments.take(net));
     } catch (error) {
-      if (!isDiskFull(error)) throw error;
+      if (!isDiskFull(error)) {
+        this.#failure = error;
+        throw error;
+      }
       // The next flush must first cut the partly written frames. Its net change may not do so: if
       // they are truncated meanwhile, their append and their truncation cancel out.
       this.#hasLeftovers = true;

@@ -176,6 +176,7 @@ describe("a large append", () => {
     await fixture.appendData(GROUP, 1);
     await fixture.time.advanceAsync(2_000);
     const acknowledged = await framesOf(fixture);
+    await expect(fixture.store.checkpoint()).rejects.toMatchObject({ code: "EIO" });
     fixture.store.write([uncommitted(fixture)], () => expect.unreachable());
     await fixture.time.advanceAsync(100);
     expect(await framesOf(await afterPowerCut(fixture))).toEqual(acknowledged);
