@@ -58,7 +58,9 @@ class CompactionWorkload {
       await this.#append();
       if (step % STEPS_PER_ROUND > 0) continue;
       await this.#round(() => this.#disturb());
-      await this.#full.check(this.#log, this.#cleaner.status().cleanOffset);
+      const { cleanOffset } = this.#cleaner.status();
+      assert(cleanOffset <= this.#committed.offset, "uncommitted records were compacted");
+      await this.#full.check(this.#log, cleanOffset);
     }
     await this.#append();
     await this.#round(async () => {
@@ -95,7 +97,11 @@ class CompactionWorkload {
     const [cleaner, random] = [this.#cleaner, this.#random];
     // Segments that were written under a larger limit are split.
     this.#log.segmentBytes = present([600, 2_000, 4_000][random.below(3)], "size");
-    if (random.below(2) === 0) await cleaner.sealOverdue(EAGER_POLICY);
+    if (random.below(2) === 0) {
+      // The sealed segment then has all entries, also those that are not committed.
+      await this.#store.checkpoint();
+      await cleaner.sealOverdue(EAGER_POLICY);
+    }
     const keyBytes = random.below(3) === 0 ? FEW_KEY_BYTES : undefined;
     const request = eagerRequest(this.#committed.offset, keyBytes);
     const pace = { ...request.pace, admit: meanwhile };
