@@ -62,7 +62,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "compaction",
     planted: PLANTED_IN_COMPACTION,
     dependsOn: [...packages("log-store", "raft-host", "partition", "simulator"), "lab/mutants"],
-    checks: [COMPACTION_CHECK],
+    checks: [COMPACTION_CHECK, check("compaction/log-cleaner")],
   },
   {
     name: "compaction-crashes",

@@ -1,6 +1,6 @@
 import type { Mutant } from "../mutant.ts";
 
-/** Bugs that the simulator's level must find alone, the suite `compaction`. */
+/** Bugs for the simulator's level and the cleaner's tests, the suite `compaction`. */
 export const PLANTED_IN_COMPACTION: readonly Mutant[] = [
   {
     id: "a tombstone does not wait for a silent replica",
