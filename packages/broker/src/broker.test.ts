@@ -43,8 +43,8 @@ function failingFileSystem(disk: { readonly isBroken: boolean }): FileSystem {
         const sync = handle.dataSync.bind(handle);
         handle.dataSync = () => (disk.isBroken ? refused() : sync());
         if (call[2] === "synced") {
-          const write = handle.write.bind(handle);
-          handle.write = (...args) => (disk.isBroken ? refused() : write(...args));
+          const write = handle.appendUncached.bind(handle);
+          handle.appendUncached = (...args) => (disk.isBroken ? refused() : write(...args));
         }
         return handle;
       };
