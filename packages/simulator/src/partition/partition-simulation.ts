@@ -99,6 +99,8 @@ async function simulate(
   for (const part of [...trouble, reader, ...producers]) part.start();
   await kernel.run(changesMembers ? CHANGES_MS : FAULTS_MS);
   for (const part of trouble) part.stop();
+  // A slow disk that also serves the cleaner can feed learners more slowly than producers write.
+  if (compacts) for (const producer of producers) producer.finish();
   await changes[0]?.checkEnd();
   for (const producer of producers) producer.finish();
   const isDone = (): boolean => producers.every((each) => each.isDone) && cluster.isCaughtUp;
