@@ -114,14 +114,25 @@ class GroupUnderLoad {
 
   /** Closes the oldest member and puts a new one in its place. */
   async restartOldest(): Promise<Pauses> {
+    await this.#ownersDeliver();
     const end = this.begin();
     const oldest = this.members.shift();
     await oldest?.consumer.close();
     await oldest?.reading;
     this.start();
     await this.settle();
+    await this.#ownersDeliver();
     await delay(200);
     return end();
+  }
+
+  /** The log sees a move only with the new owner's first record, which must fall into its span. */
+  #ownersDeliver(): Promise<void> {
+    return until("each partition's owner has got a record", () =>
+      this.members.every(({ name, consumer }) =>
+        consumer.assignment.every(({ partition }) => this.log.owners.get(partition) === name),
+      ),
+    );
   }
 
   /** Begins a span; what it gives back ends it and says what was noticed in it. */
