@@ -54,6 +54,12 @@ const ROWS: readonly Row[] = [
     "test/full-disk/full-disk.test.ts",
     "refuses producers",
   ],
+  [
+    "log.cleaner.io.max.bytes.per.second",
+    "compaction pauses",
+    "packages/broker/src/cleaner/cleaner-pace.test.ts",
+    "bytes/s, 10 ms of work cost",
+  ],
 ];
 
 /** Limits with a setting, in the order of the page. */

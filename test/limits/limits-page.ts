@@ -17,10 +17,14 @@ goes on serving everybody else. Defaults and meanings come from the schema; ever
 edge by a test (\`test/limits\`). Written by \`npx vitest run test/limits -u\`.
 `;
 
-const UNBOUNDED = `## Without a bound of its own
+const UNBOUNDED = `What thousands of partitions cost in throughput, memory and restart time is
+[measured](../bench/README.md#many-partitions-and-topics).
+
+## Without a bound of its own
 
 * Keys and headers of a record in a batch: batches are stored as they come, and a broker neither
-  decompresses one nor walks its records to take it. \`max.message.bytes\` bounds all together, and the
+  decompresses one nor walks its records to take it, unless its topic is compacted.
+  \`max.message.bytes\` bounds all together, and the
   count of records is in the batch's header. Records of \`Produce\`, which the broker makes a batch of,
   have the bounds above.
 * Bytes of a compressed batch once it is decompressed: that is the reader's. The SDK stops at 64 MiB,
