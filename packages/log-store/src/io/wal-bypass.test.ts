@@ -95,10 +95,10 @@ describe("a large append", () => {
     expect((await afterPowerCut(fixture)).store.view(GROUP).lastIndex).toBe(1);
   });
 
-  test("is replaced by a new leader, across segments", async () => {
+  test.each([1, 8])("is replaced by a new leader, among %i frames", async (frameCount) => {
     const fixture = await open({ segmentBytes: 10_000 });
     const place = nextPlace(fixture.store.view(GROUP), 2);
-    for (let count = 0; count < 8; count++) await fixture.write([uncommitted(fixture)]);
+    for (let count = 0; count < frameCount; count++) await fixture.write([uncommitted(fixture)]);
     const frames = [dataFrame(place, new Uint8Array(LARGE_BYTES), [1])];
     const hardState = { term: 2, vote: 0, commit: 1 };
     await fixture.write([{ group: GROUP, truncateFrom: 2, frames, hardState }]);
