@@ -3,6 +3,7 @@
 import {
   CodedError,
   decodeJson,
+  type GroupNumber,
   groupNumber,
   present,
   type Shape,
@@ -17,6 +18,8 @@ export const PIECE_BYTES_MAX = 8 * 1024 * 1024;
 
 const count = shape.integer(0);
 const group = shape.converted(count, groupNumber, "a group");
+/** The replica that is being filled, on the calling broker. */
+const asker = { group, replicaEpoch: count };
 /** Bytes [position, endPosition) of the segment file whose first entry has `baseIndex`. */
 const range = {
   baseIndex: count,
@@ -29,6 +32,11 @@ const membership: Shape<StoredMembership> = shape.converted(
   (parsed) => present(parsed, "membership"),
   "a membership",
 );
+
+export interface AskingReplica {
+  readonly group: GroupNumber;
+  readonly replicaEpoch: number;
+}
 
 /** A call with JSON in both directions. */
 export interface CopyCall<Request, Answer> {
@@ -44,7 +52,7 @@ export interface CopyCall<Request, Answer> {
  */
 export const OFFER = {
   method: "copy.offer",
-  request: shape.object({ group, fromIndex: count }),
+  request: shape.object({ ...asker, fromIndex: count }),
   answer: shape.object({
     origin: shape.object({ firstIndex: shape.integer(1), firstOffset: count, termBefore: count }),
     extents: shape.list(shape.object({ ...range, createdMs: count })),
@@ -56,19 +64,19 @@ export const OFFER = {
 };
 
 /** Reads a piece of an offered extent. */
-export const READ = { method: "copy.read", request: shape.object({ group, ...range }) };
+export const READ = { method: "copy.read", request: shape.object({ ...asker, ...range }) };
 
 /** Asks how busy the source broker is, and for the partition's current size. */
 export const LOAD = {
   method: "copy.load",
-  request: shape.object({ group }),
+  request: shape.object({ ...asker }),
   answer: shape.object({ load: shape.oneOf(LOADS), sizeBytes: count }),
 };
 
 /** Asks for the state that a replica needs besides its copied entries, which end at `index`. */
 export const STATE = {
   method: "copy.state",
-  request: shape.object({ group, index: count, nextOffset: count }),
+  request: shape.object({ ...asker, index: count, nextOffset: count }),
   answer: shape.object({
     logStartOffset: count,
     membership: shape.optional(membership),

@@ -131,6 +131,7 @@ export class ReplicaCopies {
     const parts = {
       ...request,
       group,
+      replicaEpoch,
       calls,
       clock: time.clock,
       pacer: this.#pacer,

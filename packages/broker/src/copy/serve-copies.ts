@@ -9,6 +9,7 @@ import type { LogStore } from "@stratalog/log-store";
 import type { CopyMemory, PeerHub, RaftGroup } from "@stratalog/raft-host";
 import type { HostedReplica } from "../replicas/hosting.ts";
 import {
+  type AskingReplica,
   type CopyCall,
   decodeBody,
   LOAD,
@@ -33,7 +34,7 @@ export interface CopySources {
   /** Whether a broker is registered. For `calls`, a seed is a member even before that. */
   isMember(broker: BrokerId): boolean;
   /** Whether a broker may have a group's records: tombstones wait only for known replicas. */
-  mayCopy?(group: GroupNumber, broker: BrokerId): boolean;
+  mayCopy?(group: GroupNumber, broker: BrokerId, replicaEpoch: number): boolean;
   runningReplica(group: GroupNumber): SourceReplica | undefined;
 }
 
@@ -50,7 +51,7 @@ export function serveCopies(
   sources: CopySources,
   hooks: { load(): Load; onSent(sizeBytes: number): void },
 ): void {
-  const serve = <Request extends { readonly group: GroupNumber }, Answer>(
+  const serve = <Request extends AskingReplica, Answer>(
     call: CopyCall<Request, Answer>,
     answer: (
       request: Request,
@@ -59,30 +60,30 @@ export function serveCopies(
   ): void =>
     sources.calls.handle(call.method, "members", async (from, body) => {
       const request = decodeBody(call.method, body, call.request);
-      return encodeJson(await answer(request, find(sources, from, request.group)));
+      return encodeJson(await answer(request, find(sources, from, request)));
     });
   serve(OFFER, async ({ fromIndex }, { log, isLeader }) => {
     const offer = { ...(await log.copySource.offer(fromIndex)), isLeader, load: hooks.load() };
     return { ...offer, tombstonesRemovedBelow: log.tombstonesRemovedBelow };
   });
   serve(LOAD, (_, { log }) => ({ load: hooks.load(), sizeBytes: log.sizeBytes }));
-  serve(STATE, ({ group, ...end }, { log, replica }) => {
-    const snapshot = replica.snapshotAt?.(end);
+  serve(STATE, ({ group, index, nextOffset }, { log, replica }) => {
+    const snapshot = replica.snapshotAt?.({ index, nextOffset });
     if (snapshot === undefined) {
-      const message = `this replica of group ${group} has not applied index ${end.index} yet`;
+      const message = `this replica of group ${group} has not applied index ${index} yet`;
       throw new CodedError("OFFSET_NOT_AVAILABLE", message);
     }
     const { logStartOffset, membership } = log;
     return { logStartOffset, snapshot: decodeUtf8(snapshot), ...(membership && { membership }) };
   });
   const read = async (from: BrokerId, body: Uint8Array): Promise<Uint8Array> => {
-    const { group, ...range } = decodeBody(READ.method, body, READ.request);
+    const range = decodeBody(READ.method, body, READ.request);
     const sizeBytes = range.endPosition - range.position;
     if (sizeBytes < 1 || sizeBytes > PIECE_BYTES_MAX) {
       const message = `a piece has 1 to ${PIECE_BYTES_MAX} bytes, not ${sizeBytes}`;
       throw new CodedError("INVALID_REQUEST", message);
     }
-    const piece = await find(sources, from, group).log.copySource.read(range, sources.memory);
+    const piece = await find(sources, from, range).log.copySource.read(range, sources.memory);
     hooks.onSent(sizeBytes);
     return piece;
   };
@@ -90,7 +91,7 @@ export function serveCopies(
   sources.calls.handle(READ.method, "members", read, { lane: "copy" });
 }
 
-function find(sources: CopySources, from: BrokerId, group: GroupNumber) {
+function find(sources: CopySources, from: BrokerId, { group, replicaEpoch }: AskingReplica) {
   if (!sources.isMember(from)) {
     throw new CodedError("BROKER_NOT_AVAILABLE", `broker ${from} is not registered (yet)`);
   }
@@ -99,7 +100,7 @@ function find(sources: CopySources, from: BrokerId, group: GroupNumber) {
   if (running === undefined || log?.descriptor.kind !== "partition") {
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", `no replica of group ${group} runs here`);
   }
-  if (sources.mayCopy?.(group, from) === false) {
+  if (sources.mayCopy?.(group, from, replicaEpoch) === false) {
     const message = `broker ${from} is not known to get a replica of group ${group} (yet)`;
     throw new CodedError("BROKER_NOT_AVAILABLE", message);
   }

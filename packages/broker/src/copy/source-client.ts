@@ -1,13 +1,7 @@
-import {
-  type BrokerId,
-  type Clock,
-  CodedError,
-  encodeJson,
-  type GroupNumber,
-} from "@stratalog/base";
+import { type BrokerId, type Clock, CodedError, encodeJson } from "@stratalog/base";
 import type { SegmentRange } from "@stratalog/log-store";
 import type { PeerHub } from "@stratalog/raft-host";
-import { type CopyCall, decodeBody, LOAD, READ } from "./copy-calls.ts";
+import { type AskingReplica, type CopyCall, decodeBody, LOAD, READ } from "./copy-calls.ts";
 import type { SourceLoad } from "./copy-pacer.ts";
 import type { Load } from "./load-watch.ts";
 
@@ -18,10 +12,9 @@ const READ_TIMEOUT_MS = 15_000;
 /** `growthBytesPerSecond` is a moving average over about this long. */
 const GROWTH_MS = 1_000;
 
-export interface SourceClientOptions {
+export interface SourceClientOptions extends AskingReplica {
   readonly calls: Pick<PeerHub["calls"], "call">;
   readonly clock: Clock;
-  readonly group: GroupNumber;
   readonly signal: AbortSignal;
 }
 
@@ -47,20 +40,30 @@ export class SourceClient implements SourceLoad {
   async ask<Request, Answer>(
     source: BrokerId,
     { method, answer }: CopyCall<Request, Answer>,
-    request: Omit<Request, "group">,
+    request: Omit<Request, keyof AskingReplica>,
   ): Promise<Answer> {
-    const { calls, group, signal } = this.#options;
+    const { calls, group, replicaEpoch, signal } = this.#options;
     const options = { timeoutMs: ASK_TIMEOUT_MS, signal };
-    const body = await calls.call(source, method, encodeJson({ group, ...request }), options);
+    const body = await calls.call(
+      source,
+      method,
+      encodeJson({ group, replicaEpoch, ...request }),
+      options,
+    );
     return decodeBody(method, body, answer);
   }
 
   /** Rejects with a CodedError. */
   async read(source: BrokerId, range: SegmentRange): Promise<Uint8Array> {
-    const { calls, group, signal } = this.#options;
+    const { calls, group, replicaEpoch, signal } = this.#options;
     this.#current = source;
     const options = { timeoutMs: READ_TIMEOUT_MS, signal };
-    const piece = await calls.call(source, READ.method, encodeJson({ group, ...range }), options);
+    const piece = await calls.call(
+      source,
+      READ.method,
+      encodeJson({ group, replicaEpoch, ...range }),
+      options,
+    );
     if (piece.length === range.endPosition - range.position) return piece;
     throw new CodedError("CORRUPT_BATCH", `broker ${source} sent a piece of another size`);
   }

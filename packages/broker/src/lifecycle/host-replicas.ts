@@ -66,7 +66,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     openers: { clients, coordinator: (place) => coordinator.openReplica(place) },
     copier: openCopies(parts, {
       runningReplica: (group) => replicas.runningReplica(group),
-      mayCopy: (group, broker) => cleaner.knows(group, broker),
+      mayCopy: (group, broker, epoch) => cleaner.knows(group, broker, epoch),
     }),
     forgetState: ({ group, kind }) =>
       (kind === "coordinator" ? forgetCoordinator : forgetPartition)(keyValue, group),

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { runPartitionSimulation } from "./partition-simulation.ts";
 
-test.each([1, 2])(
+// In 2328 a removed replica, which still has deleted keys, is asked for a copy.
+test.each([1, 2328])(
   "a compacted partition gives the view of the full log (seed %i)",
   async (seed) => {
     const report = await runPartitionSimulation({ seed, compacts: true });

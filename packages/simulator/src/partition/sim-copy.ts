@@ -27,7 +27,7 @@ export function simCopy(options: SimCopyOptions): Promise<void> {
     for (let count = 0; count < OFFERS_MAX; count++) {
       const source = present(sources[random.below(sources.length)], "source");
       try {
-        await pull(member, source, copy);
+        await pull(options, source, copy);
         if (copy.sizeBytes > 0 && random.below(2) === 0) return await adopt(options, source, copy);
       } catch (error) {
         if (!CodedError.is(error) || copy.hasFailed) throw error;
@@ -37,12 +37,12 @@ export function simCopy(options: SimCopyOptions): Promise<void> {
 }
 
 async function pull(
-  member: PartitionMember,
+  { member, self }: SimCopyOptions,
   source: PartitionMember,
   copy: LogCopy,
 ): Promise<void> {
   const { origin, extents } = await simCall(member, source, (process) =>
-    process.logFor(member.id).copySource.offer(copy.nextIndex),
+    process.logFor(self).copySource.offer(copy.nextIndex),
   );
   if (origin.firstIndex > copy.nextIndex) await copy.begin(origin);
   for (const extent of extents) {
@@ -50,7 +50,7 @@ async function pull(
     for (let { position } = extent; position < extent.endPosition; position += PIECE_BYTES) {
       const endPosition = Math.min(extent.endPosition, position + PIECE_BYTES);
       const piece = await simCall(member, source, (process) =>
-        process.logFor(member.id).copySource.read({ ...extent, position, endPosition }),
+        process.logFor(self).copySource.read({ ...extent, position, endPosition }),
       );
       await sink(piece)(PIECE_BYTES);
       if (member.node.random.below(4) === 0) return;
@@ -65,7 +65,7 @@ async function adopt(
 ): Promise<void> {
   const end = { index: copy.nextIndex - 1, nextOffset: copy.nextOffset };
   const adoption = await simCall(member, source, (process) => {
-    const { logStartOffset, membership } = process.logFor(member.id);
+    const { logStartOffset, membership } = process.logFor(self);
     const value = process.replica?.snapshotAt(end);
     if (value === undefined) throw new CodedError("OFFSET_NOT_AVAILABLE", "not applied yet");
     const alongWith = [{ type: "put", key: snapshotKeyOf(self), value } as const];
