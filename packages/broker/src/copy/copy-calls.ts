@@ -14,7 +14,7 @@ import { parseMembership, type StoredMembership } from "@stratalog/log-store";
 import { LOADS } from "./load-watch.ts";
 
 /** Largest answer of `copy.read`. */
-export const PIECE_BYTES_MAX = 8 * 1024 * 1024;
+export const PIECE_BYTES_MAX = 4 * 1024 * 1024;
 
 const count = shape.integer(0);
 const group = shape.converted(count, groupNumber, "a group");

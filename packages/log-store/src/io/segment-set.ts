@@ -10,7 +10,7 @@ import { Segment } from "./segment.ts";
 import type { SegmentContext } from "./segment-context.ts";
 
 /** Maximum bytes of one segment write. */
-const WRITE_BYTES_MAX = 16 * 1024 * 1024;
+const WRITE_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
  * The segments of one group, ascending and without a gap. Callers run methods that change files one

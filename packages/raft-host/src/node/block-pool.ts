@@ -1,7 +1,7 @@
 import type { CopyMemory } from "../ports/peer-link.ts";
 
-/** Fits the largest message of a log copy: 8 MiB of a segment, and the headers. */
-export const BLOCK_BYTES = 8 * 1024 * 1024 + 64;
+/** Fits the largest message of a log copy: 4 MiB of a segment, and the headers. */
+export const BLOCK_BYTES = 4 * 1024 * 1024 + 64;
 /** Smaller messages would waste a block. */
 const POOLED_BYTES_MIN = 16 * 1024;
 const FREE_BLOCKS_MAX = 8;
