@@ -65,7 +65,6 @@ export class GroupWriter {
   /** A flush failed on a full disk: the segments may hold frames above `#flushedShape`. */
   #hasLeftovers = false;
   #isCutting = false;
-  /** A flush failed for good and lost its changes. No checkpoint may claim to cover them. */
   #failure: unknown;
   /** `sealNewest` met staged frames. The flush that takes them seals the segment. */
   #isSealDue = false;
@@ -123,7 +122,7 @@ export class GroupWriter {
 
   /** Writes all changes that are durable in the WAL to the segments, without a sync. */
   flush(): Promise<FlushOutcome> {
-    return this.#serial.run(() => this.#flush(this.#durable.batch));
+    return this.#run(() => this.#flush(this.#durable.batch));
   }
 
   /**
@@ -136,7 +135,7 @@ export class GroupWriter {
     if (frames === undefined || this.#state.damage !== undefined) return undefined;
     // Cutting files or loading an index can take long, and other groups must not wait for that.
     if (this.#isCutting || this.#segments.list.at(-1)?.isIndexLoaded === false) return undefined;
-    return this.#serial.run(async () => {
+    return this.#run(async () => {
       if ((await this.#flush(batch - 1)) === "full") return undefined;
       const segment = this.#segments.segmentWithRoom(frames);
       const unrecorded = this.#unrecordedSegments();
@@ -178,7 +177,6 @@ export class GroupWriter {
   }
 
   async #flush(throughBatch: number): Promise<FlushOutcome> {
-    if (this.#failure !== undefined) throw this.#failure;
     this.#takeStaged(throughBatch);
     if (this.#isSealDue) await this.#seal();
     const changes = this.#state.takePending(throughBatch);
@@ -195,10 +193,7 @@ export class GroupWriter {
       this.#hasLeftovers = false;
       await this.#cutting(net.truncate, () => this.#segments.take(net));
     } catch (error) {
-      if (!isDiskFull(error)) {
-        this.#failure = error;
-        throw error;
-      }
+      if (!isDiskFull(error)) throw error;
       // The next flush must first cut the partly written frames. Its net change may not do so: if
       // they are truncated meanwhile, their append and their truncation cancel out.
       this.#hasLeftovers = true;
@@ -264,7 +259,7 @@ export class GroupWriter {
    * `completeCheckpoint` once those are synced.
    */
   prepareCheckpoint(): Promise<readonly KeyValueChange[] | "full"> {
-    return this.#serial.run(async () => {
+    return this.#run(async () => {
       // Read together, before the first await, so that they describe the log at the same batch.
       const { batch } = this.#durable;
       const hardState = this.#durable.hardStateOf(this.#state.group);
@@ -328,14 +323,14 @@ export class GroupWriter {
 
   /** Ends the newest file at its last frame, so that the next start goes on writing to it. */
   trim(): Promise<void> {
-    return this.#serial.run(async () => {
+    return this.#run(async () => {
       if (this.#staged === undefined) await this.#segments.list.at(-1)?.trim();
     });
   }
 
   /** Seals the newest segment, so that it can be compacted. */
   sealNewest(): Promise<void> {
-    return this.#serial.run(() => this.#seal());
+    return this.#run(() => this.#seal());
   }
 
   async #seal(): Promise<void> {
@@ -351,11 +346,27 @@ export class GroupWriter {
    * whose files stay until a checkpoint without them is durable. Resolves with false for none.
    */
   rewrite(replace: () => readonly Segment[]): Promise<boolean> {
-    return this.#serial.run(() => {
+    return this.#run(() => {
       const replaced = replace();
       this.#detached.push(...replaced);
       this.#hasNewFacts = true;
       return Promise.resolve(replaced.length > 0);
+    });
+  }
+
+  /**
+   * Runs one operation at a time. After a failure bytes or names may be lost, and a second sync
+   * would not report that. So all later operations fail too, and no checkpoint trusts the files.
+   */
+  #run<T>(operation: () => Promise<T>): Promise<T> {
+    return this.#serial.run(async () => {
+      if (this.#failure !== undefined) throw this.#failure;
+      try {
+        return await operation();
+      } catch (error) {
+        if (!isDiskFull(error)) this.#failure = error;
+        throw error;
+      }
     });
   }
 

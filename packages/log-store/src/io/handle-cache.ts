@@ -65,7 +65,13 @@ export class HandleCache {
     if (!entry.isDirty) return;
     const syncing = this.#use(entry, async (handle) => {
       entry.isDirty = false;
-      await handle.dataSync();
+      try {
+        await handle.dataSync();
+      } catch (error) {
+        // A clean entry could be evicted, and the failure would go with it.
+        entry.isDirty = true;
+        throw error;
+      }
     });
     entry.syncing = syncing;
     await syncing;

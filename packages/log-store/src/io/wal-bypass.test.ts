@@ -139,6 +139,8 @@ describe("a large append", () => {
     await fixture.time.advanceAsync(100);
     expect(fixture.fatal).toMatchObject([{ code: "EIO" }]);
     expect(isAcknowledged).toBe(false);
+    fixture.fileSystem.observer = undefined;
+    await expect(fixture.store.checkpoint()).rejects.toMatchObject({ code: "EIO" });
   });
 
   test("that is damaged keeps its replica out from the start, and the inspector finds it", async () => {
