@@ -1,4 +1,4 @@
-import { type Clock, CodedError } from "@stratalog/base";
+import { type Clock, CodedError, type ErrorCode } from "@stratalog/base";
 import {
   BATCH_RECORDS_MAX,
   COMPRESSIONS,
@@ -25,6 +25,9 @@ import type { ReplicaProgress } from "./replica-progress.ts";
  * space.
  */
 export type StoragePressure = "none" | "busy" | "full";
+
+/** Refusals that follow from the end of the log, which only the current leader knows. */
+const LOG_VERDICTS: readonly ErrorCode[] = ["OUT_OF_ORDER_SEQUENCE", "WRONG_EXPECTED_OFFSET"];
 
 /** Settles one produce call. */
 interface Reply {
@@ -92,8 +95,8 @@ export class Appender {
       // `#produce` throws only before it has proposed, so a refused batch is never stored.
       const refuse = (error: unknown): void => {
         this.#noteRefused(request.batch);
-        const isOutOfOrder = CodedError.is(error) && error.code === "OUT_OF_ORDER_SEQUENCE";
-        if (isOutOfOrder) this.#refuseAsLeader(error, request.timeoutMs, reply);
+        const judgesLog = CodedError.is(error) && LOG_VERDICTS.includes(error.code);
+        if (judgesLog) this.#refuseAsLeader(error, request.timeoutMs, reply);
         else reject(error);
       };
       if (request.waitsForRoom === true) {
@@ -161,8 +164,8 @@ export class Appender {
   }
 
   /**
-   * Refuses a sequence number once a majority has confirmed this leader. Its producer concludes
-   * that the batch is not stored, and renumbers it. The successor of a deposed leader may have it.
+   * Refuses a batch once a majority has confirmed this leader. Its producer concludes that the
+   * batch is not stored, but the successor of a deposed leader may have it.
    */
   #refuseAsLeader(error: CodedError, timeoutMs: number, reply: Reply): void {
     const unconfirmed = (): CodedError =>

@@ -188,6 +188,13 @@ describe("an idempotent producer's retry", () => {
 });
 
 describe("a conditional append", () => {
+  it("is not judged by a deposed leader, whose log may end too early", async () => {
+    const { replica, raft } = await openLeader();
+    raft.quorum = "denies";
+    const call = replica.produce({ ...acksAll, batch: testBatch(), expectedOffset: 5 });
+    await expect(call).rejects.toMatchObject({ code: "LEADER_NOT_AVAILABLE" });
+  });
+
   it("is stored only where it expects the end, counting what is in flight", async () => {
     const { replica, raft } = await openLeader();
     const right = replica.produce({ ...acksAll, batch: from(0), expectedOffset: 0 });
