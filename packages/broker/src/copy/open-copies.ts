@@ -1,10 +1,10 @@
-import type { BrokerId } from "@stratalog/base";
+import type { BrokerId, GroupNumber } from "@stratalog/base";
 import { brokersOf, type MetadataImage, placedReplicas } from "@stratalog/metadata";
 import type { JoinedParts } from "../lifecycle/broker-parts.ts";
+import type { RunningReplica } from "../replicas/hosting.ts";
 import type { LogCopier } from "../replicas/incoming-copies.ts";
 import { descriptorOf, type WantedReplica } from "../replicas/replica-plan.ts";
 import { ReplicaCopies } from "./replica-copies.ts";
-import type { CopySources } from "./serve-copies.ts";
 
 /**
  * Sets up the copying of logs for new replicas, with its metrics. The result fetches logs from
@@ -12,7 +12,7 @@ import type { CopySources } from "./serve-copies.ts";
  */
 export function openCopies(
   parts: JoinedParts,
-  replicas: Pick<CopySources, "runningReplica" | "mayCopy">,
+  runningReplica: (group: GroupNumber) => RunningReplica | undefined,
 ): LogCopier {
   const { environment, config, storage, peers, controller, metrics, stops } = parts;
   const copies = new ReplicaCopies({
@@ -23,7 +23,11 @@ export function openCopies(
     logger: environment.logger.child({ part: "copy" }),
     limitBytesPerSecond: config.repair.bytesPerSecond,
     isMember: (broker) => controller.node.view.image.brokers.has(broker),
-    ...replicas,
+    runningReplica,
+    placedReplicas: (group) => {
+      const partition = runningReplica(group)?.wanted.partition;
+      return partition === undefined ? [] : placedReplicas(partition);
+    },
   });
   stops.add("copies", () => copies.stop());
   metrics.addLabelledCounter({

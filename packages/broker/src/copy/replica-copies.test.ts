@@ -141,6 +141,12 @@ test("a broker that is not registered gets nothing", async () => {
   await expect(rig.copy()).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE", message });
 });
 
+test("a source that knows only an earlier replica on that broker gives nothing", async () => {
+  const rig = await rigWith(2);
+  rig.knownEpoch--;
+  await expect(rig.copy()).rejects.toThrow("broker 3 is not known to get a replica of group 1");
+});
+
 test("a copy keeps to its limit and counts the wait", async () => {
   const rig = await rigWith(3, MIB);
   const startMs = rig.time.monotonicMs();

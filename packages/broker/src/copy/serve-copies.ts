@@ -4,6 +4,7 @@ import {
   decodeUtf8,
   encodeJson,
   type GroupNumber,
+  type ReplicaIdentity,
 } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
 import type { CopyMemory, PeerHub, RaftGroup } from "@stratalog/raft-host";
@@ -33,8 +34,8 @@ export interface CopySources {
   readonly logs: LogStore;
   /** Whether a broker is registered. For `calls`, a seed is a member even before that. */
   isMember(broker: BrokerId): boolean;
-  /** Whether a broker may have a group's records: tombstones wait only for known replicas. */
-  mayCopy?(group: GroupNumber, broker: BrokerId, replicaEpoch: number): boolean;
+  /** The replicas of a group that runs here, as far as this broker knows them. */
+  placedReplicas(group: GroupNumber): readonly ReplicaIdentity[];
   runningReplica(group: GroupNumber): SourceReplica | undefined;
 }
 
@@ -100,7 +101,10 @@ function find(sources: CopySources, from: BrokerId, { group, replicaEpoch }: Ask
   if (running === undefined || log?.descriptor.kind !== "partition") {
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", `no replica of group ${group} runs here`);
   }
-  if (sources.mayCopy?.(group, from, replicaEpoch) === false) {
+  // A replica that missed its own removal may hold values whose tombstones are gone elsewhere. It
+  // knows no replica that was placed after that removal.
+  const placed = sources.placedReplicas(group);
+  if (!placed.some((one) => one.brokerId === from && one.replicaEpoch === replicaEpoch)) {
     const message = `broker ${from} is not known to get a replica of group ${group} (yet)`;
     throw new CodedError("BROKER_NOT_AVAILABLE", message);
   }

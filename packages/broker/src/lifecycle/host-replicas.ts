@@ -64,10 +64,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     logs: storage.logs,
     host: peers.raftHost,
     openers: { clients, coordinator: (place) => coordinator.openReplica(place) },
-    copier: openCopies(parts, {
-      runningReplica: (group) => replicas.runningReplica(group),
-      mayCopy: (group, broker, epoch) => cleaner.knows(group, broker, epoch),
-    }),
+    copier: openCopies(parts, (group) => replicas.runningReplica(group)),
     forgetState: ({ group, kind }) =>
       (kind === "coordinator" ? forgetCoordinator : forgetPartition)(keyValue, group),
     leaders,

@@ -45,6 +45,8 @@ interface IncomingCopiesOptions {
 }
 
 const RETRY_MS = 1_000;
+/** A first failure is usual: the sources may learn of the new replica a moment after this broker. */
+const FIRST_RETRY_MS = 100;
 
 /**
  * Copies the logs of this broker's new replicas from other brokers. Copies take up to hours, so
@@ -104,9 +106,9 @@ export class IncomingCopies {
       copy.progress = progress;
     };
     logger.info({ ...place, step: "copying" }, `copying ${place.name} to this broker`);
-    while (!copy.isDone) {
+    for (let attempt = 0; !copy.isDone; attempt++) {
       try {
-        if (copy.failure !== undefined) await sleep(timers, RETRY_MS, signal);
+        if (attempt > 0) await sleep(timers, attempt === 1 ? FIRST_RETRY_MS : RETRY_MS, signal);
         await this.#options.forgetState(descriptorOf(copy.replica));
         // A group coordinator's replica needs no copy: Raft sends it a snapshot of the state.
         const hasRecords = copy.replica.topic.kind === "clients";
@@ -114,6 +116,7 @@ export class IncomingCopies {
         copy.isDone = true;
       } catch (error) {
         if (signal.aborted) return;
+        if (attempt === 0) continue;
         if (copy.failure === undefined) logger.warn({ ...place, error }, "a copy failed; retrying");
         copy.failure = error instanceof Error ? error.message : String(error);
       }

@@ -80,17 +80,6 @@ export class Cleaner {
     });
   }
 
-  /**
-   * False when a group is compacted and its reports do not name this replica. The broker alone does
-   * not suffice: a removed replica with old values may know an earlier replica on it.
-   */
-  knows(group: number, broker: BrokerId, replicaEpoch: number): boolean {
-    const placed = this.#replicas.get(group)?.placed().map(replicaIdentity);
-    return (
-      placed?.some((one) => one.brokerId === broker && one.replicaEpoch === replicaEpoch) ?? true
-    );
-  }
-
   /** Resolves when no log is in use any more. */
   async stop(): Promise<void> {
     this.#isStopped = true;

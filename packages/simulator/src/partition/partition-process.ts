@@ -1,4 +1,4 @@
-import { CodedError, present, replicaIdentity, silentLogger } from "@stratalog/base";
+import { CodedError, present, silentLogger } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
 import type { GroupLog } from "@stratalog/log-store/testing";
 import { type Cleaner, Deadlines, PartitionReplica } from "@stratalog/partition";
@@ -97,12 +97,9 @@ export class PartitionProcess {
 
   /** The log, for a broker that copies it. Throws when that broker may not have it. */
   logFor(asker: number): GroupLog {
-    const { brokerId: broker, replicaEpoch } = replicaIdentity(asker);
-    if (
-      this.replica === undefined ||
-      this.cleaner?.knows(PARTITION_GROUP, broker, replicaEpoch) !== true
-    ) {
-      throw new CodedError("BROKER_NOT_AVAILABLE", `no log for broker ${broker}`);
+    const placed = this.cleaner?.replicas.get(PARTITION_GROUP)?.placed() ?? [];
+    if (this.replica === undefined || !placed.includes(asker)) {
+      throw new CodedError("BROKER_NOT_AVAILABLE", `no log for replica ${asker}`);
     }
     return this.store.view(PARTITION_GROUP);
   }

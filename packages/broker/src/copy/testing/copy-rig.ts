@@ -1,4 +1,4 @@
-import { assert, brokerId, groupNumber, silentLogger } from "@stratalog/base";
+import { assert, brokerId, groupNumber, type ReplicaEpoch, silentLogger } from "@stratalog/base";
 import { ManualTime, settle } from "@stratalog/base/testing";
 import { frameCodec, type LogStore } from "@stratalog/log-store";
 import { StoreFixture } from "@stratalog/log-store/testing";
@@ -52,6 +52,9 @@ class CopyNode {
       logger: silentLogger,
       limitBytesPerSecond,
       isMember: (broker) => members.has(broker),
+      placedReplicas: () => [
+        { brokerId: brokerId(3), replicaEpoch: rig.knownEpoch as ReplicaEpoch },
+      ],
       runningReplica: () => this.replica && { replica: this.replica, group: { role } },
     });
   }
@@ -81,6 +84,8 @@ export class CopyRig {
   readonly time = new ManualTime();
   readonly network = new MemoryPeerNetwork(this.time);
   readonly members = new Set([1, 2, 3]);
+  /** The replica on broker 3 in the sources' metadata. */
+  knownEpoch: number = COPIED.replicaEpoch;
   readonly leader: CopyNode;
   readonly follower: CopyNode;
   readonly target: CopyNode;
