@@ -1,34 +1,51 @@
-/** Buffers kept at once, whatever their size. */
-const BUFFERS_MAX = 256;
+/** Smaller batches get memory of their own size. */
+const POOLED_BYTES_MIN = 8 * 1024;
 
 /**
- * A pool of buffers for large batches. Fresh memory is zeroed and paged in before it is written,
- * which costs as much as the encoding. Small batches get buffers of their own size. Created by
- * `producerSettings`.
+ * A pool of buffers for batches. Fresh memory is zeroed and paged in before it is written, which
+ * costs as much as the encoding. Buffers have the size of a full batch, or a power of two for the
+ * smaller batches of many partitions. Created by `producerSettings`.
  */
 export class BatchBuffers {
-  readonly #bufferBytes: number;
-  readonly #smallBytes: number;
-  readonly #keptMax: number;
-  readonly #free: Uint8Array[] = [];
+  readonly #fullBytes: number;
+  readonly #keptBytesMax: number;
+  /** By size. */
+  readonly #free = new Map<number, Uint8Array[]>();
+  #keptBytes = 0;
 
   constructor(options: { readonly bufferBytes: number; readonly keptBytesMax: number }) {
-    this.#bufferBytes = options.bufferBytes;
-    this.#smallBytes = options.bufferBytes / 4;
-    const fit = Math.floor(options.keptBytesMax / options.bufferBytes);
-    this.#keptMax = Math.min(BUFFERS_MAX, fit);
+    this.#fullBytes = options.bufferBytes;
+    this.#keptBytesMax = options.keptBytesMax;
   }
 
   /** A pooled buffer; undefined for a small batch, whose caller allocates the memory itself. */
   take(expectedBytes: number): Uint8Array | undefined {
-    if (expectedBytes < this.#smallBytes) return undefined;
-    return this.#free.pop() ?? new Uint8Array(this.#bufferBytes);
+    const sizeBytes = this.#sizeFor(expectedBytes);
+    if (sizeBytes === undefined) return undefined;
+    const kept = this.#free.get(sizeBytes)?.pop();
+    if (kept !== undefined) this.#keptBytes -= sizeBytes;
+    return kept ?? new Uint8Array(sizeBytes);
   }
 
   /** Returns a batch's memory to the pool. Nothing may read the batch after this. */
-  giveBack(batch: Uint8Array): void {
-    const { buffer } = batch;
-    const isOurs = buffer.byteLength === this.#bufferBytes && batch.byteOffset === 0;
-    if (isOurs && this.#free.length < this.#keptMax) this.#free.push(new Uint8Array(buffer));
+  giveBack({ buffer, byteOffset }: Uint8Array): void {
+    const sizeBytes = buffer.byteLength;
+    if (byteOffset !== 0 || sizeBytes !== this.#sizeFor(sizeBytes)) return;
+    const free = this.#free.get(sizeBytes) ?? [];
+    if (this.#keptBytes + sizeBytes <= this.#keptBytesMax) {
+      free.push(new Uint8Array(buffer));
+      this.#keptBytes += sizeBytes;
+    } else {
+      // Sizes that are no longer in use must not fill the pool.
+      this.#free.clear();
+      this.#keptBytes = free.length * sizeBytes;
+    }
+    this.#free.set(sizeBytes, free);
+  }
+
+  #sizeFor(expectedBytes: number): number | undefined {
+    if (expectedBytes > this.#fullBytes / 4) return this.#fullBytes;
+    if (expectedBytes < POOLED_BYTES_MIN) return undefined;
+    return 2 ** Math.ceil(Math.log2(expectedBytes));
   }
 }
