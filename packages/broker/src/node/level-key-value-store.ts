@@ -11,6 +11,12 @@ import { checkLevelFiles, describeFinding, type LevelCheck } from "./level/check
 
 type Database = Level<string, Uint8Array>;
 
+/** A read that has not begun, and still takes keys. */
+interface Lookup {
+  readonly keys: string[];
+  readonly values: Promise<readonly (Uint8Array | undefined)[]>;
+}
+
 /**
  * LevelDB creates its files readable for all users; the mode of the directory keeps other users
  * out.
@@ -22,6 +28,7 @@ const DIRECTORY_MODE = 0o700;
  * wrong key as well.
  */
 const CHECKSUM_BYTES = 4;
+const PAGE_ENTRIES = 1_000;
 
 /**
  * A key-value store in a LevelDB directory. LevelDB locks the directory while it is open, also
@@ -32,6 +39,7 @@ export class LevelKeyValueStore implements KeyValueStore {
   readonly #database: Database;
   /** Unfinished calls of LevelDB; `close` waits for them. */
   readonly #running = new Set<Promise<unknown>>();
+  #lookup: Lookup | undefined;
   #state: "open" | "closed" = "open";
   #failure: CodedError | undefined;
   /**
@@ -75,9 +83,21 @@ export class LevelKeyValueStore implements KeyValueStore {
 
   async get(key: string): Promise<Uint8Array | undefined> {
     this.#check();
-    // The library's type omits undefined, which it returns for a missing key.
-    const stored: Uint8Array | undefined = await this.#read(key, this.#database.get(key));
+    this.#lookup ??= this.#beginLookup();
+    const { keys, values } = this.#lookup;
+    const at = keys.push(key) - 1;
+    const stored = (await this.#read(key, values))[at];
     return stored === undefined ? undefined : unwrap(key, stored);
+  }
+
+  /** Hundreds of replicas open at once. Their reads share one task of the thread pool. */
+  #beginLookup(): Lookup {
+    const keys: string[] = [];
+    const values = Promise.resolve().then(() => {
+      this.#lookup = undefined;
+      return this.#database.getMany(keys);
+    });
+    return { keys, values };
   }
 
   async *entries(range: KeyRange): AsyncIterable<readonly [string, Uint8Array]> {
@@ -86,9 +106,12 @@ export class LevelKeyValueStore implements KeyValueStore {
     try {
       for (;;) {
         this.#check();
-        const entry = await this.#read(`${range.from} to ${range.to}`, iterator.next());
-        if (entry === undefined) return;
-        yield [entry[0], unwrap(entry[0], entry[1])];
+        const page = await this.#read(`${range.from} to ${range.to}`, iterator.nextv(PAGE_ENTRIES));
+        if (page.length === 0) return;
+        for (const [key, stored] of page) {
+          this.#check();
+          yield [key, unwrap(key, stored)];
+        }
       }
     } finally {
       if (this.#state === "open") await iterator.close();
@@ -150,7 +173,7 @@ export class LevelKeyValueStore implements KeyValueStore {
 }
 
 function checksum(key: string, value: Uint8Array): number {
-  return crc32c(value, 0, value.byteLength, crc32c(new TextEncoder().encode(key)));
+  return crc32c(value, 0, value.byteLength, crc32c(Buffer.from(key)));
 }
 
 function wrap(key: string, value: Uint8Array): Uint8Array {
