@@ -8,7 +8,7 @@ import type { HostedGroup } from "../hosted-group.ts";
  * leave no time for the work that lets them hibernate.
  */
 const AWAKE_MAX = 512;
-/** A crowded host halves its heartbeats if this many of them still fit into an election timeout. */
+/** So many delayed heartbeats must still fit into an election timeout. */
 const HEARTBEATS_PER_ELECTION_MIN = 5;
 /** Even a crowded host wakes this many groups a tick for a peer that is back. */
 const WAKES_PER_TICK_MIN = 16;
@@ -35,6 +35,8 @@ interface Link {
   /** The ticks at which the peer's last link heartbeat and its last response arrived. */
   heartbeatTick: number;
   responseTick: number;
+  /** A response waits for this host's next link heartbeat, so that both wake the peer once. */
+  owesResponse: boolean;
   /**
    * Set when a hibernating group was removed here. The next link heartbeat makes the peer wake its
    * groups.
@@ -145,7 +147,9 @@ export class Hibernation {
       link.heartbeatTick = this.#tickCount;
       if (isReset) this.#wakeAll(link.followed);
       // If no follower hibernates here, as after a restart, the response carries a reset.
-      this.#send(from, "link-heartbeat-response", link.followed.size === 0);
+      const hasFollowers = link.followed.size > 0;
+      link.owesResponse = hasFollowers && link.led.size > 0 && this.#mayDelayHeartbeats;
+      if (!link.owesResponse) this.#send(from, "link-heartbeat-response", !hasFollowers);
     } else {
       link.responseTick = this.#tickCount;
       if (isReset) this.#wakeAll(link.led);
@@ -197,6 +201,8 @@ export class Hibernation {
       if (this.#tickCount - link.responseTick > silenceTicks) this.#wakeAll(link.led);
       if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeSilent(link.followed);
       if (this.#tickCount % heartbeatTicks !== 0) continue;
+      if (link.owesResponse) this.#send(broker, "link-heartbeat-response", false);
+      link.owesResponse = false;
       if (link.led.size === 0 && !link.isReset) continue;
       const { isReset } = link;
       link.isReset = false;
@@ -206,11 +212,17 @@ export class Hibernation {
     this.#tickAwake();
   }
 
+  /** Whether the election timeout is long enough for twice the interval between heartbeats. */
+  get #mayDelayHeartbeats(): boolean {
+    const { heartbeatTicks, electionTicks } = this.#options;
+    return electionTicks >= 2 * heartbeatTicks * HEARTBEATS_PER_ELECTION_MIN;
+  }
+
   /** Leaders on a crowded host get every second tick. Election timeouts stay exact. */
   #tickAwake(): void {
-    const { heartbeatTicks, electionTicks, markDirty } = this.#options;
-    const mayHalve = electionTicks >= 2 * heartbeatTicks * HEARTBEATS_PER_ELECTION_MIN;
-    const skipsLeaders = mayHalve && this.#awake.size > AWAKE_MAX && this.#tickCount % 2 === 0;
+    const { markDirty } = this.#options;
+    const skipsLeaders =
+      this.#mayDelayHeartbeats && this.#awake.size > AWAKE_MAX && this.#tickCount % 2 === 0;
     for (const group of this.#awake) {
       if (skipsLeaders && group.role === "leader") continue;
       group.node.tick();
@@ -261,6 +273,7 @@ export class Hibernation {
       followed: new Set(),
       heartbeatTick: this.#tickCount,
       responseTick: this.#tickCount,
+      owesResponse: false,
       isReset: false,
     };
     this.#links.set(broker, link);
