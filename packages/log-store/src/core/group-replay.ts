@@ -82,7 +82,6 @@ export class GroupReplay {
   #cutIndex: number;
   #cutOffset: number;
   #hardState: StoredHardState;
-  #membership: StoredMembership | undefined;
   /** Frames from the WAL, in runs without a gap. */
   #runs: ReplayRun[] = [];
   /**
@@ -100,7 +99,6 @@ export class GroupReplay {
     this.#synced = checkpoint;
     this.#shape = new LogShape(checkpoint.descriptor.group, checkpoint);
     this.#hardState = checkpoint.hardState;
-    this.#membership = checkpoint.membership;
     this.#damage = checkpoint.damage ?? walDamage;
   }
 
@@ -122,7 +120,7 @@ export class GroupReplay {
         this.#hardState = record.hardState;
         break;
       case "membership":
-        this.#membership = record.membership;
+        this.#shape.membership = record.membership;
         break;
       case "truncate":
         this.#applyTruncate(record.from, record.nextOffset);
@@ -231,7 +229,7 @@ export class GroupReplay {
       runs: this.#runs,
       lastIndex: this.#shape.lastIndex,
       hardState: this.#hardState,
-      membership: this.#membership,
+      membership: this.#shape.membership,
       damage: this.#damage,
     };
   }
