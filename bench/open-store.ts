@@ -46,6 +46,7 @@ function sparse(fileSystem: FileSystem): FileSystem {
     path: handle.path,
     sizeBytes: () => handle.sizeBytes(),
     read: (target, position) => handle.read(target, position),
+    readUncached: (target, position) => handle.readUncached(target, position),
     appendUncached: (parts, position) => handle.appendUncached(parts, position),
     dataSync: () => handle.dataSync(),
     truncate: (sizeBytes) => handle.truncate(sizeBytes),

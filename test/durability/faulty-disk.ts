@@ -69,6 +69,7 @@ export class FaultyDisk implements FileSystem {
       path,
       sizeBytes: () => handle.sizeBytes(),
       read: (target, position) => handle.read(target, position),
+      readUncached: (target, position) => handle.readUncached(target, position),
       write: async (parts, position) => {
         await handle.write(parts, position);
         if (writes === "synced") await dataSync();

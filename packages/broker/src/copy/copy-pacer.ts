@@ -6,7 +6,7 @@ import { type Load, LOAD_INTERVAL_MS, worstLoad } from "./load-watch.ts";
  * A copy fetches a log in pieces, one per request. All incoming copies share a window of this many
  * pieces that are requested and not yet written.
  */
-const WINDOW_PIECES = 4;
+const WINDOW_PIECES = 8;
 
 /** What one copy knows of its source: the broker that it reads from. */
 export interface SourceLoad {

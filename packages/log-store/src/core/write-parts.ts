@@ -6,6 +6,24 @@ export function copiedBytes(partBytes: number): number {
   return partBytes < SMALL_PART_BYTES ? partBytes : 0;
 }
 
+/** The first `sizeBytes` of some parts, and the rest. Nothing is copied. */
+export function splitParts(
+  parts: readonly Uint8Array[],
+  sizeBytes: number,
+): readonly [readonly Uint8Array[], readonly Uint8Array[]] {
+  let leftBytes = sizeBytes;
+  for (const [at, part] of parts.entries()) {
+    if (leftBytes < part.length) {
+      return [
+        [...parts.slice(0, at), part.subarray(0, leftBytes)],
+        [part.subarray(leftBytes), ...parts.slice(at + 1)],
+      ];
+    }
+    leftBytes -= part.length;
+  }
+  return [parts, []];
+}
+
 /**
  * Collects the parts of one vectored write. Consecutive small parts are copied into one, because
  * thousands of tiny parts cost more than the copy. Large parts are not copied. Created by

@@ -6,7 +6,7 @@ import { SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
 import type { GroupReader } from "./group-reader.ts";
 import type { Segment } from "./segment.ts";
 import type { SegmentContext } from "./segment-context.ts";
-import { SegmentScanner } from "./segment-scan.ts";
+import { readBytes } from "./segment-scan.ts";
 import type { SegmentSet } from "./segment-set.ts";
 
 /** Most extents (byte ranges of segments) that one call of `offer` lists. */
@@ -59,8 +59,9 @@ export class CopySource {
         throw new CodedError("OFFSET_OUT_OF_RANGE", message);
       }
       const sizeBytes = endPosition - position;
-      const allocate = (): Uint8Array => memory?.take(sizeBytes) ?? new Uint8Array(sizeBytes);
-      return new SegmentScanner(context).read(segment, position, allocate);
+      const piece = memory?.take(sizeBytes) ?? new Uint8Array(sizeBytes);
+      // A whole log in the page cache would push out what consumers read.
+      return readBytes(context.handles, { path: segment.path, position }, piece, "readUncached");
     };
     return context.copyReadSemaphore.run(() => reader.untilSteady(read));
   }

@@ -22,7 +22,7 @@ export interface DirectWriterOptions {
 }
 
 /**
- * Writes copied frames straight to segments. It bypasses the WAL, so each byte is written once.
+ * Writes copied frames straight to segments. They bypass the WAL and the page cache.
  *
  * The order of effects is: write, sync the files, sync their directory, record the place. Only a
  * recorded place counts after a crash, and `cutGroup` removes the bytes and files above it. A failed
@@ -64,7 +64,7 @@ export class DirectWriter {
       // The copy has no reader yet, and loaded indexes would make memory grow with its size.
       sealed?.unloadIndex();
     }
-    await segments.append(frames);
+    await segments.append(frames, "uncached");
     for (const frame of frames) {
       shape.append(frame);
       this.#unsyncedBytes += frame.byteLength;
@@ -76,7 +76,9 @@ export class DirectWriter {
 
   /** Makes everything that was appended durable, and records its place. */
   async commit(): Promise<void> {
-    if (this.#unrecordedBytes > 0) await this.#beginSync({ records: true });
+    await this.settled();
+    await this.#options.segments.list.at(-1)?.trim();
+    await this.#beginSync({ records: this.#unrecordedBytes > 0 });
     await this.settled();
   }
 

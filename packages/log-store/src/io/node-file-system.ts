@@ -1,6 +1,8 @@
 import * as fs from "node:fs";
 import { dirname } from "node:path";
+import { promisify } from "node:util";
 import { blockBytesOf } from "../core/block-bytes.ts";
+import { splitParts } from "../core/write-parts.ts";
 import {
   type DiskSpace,
   type FileHandle,
@@ -15,6 +17,7 @@ import {
 import { AlignedMemory } from "./aligned-memory.ts";
 import { GradualRemover } from "./gradual-remover.ts";
 import { UncachedAppender } from "./uncached-appender.ts";
+import { tryUncachedRead } from "./node-file-system/uncached-read.ts";
 
 const KNOWN_CODES: readonly string[] = [
   "ENOENT",
@@ -27,7 +30,7 @@ const KNOWN_CODES: readonly string[] = [
 ];
 
 /** Maps Node's errors to the port's error codes. */
-function mapError(error: unknown, operation: string, path: string): FileSystemError {
+export function mapError(error: unknown, operation: string, path: string): FileSystemError {
   const code =
     error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : "";
   // EDQUOT is a full disk for this user; EPERM and EROFS are refusals like EACCES.
@@ -79,7 +82,7 @@ const CAN_SYNC_WRITES = process.platform === "linux";
 
 const CAN_SKIP_CACHE = process.platform === "linux";
 
-/** For the uncached appends of this process: twice the usual limit of a group commit. */
+/** For the uncached I/O of this process: twice the usual limit of a group commit. */
 const ALIGNED_MEMORY = new AlignedMemory(32 * 1024 * 1024);
 
 /** Windows cannot open directories like files, and NTFS journals its names. */
@@ -90,10 +93,9 @@ const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
 /**
- * The file system of this machine; the only importer of `node:fs` on the data path. New files and
- * directories are accessible to their owner alone (0600, 0700); existing ones keep their mode. A
- * symbolic link in place of a file is refused; a directory may be one. Created by `nodeEnvironment`
- * (broker) and `inspectDataDirectory` (broker).
+ * The file system of this machine. New files and directories are accessible to their owner alone
+ * (0600, 0700); existing ones keep their mode. A symbolic link in place of a file is refused; a
+ * directory may be one. Created by `nodeEnvironment` (broker) and `inspectDataDirectory` (broker).
  */
 export class NodeFileSystem implements FileSystem {
   readonly #remover = new GradualRemover();
@@ -147,7 +149,8 @@ export class NodeFileSystem implements FileSystem {
     try {
       await call("syncDirectory", directory, (done) => fs.fsync(fd, done));
     } finally {
-      await call("close", directory, (done) => fs.close(fd, done));
+      // This does no I/O, and costs less than a task of the thread pool.
+      fs.closeSync(fd);
     }
   }
 
@@ -164,10 +167,12 @@ export class NodeFileSystem implements FileSystem {
   }
 }
 
+const mkdir = promisify(fs.mkdir);
+
 /** Creates one directory unless it exists; false when its parent is missing. */
 async function makeOne(directory: string): Promise<boolean> {
   try {
-    await fs.promises.mkdir(directory, DIRECTORY_MODE);
+    await mkdir(directory, DIRECTORY_MODE);
     return true;
   } catch (error) {
     const failure = mapError(error, "makeDirectory", directory);
@@ -216,6 +221,13 @@ class NodeFileHandle implements FileHandle {
     return filled;
   }
 
+  async readUncached(target: Uint8Array, position: number): Promise<number> {
+    this.#check("read");
+    const isFilled =
+      CAN_SKIP_CACHE && (await tryUncachedRead(this.path, ALIGNED_MEMORY, target, position));
+    return isFilled ? target.length : this.read(target, position);
+  }
+
   async write(parts: readonly Uint8Array[], position: number): Promise<void> {
     this.#check("write");
     this.#appender?.fileChanged();
@@ -232,7 +244,7 @@ class NodeFileHandle implements FileHandle {
       restBytes -= count;
       at += count;
       // Continues a short write where it stopped, so that the file gets no hole.
-      if (restBytes > 0) rest = dropBytes(pending, count);
+      if (restBytes > 0) [, rest] = splitParts(pending, count);
     }
   }
 
@@ -324,17 +336,4 @@ class SyncedFileHandle extends NodeFileHandle {
     }
     if (!CAN_SYNC_WRITES) await this.dataSync();
   }
-}
-
-/** The parts without their first `count` bytes. */
-function dropBytes(parts: readonly Uint8Array[], count: number): readonly Uint8Array[] {
-  let skip = count;
-  let first = 0;
-  while (first < parts.length && skip >= (parts[first] as Uint8Array).length) {
-    skip -= (parts[first] as Uint8Array).length;
-    first++;
-  }
-  const rest = parts.slice(first);
-  if (skip > 0 && rest[0] !== undefined) rest[0] = rest[0].subarray(skip);
-  return rest;
 }

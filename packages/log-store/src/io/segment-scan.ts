@@ -67,7 +67,7 @@ export function factsWith(
   return { ...facts, lastIndex, nextOffset, sizeBytes, maxTimestampMs };
 }
 
-/** Reads the frames of a segment file in blocks. Created by `Segment` and `CopySource`. */
+/** Reads the frames of a segment file in blocks. Created by `Segment`. */
 export class SegmentScanner {
   readonly #handles: HandleCache;
   readonly #semaphore: Semaphore;
@@ -103,39 +103,35 @@ export class SegmentScanner {
       const end =
         kept === undefined
           ? await this.#buffers.lend(sizeBytes, async (buffer) =>
-              visitFrames(await this.read(range, start, () => buffer)),
+              visitFrames(await this.#read(range, start, () => buffer)),
             )
-          : visitFrames(await this.read(range, start, () => kept.allocate(sizeBytes)));
+          : visitFrames(await this.#read(range, start, () => kept.allocate(sizeBytes)));
       if (end.isDone || kept?.isAnswer === true) return;
       position = end.position;
       wantedBytes = end.wantedBytes ?? range.blockBytes;
     }
   }
 
-  /**
-   * Reads bytes without verifying them. Calls `allocate` only once the semaphore admits the read,
-   * so that a caller need not hold memory while it waits.
-   */
-  async read(
-    range: ScannedFile,
-    position: number,
-    allocate: () => Uint8Array,
-  ): Promise<Uint8Array> {
-    return this.#semaphore.run(async () => {
-      const block = allocate();
-      const count = await this.#readInto(block, range, position);
-      if (count < block.length) throw damaged(range, position + count, "the file ends too early");
-      return block;
-    });
+  /** Calls `allocate` only once the semaphore admits the read: a waiting scan holds no memory. */
+  #read({ path }: ScannedFile, position: number, allocate: () => Uint8Array): Promise<Uint8Array> {
+    return this.#semaphore.run(() => readBytes(this.#handles, { path, position }, allocate()));
   }
+}
 
-  async #readInto(block: Uint8Array, range: ScannedFile, position: number): Promise<number> {
-    try {
-      return await this.#handles.read(range.path, (handle) => handle.read(block, position));
-    } catch (error) {
-      if (isUnreadable(error)) throw damaged(range, position, "the disk cannot read it");
-      throw error;
-    }
+/** Fills `block` from a segment file without verifying it. Rejects with STORAGE_DAMAGED. */
+export async function readBytes(
+  handles: HandleCache,
+  from: Pick<ScanRange, "path" | "position">,
+  block: Uint8Array,
+  method: "read" | "readUncached" = "read",
+): Promise<Uint8Array> {
+  const { path, position } = from;
+  try {
+    const count = await handles.read(path, (handle) => handle[method](block, position));
+    if (count < block.length) throw damaged(from, position + count, "the file ends too early");
+    return block;
+  } catch (error) {
+    throw isUnreadable(error) ? damaged(from, position, "the disk cannot read it") : error;
   }
 }
 

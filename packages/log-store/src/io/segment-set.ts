@@ -4,13 +4,12 @@ import { parseSegmentFileName } from "../core/file-names.ts";
 import type { Frame } from "../core/frame.ts";
 import type { NetChange } from "../core/pending-changes.ts";
 import { rollReason } from "../core/roll-policy.ts";
-import { isDiskFull } from "../ports/file-system.ts";
 import { removeIfThere } from "./remove-if-there.ts";
-import { Segment } from "./segment.ts";
+import { type Caching, Segment } from "./segment.ts";
 import type { SegmentContext } from "./segment-context.ts";
 
-/** Maximum bytes of one segment write. */
-const WRITE_BYTES_MAX = 4 * 1024 * 1024;
+/** Maximum bytes of one segment write. A piece of a copy fits, with a frame from the last one. */
+const WRITE_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
  * The segments of one group, ascending and without a gap. Callers run methods that change files one
@@ -25,8 +24,6 @@ export class SegmentSet {
   readonly #removed = new Set<number>();
   readonly #unsynced = new Set<Segment>();
   #isDirectoryDirty = false;
-  /** After a failed sync names may be lost. A checkpoint that waited for it must fail too. */
-  #directoryFailure: unknown;
 
   constructor(context: SegmentContext, facts: readonly SegmentFacts[]) {
     this.#context = context;
@@ -79,7 +76,7 @@ export class SegmentSet {
   }
 
   /** Appends frames, and begins new segments as the limits demand. */
-  async append(frames: readonly Frame[]): Promise<void> {
+  async append(frames: readonly Frame[], caching: Caching = "cached"): Promise<void> {
     const { lastIndex = -1 } = this;
     assert(
       frames[0] === undefined || frames[0].index > lastIndex,
@@ -89,9 +86,9 @@ export class SegmentSet {
     while (written < frames.length) {
       const segment = await this.#openSegmentFor(frames[written] as Frame);
       const end = this.#fittingEnd(segment, frames, written);
-      await segment.append(frames.slice(written, end));
-      this.#changed.add(segment);
-      this.#unsynced.add(segment);
+      const fitting = frames.slice(written, end);
+      await segment.stage(fitting, caching);
+      this.extend(segment, fitting);
       written = end;
     }
   }
@@ -107,7 +104,7 @@ export class SegmentSet {
   extend(segment: Segment, frames: readonly Frame[]): void {
     segment.extend(frames);
     this.#changed.add(segment);
-    // The next `sync` writes the index file.
+    // Also when the frames are synced: the next `sync` writes the index file.
     this.#unsynced.add(segment);
   }
 
@@ -309,14 +306,12 @@ export class SegmentSet {
 
   /** Makes the names of the files durable. */
   async syncDirectory(): Promise<void> {
-    if (this.#directoryFailure !== undefined) throw this.#directoryFailure;
     if (!this.#isDirectoryDirty) return;
     this.#isDirectoryDirty = false;
     try {
       await this.#context.fileSystem.syncDirectory(this.#context.directory);
     } catch (error) {
       this.#isDirectoryDirty = true;
-      if (!isDiskFull(error)) this.#directoryFailure = error;
       throw error;
     }
   }

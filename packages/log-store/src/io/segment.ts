@@ -124,7 +124,7 @@ export class Segment {
     try {
       return await this.#context.handles.read(this.path, async (handle) => {
         const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
-        const count = await handle.read(bytes, 0);
+        const [count, sizeBytes] = await Promise.all([handle.read(bytes, 0), handle.sizeBytes()]);
         const header = count === bytes.length ? decodeSegmentHeader(bytes) : undefined;
         if (header === "later") throw laterRelease(this.path);
         const isOurs =
@@ -132,7 +132,7 @@ export class Segment {
           header.baseIndex === this.#facts.baseIndex &&
           header.identity === this.#facts.identity;
         if (!isOurs) throw this.#damaged("its header does not hold or is another segment's");
-        return handle.sizeBytes();
+        return sizeBytes;
       });
     } catch (error) {
       if (error instanceof FileSystemError && error.code === "ENOENT") {
@@ -141,13 +141,6 @@ export class Segment {
       if (isUnreadable(error)) throw this.#damaged("the disk cannot read it");
       throw error;
     }
-  }
-
-  /** Appends frames at the end, in one vectored write. */
-  async append(frames: readonly Frame[]): Promise<void> {
-    await this.index();
-    await this.stage(frames, "cached");
-    this.extend(frames);
   }
 
   /** Writes frames behind the end. They are no part of the segment before `extend`. */

@@ -17,6 +17,8 @@ import { type LogStoreOptions, logStoreSettings } from "./store-options.ts";
  * commit needs.
  */
 const COLD_READS_MAX = 1;
+/** The kernel does not read ahead for copies, so their next reads wait at the disk. */
+const COPY_READS_MAX = 3;
 /** Unused buffers to keep, shared by reads, segments and the WAL. */
 const BUFFERS_KEPT_MAX = 16;
 /** Sealed segments whose index stays in memory. */
@@ -102,7 +104,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
       handles: new HandleCache(fileSystem, settings.openFilesMax, fail),
       indexes: new IndexCache(LOADED_INDEXES_MAX),
       readSemaphore: new Semaphore(COLD_READS_MAX),
-      copyReadSemaphore: new Semaphore(1),
+      copyReadSemaphore: new Semaphore(COPY_READS_MAX),
       buffers: new BufferPool(BUFFERS_KEPT_MAX),
       indexIntervalBytes: indexInterval(settings.indexIntervalBytes),
       indexLagBytes: settings.indexLagBytes,

@@ -1,10 +1,8 @@
 import { alignUp } from "../core/bytes.ts";
 import { type FileHandle, FileSystemError } from "../ports/file-system.ts";
-import type { AlignedMemory } from "./aligned-memory.ts";
+import { type AlignedMemory, DIRECT_BLOCK_BYTES } from "./aligned-memory.ts";
 
-/** O_DIRECT writes whole blocks. This size suits disks with sectors of 512 bytes and of 4 KiB. */
-const BLOCK_BYTES = 4096;
-const ZEROS = new Uint8Array(BLOCK_BYTES);
+const ZEROS = new Uint8Array(DIRECT_BLOCK_BYTES);
 
 export interface UncachedAppenderOptions {
   readonly memory: AlignedMemory;
@@ -24,7 +22,7 @@ export class UncachedAppender {
   #direct: Pick<FileHandle, "write" | "close"> | undefined;
   #isRefused = false;
   /** The last block of the last append, which ended at `#endPosition`. */
-  readonly #lastBlock = new Uint8Array(BLOCK_BYTES);
+  readonly #lastBlock = new Uint8Array(DIRECT_BLOCK_BYTES);
   #endPosition: number | undefined;
 
   constructor(options: UncachedAppenderOptions) {
@@ -35,18 +33,22 @@ export class UncachedAppender {
   async append(parts: readonly Uint8Array[], position: number): Promise<boolean> {
     if (this.#isRefused) return false;
     const { memory, cached } = this.#options;
-    const head = this.#lastBlock.subarray(0, position % BLOCK_BYTES);
+    const head = this.#lastBlock.subarray(0, position % DIRECT_BLOCK_BYTES);
     const start = position - head.length;
     const isHeadKnown = this.#endPosition === position;
     this.#endPosition = undefined;
     if (!isHeadKnown && (await cached.read(head, start)) < head.length) return false;
     const end = parts.reduce((sum, part) => sum + part.length, position);
-    const slabs = memory.copy([head, ...parts, ZEROS.subarray(0, alignUp(end, BLOCK_BYTES) - end)]);
+    const slabs = memory.copy([
+      head,
+      ...parts,
+      ZEROS.subarray(0, alignUp(end, DIRECT_BLOCK_BYTES) - end),
+    ]);
     if (slabs === undefined) return false;
     try {
       this.#direct ??= await this.#options.openDirect();
       await this.#direct.write(slabs, start);
-      this.#lastBlock.set(slabs.at(-1)?.subarray(-BLOCK_BYTES) ?? []);
+      this.#lastBlock.set(slabs.at(-1)?.subarray(-DIRECT_BLOCK_BYTES) ?? []);
       this.#endPosition = end;
       return true;
     } catch (error) {

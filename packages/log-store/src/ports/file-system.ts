@@ -52,6 +52,8 @@ export interface FileHandle {
    * at the end of the file.
    */
   read(target: Uint8Array, position: number): Promise<number>;
+  /** Like `read`, but past the page cache where the system allows it. */
+  readUncached(target: Uint8Array, position: number): Promise<number>;
   /**
    * Writes all parts one after the other from `position`, in one vectored call where the system
    * supports it. The caller may reuse the parts once the promise has settled.

@@ -59,6 +59,10 @@ export const fileSystemContract: readonly FileSystemContractCase[] = [
         if (step === 9) await handle.truncate(content.length);
         const found = await readAll(fileSystem, path);
         assert.ok(content.equals(found.subarray(0, content.length)), `step ${step}`);
+        const end = new Uint8Array(sizeBytes);
+        assert.equal(await handle.readUncached(end, content.length - sizeBytes), sizeBytes);
+        assert.ok(content.subarray(-sizeBytes).equals(end), `uncached read at step ${step}`);
+        assert.equal(await handle.readUncached(new Uint8Array(9), found.length - 2), 2);
         const padding = found.subarray(content.length);
         assert.ok(padding.length < 4096 && padding.every((byte) => byte === 0));
       }

@@ -270,6 +270,10 @@ class MemoryHandle implements FileHandle {
     if (this.#writes === "synced") await this.dataSync();
   }
 
+  readUncached(target: Uint8Array, position: number): Promise<number> {
+    return this.read(target, position);
+  }
+
   appendUncached(parts: readonly Uint8Array[], position: number): Promise<void> {
     const end = parts.reduce((sum, part) => sum + part.length, position);
     return this.write([...parts, new Uint8Array(alignUp(end, BLOCK_BYTES) - end)], position);
