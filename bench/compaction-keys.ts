@@ -79,7 +79,10 @@ async function compact(store: LogStore, log: GroupLog): Promise<void> {
     peakMib = Math.max(peakMib, process.memoryUsage.rss() / MIB);
     return Promise.resolve();
   };
-  const pace = { sizes: () => ({ blockBytes: MIB, syncBytes: 8 * MIB }), admit };
+  const pace = {
+    sizes: () => ({ blockBytes: MIB, stepBytes: 4 * MIB, syncBytes: 8 * MIB }),
+    admit,
+  };
   const request = { policy: EAGER_POLICY, sieve, pace, committedOffset: log.nextOffset };
   while (await cleaner.clean({ ...request, pinnedOffsets: () => [] })) {
     peaksMib.push(peakMib);

@@ -34,7 +34,7 @@ const options = toolOptions({
   "value-bytes": 1_024,
   replicas: 1,
   "records-per-second": 250,
-  seconds: 10,
+  seconds: 20,
   "busy-percent": Number,
 });
 const { "records-per-second": perSecond, "busy-percent": busyPercent } = options;

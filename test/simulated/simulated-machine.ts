@@ -14,8 +14,7 @@ import {
   startBroker,
 } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
-import { FrameSieve } from "@stratalog/log-store";
-import type { MemoryFileSystem } from "@stratalog/log-store/testing";
+import { type MemoryFileSystem, sieveOn } from "@stratalog/log-store/testing";
 import { batchTasks } from "@stratalog/record-batch";
 import type { Services } from "@stratalog/services";
 import { type SimKernel, type SimNetwork, SimNode, SimPeerLink } from "@stratalog/simulator";
@@ -169,7 +168,7 @@ export class SimulatedMachine {
       openKafkaPort: () => listener,
       openHttpPort: () => ({ start: () => Promise.resolve(0), stop: () => Promise.resolve() }),
       readConsoleFile: () => Promise.reject(new Error("a simulation has no browser")),
-      openSieve: (keyBytes) => new FrameSieve({ keyBytes, seed: 0 }),
+      openSieve: (keyBytes) => sieveOn(disk.fileSystem, { keyBytes, seed: 0 }),
       openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
       readTextFile: (path) => present(this.textFiles.get(path), path),
       openTokenIssuer: () => ({ verify: () => Promise.resolve(undefined) }),

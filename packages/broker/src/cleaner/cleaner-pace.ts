@@ -4,13 +4,16 @@ import type { Load } from "../copy/load-watch.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
-const IDLE_SIZES = { blockBytes: MIB, syncBytes: 8 * MIB };
-/** Small reads and syncs barely delay those of producers. */
-const BUSY_SIZES = { blockBytes: 256 * KIB, syncBytes: 256 * KIB };
+const IDLE_SIZES = { blockBytes: MIB, stepBytes: 4 * MIB, syncBytes: 8 * MIB };
+/**
+ * The sieve's thread leaves its core at each read. With larger blocks a producer's thread would
+ * wait for the end of a time slice, even against the lowest priority.
+ */
+const BUSY_SIZES = { blockBytes: 192 * KIB, stepBytes: 4 * MIB, syncBytes: 384 * KIB };
 /** While producers are held up, compaction gets this part of its usual share. It never stops. */
 const HELD_UP_FACTOR = 1 / 4;
 /** A longer time between two calls was spent between rounds or waiting for a checkpoint. */
-const WORK_MS_MAX = 20;
+const WORK_MS_MAX = 200;
 /** Timers are not finer than this. */
 const PAUSE_MS_MIN = 2;
 

@@ -2,13 +2,14 @@
 import { constants, getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { CodedError, present } from "@stratalog/base";
-import { FrameSieve, type SieveOptions } from "@stratalog/log-store";
+import { BlockingReader, FrameSieve, type SieveOptions } from "@stratalog/log-store";
 import type { Numbered } from "./task-thread.ts";
 import type { SieveAnswer, SieveTask } from "./threaded-sieve.ts";
 
 const port = present(parentPort, "this module is the start of a thread");
+const reader = new BlockingReader();
 // The cast is safe: `ThreadedSieve` passes these options.
-const sieve = new FrameSieve(workerData as SieveOptions);
+const sieve = new FrameSieve(workerData as SieveOptions, (block) => reader.read(block));
 
 /** Lets the event loop go first. Only on Linux does a priority belong to one thread. */
 function lowerPriority(): void {
@@ -22,7 +23,7 @@ function lowerPriority(): void {
 
 async function execute(task: SieveTask): Promise<SieveAnswer> {
   try {
-    if (task.method === "sift") return { sifted: await sieve.sift(task.block) };
+    if (task.method === "sift") return { sifted: await sieve.sift(task.blocks) };
     if (task.method === "end") return { outcome: await sieve.end() };
     await sieve.begin(task.rules);
     return {};
@@ -34,8 +35,5 @@ async function execute(task: SieveTask): Promise<SieveAnswer> {
 
 lowerPriority();
 port.on("message", (task: Numbered<SieveTask>) => {
-  void execute(task).then((answer) => {
-    const { sifted } = answer;
-    port.postMessage({ ...answer, id: task.id }, sifted && [sifted.bytes.buffer, sifted.spare]);
-  });
+  void execute(task).then((answer) => port.postMessage({ ...answer, id: task.id }));
 });

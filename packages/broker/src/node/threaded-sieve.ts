@@ -1,5 +1,6 @@
 import { CodedError, type ErrorCode, type Logger, present } from "@stratalog/base";
 import type {
+  Block,
   RoundOutcome,
   Sieve,
   SieveOptions,
@@ -11,19 +12,18 @@ import { TaskThread, threadModule } from "./task-thread.ts";
 /** A call of the sieve in the thread. */
 export type SieveTask =
   | { readonly method: "begin"; readonly rules: SieveRules }
-  | { readonly method: "sift"; readonly block: Uint8Array<ArrayBuffer> }
+  | { readonly method: "sift"; readonly blocks: readonly Block[] }
   | { readonly method: "end" };
 
 /** The result of a call. An error would lose its code between threads. */
 export interface SieveAnswer {
-  readonly sifted?: SiftedBlock;
+  readonly sifted?: readonly SiftedBlock[];
   readonly outcome?: RoundOutcome;
   readonly failure?: { readonly code: ErrorCode; readonly message: string };
 }
 
 /**
- * Runs the sieve of compaction in a worker thread. Blocks move between the threads without a copy.
- * Created by `nodeEnvironment`.
+ * Runs the sieve of compaction in a worker thread. Created by `nodeEnvironment`.
  */
 export class ThreadedSieve implements Sieve {
   readonly #thread: TaskThread<SieveTask, SieveAnswer>;
@@ -41,9 +41,9 @@ export class ThreadedSieve implements Sieve {
     await this.#call({ method: "begin", rules });
   }
 
-  async sift(block: Uint8Array<ArrayBuffer>): Promise<SiftedBlock> {
-    const { sifted } = await this.#call({ method: "sift", block }, [block.buffer]);
-    return present(sifted, "sifted block");
+  async sift(blocks: readonly Block[]): Promise<readonly SiftedBlock[]> {
+    const { sifted } = await this.#call({ method: "sift", blocks });
+    return present(sifted, "sifted blocks");
   }
 
   async end(): Promise<RoundOutcome> {
@@ -54,8 +54,8 @@ export class ThreadedSieve implements Sieve {
     return this.#thread.stop();
   }
 
-  async #call(task: SieveTask, transferred?: readonly ArrayBuffer[]): Promise<SieveAnswer> {
-    const answer = await this.#thread.run(task, transferred);
+  async #call(task: SieveTask): Promise<SieveAnswer> {
+    const answer = await this.#thread.run(task);
     if (answer.failure === undefined) return answer;
     throw new CodedError(answer.failure.code, answer.failure.message);
   }

@@ -1,20 +1,33 @@
 import type { RoundOutcome, RoundPlan } from "../core/compaction/round-plan.ts";
 
 /**
- * The computing half of compaction: it takes a log's frames from the newest to the oldest, and
- * returns what stays of them. It does no I/O, and its arguments and results are plain data, so a
- * broker runs it in a thread. One round runs at a time, and calls are executed in their order.
+ * The costly half of compaction: it reads a log's frames from the newest to the oldest, and returns
+ * what stays of them. It changes no file, and its arguments and results are plain data, so a broker
+ * runs it in a thread. Callers make one call at a time.
  */
 export interface Sieve {
   begin(rules: SieveRules): Promise<void>;
   /**
-   * Sifts whole frames that directly precede those of the last call. The call takes the block's
-   * memory, and the result returns it. Rejects with STORAGE_DAMAGED.
+   * Sifts blocks, each of which directly precedes the one before it in the log. The bytes of the
+   * results are valid until the next call. Rejects with STORAGE_DAMAGED.
    */
-  sift(block: Uint8Array<ArrayBuffer>): Promise<SiftedBlock>;
+  sift(blocks: readonly Block[]): Promise<readonly SiftedBlock[]>;
   /** Ends the round and frees its keys. */
   end(): Promise<RoundOutcome>;
 }
+
+/** Whole frames of a sealed segment. */
+export interface Block {
+  readonly path: string;
+  readonly position: number;
+  readonly endPosition: number;
+}
+
+/**
+ * Reads a block; fewer bytes when the file ends before it. They are valid until the next call.
+ * Fails with a `FileSystemError`.
+ */
+export type BlockReader = (block: Block) => Uint8Array | Promise<Uint8Array>;
 
 /** What a round removes. */
 export interface SieveRules extends Pick<RoundPlan, "keysFrom" | "keysTo" | "expiredOffset"> {
@@ -34,13 +47,11 @@ export interface Stretch {
 
 /** What stays of a block. It covers the same indexes and offsets. */
 export interface SiftedBlock {
-  readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly bytes: Uint8Array;
   readonly stretches: readonly Stretch[];
   readonly lastIndex: number;
   readonly nextOffset: number;
   readonly isChanged: boolean;
   /** Offset after the last tombstone that the round has removed for its age; 0 for none. */
   readonly tombstonesRemovedBelow: number;
-  /** The memory of the block, for the next read. */
-  readonly spare: ArrayBuffer;
 }

@@ -38,6 +38,7 @@ export const COMPACTION_EVENTS = [
 class CompactionWorkload {
   readonly counts: Record<string, number> = {};
   readonly #store: LogStore;
+  readonly #fileSystem: MemoryFileSystem;
   readonly #log: GroupLog;
   readonly #cleaner: LogCleaner;
   readonly #random: SeededRandom;
@@ -46,7 +47,8 @@ class CompactionWorkload {
   #committed = { index: 0, offset: 0 };
   #isDropping = false;
 
-  constructor(store: LogStore, seed: number) {
+  constructor(store: LogStore, fileSystem: MemoryFileSystem, seed: number) {
+    this.#fileSystem = fileSystem;
     this.#store = store;
     this.#log = store.view(group);
     this.#cleaner = store.openCleaner(group);
@@ -75,13 +77,13 @@ class CompactionWorkload {
   expectation(): Expectation {
     const [committed, isDropping] = [this.#committed, this.#isDropping];
     const reportedOffset = this.#cleaner.durableCleanOffset;
-    return async ({ store }) => {
+    return async ({ store, fileSystem }) => {
       if (isDropping && store.group(group) === undefined) return;
       const [log, cleaner] = [store.view(group), store.openCleaner(group)];
       assert(log.lastIndex >= committed.index, "acknowledged entries are lost");
       assert(cleaner.durableCleanOffset >= reportedOffset, "the clean offset has gone back");
       await this.#full.check(log, cleaner.durableCleanOffset);
-      if (await cleaner.clean(eagerRequest(committed.offset))) {
+      if (await cleaner.clean(eagerRequest(fileSystem, committed.offset))) {
         await this.#full.check(log, cleaner.status().cleanOffset);
       }
     };
@@ -103,7 +105,7 @@ class CompactionWorkload {
       await cleaner.sealOverdue(EAGER_POLICY);
     }
     const keyBytes = random.below(3) === 0 ? FEW_KEY_BYTES : undefined;
-    const request = eagerRequest(this.#committed.offset, keyBytes);
+    const request = eagerRequest(this.#fileSystem, this.#committed.offset, keyBytes);
     const pace = { ...request.pace, admit: meanwhile };
     const removedBelow = this.#log.tombstonesRemovedBelow;
     try {
@@ -177,7 +179,7 @@ export async function crashCompactionEverywhere(run: CrashRun): Promise<CrashOut
   const store = await openTightStore(fileSystem, keyValue, new ManualTime());
   await store.createGroup({ group, kind: "partition", replicaEpoch: 1 });
   run.sabotage?.(fileSystem);
-  const workload = new CompactionWorkload(store, run.seed);
+  const workload = new CompactionWorkload(store, fileSystem, run.seed);
   const examiner = new CrashExaminer(() => workload.expectation(), run.seed, run.density);
   const live = { fileSystem, keyValue: keyValue.inner };
   let points = 0;

@@ -86,6 +86,7 @@ export interface CrashTally {
 export type Expectation = (recovered: {
   readonly store: LogStore;
   readonly keyValue: KeyValueStore;
+  readonly fileSystem: MemoryFileSystem;
 }) => Promise<void>;
 
 type Kind = keyof CrashTally;
@@ -193,7 +194,7 @@ export class CrashExaminer {
       const damage = store.groups().flatMap(({ reason }) => reason ?? []);
       // A crash must never result in reported damage.
       if (damage.length > 0) this.failures.push(`${name}: damaged: ${damage.join()}`);
-      else await expectation({ store, keyValue });
+      else await expectation({ store, keyValue, fileSystem: machine.fileSystem });
     } catch (error) {
       this.failures.push(`${name}: ${String(error)}`);
     }

@@ -8,7 +8,8 @@ import {
 import type { CompactionPolicy } from "../core/compaction/round-plan.ts";
 import type { Frame } from "../core/frame.ts";
 import { createFrame } from "../core/frame-codec.ts";
-import { FrameSieve } from "../io/compaction/frame-sieve.ts";
+import type { FileSystem } from "../ports/file-system.ts";
+import { sieveOn } from "./file-system-sieve.ts";
 import type { CleaningRequest } from "../io/compaction/log-cleaner.ts";
 import type { GroupLog } from "../io/group-log.ts";
 import type { FramePlace } from "./frames.ts";
@@ -34,11 +35,18 @@ export const EAGER_POLICY: CompactionPolicy = {
 };
 
 /** A request for a round in small blocks, without pauses. */
-export function eagerRequest(committedOffset: number, keyBytes = 4_096): CleaningRequest {
+export function eagerRequest(
+  fileSystem: FileSystem,
+  committedOffset: number,
+  keyBytes = 4_096,
+): CleaningRequest {
   return {
     policy: EAGER_POLICY,
-    sieve: new FrameSieve({ keyBytes, seed: 1 }),
-    pace: { sizes: () => ({ blockBytes: 500, syncBytes: 700 }), admit: () => Promise.resolve() },
+    sieve: sieveOn(fileSystem, { keyBytes, seed: 1 }),
+    pace: {
+      sizes: () => ({ blockBytes: 500, stepBytes: 800, syncBytes: 700 }),
+      admit: () => Promise.resolve(),
+    },
     committedOffset,
     pinnedOffsets: () => [],
   };

@@ -1,7 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
-import { FrameSieve } from "@stratalog/log-store";
-import { EAGER_POLICY, StoreFixture } from "@stratalog/log-store/testing";
+import { EAGER_POLICY, sieveOn, StoreFixture } from "@stratalog/log-store/testing";
 import { expect, test } from "vitest";
 import { Cleaner } from "./cleaner.ts";
 
@@ -19,9 +18,9 @@ test.each([
   const setLag = (minLagMs: number): void =>
     cleaner.set(group, { ...cleaned, policy: { ...EAGER_POLICY, minLagMs } });
   const cleaner = new Cleaner({
-    sieve: new FrameSieve({ keyBytes: 1_024, seed: 0 }),
+    sieve: sieveOn(fixture.fileSystem, { keyBytes: 1_024, seed: 0 }),
     pace: {
-      sizes: () => ({ blockBytes: 500, syncBytes: 500 }),
+      sizes: () => ({ blockBytes: 500, stepBytes: 500, syncBytes: 500 }),
       admit: () => Promise.resolve(laterLagMs).then(setLag),
     },
     time: { clock: fixture.time, timers: fixture.time },

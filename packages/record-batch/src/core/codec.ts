@@ -42,8 +42,9 @@ export function replaceRecords(
   batch: Uint8Array,
   compression: Compression,
   records: Uint8Array,
+  allocate = (sizeBytes: number): Uint8Array => new Uint8Array(sizeBytes),
 ): Uint8Array {
-  const bytes = new Uint8Array(BATCH_HEADER_BYTES + records.length);
+  const bytes = allocate(BATCH_HEADER_BYTES + records.length);
   bytes.set(batch.subarray(0, BATCH_HEADER_BYTES));
   bytes.set(records, BATCH_HEADER_BYTES);
   writeInt32(bytes, BATCH_LENGTH_POSITION, bytes.length - BATCH_PREFIX_BYTES);

@@ -37,6 +37,12 @@ export class BatchFilter {
   readonly #rows: Row[] = [];
   /** The records that stay, before they are compressed. */
   #scratch = NO_BYTES;
+  readonly #allocate: ((sizeBytes: number) => Uint8Array) | undefined;
+
+  /** `allocate` provides the memory of changed batches. It need not be zeroed. */
+  constructor(allocate?: (sizeBytes: number) => Uint8Array) {
+    this.#allocate = allocate;
+  }
 
   /**
    * Asks `keeps` about each record, the last one first; `bytes` contains the key. Returns `batch`
@@ -100,8 +106,8 @@ export class BatchFilter {
     const compression = compressionFor(batch, sizeBytes);
     const compressed = encoderOf(compression)?.compress(records) ?? records;
     return compressed.length < sizeBytes
-      ? replaceRecords(header, compression, compressed)
-      : replaceRecords(header, "none", records);
+      ? replaceRecords(header, compression, compressed, this.#allocate)
+      : replaceRecords(header, "none", records, this.#allocate);
   }
 }
 

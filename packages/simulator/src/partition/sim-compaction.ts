@@ -1,6 +1,6 @@
 import { CodedError, encodeUtf8, present, type Random, silentLogger } from "@stratalog/base";
-import { type CompactionPolicy, FileSystemError, FrameSieve } from "@stratalog/log-store";
-import { readKeyed } from "@stratalog/log-store/testing";
+import { type CompactionPolicy, FileSystemError } from "@stratalog/log-store";
+import { readKeyed, sieveOn } from "@stratalog/log-store/testing";
 import { Cleaner } from "@stratalog/partition";
 import { must } from "../raft/violation.ts";
 import type { PartitionCluster, PartitionMember } from "./partition-cluster.ts";
@@ -8,7 +8,7 @@ import { PARTITION_GROUP } from "./partition-names.ts";
 import { simCall } from "./sim-call.ts";
 import { ViewLedger } from "./view-ledger.ts";
 
-const SIZES = { blockBytes: 900, syncBytes: 1_500 };
+const SIZES = { blockBytes: 900, stepBytes: 1_500, syncBytes: 1_500 };
 /** Updates go to a window of keys that moves on, so that the last word on a key stays the last. */
 const KEY_WINDOW = 8;
 const RECORDS_PER_KEY = 6;
@@ -58,7 +58,10 @@ export class SimCompaction {
       if (!isOfDisk) kernel.fail(error);
     };
     const cleaner = new Cleaner({
-      sieve: new FrameSieve({ keyBytes: this.#pick([400, 8_192, 8_192]), seed: member.id }),
+      sieve: sieveOn(member.disk.fileSystem, {
+        keyBytes: this.#pick([400, 8_192, 8_192]),
+        seed: member.id,
+      }),
       pace: { sizes: () => SIZES, admit: () => Promise.resolve() },
       time: member.node,
       logger: { ...silentLogger, warn },

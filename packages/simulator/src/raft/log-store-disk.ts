@@ -53,7 +53,8 @@ export class LogStoreDisk implements SimDisk {
   readonly codec = frameCodec;
   readonly snapshots: SnapshotShelf;
   readonly #options: LogStoreDiskOptions;
-  #fileSystem = new MemoryFileSystem();
+  /** Replaced by each crash. */
+  fileSystem = new MemoryFileSystem();
   #keyValue = new MemoryKeyValueStore();
   #store: LogStore | undefined;
   #isFailureDue = false;
@@ -76,20 +77,20 @@ export class LogStoreDisk implements SimDisk {
 
   /** Limits the free space until the limit is set again or the machine crashes. */
   limitFreeBytes(freeBytes: number): void {
-    this.#fileSystem.capacityBytes = this.#fileSystem.usedBytes() + freeBytes;
+    this.fileSystem.capacityBytes = this.fileSystem.usedBytes() + freeBytes;
   }
 
   async boot(replicas: PlacedReplicas): Promise<LogStore> {
     const { runNumber } = this.node;
-    this.#fileSystem.observer = ({ operation, path }) => {
+    this.fileSystem.observer = ({ operation, path }) => {
       if (this.#isFailureDue && FAILING_CALLS.has(operation)) this.#maybeFail(operation, path);
       if (SLOW_CALLS.has(operation)) return this.#wait();
     };
-    await this.#fileSystem.makeDirectory(DIRECTORY);
-    await this.#fileSystem.syncDirectory("/");
+    await this.fileSystem.makeDirectory(DIRECTORY);
+    await this.fileSystem.syncDirectory("/");
     const { reserveBytes } = this.#options;
     const store = await LogStore.open({
-      fileSystem: this.#fileSystem,
+      fileSystem: this.fileSystem,
       keyValue: this.#keyValue,
       clock: this.node.clock,
       timers: this.node.timers,
@@ -127,10 +128,10 @@ export class LogStoreDisk implements SimDisk {
 
   crash(): void {
     const { random } = this.node;
-    const old = this.#fileSystem;
+    const old = this.fileSystem;
     const isPowerCut = random.below(2) === 0;
     const keep = present([0, 0.5, 1][random.below(3)], "survival");
-    this.#fileSystem = isPowerCut ? old.afterPowerCut({ random, keep }) : old.afterKill();
+    this.fileSystem = isPowerCut ? old.afterPowerCut({ random, keep }) : old.afterKill();
     old.die();
     const { unsyncedCount } = this.#keyValue;
     const survivors = isPowerCut ? random.below(unsyncedCount + 1) : unsyncedCount;

@@ -67,7 +67,8 @@ async function writeSynced(
       sizeBytes += part.length;
       if (sizeBytes < pace.sizes().syncBytes && at + 1 < parts.length) continue;
       await pace.admit(sizeBytes);
-      await file.write(parts.slice(from, at + 1), position);
+      await file.appendUncached(parts.slice(from, at + 1), position);
+      if (at + 1 === parts.length) await file.truncate(position + sizeBytes);
       await file.dataSync();
       [from, position, sizeBytes] = [at + 1, position + sizeBytes, 0];
     }

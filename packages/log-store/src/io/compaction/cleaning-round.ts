@@ -1,13 +1,14 @@
 import { CodedError, present } from "@stratalog/base";
+import { Arena } from "../../core/compaction/arena.ts";
 import { bytesOf } from "../../core/compaction/round-plan.ts";
 import { RELATIVE_MAX } from "../../core/roll-policy.ts";
+import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
-import type { Sieve, SiftedBlock } from "../../ports/sieve.ts";
+import type { Block, Sieve, SiftedBlock } from "../../ports/sieve.ts";
 import type { GroupEntry } from "../group-entry.ts";
 import type { Segment } from "../segment.ts";
 import { writeCleanedSegment } from "./cleaned-segment.ts";
-import { SiftedBlocks } from "./sifted-blocks.ts";
 
 /** A cleaned segment is put together in memory, and a later round rewrites it as a whole. */
 const CLEANED_BYTES_MAX = 32 * 1024 * 1024;
@@ -40,6 +41,8 @@ interface Replacement {
   /** What stays and is not written yet. */
   blocks: SiftedBlock[];
   blockBytes: number;
+  /** Holds the bytes of `blocks`. */
+  readonly arena: Arena;
   isChanged: boolean;
   hasNoRoom: boolean;
 }
@@ -51,20 +54,19 @@ interface Replacement {
  */
 export class CleaningRound {
   readonly #parts: RoundParts;
-  readonly #blocks: SiftedBlocks;
   readonly #totalBytes: number;
   readonly #targetBytes: number;
   /** Above that of every file of the log, so that no name is taken. */
   readonly #generation: number;
   /** Written segments that are not part of the log. */
   readonly #strays = new Set<Segment>();
+  #readBytes = 0;
   #replacedBytes = 0;
   #hasSkipped = false;
 
   constructor(parts: RoundParts) {
     const { context, list } = parts.entry.segments;
     this.#parts = parts;
-    this.#blocks = new SiftedBlocks({ ...parts, fileSystem: context.fileSystem });
     this.#totalBytes = bytesOf(parts.sources.map(({ facts }) => facts));
     this.#targetBytes = Math.min(CLEANED_BYTES_MAX, context.limits.segmentBytes);
     this.#generation = 1 + list.reduce((max, { facts }) => Math.max(max, facts.generation ?? 0), 0);
@@ -72,7 +74,7 @@ export class CleaningRound {
 
   /** The share of its segments that the round has read. */
   get progress(): number {
-    return this.#blocks.readBytes / Math.max(1, this.#totalBytes);
+    return this.#readBytes / Math.max(1, this.#totalBytes);
   }
 
   /**
@@ -91,9 +93,10 @@ export class CleaningRound {
   }
 
   async #replaceAll(): Promise<boolean> {
+    const arenas = [new Arena(ArrayBuffer), new Arena(ArrayBuffer)] as const;
     let newer: Replacement | undefined;
     for (const source of this.#parts.sources.toReversed()) {
-      const older = await this.#sift(source);
+      const older = await this.#sift(source, arenas[newer?.arena === arenas[0] ? 1 : 0]);
       if (older === undefined) break;
       if (newer !== undefined && this.#canMerge(newer, older)) {
         newer.sources.push(source);
@@ -109,7 +112,8 @@ export class CleaningRound {
   }
 
   /** Undefined when the segment has left the log, and all older ones with it. */
-  async #sift(source: Segment): Promise<Replacement | undefined> {
+  async #sift(source: Segment, arena: Arena): Promise<Replacement | undefined> {
+    arena.clear();
     const { segments } = this.#parts.entry;
     const next = segments.list[segments.list.indexOf(source) + 1];
     const replacement: Replacement = {
@@ -118,21 +122,47 @@ export class CleaningRound {
       written: [],
       blocks: [],
       blockBytes: 0,
+      arena,
       isChanged: false,
       hasNoRoom: false,
     };
     try {
-      for await (const block of this.#blocks.of(source)) {
+      for await (const block of this.#siftBlocks(source)) {
         const { blockBytes, closedMs } = replacement;
         const isFull = blockBytes > 0 && blockBytes + block.bytes.length > this.#targetBytes;
         // Retention counts the age of a segment from the creation of the next one.
-        if (isFull) await this.#write(replacement, closedMs);
+        if (isFull) {
+          await this.#write(replacement, closedMs);
+          arena.clear();
+        }
         addBlock(replacement, block);
       }
     } catch (error) {
       if (!this.#isGone(source)) throw error;
     }
     return this.#isGone(source) ? undefined : replacement;
+  }
+
+  /** What stays of a segment, its last block first. Rejects with STORAGE_DAMAGED. */
+  async *#siftBlocks(segment: Segment): AsyncGenerator<SiftedBlock, void, void> {
+    const { sieve, pace } = this.#parts;
+    const index = await segment.index();
+    const { path } = segment;
+    for (let position = segment.facts.sizeBytes; position > SEGMENT_HEADER_BYTES; ) {
+      const { blockBytes, stepBytes } = pace.sizes();
+      const blocks: Block[] = [];
+      let sizeBytes = 0;
+      while (sizeBytes < stepBytes && position > SEGMENT_HEADER_BYTES) {
+        const endPosition = position;
+        // Frames cannot be read backwards, so a block begins at a row of the index.
+        position = index.floorByPosition(position - blockBytes)?.position ?? SEGMENT_HEADER_BYTES;
+        blocks.push({ path, position, endPosition });
+        sizeBytes += endPosition - position;
+      }
+      await pace.admit(sizeBytes);
+      yield* await sieve.sift(blocks);
+      this.#readBytes += sizeBytes;
+    }
   }
 
   #isGone({ facts }: Segment): boolean {
@@ -230,7 +260,9 @@ export class CleaningRound {
 
 function addBlock(replacement: Replacement, block: SiftedBlock): void {
   replacement.isChanged ||= block.isChanged;
-  replacement.blocks.push(block);
+  const bytes = replacement.arena.take(block.bytes.length);
+  bytes.set(block.bytes);
+  replacement.blocks.push({ ...block, bytes });
   replacement.blockBytes += block.bytes.length;
 }
 

@@ -7,14 +7,22 @@ import {
   isCodecLoaded,
   loadCodec,
 } from "@stratalog/record-batch";
+import { Arena } from "../../core/compaction/arena.ts";
 import { KeySet } from "../../core/compaction/key-set.ts";
 import type { RoundOutcome } from "../../core/compaction/round-plan.ts";
 import { FRAME_HEADER_BYTES, type Frame } from "../../core/frame.ts";
 import { createFrame, decodeFrame, writeFrameHeader } from "../../core/frame-codec.ts";
 import { gapsFor, lastIndexOf } from "../../core/gap-frame.ts";
-import type { Sieve, SieveRules, SiftedBlock, Stretch } from "../../ports/sieve.ts";
+import { FileSystemError } from "../../ports/file-system.ts";
+import type {
+  Block,
+  BlockReader,
+  Sieve,
+  SieveRules,
+  SiftedBlock,
+  Stretch,
+} from "../../ports/sieve.ts";
 import { frameTimestamp } from "../segment-scan.ts";
-import { Semaphore } from "../semaphore.ts";
 
 export interface SieveOptions {
   /** Memory for the keys of a round. */
@@ -26,31 +34,53 @@ export interface SieveOptions {
 /** The sieve, in the caller's thread. Created by `sieve-thread.ts` (broker) and by simulations. */
 export class FrameSieve implements Sieve {
   readonly #options: SieveOptions;
-  readonly #serial = new Semaphore(1);
+  readonly #read: BlockReader;
+  /** Shared, so that the results reach another thread without a copy. */
+  readonly #results = new Arena(SharedArrayBuffer);
   #round: SieveRound | undefined;
 
-  constructor(options: SieveOptions) {
+  constructor(options: SieveOptions, read: BlockReader) {
     this.#options = options;
+    this.#read = read;
   }
 
   begin(rules: SieveRules): Promise<void> {
-    return this.#serial.run(() => {
-      this.#round = new SieveRound(rules, this.#options);
-      return Promise.resolve();
-    });
+    this.#round = new SieveRound(rules, this.#options);
+    return Promise.resolve();
   }
 
-  sift(block: Uint8Array<ArrayBuffer>): Promise<SiftedBlock> {
-    return this.#serial.run(() => present(this.#round, "round").sift(block));
+  async sift(blocks: readonly Block[]): Promise<readonly SiftedBlock[]> {
+    this.#results.clear();
+    const sifted: SiftedBlock[] = [];
+    for (const block of blocks) sifted.push(await this.#siftOne(block));
+    return sifted;
+  }
+
+  async #siftOne(block: Block): Promise<SiftedBlock> {
+    try {
+      const bytes = await this.#read(block);
+      if (bytes.length < block.endPosition - block.position) {
+        throw new CodedError("STORAGE_DAMAGED", "the file ends too early");
+      }
+      return await present(this.#round, "round").sift(bytes, this.#results);
+    } catch (error) {
+      throw asDamage(error, block);
+    }
   }
 
   end(): Promise<RoundOutcome> {
-    return this.#serial.run(() => {
-      const { coveredFrom, tombstoneOffset, unreadable } = present(this.#round, "round");
-      this.#round = undefined;
-      return Promise.resolve({ coveredFrom, tombstoneOffset, unreadable });
-    });
+    const { coveredFrom, tombstoneOffset, unreadable } = present(this.#round, "round");
+    this.#round = undefined;
+    return Promise.resolve({ coveredFrom, tombstoneOffset, unreadable });
   }
+}
+
+/** Names the place of an error that means lost bytes. Any other error is returned as it is. */
+function asDamage(error: unknown, { path, position, endPosition }: Block): unknown {
+  const hasCode = CodedError.is(error) || error instanceof FileSystemError;
+  if (!hasCode || !["STORAGE_DAMAGED", "EIO", "ENOENT"].includes(error.code)) return error;
+  const problem = `${path} between bytes ${position} and ${endPosition}: ${error.message}`;
+  return new CodedError("STORAGE_DAMAGED", `${problem}; the replica has to be replaced`);
 }
 
 /** Records come newest first, so a record is superseded exactly when its key was seen before. */
@@ -61,7 +91,9 @@ class SieveRound implements RoundOutcome {
   readonly #rules: SieveRules;
   readonly #keys: KeySet;
   readonly #pinned: ReadonlySet<number>;
-  readonly #filter = new BatchFilter();
+  /** The changed batches of one block. */
+  readonly #batches = new Arena(ArrayBuffer);
+  readonly #filter = new BatchFilter((sizeBytes) => this.#batches.take(sizeBytes));
   #tombstonesRemovedBelow = 0;
 
   constructor(rules: SieveRules, { keyBytes, seed }: SieveOptions) {
@@ -71,9 +103,10 @@ class SieveRound implements RoundOutcome {
     this.coveredFrom = rules.keysFrom;
   }
 
-  async sift(block: Uint8Array<ArrayBuffer>): Promise<SiftedBlock> {
+  async sift(block: Uint8Array, results: Arena): Promise<SiftedBlock> {
     const frames = decodeBlock(this.#rules.group, block);
     await loadCodecs(frames);
+    this.#batches.clear();
     const rests = frames.toReversed().map((frame) => this.#restOf(frame));
     const kept: Frame[] = [];
     const removed: Frame[] = [];
@@ -87,12 +120,11 @@ class SieveRound implements RoundOutcome {
     kept.push(...gapsFor(removed));
     const last = present(frames.at(-1), "frame");
     return {
-      ...encodeBlock(kept, this.#rules),
+      ...encodeBlock(kept, this.#rules, results),
       lastIndex: lastIndexOf(last),
       nextOffset: last.baseOffset + last.span,
       isChanged: isChanged || kept.length < frames.length,
       tombstonesRemovedBelow: this.#tombstonesRemovedBelow,
-      spare: block.buffer,
     };
   }
 
@@ -160,8 +192,9 @@ async function loadCodecs(frames: readonly Frame[]): Promise<void> {
 function encodeBlock(
   frames: readonly Frame[],
   { group, indexIntervalBytes }: SieveRules,
+  arena: Arena,
 ): Pick<SiftedBlock, "bytes" | "stretches"> {
-  const bytes = new Uint8Array(frames.reduce((sum, frame) => sum + frame.byteLength, 0));
+  const bytes = arena.take(frames.reduce((sum, frame) => sum + frame.byteLength, 0));
   const stretches: Stretch[] = [];
   let position = 0;
   for (const frame of frames) {

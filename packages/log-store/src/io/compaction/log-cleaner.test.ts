@@ -18,7 +18,7 @@ import type { CleaningRequest } from "./log-cleaner.ts";
 
 const group = groupNumber(1);
 const FOLDER = `${FIXTURE_DIRECTORY}/groups/1-1`;
-const LARGE_BLOCKS = { blockBytes: 10_000, syncBytes: 10_000 };
+const LARGE_BLOCKS = { blockBytes: 10_000, stepBytes: 10_000, syncBytes: 10_000 };
 
 /** `logOf` stores this batch with a wrong offset in its record. */
 const MALFORMED: readonly Update[] = [["a", "1"]];
@@ -51,7 +51,10 @@ async function logOf(batches: readonly (readonly Update[])[], commit = batches.l
   await fixture.store.checkpoint();
   await cleaner.sealOverdue(EAGER_POLICY);
   const clean = async (request: Partial<CleaningRequest> = {}): Promise<boolean> => {
-    const isCleaned = await cleaner.clean({ ...eagerRequest(log.nextOffset), ...request });
+    const isCleaned = await cleaner.clean({
+      ...eagerRequest(fixture.fileSystem, log.nextOffset),
+      ...request,
+    });
     await cleaner.persist();
     return isCleaned;
   };
@@ -79,11 +82,11 @@ describe("Compaction", () => {
 
   it("needs several rounds for more keys than fit, and resumes them after a restart", async () => {
     const { fixture, full, clean } = await logOf(cycle(50));
-    await clean(eagerRequest(120, 200));
-    const { store } = await fixture.restart();
+    await clean(eagerRequest(fixture.fileSystem, 120, 200));
+    const { store, fileSystem } = await fixture.restart();
     const cleaner = store.openCleaner(group);
     expect(cleaner.isInPass).toBe(true);
-    while (await cleaner.clean(eagerRequest(120, 200)));
+    while (await cleaner.clean(eagerRequest(fileSystem, 120, 200)));
     await full.check(store.view(group), 120);
   });
 
@@ -162,7 +165,7 @@ describe("Compaction", () => {
     await store.copies.fill(log.descriptor, async (copy) => {
       await pullFrom(log, copy, () => false);
       const extent = present((await log.copySource.offer(1)).extents[0], "extent");
-      await clean({ pace: { ...eagerRequest(0).pace, sizes: () => LARGE_BLOCKS } });
+      await clean({ pace: { admit: () => Promise.resolve(), sizes: () => LARGE_BLOCKS } });
       const stale = log.copySource.read({ ...extent, endPosition: 100 });
       await expect(stale).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
       await pullFrom(log, copy);
@@ -187,7 +190,7 @@ describe("Compaction", () => {
 
   it("keeps the old files when a sync of the directory has failed before", async () => {
     const { fixture, cleaner } = await logOf(cycle(2));
-    await cleaner.clean(eagerRequest(120));
+    await cleaner.clean(eagerRequest(fixture.fileSystem, 120));
     fixture.fileSystem.observer = ({ operation, path }) => {
       if (operation === "syncDirectory") throw new FileSystemError("EIO", operation, path);
     };
