@@ -2,7 +2,7 @@ import type { Stratalog } from "@stratalog/client";
 import { recordPool } from "./records.ts";
 
 /** Records whose results are not there yet, in bytes and in number. */
-const WINDOW_BYTES = 24 * 1024 * 1024;
+export const WINDOW_BYTES = 24 * 1024 * 1024;
 const WINDOW_COUNT = 90_000;
 /** Records of one call: what a program has at hand when it reads a file or a table. */
 export const CALL_COUNT = 500;
@@ -17,6 +17,8 @@ export interface ProduceLoad {
   readonly topic: string;
   readonly valueBytes: number;
   readonly totalBytes: number;
+  /** Sends each call to the next of so many partitions. By default the keys choose. */
+  readonly partitionsInTurn?: number;
 }
 
 /**
@@ -24,7 +26,7 @@ export interface ProduceLoad {
  * partition and an offset. Gives their number; rejects with the first failure.
  */
 export async function produceLoad(client: Stratalog, load: ProduceLoad): Promise<number> {
-  const { topic, valueBytes, totalBytes } = load;
+  const { topic, valueBytes, totalBytes, partitionsInTurn } = load;
   const { keys, values } = recordPool(valueBytes);
   const recordCount = Math.ceil(totalBytes / valueBytes);
   const windowCount = windowCountOf(valueBytes);
@@ -39,11 +41,12 @@ export async function produceLoad(client: Stratalog, load: ProduceLoad): Promise
     });
   while (sentCount < recordCount) {
     const records = [];
+    const partition = partitionsInTurn && (sentCount / CALL_COUNT) % partitionsInTurn;
     while (records.length < CALL_COUNT && sentCount < recordCount) {
       const key = keys[sentCount % keys.length] ?? "";
       const value = values[sentCount % values.length] ?? new Uint8Array(0);
       sentCount++;
-      records.push({ key, value });
+      records.push(partition === undefined ? { key, value } : { key, value, partition });
     }
     producer.sendBatch({ topic, records }).then(
       (results) => {

@@ -9,6 +9,10 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
+import { NodeFileSystem } from "@stratalog/log-store";
+
+/** As many as a checkpoint syncs at once. */
+const WRITERS = 4;
 
 /**
  * Processor time of the system calls alone that give a replica its files: a directory, its
@@ -29,6 +33,29 @@ export function bareFilesMs(parent: string, replicaCount: number): number {
     fsyncSync(directory);
     closeSync(directory);
   }
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1000 / replicaCount;
+}
+
+/** The same calls as a broker has to make them: without blocking its event loop. */
+export async function pooledFilesMs(parent: string, replicaCount: number): Promise<number> {
+  const fileSystem = new NodeFileSystem();
+  const replicas = Array.from({ length: replicaCount }).keys();
+  const makeRest = async (): Promise<void> => {
+    for (const replica of replicas) {
+      const path = join(parent, `pooled-${replica}`);
+      await fileSystem.makeDirectory(path);
+      for (const name of ["description", "segment"]) {
+        const file = await fileSystem.open(join(path, name), "exclusive");
+        await file.write([new Uint8Array(128)], 0);
+        if (name === "segment") await file.dataSync();
+        await file.close();
+      }
+      await fileSystem.syncDirectory(path);
+    }
+  };
+  const before = process.cpuUsage();
+  await Promise.all(Array.from({ length: WRITERS }, makeRest));
   const { user, system } = process.cpuUsage(before);
   return (user + system) / 1000 / replicaCount;
 }

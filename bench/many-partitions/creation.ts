@@ -2,7 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "@stratalog/client";
 import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import type { Figure } from "../report/figure.ts";
-import { bareFilesMs } from "./bare-files.ts";
+import { bareFilesMs, pooledFilesMs } from "./bare-files.ts";
 import { costFigure, costOf, idlePercent } from "./cost.ts";
 
 /** Long enough for a checkpoint, which syncs the new segments, to begin and end. */
@@ -21,8 +21,8 @@ export async function* creationFigures(
   const perReplica = (name: string, cpuSeconds: number): Figure =>
     costFigure(name, (1000 * cpuSeconds) / (3 * partitions), "CPU ms/replica", 1);
   // A new broker fills its first files of the write-ahead log.
-  await delay(3_000);
-  const emptyPercent = await idlePercent(cluster, IDLE_MS / 2);
+  await delay(IDLE_MS);
+  const emptyPercent = await idlePercent(cluster, IDLE_MS);
   yield costFigure("idle without topics", emptyPercent, "% of a core");
   const made = await create("first");
   yield costFigure("create, until all have leaders", made.seconds, "s");
@@ -37,9 +37,12 @@ export async function* creationFigures(
     made.cpuSeconds + sent.cpuSeconds + laterSeconds,
   );
   yield costFigure("bare files", bareFilesMs(cluster.directory, partitions), "CPU ms/replica");
+  const pooledMs = await pooledFilesMs(cluster.directory, partitions);
+  yield costFigure("bare files, through Node's thread pool", pooledMs, "CPU ms/replica");
   await producer.sendBatch({ topic: "first", records });
   await delay(IDLE_MS);
   const percent = await idlePercent(cluster, IDLE_MS);
-  yield costFigure("idle, 10 to 20 s after a record to each", percent, "% of a core", 2);
+  yield costFigure("idle, 10 to 20 s after a record to each", percent, "% of a core");
+  yield costFigure("idle, what the partitions add", percent - emptyPercent, "% of a core", 2);
   yield perReplica("create a second such topic", (await create("second")).cpuSeconds);
 }

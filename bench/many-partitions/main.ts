@@ -3,10 +3,10 @@
  * processes with default settings, replication factor 3; each part has a fresh cluster. Linux only.
  *
  *   create    processor time to make a topic, a first record to each partition, the idle cost
- *   produce   records of 1 KiB to 12 partitions and to many, in turn
+ *   produce   records of 1 KiB to 12 partitions and to many, in turn with bare programs
  *   topics    topics of one partition: their list, restarts of a broker, resident memory
  *
- * Options: --partitions 1000, --topics 10000, --rounds 3 and --megabytes 600 (of `produce`).
+ * Options: --partitions 1000, --topics 10000, --rounds 3 and --megabytes 512 (of `produce`).
  */
 import process from "node:process";
 import { toolOptions } from "../../scripts/tool-options.ts";
@@ -18,7 +18,7 @@ import { creationFigures } from "./creation.ts";
 import { throughputFigures } from "./throughput.ts";
 import { topicFigures } from "./topics.ts";
 
-const options = toolOptions({ partitions: 1_000, topics: 10_000, rounds: 3, megabytes: 600 }, 3);
+const options = toolOptions({ partitions: 1_000, topics: 10_000, rounds: 3, megabytes: 512 }, 3);
 const parts = new Map<string, (cluster: ProcessCluster) => AsyncIterable<Figure>>([
   ["create", (cluster) => creationFigures(cluster, options.partitions)],
   ["produce", (cluster) => throughputFigures(cluster, options)],

@@ -1,34 +1,59 @@
 import { connect } from "@stratalog/client";
 import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { produceLoad } from "../canonical/produce-load.ts";
+import { BareCluster } from "../bare-path/bare-cluster.ts";
+import { produceLoad, WINDOW_BYTES } from "../canonical/produce-load.ts";
+import { quietMachine } from "../kafka/target.ts";
 import type { Figure } from "../report/figure.ts";
+import { bareDiskRate } from "./bare-disk.ts";
 import { costOf } from "./cost.ts";
 
 const FEW_PARTITIONS = 12;
 const VALUE_BYTES = 1_024;
-const TARGET_PERCENT = 80;
 
 /** The canonical produce load, on 12 partitions and on many in turn. A first round warms up. */
 export async function* throughputFigures(
   cluster: ProcessCluster,
   options: { readonly partitions: number; readonly rounds: number; readonly megabytes: number },
 ): AsyncIterable<Figure> {
+  const { partitions } = options;
+  const totalBytes = options.megabytes * 1e6;
   await using client = connect({ brokers: cluster.addresses });
-  const few = { topic: "few", partitions: FEW_PARTITIONS, rates: [] as number[] };
-  const many = { topic: "many", partitions: options.partitions, rates: [] as number[] };
-  for (const { topic, partitions } of [few, many]) {
-    await client.admin().createTopic({ name: topic, partitions });
-  }
-  const load = { valueBytes: VALUE_BYTES, totalBytes: options.megabytes * 1e6 };
-  for (let round = 0; round <= options.rounds; round++) {
-    for (const { topic, rates } of [few, many]) {
-      const { seconds } = await costOf(cluster, () => produceLoad(client, { ...load, topic }));
-      if (round > 0) rates.push(load.totalBytes / VALUE_BYTES / seconds);
+  await client.admin().createTopic({ name: "few", partitions: FEW_PARTITIONS });
+  await client.admin().createTopic({ name: "many", partitions });
+  const produce = async (to: { topic: string; partitionsInTurn?: number }): Promise<number> => {
+    const load = { ...to, valueBytes: VALUE_BYTES, totalBytes };
+    return totalBytes / (await costOf(cluster, () => produceLoad(client, load))).seconds;
+  };
+  await using bareFew = await BareCluster.start("kept");
+  await using bareMany = await BareCluster.start("ring and partitions");
+  const stream = async (bare: BareCluster): Promise<number> =>
+    totalBytes / (await costOf(cluster, () => bare.stream(totalBytes))).seconds;
+  const bareLoad = { partitions, totalBytes, batchBytes: Math.ceil(WINDOW_BYTES / partitions) };
+  const few = side("few, by key", () => produce({ topic: "few" }));
+  const others = [
+    side("many, in full batches", () => produce({ topic: "many", partitionsInTurn: partitions })),
+    side("many, by key", () => produce({ topic: "many" })),
+    side("few, bare path", () => stream(bareFew)),
+    side("1,000, bare path", () => stream(bareMany)),
+  ];
+  const disk = (["once", "twice"] as const).map((way) =>
+    side(`many, bare disk, written ${way}`, () => bareDiskRate(cluster.directory, way, bareLoad)),
+  );
+  for (const { measure } of [few, ...others]) await measure();
+  for (let round = 0; round < options.rounds; round++) {
+    for (const { measure, rates } of [few, ...others, ...disk]) {
+      await quietMachine();
+      rates.push((await measure()) / VALUE_BYTES);
     }
   }
-  for (const { partitions, rates: values } of [few, many]) {
-    yield { name: `produce, ${partitions} partitions`, unit: "records/s", isRate: true, values };
+  yield { name: few.name, unit: "records/s", isRate: true, values: few.rates };
+  for (const { name, rates } of [...others, ...disk]) {
+    const values = rates.map((rate, round) => (100 * rate) / (few.rates[round] ?? Number.NaN));
+    yield { name, unit: "% of few", isRate: true, values };
   }
-  const values = many.rates.map((rate, round) => (100 * rate) / (few.rates[round] ?? Number.NaN));
-  yield { name: "produce, many of few", unit: "%", isRate: true, values, target: TARGET_PERCENT };
+}
+
+/** `measure` gives bytes per second. */
+function side(name: string, measure: () => Promise<number>) {
+  return { name, measure, rates: [] as number[] };
 }
