@@ -33,8 +33,8 @@ class LongFirst extends BaseSequencer {
 
 const withProcesses = {
   sequence: { groupOrder: 1 },
-  // These tests wait for about a third of their time.
-  maxWorkers: Math.ceil(availableParallelism() * 1.5),
+  // These tests wait for up to half of their time.
+  maxWorkers: availableParallelism() * 2,
   // Bounds and no claims: real processes on a busy machine take many times as long.
   testTimeout: 300_000,
   hookTimeout: 300_000,

@@ -66,7 +66,9 @@ export class BrokerProcess {
     );
     await writeFile(config, lines.join(""));
     const log = openSync(this.logPath, "a");
-    const child = spawn(process.execPath, [this.program, "broker", "--config", config], {
+    // A test's broker ends before optimized code repays its compilation. Lab and benchmarks keep it.
+    const flags = process.env["VITEST"] === undefined ? [] : ["--no-opt"];
+    const child = spawn(process.execPath, [...flags, this.program, "broker", "--config", config], {
       stdio: ["ignore", log, log],
       env: { UV_THREADPOOL_SIZE: "8", ...process.env },
     });
