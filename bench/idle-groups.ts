@@ -98,6 +98,7 @@ async function main(): Promise<void> {
   await pause(300);
   const heapBefore = heapBytes();
   const startMs = performance.now();
+  const startCpu = process.cpuUsage();
   await addGroups(members, count);
   while (ledCount(members) < count) {
     if (performance.now() - startMs > FORM_MS_MAX) throw new Error("not all groups have a leader");
@@ -105,6 +106,8 @@ async function main(): Promise<void> {
   }
   const formedMs = performance.now() - startMs;
   await pause(SETTLE_MS);
+  const made = process.cpuUsage(startCpu);
+  const madeMs = (made.user + made.system) / 1000 / members.length / count;
   const heapPerGroup = (heapBytes() - heapBefore) / members.length / count;
   const hibernating = members.map(({ host }) => host.stats().hibernatingCount);
   const cpu = process.cpuUsage();
@@ -114,6 +117,7 @@ async function main(): Promise<void> {
   const elapsedMs = performance.now() - idleStartMs;
   const share = (used.user + used.system) / 1000 / elapsedMs / members.length;
   console.log(`${count} groups on ${members.length} hosts, led after ${formedMs.toFixed(0)} ms`);
+  console.log(`made: ${madeMs.toFixed(2)} ms of processor time a replica, until they rest`);
   console.log(`hibernating: ${hibernating.join(", ")}; still led: ${ledCount(members)}`);
   console.log(`idle: ${(share * 100).toFixed(2)} % of a core per host (at most 5 %)`);
   console.log(`heap: ${Math.round(heapPerGroup)} bytes per group and host (at most 20,000)`);

@@ -23,7 +23,6 @@ export async function* creationFigures(
   // A new broker fills its first files of the write-ahead log.
   await delay(IDLE_MS);
   const emptyPercent = await idlePercent(cluster, IDLE_MS);
-  yield costFigure("idle without topics", emptyPercent, "% of a core");
   const made = await create("first");
   yield costFigure("create, until all have leaders", made.seconds, "s");
   yield perReplica("create, until all have leaders", made.cpuSeconds);
@@ -43,6 +42,11 @@ export async function* creationFigures(
   await delay(IDLE_MS);
   const percent = await idlePercent(cluster, IDLE_MS);
   yield costFigure("idle, 10 to 20 s after a record to each", percent, "% of a core");
-  yield costFigure("idle, what the partitions add", percent - emptyPercent, "% of a core", 2);
+  // Fresh brokers are no baseline: their code is not compiled yet.
+  await client.admin().deleteTopic("first");
+  await delay(2 * IDLE_MS);
+  const basePercent = await idlePercent(cluster, IDLE_MS);
+  yield costFigure("idle, after the topic is deleted", basePercent, "% of a core");
+  yield costFigure("idle, what the partitions add", percent - basePercent, "% of a core", 2);
   yield perReplica("create a second such topic", (await create("second")).cpuSeconds);
 }

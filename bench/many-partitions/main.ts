@@ -22,7 +22,7 @@ const options = toolOptions({ partitions: 1_000, topics: 10_000, rounds: 3, mega
 const parts = new Map<string, (cluster: ProcessCluster) => AsyncIterable<Figure>>([
   ["create", (cluster) => creationFigures(cluster, options.partitions)],
   ["produce", (cluster) => throughputFigures(cluster, options)],
-  ["topics", (cluster) => topicFigures(cluster, options.topics)],
+  ["topics", (cluster) => topicFigures(cluster, options)],
 ]);
 const unknown = options.words.find((word) => !parts.has(word));
 if (unknown !== undefined) {

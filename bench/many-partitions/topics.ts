@@ -10,10 +10,10 @@ const CALLS_AT_ONCE = 64;
 const RESTING_PERCENT = 25;
 const REST_LOOKS_MAX = 20;
 
-/** Makes topics of one partition with one record, lists them, and restarts a broker twice. */
+/** Makes topics of one partition with one record, lists them, and restarts the brokers in turn. */
 export async function* topicFigures(
   cluster: ProcessCluster,
-  topicCount: number,
+  { topics: topicCount, rounds }: { readonly topics: number; readonly rounds: number },
 ): AsyncIterable<Figure> {
   await using client = connect({ brokers: cluster.addresses });
   await using producer = client.producer();
@@ -35,19 +35,30 @@ export async function* topicFigures(
   yield costFigure("idle with the topics", await rest(cluster), "% of a core");
   const values = await Promise.all(cluster.brokers.map(residentMiB));
   yield { name: "resident memory of a broker", unit: "MiB", isRate: false, values };
+  const stops: number[] = [];
+  const starts: number[] = [];
+  for (let round = 0; round < rounds; round++) {
+    const broker = cluster.broker(1 + (round % cluster.brokers.length));
+    stops.push(await secondsOf(() => broker.stop()));
+    starts.push(await secondsOf(() => broker.start()));
+    await rest(cluster);
+  }
+  yield { name: "stop a broker", unit: "s", isRate: false, values: stops };
+  yield { name: "start it, until ready", unit: "s", isRate: false, values: starts, target: 10 };
   const broker = cluster.broker(3);
-  yield await timed("stop a broker", () => broker.stop());
-  yield await timed("start it, until ready", () => broker.start(), 10);
-  await rest(cluster);
   await broker.kill();
   yield await timed("start it after kill -9", () => broker.start(), 10);
   yield await timed("a record to each topic after that", sendToEach);
 }
 
 async function timed(name: string, work: () => Promise<unknown>, target?: number): Promise<Figure> {
+  return costFigure(name, await secondsOf(work), "s", target);
+}
+
+async function secondsOf(work: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now();
   await work();
-  return costFigure(name, (performance.now() - startMs) / 1000, "s", target);
+  return (performance.now() - startMs) / 1000;
 }
 
 /** Waits until the brokers rest, for at most a minute. Returns their last use of a core. */
