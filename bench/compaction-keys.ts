@@ -69,7 +69,7 @@ async function countRecords(log: GroupLog): Promise<number> {
 async function compact(store: LogStore, log: GroupLog): Promise<void> {
   const config = loadBrokerConfig({ flags: ["node.id=1", `data.dir=${directory}`] });
   const environment = nodeEnvironment(config, { logger: silentLogger });
-  const sieve = environment.openSieve(options["buffer-mib"] * MIB);
+  const sieve = environment.openSieve(environment.fileSystem, options["buffer-mib"] * MIB);
   const cleaner = store.openCleaner(log.descriptor.group);
   await cleaner.sealOverdue(EAGER_POLICY);
   const [beforeMib, cpuBefore] = [process.memoryUsage.rss() / MIB, process.cpuUsage()];

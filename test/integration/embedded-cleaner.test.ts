@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 const HOUR_MS = 3_600_000;
 
-test("a test cluster compacts in its thread, and tombstones expire by the virtual clock", async () => {
+test("a test cluster compacts its files in memory, and tombstones expire by the virtual clock", async () => {
   const settings = { "log.cleaner.backoff.ms": 20 };
   await using cluster = await startTestCluster({ clock: "virtual", settings });
   await using client = cluster.connect();

@@ -14,7 +14,8 @@ import {
   startBroker,
 } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
-import { type MemoryFileSystem, sieveOn } from "@stratalog/log-store/testing";
+import { sieveOn } from "@stratalog/log-store";
+import type { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { batchTasks } from "@stratalog/record-batch";
 import type { Services } from "@stratalog/services";
 import { type SimKernel, type SimNetwork, SimNode, SimPeerLink } from "@stratalog/simulator";
@@ -168,7 +169,7 @@ export class SimulatedMachine {
       openKafkaPort: () => listener,
       openHttpPort: () => ({ start: () => Promise.resolve(0), stop: () => Promise.resolve() }),
       readConsoleFile: () => Promise.reject(new Error("a simulation has no browser")),
-      openSieve: (keyBytes) => sieveOn(disk.fileSystem, { keyBytes, seed: 0 }),
+      openSieve: (fileSystem, keyBytes) => sieveOn(fileSystem, { keyBytes, seed: 0 }),
       openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
       readTextFile: (path) => present(this.textFiles.get(path), path),
       openTokenIssuer: () => ({ verify: () => Promise.resolve(undefined) }),

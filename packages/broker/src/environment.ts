@@ -19,7 +19,7 @@ import {
   KafkaPort,
   type KafkaPortOptions,
 } from "@stratalog/gateways";
-import { type FileSystem, NodeFileSystem, type Sieve } from "@stratalog/log-store";
+import { type FileSystem, NodeFileSystem, sieveOn, type Sieve } from "@stratalog/log-store";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
 import type { BatchRecoder, TokenIssuer } from "@stratalog/services";
@@ -86,7 +86,7 @@ export interface Environment {
   /** Creates what decompresses batches for clients that do not know their codec. */
   openBatchRecoder(): BatchRecoder & { stop(): Promise<void> };
   /** Creates what computes for compaction, with so much memory for keys. */
-  openSieve(keyBytes: number): Sieve & { stop?(): Promise<void> };
+  openSieve(fileSystem: FileSystem, keyBytes: number): Sieve & { stop?(): Promise<void> };
   /** Reads a small file that a setting names. Throws INVALID_CONFIG, which calls the file `what`. */
   readTextFile(path: string, what: string): string;
   /** Creates what checks OAuth tokens. Throws INVALID_CONFIG for an unusable file of keys. */
@@ -190,8 +190,12 @@ export function nodeEnvironment(
     openHttpPort: ({ tls, ...parts }) => new HttpListener({ ...parts, tls: openTls(tls) }),
     readConsoleFile,
     openBatchRecoder: () => new ThreadedRecoder(logger.child({ part: "recoder" })),
-    openSieve: (keyBytes) =>
-      new ThreadedSieve({ keyBytes, seed: random.uint32() }, logger.child({ part: "cleaner" })),
+    openSieve: (fileSystem, keyBytes) => {
+      const sieving = { keyBytes, seed: random.uint32() };
+      // The thread reads this machine's files. A test cluster brings a file system of its own.
+      if (!(fileSystem instanceof NodeFileSystem)) return sieveOn(fileSystem, sieving);
+      return new ThreadedSieve(sieving, logger.child({ part: "cleaner" }));
+    },
     readTextFile,
     openTokenIssuer: (oauth) =>
       new OAuthIssuer(oauth, machineTime.clock, logger.child({ part: "access" })),

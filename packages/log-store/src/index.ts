@@ -14,6 +14,7 @@ export { NodeFileSystem } from "./io/node-file-system.ts";
 export { type FileSystem, FileSystemError, isDiskFull } from "./ports/file-system.ts";
 export type { CompactionPolicy, RoundOutcome } from "./core/compaction/round-plan.ts";
 export { BlockingReader } from "./io/node-file-system/blocking-reader.ts";
+export { sieveOn } from "./io/compaction/file-system-sieve.ts";
 export { FrameSieve, type SieveOptions } from "./io/compaction/frame-sieve.ts";
 export type { CompactionStatus, LogCleaner } from "./io/compaction/log-cleaner.ts";
 export type { CleaningPace } from "./ports/cleaning-pace.ts";

@@ -26,7 +26,7 @@ export function openCleaner(parts: JoinedParts): Cleaner {
   const time = environment.steadyTime;
   const stopping = new AbortController();
   const watch = new LoadWatch(time, () => storage.logs.stats());
-  const sieve = environment.openSieve(config.cleaner.keyBytes);
+  const sieve = environment.openSieve(environment.fileSystem, config.cleaner.keyBytes);
   const { signal } = stopping;
   const pace = new CleanerPace({ ...config.cleaner, time, signal, load: () => watch.load() });
   const cleaner = new Cleaner({

@@ -16,4 +16,3 @@ export { GroupLog } from "../io/group-log.ts";
 export { crashCopyEverywhere, describeFrames } from "./copy-crash-run.ts";
 export { COMPACTION_EVENTS, crashCompactionEverywhere } from "./compaction-crash-run.ts";
 export { EAGER_POLICY, type KeyedRecord, keyedRecords, readKeyed } from "./keyed-log.ts";
-export { sieveOn } from "./file-system-sieve.ts";

@@ -9,7 +9,7 @@ import type { CompactionPolicy } from "../core/compaction/round-plan.ts";
 import type { Frame } from "../core/frame.ts";
 import { createFrame } from "../core/frame-codec.ts";
 import type { FileSystem } from "../ports/file-system.ts";
-import { sieveOn } from "./file-system-sieve.ts";
+import { sieveOn } from "../io/compaction/file-system-sieve.ts";
 import type { CleaningRequest } from "../io/compaction/log-cleaner.ts";
 import type { GroupLog } from "../io/group-log.ts";
 import type { FramePlace } from "./frames.ts";

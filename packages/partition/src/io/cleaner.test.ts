@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
-import { EAGER_POLICY, sieveOn, StoreFixture } from "@stratalog/log-store/testing";
+import { sieveOn } from "@stratalog/log-store";
+import { EAGER_POLICY, StoreFixture } from "@stratalog/log-store/testing";
 import { expect, test } from "vitest";
 import { Cleaner } from "./cleaner.ts";
 

@@ -1,6 +1,6 @@
 import { CodedError, encodeUtf8, present, type Random, silentLogger } from "@stratalog/base";
-import { type CompactionPolicy, FileSystemError } from "@stratalog/log-store";
-import { readKeyed, sieveOn } from "@stratalog/log-store/testing";
+import { type CompactionPolicy, FileSystemError, sieveOn } from "@stratalog/log-store";
+import { readKeyed } from "@stratalog/log-store/testing";
 import { Cleaner } from "@stratalog/partition";
 import { must } from "../raft/violation.ts";
 import type { PartitionCluster, PartitionMember } from "./partition-cluster.ts";

@@ -1,8 +1,11 @@
-import { FrameSieve, type SieveOptions } from "../io/compaction/frame-sieve.ts";
-import type { FileSystem } from "../ports/file-system.ts";
-import type { Sieve } from "../ports/sieve.ts";
+import type { FileSystem } from "../../ports/file-system.ts";
+import type { Sieve } from "../../ports/sieve.ts";
+import { FrameSieve, type SieveOptions } from "./frame-sieve.ts";
 
-/** A sieve without a thread, which reads through a file system of tests. */
+/**
+ * A sieve in the caller's thread, for files that no other thread can reach, such as those in
+ * memory. Called by `nodeEnvironment` (broker) and by simulations.
+ */
 export function sieveOn(fileSystem: FileSystem, options: SieveOptions): Sieve {
   return new FrameSieve(options, async ({ path, position, endPosition }) => {
     const file = await fileSystem.open(path, "read");
