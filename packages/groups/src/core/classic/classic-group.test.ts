@@ -1,71 +1,19 @@
 import type { MemberId } from "@stratalog/base";
 import { beforeEach, describe, expect, it } from "vitest";
-import { bytesOf, CLASSIC_GROUP, ClassicDesk, joinRequest } from "../../testing/classic-desk.ts";
-import type { ClassicJoined, JoinClassic, Ticket } from "./classic-requests.ts";
+import { bytesOf, CLASSIC_GROUP, ClassicDesk } from "../../testing/classic-desk.ts";
+import { classicSteps, identityOf } from "../../testing/classic-steps.ts";
+import type { ClassicJoined } from "./classic-requests.ts";
 
 const OTHER = [{ name: "range", metadata: bytesOf("other topics") }];
 
 let desk: ClassicDesk;
+const { join, joined, codeOf, assign, assignmentOf, stableGroup, heartbeat } = classicSteps(
+  () => desk,
+);
 
 beforeEach(() => {
   desk = new ClassicDesk();
 });
-
-function join(changes: Partial<JoinClassic> = {}): Ticket {
-  return desk.join(joinRequest(changes));
-}
-
-/** The answer of a JoinGroup that succeeded. */
-function joined(ticket: Ticket): ClassicJoined {
-  desk.commit();
-  const answer = desk.joins.get(ticket);
-  if (answer?.ok !== true) throw new Error(`join ${ticket} was answered ${JSON.stringify(answer)}`);
-  return answer;
-}
-
-function codeOf(ticket: Ticket): string | undefined {
-  desk.commit();
-  const answer = desk.joins.get(ticket) ?? desk.syncs.get(ticket);
-  return answer === undefined || answer.ok ? undefined : answer.code;
-}
-
-function identityOf({ memberId, generation }: ClassicJoined) {
-  return { memberId, generation };
-}
-
-/** Sends the leader's SyncGroup, with every member's id as its assignment. */
-function assign(leader: ClassicJoined): Ticket {
-  const assignments = leader.members.map(({ memberId }) => {
-    return { memberId, assignment: bytesOf(`for ${memberId}`) };
-  });
-  return desk.sync({ ...identityOf(leader), assignments });
-}
-
-function assignmentOf(ticket: Ticket): string | undefined {
-  desk.commit();
-  const answer = desk.syncs.get(ticket);
-  return answer?.ok === true ? answer.assignment : undefined;
-}
-
-/** A stable group of members that join one after the other. */
-function stableGroup(...changes: readonly Partial<JoinClassic>[]): ClassicJoined[] {
-  let members: ClassicJoined[] = [];
-  for (const one of changes) {
-    const fresh = join(one);
-    const again = members.map(({ memberId }, index) => join({ ...changes[index], memberId }));
-    const tickets = [...again, fresh];
-    members = tickets.map((ticket) => joined(ticket));
-    for (const member of members) {
-      if (member.memberId === member.leaderId) assign(member);
-    }
-    for (const member of members) desk.sync({ ...identityOf(member), assignments: [] });
-    desk.commit();
-  }
-  return members;
-}
-
-const heartbeat = (member: ClassicJoined) =>
-  desk.act((group) => group.heartbeat(identityOf(member)));
 
 describe("the first JoinGroup", () => {
   it("is answered with an id when the client can join twice", () => {
@@ -353,53 +301,6 @@ describe("heartbeats and leaving", () => {
     const ticket = join();
     expect(() => desk.commit()).toThrow("GROUP_NOT_EMPTY");
     expect(desk.joins.has(ticket)).toBe(false);
-  });
-});
-
-describe("a static member", () => {
-  const till = { instanceId: "till-1" };
-
-  it("that starts again has a new id and its old assignment, and nobody else notices", () => {
-    const [leader, member] = stableGroup({}, till);
-    const again = joined(join(till));
-    expect(again).toMatchObject({ generation: member!.generation, leaderId: leader!.memberId });
-    expect(again.memberId).not.toBe(member!.memberId);
-    expect(heartbeat(leader!)).toEqual({ ok: true });
-    const ticket = desk.sync({ ...identityOf(again), ...till, assignments: [] });
-    expect(assignmentOf(ticket)).toBe(`for ${member!.memberId}`);
-    const old = { ...identityOf(member!), ...till };
-    expect(desk.act((group) => group.heartbeat(old))).toMatchObject({ code: "FENCED_INSTANCE_ID" });
-    desk.failOver();
-    expect(heartbeat(again)).toEqual({ ok: true });
-  });
-
-  it("that led is told not to assign, each client in the way that it understands", () => {
-    const [leader] = stableGroup(till);
-    const again = joined(join(till));
-    expect(again).toMatchObject({ skipAssignment: true, leaderId: again.memberId });
-    expect(again.members).toHaveLength(1);
-    const older = joined(join({ ...till, canSkipAssignment: false }));
-    expect(older).toMatchObject({ skipAssignment: false, leaderId: again.memberId, members: [] });
-    expect(leader!.generation).toBe(older.generation);
-  });
-
-  it("that joins while the others sync begins a new rebalance", () => {
-    const [leader] = [joined(join(till))];
-    join(till);
-    desk.commit();
-    expect(heartbeat(leader!)).toMatchObject({ code: "UNKNOWN_MEMBER" });
-    expect(desk.group.phase).toBe("completing");
-    expect(desk.state.groups.get(CLASSIC_GROUP)?.classic?.generation).toBe(2);
-  });
-
-  it("keeps its place in a rebalance that it misses", () => {
-    const [leader] = stableGroup(
-      { rebalanceTimeoutMs: 8_000 },
-      { ...till, sessionTimeoutMs: 50_000, rebalanceTimeoutMs: 8_000 },
-    );
-    const again = join({ memberId: leader!.memberId, rebalanceTimeoutMs: 8_000 });
-    desk.advance(8_000);
-    expect(joined(again).members).toHaveLength(2);
   });
 });
 
