@@ -59,8 +59,8 @@ export default defineConfig({
           include: ["packages/*/src/**/*.test.ts"],
           exclude: replacing,
           sequence: { groupOrder: 0 },
-          // Vitest leaves one core free, which on two cores means one file at a time.
-          maxWorkers: availableParallelism(),
+          // Vitest would leave one core free, and the client's tests wait for real timers.
+          maxWorkers: availableParallelism() + 1,
         },
       },
       {

@@ -1,5 +1,5 @@
 /**
- * How long `strata --help` takes beyond an empty Node program: `npm run bench -- help [--runs N]`.
+ * How long `strata --help` takes beyond an empty Node program: `npm run bench -- help-start [--runs N]`.
  * The two alternate, so that whatever else the machine does falls on both.
  */
 import { spawnSync } from "node:child_process";

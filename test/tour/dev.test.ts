@@ -96,16 +96,16 @@ const hasData = canRun({
 
 describe.skipIf(!hasData)("the tour with --events", () => {
   it("rebuilds git's tree at every mark, and leaves its own trees to compare", async () => {
-    const events = join(data!, "repo-history", "kafka.jsonl.gz");
+    const events = join(data!, "repo-history", "kafkajs.jsonl");
     const flags = ["--data", folder, "--tour", "--exit", "--events", events];
     const { code, stdout, stderr } = await strata(["dev", ...flags]);
     expect(stdout, stderr).toMatch(/All \d+ comparisons held/);
     expect(code).toBe(0);
     const trees = (await readdir(folder)).filter((name) => name.startsWith("tree-at-"));
-    expect(trees).toHaveLength(3);
+    expect(trees).toHaveLength(4);
     for (const name of trees) {
       const ours = await readFile(join(folder, name), "utf8");
-      const gits = await readFile(join(data!, "repo-history", `kafka.${name}`), "utf8");
+      const gits = await readFile(join(data!, "repo-history", `kafkajs.${name}`), "utf8");
       expect(ours === gits).toBe(true);
     }
   });
