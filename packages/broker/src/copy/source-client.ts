@@ -7,8 +7,8 @@ import type { Load } from "./load-watch.ts";
 
 /** Generous, because a source may have to read a segment's index before it answers. */
 const ASK_TIMEOUT_MS = 5_000;
-/** Enough for all reads that are in flight together to arrive at 20 Mbit/s. */
-const READ_TIMEOUT_MS = 15_000;
+/** Enough for all reads that are in flight together to arrive at 10 Mbit/s. */
+const READ_TIMEOUT_MS = 30_000;
 /** `growthBytesPerSecond` is a moving average over about this long. */
 const GROWTH_MS = 1_000;
 

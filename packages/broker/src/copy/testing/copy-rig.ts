@@ -15,7 +15,7 @@ import { ReplicaCopies } from "../replica-copies.ts";
 const group = groupNumber(1);
 const VALUE = "x".repeat(50_000);
 const STEP_MS = 10;
-const STEPS_MAX = 3_000;
+const STEPS_MAX = 6_000;
 
 /** The replica that the rig's target copies. */
 export const COPIED = { group, kind: "partition", replicaEpoch: 2 } as const;
