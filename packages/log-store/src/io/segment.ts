@@ -262,8 +262,8 @@ export class Segment {
         if (persisted.fileBytes === 0) await handle.truncate(block.length);
       });
     } catch (error) {
-      // On a full disk the index can wait: its rows stay in memory.
-      if (isDiskFull(error)) return;
+      // Without space or a free descriptor the index can wait: its rows stay in memory.
+      if (error instanceof FileSystemError && ["ENOSPC", "EMFILE"].includes(error.code)) return;
       throw error;
     }
     this.#persisted = { rows, fileBytes: persisted.fileBytes + block.length };

@@ -188,6 +188,18 @@ describe("Compaction", () => {
     expect([cleaner.status().cleanOffset, fixture.fatal]).toEqual([0, []]);
   });
 
+  it("seals a segment whose index file finds no free descriptor, and the store goes on", async () => {
+    const fixture = await StoreFixture.open();
+    await fixture.appendData(await fixture.group(group), 2);
+    await fixture.time.advanceAsync(2_000);
+    fixture.fileSystem.observer = ({ operation, path }) => {
+      if (path.endsWith(".idx")) throw new FileSystemError("EMFILE", operation, path);
+    };
+    await fixture.store.openCleaner(group).sealOverdue(EAGER_POLICY);
+    await fixture.store.checkpoint();
+    expect(fixture.store.view(group).segments()).toMatchObject([{ isSealed: true }]);
+  });
+
   it("keeps the old files when a sync of the directory has failed before", async () => {
     const { fixture, cleaner } = await logOf(cycle(2));
     await cleaner.clean(eagerRequest(fixture.fileSystem, 120));
