@@ -41,12 +41,11 @@ export async function* creationFigures(
   await producer.sendBatch({ topic: "first", records });
   await delay(IDLE_MS);
   const percent = await idlePercent(cluster, IDLE_MS);
-  yield costFigure("idle, 10 to 20 s after a record to each", percent, "% of a core");
+  yield costFigure("idle, 10 to 20 s after a record to each", percent, "% of a core", 2);
   // Fresh brokers are no baseline: their code is not compiled yet.
   await client.admin().deleteTopic("first");
   await delay(2 * IDLE_MS);
   const basePercent = await idlePercent(cluster, IDLE_MS);
   yield costFigure("idle, after the topic is deleted", basePercent, "% of a core");
-  yield costFigure("idle, what the partitions add", percent - basePercent, "% of a core", 2);
   yield perReplica("create a second such topic", (await create("second")).cpuSeconds);
 }

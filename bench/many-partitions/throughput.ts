@@ -9,6 +9,7 @@ import { costOf } from "./cost.ts";
 
 const FEW_PARTITIONS = 12;
 const VALUE_BYTES = 1_024;
+const TARGET_PERCENT = 80;
 
 /** The canonical produce load, on 12 partitions and on many in turn. A first round warms up. */
 export async function* throughputFigures(
@@ -49,7 +50,7 @@ export async function* throughputFigures(
   yield { name: few.name, unit: "records/s", isRate: true, values: few.rates };
   for (const { name, rates } of [...others, ...disk]) {
     const values = rates.map((rate, round) => (100 * rate) / (few.rates[round] ?? Number.NaN));
-    yield { name, unit: "% of few", isRate: true, values };
+    yield { name, unit: "% of few", isRate: true, values, target: TARGET_PERCENT };
   }
 }
 
