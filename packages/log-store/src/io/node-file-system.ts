@@ -80,7 +80,7 @@ const OPEN_FLAGS = {
 /** On other systems O_DSYNC may leave bytes in the disk's cache; Node's `fdatasync` does not. */
 const CAN_SYNC_WRITES = process.platform === "linux";
 
-const CAN_SKIP_CACHE = process.platform === "linux";
+export const CAN_SKIP_CACHE = process.platform === "linux";
 
 /** For the uncached I/O of this process: twice the usual limit of a group commit. */
 const ALIGNED_MEMORY = new AlignedMemory(32 * 1024 * 1024);

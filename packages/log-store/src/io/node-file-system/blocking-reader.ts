@@ -2,7 +2,7 @@ import { closeSync, constants, openSync, readSync } from "node:fs";
 import { alignUp } from "../../core/bytes.ts";
 import type { Block } from "../../ports/sieve.ts";
 import { alignedBuffer, DIRECT_BLOCK_BYTES } from "../aligned-memory.ts";
-import { mapError } from "../node-file-system.ts";
+import { CAN_SKIP_CACHE, mapError } from "../node-file-system.ts";
 
 /**
  * Reads blocks in the calling thread, so that the reads have its priority and wake no other thread.
@@ -11,7 +11,7 @@ import { mapError } from "../node-file-system.ts";
  */
 export class BlockingReader {
   #memory = new Uint8Array(0);
-  #isDirect = process.platform === "linux";
+  #isDirect = CAN_SKIP_CACHE;
 
   /** A `BlockReader`. */
   read(block: Block): Uint8Array {
