@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtemp } from "node:fs/promises";
 import { join } from "node:path";
 import { NodeFileSystem } from "@stratalog/log-store";
+import { secondsOf } from "./cost.ts";
 
 const REPLICAS = 3;
 const WRITERS = 12;
@@ -30,9 +31,7 @@ export async function bareDiskRate(parent: string, way: Way, load: BareLoad): Pr
   const replicas = await Promise.all(
     Array.from({ length: REPLICAS }, () => prepareReplica(parent, way, load)),
   );
-  const startMs = performance.now();
-  await Promise.all(replicas.map((write) => write()));
-  return (1_000 * load.totalBytes) / (performance.now() - startMs);
+  return load.totalBytes / (await secondsOf(() => Promise.all(replicas.map((write) => write()))));
 }
 
 /** Makes the files, and returns the work to be timed. */

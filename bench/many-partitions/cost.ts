@@ -9,13 +9,18 @@ export interface Cost {
   readonly cpuSeconds: number;
 }
 
+/** How long `work` takes. */
+export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await work();
+  return (performance.now() - startMs) / 1000;
+}
+
 /** What `work` costs. */
 export async function costOf(cluster: ProcessCluster, work: () => Promise<unknown>): Promise<Cost> {
   const meter = new CpuMeter(cluster.brokers);
   const before = await meter.read();
-  const startMs = performance.now();
-  await work();
-  const seconds = (performance.now() - startMs) / 1000;
+  const seconds = await secondsOf(work);
   return { seconds, cpuSeconds: CpuMeter.between(before, await meter.read()).brokersSeconds };
 }
 

@@ -5,7 +5,7 @@ import { produceLoad, WINDOW_BYTES } from "../canonical/produce-load.ts";
 import { quietMachine } from "../kafka/target.ts";
 import type { Figure } from "../report/figure.ts";
 import { bareDiskRate } from "./bare-disk.ts";
-import { costOf } from "./cost.ts";
+import { secondsOf } from "./cost.ts";
 
 const FEW_PARTITIONS = 12;
 const VALUE_BYTES = 1_024;
@@ -23,12 +23,12 @@ export async function* throughputFigures(
   await client.admin().createTopic({ name: "many", partitions });
   const produce = async (to: { topic: string; partitionsInTurn?: number }): Promise<number> => {
     const load = { ...to, valueBytes: VALUE_BYTES, totalBytes };
-    return totalBytes / (await costOf(cluster, () => produceLoad(client, load))).seconds;
+    return totalBytes / (await secondsOf(() => produceLoad(client, load)));
   };
   await using bareFew = await BareCluster.start("kept");
   await using bareMany = await BareCluster.start("ring and partitions");
   const stream = async (bare: BareCluster): Promise<number> =>
-    totalBytes / (await costOf(cluster, () => bare.stream(totalBytes))).seconds;
+    totalBytes / (await secondsOf(() => bare.stream(totalBytes)));
   const bareLoad = { partitions, totalBytes, batchBytes: Math.ceil(WINDOW_BYTES / partitions) };
   const few = side("few, by key", () => produce({ topic: "few" }));
   const others = [

@@ -3,7 +3,7 @@ import { connect } from "@stratalog/client";
 import type { BrokerProcess } from "../../test/integration/broker-process.ts";
 import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import type { Figure } from "../report/figure.ts";
-import { costFigure, costOf, idlePercent } from "./cost.ts";
+import { costFigure, costOf, idlePercent, secondsOf } from "./cost.ts";
 
 const CALLS_AT_ONCE = 64;
 /** Brokers that use less of a core than this have no files left to write. */
@@ -53,12 +53,6 @@ export async function* topicFigures(
 
 async function timed(name: string, work: () => Promise<unknown>, target?: number): Promise<Figure> {
   return costFigure(name, await secondsOf(work), "s", target);
-}
-
-async function secondsOf(work: () => Promise<unknown>): Promise<number> {
-  const startMs = performance.now();
-  await work();
-  return (performance.now() - startMs) / 1000;
 }
 
 /** Waits until the brokers rest, for at most a minute. Returns their last use of a core. */
