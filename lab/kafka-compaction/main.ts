@@ -2,7 +2,7 @@
  * The same operations on compacted topics of Apache Kafka and of Stratalog, and what a reader from
  * the start gets afterwards: `npm run lab -- kafka-compaction [--seed 1]`. Compares offsets, times,
  * keys, values, headers, error codes and lookups by time. It starts one broker of each, which needs
- * Java 17 and Maven. Exit code 1 for a difference that scripts.ts does not explain.
+ * Java 17 and Maven. Exit code 1 for a difference.
  */
 import { deepStrictEqual } from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
@@ -37,20 +37,15 @@ async function settle(pairs: readonly Pair[]): Promise<void> {
   }
 }
 
-async function compare({ script, kafka, stratalog }: Pair): Promise<string> {
-  const { keepsMore } = script;
+async function compare({ kafka, stratalog }: Pair): Promise<string> {
   const [theirs, ours] = [await kafka.lines(), await stratalog.lines()];
-  deepStrictEqual(
-    ours.filter((line) => keepsMore?.lines.test(line) !== true),
-    theirs,
-  );
+  deepStrictEqual(ours, theirs);
   // The time just before a record is mostly that of a removed one.
   const times = theirs.slice(0, 200).map((line) => Number(line.split(",")[1]) - 1);
   for (const time of [NEWEST, ...times]) {
     deepStrictEqual([time, await stratalog.offsetAt(time)], [time, await kafka.offsetAt(time)]);
   }
-  const same = `the same ${theirs.length} of ${await kafka.offsetAt(-1)} records`;
-  return keepsMore ? `${same}, and ${ours.length - theirs.length} more: ${keepsMore.reason}` : same;
+  return `the same ${theirs.length} of ${await kafka.offsetAt(-1)} records`;
 }
 
 function connectTo(address: string): Promise<WireClient> {

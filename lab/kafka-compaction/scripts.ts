@@ -14,8 +14,6 @@ export interface Script {
   readonly topic: string;
   readonly config: Config;
   readonly steps: readonly Step[];
-  /** Why Stratalog keeps more records on purpose, and which: a pattern of their lines. */
-  readonly keepsMore?: { readonly reason: string; readonly lines: RegExp };
 }
 
 const HOUR_MS = 3_600_000;
@@ -100,9 +98,6 @@ export async function scriptsOf(random: Random): Promise<readonly Script[]> {
       { deleteBefore: 555 },
     ),
     { topic: "too-young", config: lagging, steps: await young.random() },
-    {
-      ...(await script("keyless-before", {}, keyless, { set: COMPACT })),
-      keepsMore: { reason: "a record without a key is not dropped", lines: /^\[\d+,\d+,null/ },
-    },
+    await script("keyless-before", {}, keyless, { set: COMPACT }),
   ];
 }

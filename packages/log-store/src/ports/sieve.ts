@@ -30,7 +30,7 @@ export interface Block {
 export type BlockReader = (block: Block) => Uint8Array | Promise<Uint8Array>;
 
 /** What a round removes. */
-export interface SieveRules extends Pick<RoundPlan, "keysFrom" | "keysTo" | "expiredOffset"> {
+export interface SieveRules extends Omit<RoundPlan, "segments" | "passEndOffset"> {
   readonly group: number;
   /** Base offsets of batches whose headers stay, because they tell their producers' sequences. */
   readonly pinnedOffsets: readonly number[];

@@ -35,6 +35,8 @@ export interface RoundPlan {
   readonly passEndOffset: number;
   /** Tombstones below this offset are removed. */
   readonly expiredOffset: number;
+  /** The last committed record. It stays in any case, so that readers reach the end. */
+  readonly lastOffset: number;
 }
 
 /** What a round has learnt. */
@@ -64,11 +66,12 @@ export function planRound(
   const endOffset = cleanable.at(-1)?.nextOffset ?? 0;
   // After a restart the replica has to apply its log again first.
   if (endOffset < resumeOffset) return undefined;
+  const lastOffset = log.committedOffset - 1;
   const expired = Math.min(
     expiredOffset(cleaning, now.steadyMs, policy.deleteRetentionMs),
-    log.committedOffset - 1,
+    lastOffset,
   );
-  const plan = { keysFrom: cleanOffset, expiredOffset: expired };
+  const plan = { keysFrom: cleanOffset, expiredOffset: expired, lastOffset };
   if (resumeOffset > cleanOffset) {
     const segments = cleanable.filter(({ baseOffset }) => baseOffset < resumeOffset);
     return { ...plan, segments, keysTo: resumeOffset, passEndOffset: cleaning.passEndOffset };

@@ -143,8 +143,8 @@ class SieveRound implements RoundOutcome {
   }
 
   readonly #keeps = (record: Readonly<FilteredRecord>, bytes: Uint8Array): boolean => {
-    // A record without a key is older than the topic's policy, and nothing supersedes it.
-    if (record.keyLength < 0) return true;
+    // A record without a key is older than the topic's policy. Kafka removes it too.
+    if (record.keyLength < 0) return record.offset >= this.#rules.lastOffset;
     if (this.#isSuperseded(record, bytes)) return false;
     if (record.hasValue) return true;
     if (record.offset < this.#rules.expiredOffset) {

@@ -96,9 +96,20 @@ describe("Compaction", () => {
     expect(await offsets()).toEqual([0, 1]);
   });
 
+  it("removes records without a key, unless one ends the log", async () => {
+    const keyless: Update = [null, "1"];
+    const { clean, offsets } = await logOf([
+      [keyless, ["", "1"], [null, null]],
+      [keyless],
+      [keyless, keyless],
+    ]);
+    await clean();
+    expect(await offsets()).toEqual([1, 5]);
+  });
+
   it("removes a tombstone a retention after the agreement, unless it ends the log", async () => {
     const updates: Update[] = [
-      [null, null],
+      ["z", "1"],
       ["a", "1"],
       ["a", null],
       ["", ""],

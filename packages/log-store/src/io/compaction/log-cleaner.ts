@@ -169,7 +169,7 @@ export class LogCleaner {
 
   async #run(plan: RoundPlan, request: CleaningRequest): Promise<RoundOutcome | undefined> {
     const { sieve, pace, policy } = request;
-    const { keysFrom, keysTo, expiredOffset } = plan;
+    const { keysFrom, keysTo, expiredOffset, lastOffset } = plan;
     const { list, context } = this.#entry.segments;
     const { group, indexIntervalBytes } = context;
     const planned = new Set(plan.segments);
@@ -183,7 +183,8 @@ export class LogCleaner {
       checkpoint: () => this.#checkpoint(),
       onRemoved: (sizeBytes) => request.onRemoved?.(sizeBytes),
     });
-    const offsets = { keysFrom, keysTo, expiredOffset, pinnedOffsets: request.pinnedOffsets() };
+    const pinnedOffsets = request.pinnedOffsets();
+    const offsets = { keysFrom, keysTo, expiredOffset, lastOffset, pinnedOffsets };
     await sieve.begin({ group, indexIntervalBytes, ...offsets });
     this.#round = round;
     const running = round.run();
