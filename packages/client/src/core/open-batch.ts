@@ -1,6 +1,7 @@
 import { BATCH_RECORDS_MAX, BatchBuilder, type RecordInput } from "@stratalog/record-batch";
 import type { BatchBuffers } from "./batch-buffers.ts";
-import type { ProduceBatch, ProducerIdentity, RecordWaiter } from "./produce-batch.ts";
+import { BatchWaiters, type RecordWaiter } from "./batch-waiters.ts";
+import type { ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
 import type { ProduceLane } from "./produce-lane.ts";
 
 /** Bounds and times of batches. */
@@ -21,10 +22,7 @@ export class OpenBatch {
   readonly createdMs: number;
   readonly #builder: BatchBuilder;
   readonly #maxBytes: number;
-  readonly #waiters: RecordWaiter[] = [];
-  /** For each waiter, the index of its record in the batch. */
-  readonly #waiterIndexes: number[] = [];
-  readonly #waiterTags: number[] = [];
+  readonly #waiters = new BatchWaiters();
   /** Called when the batch is stored or given up. */
   readonly settledListeners: (() => void)[] = [];
 
@@ -43,19 +41,17 @@ export class OpenBatch {
     return this.#builder.recordCount;
   }
 
-  /** Adds a record; false when the batch is full. An empty batch accepts a record of any size. */
-  tryAppend(record: RecordInput): boolean {
+  /**
+   * Adds a record, whose outcome goes to `waiter`; false when the batch is full. An empty batch
+   * accepts a record of any size.
+   */
+  tryAppend(record: RecordInput, waiter?: RecordWaiter, tag = waiter?.tag ?? 0): boolean {
     const { recordCount } = this.#builder;
     if (recordCount >= BATCH_RECORDS_MAX) return false;
-    const isFirst = recordCount === 0;
-    return this.#builder.tryAppend(record, isFirst ? Number.MAX_SAFE_INTEGER : this.#maxBytes);
-  }
-
-  /** Notifies `waiter` of the outcome of the record that was added last. */
-  addWaiter(waiter: RecordWaiter, tag = waiter.tag ?? 0): void {
-    this.#waiterTags.push(tag);
-    this.#waiters.push(waiter);
-    this.#waiterIndexes.push(this.#builder.recordCount - 1);
+    const maxBytes = recordCount === 0 ? Number.MAX_SAFE_INTEGER : this.#maxBytes;
+    if (!this.#builder.tryAppend(record, maxBytes)) return false;
+    this.#waiters.add(waiter, tag);
+    return true;
   }
 
   /**
@@ -88,8 +84,6 @@ export class OpenBatch {
       createdMs: this.createdMs,
       expectedOffset,
       waiters: this.#waiters,
-      waiterIndexes: this.#waiterIndexes,
-      waiterTags: this.#waiterTags,
       settledListeners: this.settledListeners,
       sequence,
       phase: "ready",

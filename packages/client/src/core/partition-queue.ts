@@ -1,8 +1,9 @@
 import type { ErrorCode } from "@stratalog/base";
 import { decodeBatch, type RecordInput } from "@stratalog/record-batch";
 import type { BatchBuffers } from "./batch-buffers.ts";
+import type { RecordWaiter } from "./batch-waiters.ts";
 import { OpenBatch } from "./open-batch.ts";
-import type { ProduceBatch, RecordWaiter } from "./produce-batch.ts";
+import type { ProduceBatch } from "./produce-batch.ts";
 import { type LaneOptions, ProduceLane } from "./produce-lane.ts";
 import { splitBatch } from "./split-batch.ts";
 
@@ -88,14 +89,13 @@ export class PartitionQueue {
     let closed: ProduceBatch | undefined;
     let open = this.#open ?? this.#openBatch(nowMs);
     let before = open.recordCount === 0 ? 0 : open.sizeBytes;
-    if (!open.tryAppend(record)) {
+    if (!open.tryAppend(record, waiter)) {
       closed = this.closeOpen();
       open = this.#openBatch(nowMs);
       before = 0;
       // Cannot fail: an empty batch accepts a record of any size.
-      open.tryAppend(record);
+      open.tryAppend(record, waiter);
     }
-    if (waiter !== undefined) open.addWaiter(waiter);
     return { grownBytes: open.sizeBytes - before, closed };
   }
 

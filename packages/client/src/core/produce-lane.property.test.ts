@@ -6,6 +6,7 @@ import { decodeBatch } from "@stratalog/record-batch";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FakePartition } from "../testing/fake-partition.ts";
+import { BatchWaiters } from "./batch-waiters.ts";
 import { BatchBuffers } from "./batch-buffers.ts";
 import { PartitionQueue } from "./partition-queue.ts";
 import { givenUpError, type ProduceBatch, stampBatch } from "./produce-batch.ts";
@@ -144,9 +145,7 @@ class World {
     const { batch } = sent;
     if (typeof error === "number") {
       this.#queue.lane.onStored(batch);
-      for (const [at, waiter] of batch.waiters.entries()) {
-        waiter.onStored(0, error + (batch.waiterIndexes[at] ?? 0), 0);
-      }
+      batch.waiters.reportStored(0, error);
       return;
     }
     const verdict = this.#queue.lane.onRefused(batch, error);
@@ -208,8 +207,7 @@ class World {
   }
 
   #fail(batch: ProduceBatch, reason: CodedError): void {
-    const error = givenUpError(batch, reason);
-    for (const waiter of batch.waiters) waiter.onFailed(error);
+    batch.waiters.reportFailed(givenUpError(batch, reason));
   }
 }
 
@@ -335,9 +333,7 @@ function batchOf(lane: ProduceLane, value: number): ProduceBatch {
     bufferedBytes: 0,
     createdMs: value,
     expectedOffset: undefined,
-    waiters: [],
-    waiterIndexes: [],
-    waiterTags: [],
+    waiters: new BatchWaiters(),
     settledListeners: [],
     sequence: lane.takeSequence(1),
     phase: "ready",

@@ -1,5 +1,6 @@
 import { present } from "@stratalog/base";
 import { expect, test } from "vitest";
+import { BatchWaiters } from "./batch-waiters.ts";
 import type { ProduceBatch } from "./produce-batch.ts";
 import { ProduceLane } from "./produce-lane.ts";
 
@@ -10,9 +11,7 @@ function batchAt(sequence: number): ProduceBatch {
     bufferedBytes: 0,
     createdMs: 0,
     expectedOffset: undefined,
-    waiters: [],
-    waiterIndexes: [],
-    waiterTags: [],
+    waiters: new BatchWaiters(),
     settledListeners: [],
     sequence,
     phase: "ready",

@@ -29,21 +29,17 @@ export function splitBatch(
   let part = open();
   const opened = [part];
   let recordIndex = 0;
-  let waiterIndex = 0;
+  const waiters = batch.waiters[Symbol.iterator]();
   let hadKey: boolean | undefined;
   for (const record of records) {
     const hasKey = record.key !== null;
     const isBoundary = separatesKeyless && hasKey !== (hadKey ?? hasKey);
     hadKey = hasKey;
-    if (isBoundary || !part.tryAppend(record)) {
+    const { waiter, tag } = waiters.next().value ?? {};
+    if (isBoundary || !part.tryAppend(record, waiter, tag)) {
       part = open();
       opened.push(part);
-      part.tryAppend(record);
-    }
-    const waiter = batch.waiters[waiterIndex];
-    if (waiter !== undefined && batch.waiterIndexes[waiterIndex] === recordIndex) {
-      part.addWaiter(waiter, batch.waiterTags[waiterIndex]);
-      waiterIndex++;
+      part.tryAppend(record, waiter, tag);
     }
     recordIndex++;
   }

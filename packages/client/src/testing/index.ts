@@ -1,3 +1,4 @@
+export { BatchWaiters } from "../core/batch-waiters.ts";
 export type { ProduceBatch } from "../core/produce-batch.ts";
 export { ProduceLane } from "../core/produce-lane.ts";
 export { FakeBroker } from "./fake-broker.ts";

@@ -1,5 +1,5 @@
 import { present, type Random } from "@stratalog/base";
-import { type ProduceBatch, ProduceLane } from "@stratalog/client/testing";
+import { BatchWaiters, type ProduceBatch, ProduceLane } from "@stratalog/client/testing";
 import { BatchBuilder, patchProducer } from "@stratalog/record-batch";
 import { baseTimestampOf } from "@stratalog/record-batch/testing";
 import { sparsePauseMs } from "../members/sparse-load.ts";
@@ -131,9 +131,7 @@ export class SimProducer {
       bufferedBytes: 0,
       createdMs: this.#cluster.kernel.monotonicMs(),
       expectedOffset: undefined,
-      waiters: [],
-      waiterIndexes: [],
-      waiterTags: [],
+      waiters: new BatchWaiters(),
       settledListeners: [],
       sequence: this.#lane.takeSequence(recordCount),
       phase: "ready",

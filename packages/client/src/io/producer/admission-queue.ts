@@ -1,17 +1,17 @@
 import { CodedError, deferred, type Deferred } from "@stratalog/base";
 
-/** Greatest number of waiting records; more are refused. */
+/** Greatest number of waiting calls; more are refused. */
 const WAITING_MAX = 100_000;
 
 interface Waiting {
-  /** Puts one record into a batch, waiting for metadata or memory if needed. */
+  /** Puts the records of one call into batches, waiting for metadata or memory if needed. */
   readonly task: () => Promise<void>;
   readonly outcome: Deferred<void>;
 }
 
 /**
  * Records that cannot enter a batch yet, because their topic is unknown or the buffer is full. One
- * queue per topic keeps the order, and topics do not wait for each other. Created by `Producer`.
+ * queue per topic keeps the order, and topics do not wait for each other. Created by `RecordAccumulator`.
  */
 export class AdmissionQueue {
   readonly #queues = new Map<string, Waiting[]>();

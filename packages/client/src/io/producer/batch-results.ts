@@ -1,5 +1,5 @@
 import { type CodedError, type Deferred, deferred } from "@stratalog/base";
-import type { RecordWaiter } from "../../core/produce-batch.ts";
+import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import { type SendResult, StoredPlace } from "./send-waiter.ts";
 
 /**

@@ -84,7 +84,7 @@ const RECORD_OVERHEAD_BYTES = 64;
  * MESSAGE_TOO_LARGE.
  *
  * A record that passes must not fail later, when it is partly written into a batch with others.
- * Called by `Producer`.
+ * Called by `RecordAccumulator`.
  */
 export function encodeRecord<Key, Value>(
   record: RecordContent<Key, Value>,

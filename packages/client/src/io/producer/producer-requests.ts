@@ -1,4 +1,4 @@
-import type { RecordWaiter } from "../../core/produce-batch.ts";
+import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import type { ProducerRecord, RecordContent } from "./producer-record.ts";
 
 /** Records of one topic. */

@@ -7,7 +7,7 @@ import type { ProducerSettings } from "./producer-options.ts";
 
 /**
  * A topic as a producer sees it: its partitioner and one queue per partition. Created by
- * `Producer`.
+ * `RecordAccumulator`.
  */
 export class ProducerTopic {
   readonly name: string;

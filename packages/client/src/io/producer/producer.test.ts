@@ -162,6 +162,23 @@ describe("a producer", () => {
     },
   );
 
+  test.each([
+    ["the topic's metadata", undefined],
+    ["memory", 1_024],
+  ])("keeps the order of lists that wait for %s", async (_name, maxBufferBytes) => {
+    const producer = log.producer(maxBufferBytes === undefined ? {} : { maxBufferBytes });
+    const values = numbers(900);
+    const sends = [0, 300, 600].map((from) => {
+      const records = values.slice(from, from + 300).map((value) => ({ partition: 0, value }));
+      return producer.sendBatch({ topic: "orders", records });
+    });
+    void producer.enqueue({ topic: "orders", partition: 0, value: "last" });
+    await producer.flush();
+    expect(stored(0)).toEqual([...values, "last"]);
+    const offsets = (await Promise.all(sends)).flat().map(({ offset }) => String(offset));
+    expect(offsets).toEqual(values);
+  });
+
   test("refuses records beyond its buffer memory with BUFFER_FULL", async () => {
     cluster.fateOf = () => "drop";
     const producer = log.producer({ maxBufferBytes: 10_000, maxBlockMs: 200 });

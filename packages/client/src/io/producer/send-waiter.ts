@@ -1,5 +1,5 @@
 import type { CodedError } from "@stratalog/base";
-import type { RecordWaiter } from "../../core/produce-batch.ts";
+import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { PublicResult } from "../../core/public-result.ts";
 

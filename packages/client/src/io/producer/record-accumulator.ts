@@ -1,0 +1,313 @@
+import type { RecordInput } from "@stratalog/record-batch";
+import type { RecordWaiter } from "../../core/batch-waiters.ts";
+import { hasPartition, type KnownTopic } from "../../core/metadata-cache.ts";
+import { PartitionQueue } from "../../core/partition-queue.ts";
+import type { Cluster } from "../cluster.ts";
+import type { Scope } from "../scope.ts";
+import type { AbortableWait } from "./abortable-wait.ts";
+import { AdmissionQueue } from "./admission-queue.ts";
+import type { BatchResults } from "./batch-results.ts";
+import type { BufferMemory } from "./buffer-memory.ts";
+import {
+  BATCH_BYTES_MAX,
+  type ProducerOptions,
+  type ProducerSettings,
+} from "./producer-options.ts";
+import {
+  checkFitsOneBatch,
+  copyRecord,
+  encodeRecord,
+  type ProducerRecord,
+  RECORDS_CHECKED,
+  type RecordContent,
+  type RecordEncoding,
+} from "./producer-record.ts";
+import type { AppendRequest, SendBatch } from "./producer-requests.ts";
+import { ProducerTopic } from "./producer-topic.ts";
+import type { Sender } from "./sender.ts";
+import { TextScratch } from "./text-scratch.ts";
+import { TurnClock } from "./turn-clock.ts";
+
+export interface AccumulatorOptions<Key, Value> {
+  readonly cluster: Cluster;
+  readonly scope: Scope;
+  readonly settings: ProducerSettings;
+  readonly serdes: Pick<ProducerOptions<Key, Value>, "key" | "value">;
+  readonly memory: BufferMemory;
+  readonly sender: Pick<Sender, "prepare" | "markDirty">;
+}
+
+/** The destination of records, and the `wait` through which their caller can abort. */
+interface Place {
+  readonly topic: string;
+  readonly partition: number | undefined;
+  readonly wait: AbortableWait | undefined;
+}
+
+/**
+ * Encodes records into the open batches of their partitions, in the order of the calls. Records
+ * wait while their topic is unknown or the buffer is full. Created by `Producer`.
+ */
+export class RecordAccumulator<Key, Value> {
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #settings: ProducerSettings;
+  readonly #memory: BufferMemory;
+  readonly #sender: AccumulatorOptions<Key, Value>["sender"];
+  readonly #encoding: RecordEncoding<Key, Value>;
+  readonly #scratch = new TextScratch();
+  readonly #admission = new AdmissionQueue();
+  readonly #time: TurnClock;
+  readonly #topics = new Map<string, ProducerTopic>();
+  /** The queues of conditional appends, by "topic/partition". */
+  readonly #conditional = new Map<string, PartitionQueue>();
+  /** Lists of records wait for memory as long as one of them advances: at least until this time. */
+  #listsDueMs = 0;
+
+  constructor(options: AccumulatorOptions<Key, Value>) {
+    this.#cluster = options.cluster;
+    this.#scope = options.scope;
+    this.#settings = options.settings;
+    this.#memory = options.memory;
+    this.#sender = options.sender;
+    const { key, value } = options.serdes;
+    const checksLeft = RECORDS_CHECKED;
+    this.#encoding = { checksLeft, key, value, text: (text) => this.#scratch.encode(text) };
+    this.#time = new TurnClock(options.cluster.environment.clock);
+  }
+
+  /** Adds a record to its batch. Returns a promise if the record has to wait for that. */
+  add(
+    record: ProducerRecord<Key, Value>,
+    waiter: RecordWaiter | undefined,
+    wait: AbortableWait | undefined,
+  ): void | Promise<void> {
+    const { topic, partition } = record;
+    const known = this.#cached(topic, partition);
+    if (known !== undefined && this.#memory.hasRoom && !this.#admission.hasWaiting(topic)) {
+      this.#append(this.#topic(known), known, this.#encode(record), partition, waiter);
+      wait?.markTaken();
+      return;
+    }
+    const input = this.#encodeToKeep(record);
+    const admitted = this.#admit(topic, { topic, partition, wait }, (found) => {
+      this.#append(this.#topic(found), found, input, partition, waiter);
+    });
+    return wait === undefined ? admitted : wait.race(admitted);
+  }
+
+  /**
+   * Adds a list of records, which `results` counts. Returns a promise if some have to wait. They
+   * wait as one, so no later record of their topic passes any of them.
+   */
+  addAll(
+    batch: SendBatch<Key, Value>,
+    results: BatchResults,
+    wait: AbortableWait | undefined,
+  ): void | Promise<void> {
+    const { topic } = batch;
+    const known = this.#cached(topic, undefined);
+    if (known !== undefined && !this.#admission.hasWaiting(topic)) {
+      this.#appendWhilePossible(known, batch.records, results, wait);
+    }
+    if (results.tag === batch.records.length) return;
+    // The caller may use its list again.
+    const records = [...batch.records];
+    const nextPlace = (): Place => ({ topic, partition: records[results.tag]?.partition, wait });
+    const first = this.#encodeToKeep(records[results.tag] as RecordContent<Key, Value>);
+    const { partition } = nextPlace();
+    const takeRest = (found: KnownTopic): void => {
+      this.#appendWhilePossible(found, records, results, wait);
+      this.#listsDueMs = this.#memory.dueMs();
+    };
+    this.#admission.check();
+    const dueMs = this.#memory.dueMs();
+    const finding = this.#find(nextPlace());
+    const admitted = this.#admission.admit(topic, async () => {
+      await this.#whenReady(nextPlace(), finding, Math.max(dueMs, this.#listsDueMs), (found) => {
+        this.#append(this.#topic(found), found, first, partition, results);
+        results.tag++;
+        takeRest(found);
+      });
+      while (results.tag < records.length) {
+        const place = nextPlace();
+        await this.#whenReady(place, this.#find(place), this.#listsDueMs, takeRest);
+      }
+    });
+    return wait === undefined ? admitted : wait.race(admitted);
+  }
+
+  /** Adds records as one batch with a condition. `waiter` gets the outcome of the first. */
+  addConditional(
+    request: AppendRequest<Key, Value> & { readonly expectedOffset: number },
+    waiter: RecordWaiter,
+    wait: AbortableWait | undefined,
+  ): Promise<void> {
+    const { topic, partition, records, expectedOffset } = request;
+    const inputs = records.map((record) => this.#encodeToKeep(record));
+    checkFitsOneBatch(inputs);
+    // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
+    return this.#admit(`${topic}/${partition}`, { topic, partition, wait }, (known) => {
+      this.#topic(known).queueFor(known, null, partition);
+      const queue = this.#conditionalQueue(topic, partition);
+      const nowMs = this.#cluster.environment.clock.monotonicMs();
+      for (const [index, input] of inputs.entries()) {
+        this.#memory.take(queue.append(input, nowMs, index === 0 ? waiter : undefined).grownBytes);
+      }
+      const batch = queue.closeOpen({ expectedOffset });
+      if (batch !== undefined) this.#sender.prepare(queue, batch);
+      this.#sender.markDirty(queue);
+    });
+  }
+
+  /** Resolves when every record that waits now was accepted or refused. */
+  idle(): Promise<void> {
+    return this.#admission.idle();
+  }
+
+  onBatchClosed(queue: PartitionQueue): void {
+    this.#topics.get(queue.topic)?.onBatchClosed(queue.partition);
+  }
+
+  /** Called when a turn of the event loop is over. */
+  onTurn(): void {
+    this.#time.expire();
+  }
+
+  /** Appends the records from `results.tag` on, until one needs memory or newer metadata. */
+  #appendWhilePossible(
+    known: KnownTopic,
+    records: SendBatch<Key, Value>["records"],
+    results: BatchResults,
+    wait: AbortableWait | undefined,
+  ): void {
+    const topic = this.#topic(known);
+    while (results.tag < records.length && this.#memory.hasRoom) {
+      const record = records[results.tag] as (typeof records)[number];
+      const { partition } = record;
+      if (!hasPartition(known, partition ?? 0)) break;
+      this.#append(topic, known, this.#encode(record), partition, results);
+      results.tag++;
+    }
+    if (results.tag > 0) wait?.markTaken();
+  }
+
+  /** Encodes a record into scratch memory, which the next record overwrites. */
+  #encode(record: RecordContent<Key, Value>): RecordInput {
+    this.#time.update();
+    this.#scratch.reset();
+    try {
+      return encodeRecord(record, this.#encoding, this.#time.wallMs);
+    } catch (error) {
+      // Without a buffered record no turn ends with `onTurn`, so the time must expire here.
+      this.#time.expire();
+      throw error;
+    }
+  }
+
+  /**
+   * Encodes a record into its own memory, because the caller may change its buffers while it waits.
+   */
+  #encodeToKeep(record: RecordContent<Key, Value>): RecordInput {
+    const input = copyRecord(this.#encode(record));
+    this.#time.expire();
+    return input;
+  }
+
+  /**
+   * Calls `take` after the earlier records under `queueName` are buffered. The timeouts for topic
+   * and room start now, not at the front of the queue.
+   */
+  #admit(queueName: string, place: Place, take: (known: KnownTopic) => void): Promise<void> {
+    // Checked first, so that a refused record starts no metadata request.
+    this.#admission.check();
+    const dueMs = this.#memory.dueMs();
+    const finding = this.#find(place);
+    return this.#admission.admit(queueName, () => this.#whenReady(place, finding, dueMs, take));
+  }
+
+  /** Calls `take` once the topic is found and there is room. */
+  async #whenReady(
+    { topic, partition, wait }: Place,
+    finding: KnownTopic | Promise<KnownTopic>,
+    dueMs: number,
+    take: (known: KnownTopic) => void,
+  ): Promise<void> {
+    const known = await finding;
+    while (!this.#memory.hasRoom) await this.#memory.waitForRoom(wait?.signal, dueMs);
+    // After close nothing is sent, so the record must be rejected here.
+    this.#scope.check(wait?.signal);
+    this.#time.update();
+    take(this.#cached(topic, partition) ?? known);
+    wait?.markTaken();
+  }
+
+  /** The cached metadata of a topic, if it has the partition. */
+  #cached(topic: string, partition: number | undefined): KnownTopic | undefined {
+    const known = this.#cluster.cache.topic(topic);
+    return known !== undefined && hasPartition(known, partition ?? 0) ? known : undefined;
+  }
+
+  /** A topic's metadata. A wait for it rejects at once when the producer closes. */
+  #find({ topic, partition, wait }: Place): KnownTopic | Promise<KnownTopic> {
+    // Without promises for a known topic: they would cost as much as the encoding.
+    const cached = this.#cached(topic, partition);
+    if (cached !== undefined) return cached;
+    const signal = wait?.signal;
+    const looking =
+      partition === undefined
+        ? this.#cluster.topic(topic, signal)
+        : this.#cluster.topicWith(topic, partition, signal);
+    const found = this.#scope.race(looking, signal);
+    found.catch(() => {
+      // The admission's task reports the failure.
+    });
+    return found;
+  }
+
+  #append(
+    topic: ProducerTopic,
+    known: KnownTopic,
+    input: RecordInput,
+    partition: number | undefined,
+    waiter: RecordWaiter | undefined,
+  ): void {
+    const { monotonicMs: nowMs } = this.#time;
+    const queue = topic.queueFor(known, input.key, partition);
+    this.#cluster.refreshIfOld(known, nowMs);
+    const { grownBytes, closed } = queue.append(input, nowMs, waiter);
+    this.#memory.take(grownBytes);
+    if (closed !== undefined) {
+      this.#sender.prepare(queue, closed);
+      topic.onBatchClosed(queue.partition);
+    }
+    this.#sender.markDirty(queue);
+  }
+
+  #topic({ name }: KnownTopic): ProducerTopic {
+    let topic = this.#topics.get(name);
+    if (topic === undefined) {
+      topic = new ProducerTopic(name, this.#cluster, this.#settings);
+      this.#topics.set(name, topic);
+    }
+    return topic;
+  }
+
+  #conditionalQueue(topic: string, partition: number): PartitionQueue {
+    const name = `${topic}/${partition}`;
+    let queue = this.#conditional.get(name);
+    if (queue === undefined) {
+      queue = new PartitionQueue({
+        topic,
+        partition,
+        kind: "conditional",
+        buffers: this.#settings.buffers,
+        maxBatchBytes: BATCH_BYTES_MAX,
+        isIdempotent: this.#settings.isIdempotent,
+        maxInFlight: 1,
+      });
+      this.#conditional.set(name, queue);
+    }
+    return queue;
+  }
+}
