@@ -158,7 +158,7 @@ const HOST: readonly Row[] = [
   [
     "followers rest for ever under a leader that fell silent",
     "io/liveness/hibernation.ts",
-    "      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeSilent(link.followed);\n",
+    "      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeSilent(link);\n",
     "",
   ],
   [

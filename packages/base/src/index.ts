@@ -39,7 +39,7 @@ export type { KeyRange, KeyValueChange, KeyValueStore } from "./ports/key-value-
 export { type LogFields, type Logger, silentLogger } from "./ports/logger.ts";
 export { type Random, randomUuid } from "./ports/random.ts";
 export type { Time } from "./ports/time.ts";
-export { type SleepSignal, sleep, type Timer, type Timers } from "./ports/timers.ts";
+export { afterPeriod, type SleepSignal, sleep, type Timer, type Timers } from "./ports/timers.ts";
 export { type StateFormat, stateFormat } from "./state-format.ts";
 export { SeededRandom } from "./seeded-random.ts";
 export { laterRelease, unreadable } from "./stored-format.ts";

@@ -1,4 +1,5 @@
 import type { Timers } from "../ports/timers.ts";
+import { withCoalescing } from "./coalescing-timers.ts";
 import { machineClock } from "./machine-clock.ts";
 
 /** Node runs a timer with a longer delay (almost 25 days) after one millisecond. */
@@ -12,7 +13,10 @@ const NODE_DELAY_MS_MAX = 2 ** 31 - 1;
  * fires early is set again for the remaining time, and so is one with a longer delay than Node
  * allows.
  */
-export const machineTimers: Timers = timersBy((task, delayMs) => setTimeout(task, delayMs));
+export const machineTimers: Timers = withCoalescing(
+  timersBy((task, delayMs) => setTimeout(task, delayMs)),
+  machineClock,
+);
 
 /** Timers that do not keep an otherwise idle process running. */
 export const backgroundTimers: Timers = timersBy((task, delayMs) =>

@@ -8,6 +8,8 @@ export interface Timer {
 export interface Timers {
   /** Runs `task` once, at least `delayMs` (≥ 0) from now, in its own turn. */
   after(delayMs: number, task: () => void): Timer;
+  /** Runs `task` once, at the clock's next multiple of `periodMs`. See {@link afterPeriod}. */
+  coalesced?(periodMs: number, task: () => void): Timer;
   /**
    * Runs `task` once at the end of this turn of the event loop, after pending I/O was read. Used to
    * batch the work of a turn.
@@ -18,6 +20,15 @@ export interface Timers {
    * responses of the same turn.
    */
   endOfStep(task: () => void): void;
+}
+
+/**
+ * Schedules the next round of periodic work, at most `periodMs` from now. The rounds of all callers
+ * whose periods divide one another share a turn, so an idle process wakes up once for them. A round
+ * may follow a late one at once, so rounds are no measure of time.
+ */
+export function afterPeriod(timers: Timers, periodMs: number, task: () => void): Timer {
+  return timers.coalesced?.(periodMs, task) ?? timers.after(periodMs, task);
 }
 
 /** Resolves after `delayMs`, or rejects with the signal's reason as soon as it aborts. */

@@ -1,4 +1,5 @@
 import {
+  afterPeriod,
   brokerId,
   type BrokerId,
   type Clock,
@@ -102,15 +103,13 @@ export class BrokerSessions {
     this.#lastHeartbeatMs.clear();
     this.#scanTimer?.cancel();
     this.#lastScanMs = this.#options.clock.monotonicMs();
-    if (isLeading) this.#scheduleScan(0);
+    if (isLeading) this.#scanTimer = this.#options.timers.after(0, () => this.#scanAndRepeat());
   }
 
-  #scheduleScan(delayMs: number): void {
-    this.#scanTimer = this.#options.timers.after(delayMs, () => {
-      if (!this.#isLeading) return;
-      this.#scan();
-      this.#scheduleScan(SCAN_MS);
-    });
+  #scanAndRepeat(): void {
+    if (!this.#isLeading) return;
+    this.#scan();
+    this.#scanTimer = afterPeriod(this.#options.timers, SCAN_MS, () => this.#scanAndRepeat());
   }
 
   #scan(): void {

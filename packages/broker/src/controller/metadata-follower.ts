@@ -1,4 +1,4 @@
-import { type BrokerId, type Logger, sleep, type Timers } from "@stratalog/base";
+import { afterPeriod, type BrokerId, type Logger, sleep, type Timers } from "@stratalog/base";
 import { emptyImage, replayMetadata } from "@stratalog/metadata";
 import {
   decodeMetadataDelta,
@@ -18,6 +18,8 @@ const CALL_TIMEOUT_MS = 10_000;
  */
 const FIRST_CALL_TIMEOUT_MS = 2_000;
 const RETRY_MS = 200;
+/** Interval in which a follower that is not needed asks whether it is. */
+const IDLE_MS = 250;
 
 export interface MetadataFollowerOptions {
   readonly self: BrokerId;
@@ -61,8 +63,9 @@ export class MetadataFollower {
 
   async #run(): Promise<void> {
     while (this.#isRunning) {
-      const hasWaited = this.#isActive && (await this.#round());
-      if (!hasWaited && this.#isRunning) await sleep(this.#options.timers, RETRY_MS);
+      const { timers } = this.#options;
+      if (!this.#isActive) await new Promise<void>((look) => afterPeriod(timers, IDLE_MS, look));
+      else if (!(await this.#round()) && this.#isRunning) await sleep(timers, RETRY_MS);
     }
   }
 

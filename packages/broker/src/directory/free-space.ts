@@ -1,4 +1,4 @@
-import type { Timer, Timers } from "@stratalog/base";
+import { afterPeriod, type Timer, type Timers } from "@stratalog/base";
 import type { FileSystem } from "@stratalog/log-store";
 
 const CHECK_INTERVAL_MS = 5_000;
@@ -44,6 +44,6 @@ export class FreeSpace {
       this.#bytes = Number.NaN;
     }
     if (this.#isStopped) return;
-    this.#timer = this.#timers.after(CHECK_INTERVAL_MS, () => void this.#measure());
+    this.#timer = afterPeriod(this.#timers, CHECK_INTERVAL_MS, () => void this.#measure());
   }
 }

@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer, Timers } from "@stratalog/base";
+import { afterPeriod, type Clock, type Logger, type Timer, type Timers } from "@stratalog/base";
 import { type AwayGroup, LeaderReturns } from "./leader-returns.ts";
 import { type BrokerSight, SettledBrokers } from "./settled-brokers.ts";
 
@@ -46,7 +46,7 @@ export class PreferredLeaders {
   }
 
   start(): void {
-    this.#timer = this.#options.timers.after(CHECK_MS, () => {
+    this.#timer = afterPeriod(this.#options.timers, CHECK_MS, () => {
       void this.#returnAll().then(() => {
         if (!this.#isStopped) this.start();
       });

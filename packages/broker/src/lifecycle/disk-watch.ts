@@ -1,4 +1,4 @@
-import type { Logger, Timer, Timers } from "@stratalog/base";
+import { afterPeriod, type Logger, type Timer, type Timers } from "@stratalog/base";
 
 /** Checks that must see the same write before it counts as stuck. */
 const CHECKS = 4;
@@ -57,7 +57,7 @@ export class DiskWatch {
   }
 
   start(): void {
-    this.#timer = this.#timers.after(this.#checkIntervalMs, () => {
+    this.#timer = afterPeriod(this.#timers, this.#checkIntervalMs, () => {
       this.#check();
       this.start();
     });

@@ -1,4 +1,5 @@
 import {
+  afterPeriod,
   type BrokerId,
   brokerId,
   type FeatureLevels,
@@ -187,7 +188,7 @@ export class Peers {
 
   /** Periodically turns to the next known address of each broker that is not connected. */
   #scheduleTurn(): void {
-    this.#turnTimer = this.#timers.after(TURN_MS, () => {
+    this.#turnTimer = afterPeriod(this.#timers, TURN_MS, () => {
       if (this.#addressBook.turn()) this.#dial();
       this.#scheduleTurn();
     });

@@ -1,4 +1,11 @@
-import type { BrokerId, Clock, ReplicaIdentity, Timer, Timers } from "@stratalog/base";
+import {
+  afterPeriod,
+  type BrokerId,
+  type Clock,
+  type ReplicaIdentity,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import type { GossipChannel } from "./leader-gossip.ts";
 
 const TOPIC = "disk";
@@ -74,7 +81,7 @@ export class FullDisks {
   }
 
   #setTimer(): void {
-    this.#timer = this.#timers.after(REPORT_INTERVAL_MS, () => {
+    this.#timer = afterPeriod(this.#timers, REPORT_INTERVAL_MS, () => {
       const isFull = this.#isOwnFull();
       if (isFull) this.#channel.broadcast(TOPIC, FULL);
       else if (this.#wasFull) this.#channel.broadcast(TOPIC, ROOMY);

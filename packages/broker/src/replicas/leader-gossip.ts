@@ -1,4 +1,10 @@
-import type { BrokerId, Startable, Timer, Timers } from "@stratalog/base";
+import {
+  afterPeriod,
+  type BrokerId,
+  type Startable,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import { decodeLedGroups, encodeLedGroups, type LedGroup } from "./led-groups.ts";
 import type { LeaderTable } from "./leader-table.ts";
 
@@ -75,7 +81,7 @@ export class LeaderGossip implements Startable {
   }
 
   #scheduleDigest(): void {
-    this.#timer = this.#timers.after(DIGEST_MS, () => {
+    this.#timer = afterPeriod(this.#timers, DIGEST_MS, () => {
       this.#scheduleDigest();
       this.#announce(this.#ledGroups());
     });

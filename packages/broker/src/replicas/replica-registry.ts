@@ -1,4 +1,5 @@
 import {
+  afterPeriod,
   type BrokerId,
   type DirectoryId,
   type GroupNumber,
@@ -239,7 +240,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   }
 
   #scheduleMaintenance(): void {
-    this.#maintenanceTimer = this.#options.timers.after(MAINTENANCE_MS, () => {
+    this.#maintenanceTimer = afterPeriod(this.#options.timers, MAINTENANCE_MS, () => {
       for (const { replica } of this.#running.values()) replica.maintain?.();
       this.#scheduleMaintenance();
     });

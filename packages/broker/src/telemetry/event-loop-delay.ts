@@ -1,50 +1,56 @@
-import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
-import type { Timer, Timers } from "@stratalog/base";
+import type { Time, Timer } from "@stratalog/base";
 
-/** Coarse, because the sampling is itself a timer of the event loop. */
-const RESOLUTION_MS = 50;
+/** Intervals between samples. Each sample wakes the process, so an idle one takes fewer. */
+const BUSY_SAMPLE_MS = 50;
+const IDLE_SAMPLE_MS = 250;
+/** The event loop is busy when it worked for more than this share of the last interval. */
+const BUSY_SHARE = 0.05;
 const SLOT_MS = 1_000;
 const SLOT_COUNT = 10;
-const NANOSECONDS_PER_MILLISECOND = 1e6;
 
 /**
  * The longest delay of the event loop in the last ten seconds. Reading changes nothing, so any
  * number of readers see the same value. Created by `addProcessMetrics`.
  */
 export class EventLoopDelay {
-  readonly #timers: Timers;
-  readonly #histogram: IntervalHistogram;
-  /** Longest time between two samples per slot, newest last. */
-  readonly #slots: number[] = [];
+  readonly #time: Time;
+  readonly #workedMs: () => number;
+  /** The longest delay in each of the last slots, newest last. */
+  readonly #slots: { readonly slot: number; delayMs: number }[] = [];
   #timer: Timer;
 
-  constructor(
-    timers: Timers,
-    histogram: IntervalHistogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS }),
-  ) {
-    this.#timers = timers;
-    this.#histogram = histogram;
-    histogram.enable();
-    this.#timer = this.#schedule();
+  /** `workedMs` gives the time that the event loop has worked since the process began. */
+  constructor(time: Time, workedMs: () => number) {
+    this.#time = time;
+    this.#workedMs = workedMs;
+    this.#timer = this.#schedule(BUSY_SAMPLE_MS);
   }
 
   get maxMs(): number {
-    const longest = Math.max(this.#histogram.max, ...this.#slots) / NANOSECONDS_PER_MILLISECOND;
-    // The histogram has the time between samples, of which the sampling interval is no delay.
-    return Math.max(0, longest - RESOLUTION_MS);
+    return Math.max(0, ...this.#slots.map(({ delayMs }) => delayMs));
   }
 
   stop(): void {
     this.#timer.cancel();
-    this.#histogram.disable();
   }
 
-  #schedule(): Timer {
-    return this.#timers.after(SLOT_MS, () => {
-      this.#slots.push(this.#histogram.max);
-      if (this.#slots.length > SLOT_COUNT) this.#slots.shift();
-      this.#histogram.reset();
-      this.#timer = this.#schedule();
+  #schedule(intervalMs: number): Timer {
+    const { clock, timers } = this.#time;
+    const [startMs, workedBeforeMs] = [clock.monotonicMs(), this.#workedMs()];
+    // Other periodic work is due at the same multiples, so the process wakes up once for both.
+    const waitMs = intervalMs - (startMs % intervalMs);
+    return timers.after(waitMs, () => {
+      const nowMs = clock.monotonicMs();
+      this.#record(Math.floor(nowMs / SLOT_MS), nowMs - startMs - waitMs);
+      const isBusy = this.#workedMs() - workedBeforeMs > BUSY_SHARE * (nowMs - startMs);
+      this.#timer = this.#schedule(isBusy ? BUSY_SAMPLE_MS : IDLE_SAMPLE_MS);
     });
+  }
+
+  #record(slot: number, delayMs: number): void {
+    const newest = this.#slots.at(-1);
+    if (newest?.slot === slot) newest.delayMs = Math.max(newest.delayMs, delayMs);
+    else this.#slots.push({ slot, delayMs });
+    while ((this.#slots[0]?.slot ?? slot) < slot - SLOT_COUNT) this.#slots.shift();
   }
 }

@@ -1,4 +1,4 @@
-import { machineTimers } from "@stratalog/base";
+import { machineTime } from "@stratalog/base";
 import type { BrokerMetrics } from "./broker-metrics.ts";
 import { EventLoopDelay } from "./event-loop-delay.ts";
 
@@ -44,7 +44,7 @@ export function addProcessMetrics(
     labels: ["node"],
     read: () => [{ labels: { node: process.version }, value: 1 }],
   });
-  const delay = new EventLoopDelay(machineTimers);
+  const delay = new EventLoopDelay(machineTime, () => performance.eventLoopUtilization().active);
   metrics.addGauge({
     name: "event_loop_delay_seconds",
     help: "Longest delay of the event loop in the last ten seconds.",

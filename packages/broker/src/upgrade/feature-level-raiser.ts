@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer, Timers } from "@stratalog/base";
+import { afterPeriod, type Clock, type Logger, type Timer, type Timers } from "@stratalog/base";
 import type { BrokerUpgrade } from "./cluster-upgrade.ts";
 import type { UpgradeWatch } from "./upgrade-watch.ts";
 
@@ -36,7 +36,7 @@ export class FeatureLevelRaiser {
   }
 
   start(): void {
-    this.#timer = this.#options.timers.after(CHECK_MS, () => {
+    this.#timer = afterPeriod(this.#options.timers, CHECK_MS, () => {
       this.#options.watch.check();
       void this.#maybeRaise().finally(() => {
         if (!this.#isStopped) this.start();

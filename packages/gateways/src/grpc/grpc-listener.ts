@@ -6,7 +6,7 @@ import {
   type ServerOptions,
 } from "@grpc/grpc-js";
 import { ReflectionService } from "@grpc/reflection";
-import type { Logger, Random, Timer, Timers } from "@stratalog/base";
+import { afterPeriod, type Logger, type Random, type Timer, type Timers } from "@stratalog/base";
 import {
   PROTOBUF_PACKAGE,
   reflectionDefinition,
@@ -218,7 +218,7 @@ export class GrpcListener implements ClientPort {
   }
 
   #scheduleSweep(): void {
-    this.#sweepTimer = this.#options.timers.after(SWEEP_MS, () => {
+    this.#sweepTimer = afterPeriod(this.#options.timers, SWEEP_MS, () => {
       this.#options.guards.memory.endStalled();
       this.#logRefused();
       this.#scheduleSweep();

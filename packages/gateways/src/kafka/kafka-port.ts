@@ -1,6 +1,14 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import type { Clock, Logger, Random, Time, Timer, Timers } from "@stratalog/base";
+import {
+  afterPeriod,
+  type Clock,
+  type Logger,
+  type Random,
+  type Time,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import { type Principal, type Services } from "@stratalog/services";
 import type { ClientPort } from "../client-port.ts";
 import { bindListener } from "../sockets/bind-listener.ts";
@@ -177,7 +185,7 @@ export class KafkaPort implements ClientPort {
 
   #scheduleSweep(): void {
     const { steadyTime, callMemory, limits } = this.#options;
-    this.#sweepTimer = steadyTime.timers.after(SWEEP_MS, () => {
+    this.#sweepTimer = afterPeriod(steadyTime.timers, SWEEP_MS, () => {
       callMemory.endStalled();
       const nowMs = steadyTime.clock.monotonicMs();
       // Unused and old connections are closed only between requests, so that no request fails.

@@ -1,4 +1,4 @@
-import type { Logger, Timer, Timers } from "@stratalog/base";
+import { afterPeriod, type Logger, type Timer, type Timers } from "@stratalog/base";
 import type { FileSystem } from "../ports/file-system.ts";
 
 /**
@@ -88,7 +88,7 @@ export class DiskReserve {
 
   #setTimer(): void {
     if (this.#isStopped) return;
-    this.#timer = this.#timers.after(CHECK_INTERVAL_MS, () => {
+    this.#timer = afterPeriod(this.#timers, CHECK_INTERVAL_MS, () => {
       void this.#check().then(() => this.#setTimer());
     });
   }

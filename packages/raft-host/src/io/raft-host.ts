@@ -58,13 +58,13 @@ export class RaftHost {
   readonly #stopped: StoppedReplicas;
   readonly #ticks: TickSource;
   readonly #groupHost = this.#createGroupHost();
-  #tickCount = 0;
+  #commitWriteTick = 0;
   #state: "new" | "started" | "stopped" = "new";
 
   constructor(options: RaftHostOptions) {
     this.#options = options;
     this.#limits = { ...DEFAULT_HOST_LIMITS, ...options.limits };
-    const { clock, timers, logger, peers, codec, storage } = options;
+    const { clock, timers, peers, codec, storage } = options;
     this.#tickMs = options.tickMs ?? 50;
     this.#fetches = new FetchQueue(this.#limits.fetchCountMax);
     this.#budget = new ProposalBudget(this.#limits.hostUncommittedBytesMax);
@@ -107,6 +107,7 @@ export class RaftHost {
         this.#turns.schedule();
       },
       markDirty: (group) => this.#markDirty(group),
+      onAwake: () => this.#ticks.endRest(),
     });
     this.#stopped = new StoppedReplicas((to, message) => {
       this.#send(to, message);
@@ -124,9 +125,14 @@ export class RaftHost {
       takesRecords: options.takesRecords ?? (() => true),
       onStray: (message) => this.#stopped.answer(message, this.#groups.get(message.group)?.self),
     });
-    const stallMs = Math.max(this.#electionMs() / 3, this.#tickMs * 4);
-    const onTick = (): void => this.#tick();
-    this.#ticks = new TickSource({ clock, timers, logger, tickMs: this.#tickMs, stallMs, onTick });
+    this.#ticks = new TickSource({
+      ...options,
+      tickMs: this.#tickMs,
+      stallMs: Math.max(this.#electionMs() / 3, this.#tickMs * 4),
+      onTick: () => this.#tick(),
+      restTicks: () => this.#hibernation.restTicks,
+      onRested: (tickCount) => this.#hibernation.skip(tickCount),
+    });
   }
 
   /** Starts to tick. Groups may be added before and after. */
@@ -308,9 +314,10 @@ export class RaftHost {
   }
 
   #tick(): void {
-    this.#tickCount++;
     this.#hibernation.tick();
-    if (this.#tickCount % COMMIT_WRITE_TICKS !== 0) return;
+    const { tickCount } = this.#hibernation;
+    if (tickCount - this.#commitWriteTick < COMMIT_WRITE_TICKS) return;
+    this.#commitWriteTick = tickCount;
     this.#turns.writeCommits(this.#hibernation.takeActive());
   }
 

@@ -1,5 +1,12 @@
 import type { Socket } from "node:net";
-import { assert, type BrokerId, CodedError, present, type Timer } from "@stratalog/base";
+import {
+  afterPeriod,
+  assert,
+  type BrokerId,
+  CodedError,
+  present,
+  type Timer,
+} from "@stratalog/base";
 import {
   type Lane,
   LANES,
@@ -280,7 +287,7 @@ export class TcpPeerLink implements PeerLink {
   }
 
   #schedulePing(): void {
-    this.#pingTimer = this.#options.timers.after(this.#limits.pingMs, () => {
+    this.#pingTimer = afterPeriod(this.#options.timers, this.#limits.pingMs, () => {
       for (const peer of this.#outgoing.values()) peer.ping();
       this.#schedulePing();
     });

@@ -10,6 +10,8 @@ import type { HostedGroup } from "../hosted-group.ts";
 const AWAKE_MAX = 512;
 /** So many delayed heartbeats must still fit into an election timeout. */
 const HEARTBEATS_PER_ELECTION_MIN = 5;
+/** A host that rests sends so many link heartbeats before its peers take it for silent. */
+const HEARTBEATS_PER_SILENCE = 3;
 /** Even a crowded host wakes this many groups a tick for a peer that is back. */
 const WAKES_PER_TICK_MIN = 16;
 
@@ -24,6 +26,8 @@ export interface HibernationOptions {
   readonly silenceTicks: number;
   readonly send: (to: BrokerId, heartbeat: LinkHeartbeat) => void;
   readonly markDirty: (group: HostedGroup) => void;
+  /** Called when a group needs ticks. */
+  readonly onAwake: () => void;
 }
 
 /** The hibernating groups on the link to one broker. */
@@ -65,6 +69,7 @@ export class Hibernation {
   /** Groups led here that hibernate without a follower whose host is back. */
   readonly #toWake = new Set<HostedGroup>();
   #tickCount = 0;
+  #lastHeartbeatTick = 0;
 
   constructor(options: HibernationOptions) {
     this.#options = options;
@@ -79,6 +84,17 @@ export class Hibernation {
     return hibernating.size;
   }
 
+  get tickCount(): number {
+    return this.#tickCount;
+  }
+
+  /** Ticks that may pass at once: those between two link heartbeats, if no group needs any. */
+  get restTicks(): number {
+    if (this.#awake.size > 0 || this.#toWake.size > 0 || !this.#mayDelayHeartbeats) return 1;
+    const { heartbeatTicks, silenceTicks } = this.#options;
+    return Math.min(2 * heartbeatTicks, Math.floor(silenceTicks / HEARTBEATS_PER_SILENCE));
+  }
+
   /** The groups that were awake at any time since the last call; some of them twice. */
   takeActive(): readonly HostedGroup[] {
     const active = [...this.#awake, ...this.#recent];
@@ -88,6 +104,7 @@ export class Hibernation {
 
   add(group: HostedGroup): void {
     this.#awake.add(group);
+    this.#options.onAwake();
   }
 
   /**
@@ -132,7 +149,7 @@ export class Hibernation {
     if (!group.hibernation.isHibernating) return;
     group.hibernation.end();
     this.#toWake.delete(group);
-    this.#awake.add(group);
+    this.add(group);
     if (this.#alone.delete(group)) return;
     for (const { led, followed } of this.#links.values()) {
       led.delete(group);
@@ -192,15 +209,24 @@ export class Hibernation {
     this.#wakeAll(link.followed);
   }
 
+  /** Counts ticks that no group needed. The next `tick` acts on them. */
+  skip(tickCount: number): void {
+    this.#tickCount += tickCount;
+  }
+
   /** Called for each tick of the host; passes it on to the groups that are awake. */
   tick(): void {
     this.#tickCount++;
     const { heartbeatTicks, silenceTicks } = this.#options;
-    if (this.#tickCount % heartbeatTicks === 0) this.#hibernateAlone();
+    const isHeartbeatDue = this.#tickCount - this.#lastHeartbeatTick >= heartbeatTicks;
+    if (isHeartbeatDue) {
+      this.#lastHeartbeatTick = this.#tickCount;
+      this.#hibernateAlone();
+    }
     for (const [broker, link] of this.#links) {
       if (this.#tickCount - link.responseTick > silenceTicks) this.#wakeAll(link.led);
-      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeSilent(link.followed);
-      if (this.#tickCount % heartbeatTicks !== 0) continue;
+      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeSilent(link);
+      if (!isHeartbeatDue) continue;
       if (link.owesResponse) this.#send(broker, "link-heartbeat-response", false);
       link.owesResponse = false;
       if (link.led.size === 0 && !link.isReset) continue;
@@ -252,10 +278,12 @@ export class Hibernation {
   /**
    * Wakes the followers of a silent host. The silence so far counts towards their election timeout.
    */
-  #wakeSilent(groups: ReadonlySet<HostedGroup>): void {
-    for (const group of groups) {
+  #wakeSilent({ followed, heartbeatTick }: Link): void {
+    // The current tick follows for all groups that are awake.
+    const silentTicks = this.#tickCount - heartbeatTick - 1;
+    for (const group of followed) {
       this.wake(group);
-      for (let i = 0; i < this.#options.silenceTicks; i++) group.node.tick();
+      for (let i = 0; i < silentTicks; i++) group.node.tick();
       this.#options.markDirty(group);
     }
   }

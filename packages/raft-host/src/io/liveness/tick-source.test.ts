@@ -12,16 +12,18 @@ class StallingTime extends ManualTime {
   }
 }
 
-function start(): { time: StallingTime; ticks: TickSource; count: () => number } {
+function start(restTicks = (): number => 1) {
   const time = new StallingTime();
   let count = 0;
   const onTick = (): void => {
     count++;
   };
-  const shared = { clock: time, timers: time, logger: silentLogger, onTick };
+  const rests: number[] = [];
+  const onRested = (tickCount: number): void => void rests.push(tickCount);
+  const shared = { clock: time, timers: time, logger: silentLogger, onTick, restTicks, onRested };
   const ticks = new TickSource({ ...shared, tickMs: 50, stallMs: 500 });
   ticks.start();
-  return { time, ticks, count: () => count };
+  return { time, ticks, rests, count: () => count };
 }
 
 describe("TickSource", () => {
@@ -54,6 +56,24 @@ describe("TickSource", () => {
       time.advance(50);
     }
     expect(count()).toBe(5);
+  });
+
+  it("fires once for all ticks of a rest", () => {
+    const { time, ticks, rests, count } = start(() => 5);
+    time.advance(750);
+    expect([rests, count(), ticks.stallCount]).toEqual([[4, 4, 4], 3, 0]);
+  });
+
+  it("ticks within one interval after a rest is ended, and loses no tick", () => {
+    let restTicks = 5;
+    const { time, ticks, rests, count } = start(() => restTicks);
+    time.advance(120);
+    restTicks = 1;
+    ticks.endRest();
+    time.advance(50);
+    expect([rests, count()]).toEqual([[2], 1]);
+    time.advance(100);
+    expect([rests, count()]).toEqual([[2], 3]);
   });
 
   it("does not tick once stopped", () => {
