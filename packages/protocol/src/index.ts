@@ -28,7 +28,13 @@ export { keepAlive } from "./keepalive.ts";
 export { Malformed } from "./malformed.ts";
 export { transferMs } from "./slow-line.ts";
 export type { BidiMethod, Input, UnaryMethod } from "./method.ts";
-export { encodeProduceParts } from "./produce-message.ts";
+export {
+  sizeOfParts,
+  encodeConsumeParts,
+  encodeProduceParts,
+  MESSAGE_PREFIX_BYTES,
+  messagePrefix,
+} from "./message-parts.ts";
 export {
   type CallStatus,
   fromCallError,

@@ -1,15 +1,7 @@
 import { CodedError } from "@stratalog/base";
+import { MESSAGE_PREFIX_BYTES } from "@stratalog/protocol";
 
-/** Bytes in front of each message: a flag for compression and the length. */
-export const MESSAGE_PREFIX_BYTES = 5;
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
-
-/** The prefix of an uncompressed message. */
-export function messagePrefix(sizeBytes: number): Uint8Array {
-  const prefix = Buffer.alloc(MESSAGE_PREFIX_BYTES);
-  prefix.writeUInt32BE(sizeBytes, 1);
-  return prefix;
-}
 
 /**
  * Splits the bytes of a gRPC stream into messages. Designed for small answers.

@@ -2,15 +2,17 @@ import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from "nod
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { CodedError } from "@stratalog/base";
 import {
+  sizeOfParts,
   encodeProduceParts,
   fromCallError,
   type Input,
   messageCodec,
+  messagePrefix,
   type ProduceStreamRequest,
   type ProduceStreamResponse,
 } from "@stratalog/protocol";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
-import { GrpcMessages, MESSAGE_PREFIX_BYTES, messagePrefix } from "./grpc-messages.ts";
+import { GrpcMessages } from "./grpc-messages.ts";
 
 /** The call's connection and listener. */
 export interface ProduceCallOptions {
@@ -77,14 +79,12 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
   write(request: Input<ProduceStreamRequest>): boolean {
     if (this.#isEnded || this.#stream.closed) return true;
     const parts = encodeProduceParts(request);
-    const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+    const sizeBytes = sizeOfParts(parts);
     this.#pendingBytes += sizeBytes;
     this.#stream.cork();
-    this.#stream.write(messagePrefix(sizeBytes), () => {
-      this.#pendingBytes -= MESSAGE_PREFIX_BYTES;
-    });
-    this.#pendingBytes += MESSAGE_PREFIX_BYTES;
-    for (const part of parts) this.#stream.write(part, () => this.#handleWritten(part.length));
+    // Corked chunks are written together, so one callback stands for all of them.
+    this.#stream.write(messagePrefix(parts), () => this.#handleWritten(sizeBytes));
+    for (const part of parts) this.#stream.write(part);
     this.#stream.uncork();
     return this.#pendingBytes < CONGESTED_BYTES;
   }

@@ -13,11 +13,10 @@ import {
   messageCodec,
   type ProduceStreamRequest,
   type ProduceStreamResponse,
-  toCallStatus,
-} from "@stratalog/protocol";
+  toCallStatus, messagePrefix } from "@stratalog/protocol";
 import { ERROR_METADATA_KEY } from "@stratalog/protocol/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { GrpcMessages, messagePrefix } from "./grpc-messages.ts";
+import { GrpcMessages } from "./grpc-messages.ts";
 import { ProduceChannel } from "./produce-channel.ts";
 
 const requests = messageCodec<ProduceStreamRequest>("ProduceStreamRequest");
@@ -69,7 +68,7 @@ function answering(stream: ServerHttp2Stream): void {
       return { correlation, baseOffset: batch.length };
     });
     const answer = responses.encode({ results });
-    stream.write(Buffer.concat([messagePrefix(answer.length), answer]));
+    stream.write(Buffer.concat([messagePrefix([answer]), answer]));
   });
   stream.on("data", (chunk: Buffer) => messages.push(chunk));
   stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));

@@ -99,8 +99,8 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
     if (this.#isOver) this.#unregister();
   }
 
-  write(response: Input<Response>, onCopied?: () => void): void {
-    this.#writer.write(response, onCopied);
+  write(response: Input<Response>, onReleased?: () => void): void {
+    this.#writer.write(response, onReleased);
   }
 
   setReading(isReading: boolean): void {

@@ -10,6 +10,13 @@ export interface CallStream {
   /** Undefined once the stream is closed. */
   readonly session: object | undefined;
   readonly writableLength: number;
+  readonly headersSent: boolean;
+  /** False once the stream is ended or destroyed. */
+  readonly writable: boolean;
+  readonly destroyed: boolean;
+  cork(): void;
+  uncork(): void;
+  write(chunk: Uint8Array, callback?: (error?: Error | null) => void): unknown;
   /** Resets the stream. */
   close(code: number): void;
   once(event: "close", listener: () => void): unknown;

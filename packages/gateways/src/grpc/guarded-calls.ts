@@ -2,6 +2,7 @@ import { type Metadata, ServerInterceptingCall, type ServerInterceptor } from "@
 import { type Clock, CodedError } from "@stratalog/base";
 import { CallGuard } from "../sockets/call-guard.ts";
 import type { CallMemory } from "../sockets/call-memory.ts";
+import { CONSUME_PATH, tryWriteUncopied } from "./batch-messages.ts";
 import { decoderOf, streamOf, type CallDecoder, type CallStream } from "./grpc-internals.ts";
 
 /** HTTP/2 error code for excessive load. */
@@ -16,6 +17,7 @@ type Responder = ConstructorParameters<typeof ServerInterceptingCall>[1];
 class GuardedCall extends ServerInterceptingCall {
   readonly #guard: CallGuard;
   readonly #stream: CallStream | undefined;
+  readonly #isConsume: boolean;
 
   constructor(
     call: Call,
@@ -23,11 +25,13 @@ class GuardedCall extends ServerInterceptingCall {
       readonly guard: CallGuard;
       readonly stream: CallStream | undefined;
       readonly responder: Responder;
+      readonly path: string;
     },
   ) {
     super(call, parts.responder);
     this.#guard = parts.guard;
     this.#stream = parts.stream;
+    this.#isConsume = parts.path === CONSUME_PATH;
   }
 
   override startRead(): void {
@@ -45,10 +49,12 @@ class GuardedCall extends ServerInterceptingCall {
     // grpc-js encodes the message, so its size is measured as the growth of the stream's buffer.
     const beforeBytes = stream.writableLength;
     let bytes = 0;
-    super.sendMessage(message, () => {
+    const onWritten = (): void => {
       this.#guard.removeAnswer(bytes);
       callback();
-    });
+    };
+    const isWritten = this.#isConsume && tryWriteUncopied(stream, message, onWritten);
+    if (!isWritten) super.sendMessage(message, onWritten);
     bytes = Math.max(0, stream.writableLength - beforeBytes);
     this.#guard.addAnswer(bytes);
   }
@@ -74,7 +80,7 @@ export class GuardedCalls {
   }
 
   /** Creates a guard for every call. */
-  readonly interceptor: ServerInterceptor = (_method, call) => {
+  readonly interceptor: ServerInterceptor = ({ path }, call) => {
     const stream = streamOf(call);
     const guard = this.#createGuard(stream);
     const decoder = decoderOf(call);
@@ -89,7 +95,7 @@ export class GuardedCalls {
         });
       },
     };
-    return new GuardedCall(call, { guard, stream, responder });
+    return new GuardedCall(call, { guard, stream, responder, path });
   };
 
   /** The guard of the call with this metadata. An unknown call gets a guard without a stream. */

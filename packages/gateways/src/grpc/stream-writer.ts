@@ -26,12 +26,12 @@ export class StreamWriter<Message> {
     return !this.#isClosed && this.#inflightCount < INFLIGHT_MAX;
   }
 
-  /** `onCopied` is called when grpc-js has encoded the message and no longer uses it. */
-  write(message: Message, onCopied?: () => void): void {
+  /** `onReleased` is called when the memory of the message is no longer in use. */
+  write(message: Message, onReleased?: () => void): void {
     if (this.#isClosed) return;
     this.#inflightCount++;
     this.#stream.write(message, () => {
-      onCopied?.();
+      onReleased?.();
       this.#inflightCount--;
       if (!this.#isClosed) this.#onWritable();
     });

@@ -2,6 +2,7 @@ import { type Clock, CodedError } from "@stratalog/base";
 import {
   type AppendResult,
   type BatchAppend,
+  sizeOfParts,
   encodeProduceParts,
   fromWireError,
   type Input,
@@ -191,8 +192,7 @@ export class ProducerStream {
 function sizeRefusal(append: Input<BatchAppend>, error: CodedError): CodedError | undefined {
   const { limitBytes } = error.details;
   if (error.code !== "MESSAGE_TOO_LARGE" || typeof limitBytes !== "number") return undefined;
-  const parts = encodeProduceParts({ appends: [append] });
-  const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+  const sizeBytes = sizeOfParts(encodeProduceParts({ appends: [append] }));
   if (sizeBytes <= limitBytes) return undefined;
   return new CodedError(
     "MESSAGE_TOO_LARGE",

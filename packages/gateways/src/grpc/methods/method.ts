@@ -28,10 +28,10 @@ export interface OpenStream<Response> {
   readonly principal: Principal;
   readonly isWritable: boolean;
   /**
-   * Writes a message; check `isWritable` first. `onCopied` is called once the transport has copied
-   * the message's bytes, which may then be reused. A transport that does not copy never calls it.
+   * Writes a message; check `isWritable` first. After `onReleased` the message's bytes may be
+   * reused. A transport that hands them on, or that breaks, never calls it.
    */
-  write(response: Input<Response>, onCopied?: () => void): void;
+  write(response: Input<Response>, onReleased?: () => void): void;
   /** Pauses or resumes reading. */
   setReading(isReading: boolean): void;
   /**

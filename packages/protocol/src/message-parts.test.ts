@@ -1,8 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { messageCodec } from "./definitions.ts";
+import type { ConsumeResponse } from "./gen/fetch.ts";
 import type { ProduceStreamRequest } from "./gen/produce.ts";
-import { encodeProduceParts } from "./produce-message.ts";
+import { encodeConsumeParts, encodeProduceParts } from "./message-parts.ts";
 
 const codec = messageCodec<ProduceStreamRequest>("ProduceStreamRequest");
 
@@ -34,5 +35,34 @@ describe("encodeProduceParts", () => {
     const parts = encodeProduceParts({ appends: [{ correlation: 1, topic: "t", batch }] });
     expect(parts).toContain(batch);
     expect(codec.decode(Buffer.concat(parts)).appends[0]?.batch).toHaveLength(batch.length);
+  });
+});
+
+describe("encodeConsumeParts", () => {
+  const pushCodec = messageCodec<ConsumeResponse>("ConsumeResponse");
+
+  it("encodes any pushes like the codec, and leaves their batches where they are", () => {
+    const batch = fc.uint8Array({ maxLength: 400, size: "max" }).map((bytes) => Buffer.from(bytes));
+    const push = fc.record(
+      {
+        subscription: fc.nat(),
+        generation: fc.nat(),
+        batches: fc.array(batch, { maxLength: 4 }),
+        nextOffset: fc.maxSafeNat(),
+        highWatermark: fc.maxSafeNat(),
+        error: fc.record({ message: fc.string() }),
+      },
+      { requiredKeys: [] },
+    );
+    fc.assert(
+      fc.property(fc.array(push, { maxLength: 4 }), (pushes) => {
+        const parts = encodeConsumeParts({ pushes });
+        const decoded = pushCodec.decode(Buffer.concat(parts));
+        expect(decoded).toEqual(pushCodec.decode(pushCodec.encode({ pushes })));
+        for (const each of pushes.flatMap(({ batches = [] }) => batches)) {
+          expect(parts).toContain(each);
+        }
+      }),
+    );
   });
 });

@@ -1,0 +1,44 @@
+import {
+  type ConsumeResponse,
+  encodeConsumeParts,
+  type Input,
+  messagePrefix,
+  PROTOBUF_PACKAGE,
+} from "@stratalog/protocol";
+import type { CallStream } from "./grpc-internals.ts";
+
+/** The method whose responses carry batches in bulk. */
+export const CONSUME_PATH = `/${PROTOBUF_PACKAGE}.FetchService/Consume`;
+/** Smaller batches are cheaper to copy than to write one by one. */
+const UNCOPIED_BYTES_MIN = 16 * 1024;
+
+/**
+ * Writes a response with large batches from their own memory; grpc-js would copy them twice.
+ * Returns false for a response that is left to grpc-js. `onWritten` is not called when the stream
+ * breaks: its socket may then still be sending the batches. Called by `GuardedCalls`.
+ */
+export function tryWriteUncopied(
+  stream: CallStream,
+  response: Input<ConsumeResponse>,
+  onWritten: () => void,
+): boolean {
+  // grpc-js sends the headers with the first message, and knows what to do after the end.
+  if (!stream.headersSent || !stream.writable || !hasLargeBatches(response)) return false;
+  const parts = encodeConsumeParts(response);
+  stream.cork();
+  // Corked chunks are written together, so one callback stands for all of them.
+  stream.write(messagePrefix(parts), (error) => {
+    if (!error && !stream.destroyed) onWritten();
+  });
+  for (const part of parts) stream.write(part);
+  stream.uncork();
+  return true;
+}
+
+function hasLargeBatches({ pushes = [] }: Input<ConsumeResponse>): boolean {
+  let surplusBytes = 0;
+  for (const { batches = [] } of pushes) {
+    for (const { length } of batches) surplusBytes += length - UNCOPIED_BYTES_MIN;
+  }
+  return surplusBytes > 0;
+}
