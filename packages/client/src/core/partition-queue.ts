@@ -84,19 +84,23 @@ export class PartitionQueue {
     return nowMs - Math.max(batch.createdMs, this.#throttledUntilMs);
   }
 
+  /** Adds a record to the open batch. Returns the bytes that it takes; undefined without room. */
+  tryExtend(record: RecordInput, waiter: RecordWaiter | undefined): number | undefined {
+    const open = this.#open;
+    if (open === undefined) return undefined;
+    const beforeBytes = open.sizeBytes;
+    return open.tryAppend(record, waiter) ? open.sizeBytes - beforeBytes : undefined;
+  }
+
   /** Adds a record, closing the open batch first when it is full. */
   append(record: RecordInput, nowMs: number, waiter: RecordWaiter | undefined): Appended {
-    let closed: ProduceBatch | undefined;
-    let open = this.#open ?? this.#openBatch(nowMs);
-    let before = open.recordCount === 0 ? 0 : open.sizeBytes;
-    if (!open.tryAppend(record, waiter)) {
-      closed = this.closeOpen();
-      open = this.#openBatch(nowMs);
-      before = 0;
-      // Cannot fail: an empty batch accepts a record of any size.
-      open.tryAppend(record, waiter);
-    }
-    return { grownBytes: open.sizeBytes - before, closed };
+    const grownBytes = this.tryExtend(record, waiter);
+    if (grownBytes !== undefined) return { grownBytes, closed: undefined };
+    const closed = this.closeOpen();
+    const open = this.#openBatch(nowMs);
+    // Cannot fail: an empty batch accepts a record of any size.
+    open.tryAppend(record, waiter);
+    return { grownBytes: open.sizeBytes, closed };
   }
 
   /**

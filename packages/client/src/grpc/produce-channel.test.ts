@@ -13,7 +13,9 @@ import {
   messageCodec,
   type ProduceStreamRequest,
   type ProduceStreamResponse,
-  toCallStatus, messagePrefix } from "@stratalog/protocol";
+  toCallStatus,
+  messagePrefix,
+} from "@stratalog/protocol";
 import { ERROR_METADATA_KEY } from "@stratalog/protocol/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { GrpcMessages } from "./grpc-messages.ts";

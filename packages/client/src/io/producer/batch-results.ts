@@ -49,9 +49,12 @@ export class BatchResults implements RecordWaiter {
       return;
     }
     const places = this.#places;
-    const results: SendResult[] = [];
-    for (let at = 0; at < places.length; at += 2) {
-      results.push(new StoredPlace(this.#topic, (places[at] ?? 0) | 0, places[at + 1] ?? 0));
+    // An array that grows would leave its smaller copies to the garbage collector.
+    // oxlint-disable-next-line unicorn/no-new-array
+    const results = new Array<SendResult>(places.length / 2);
+    for (let at = 0; at < results.length; at++) {
+      const partition = (places[2 * at] as number) | 0;
+      results[at] = new StoredPlace(this.#topic, partition, places[2 * at + 1] as number);
     }
     this.#done.resolve(results);
   }

@@ -74,14 +74,24 @@ export interface RecordEncoding<Key, Value> {
   readonly text: (text: string) => Uint8Array;
 }
 
+/** An encoded record, which the next one overwrites. */
+export type ReusedInput = { -readonly [Field in keyof RecordInput]-?: RecordInput[Field] };
+
+const NO_HEADERS: readonly RecordHeader[] = [];
+
+/** An input that holds no record. */
+export function emptyInput(): ReusedInput {
+  return { key: null, value: null, timestampMs: -1, headers: NO_HEADERS };
+}
+
 /** Bytes reserved in a batch for everything except keys and values. */
 const OVERHEAD_BYTES = 4_096;
 /** Greatest size of a record in a batch without its content. */
 const RECORD_OVERHEAD_BYTES = 64;
 
 /**
- * Encodes a record. Throws SERDE_FAILED, INVALID_REQUEST for an invalid timestamp or header, or
- * MESSAGE_TOO_LARGE.
+ * Encodes a record into `input`, whose timestamp stays unless the record has one. Throws
+ * SERDE_FAILED, INVALID_REQUEST for an invalid timestamp or header, or MESSAGE_TOO_LARGE.
  *
  * A record that passes must not fail later, when it is partly written into a batch with others.
  * Called by `RecordAccumulator`.
@@ -89,8 +99,8 @@ const RECORD_OVERHEAD_BYTES = 64;
 export function encodeRecord<Key, Value>(
   record: RecordContent<Key, Value>,
   encoding: RecordEncoding<Key, Value>,
-  nowMs: number,
-): RecordInput {
+  input: ReusedInput,
+): void {
   const { timestamp } = record;
   if (encoding.checksLeft > 0 || record.value === undefined) {
     encoding.checksLeft -= 1;
@@ -99,7 +109,7 @@ export function encodeRecord<Key, Value>(
   checkPresence(record);
   const key = encodeField(record.key, encoding.key, encoding.text);
   const value = encodeField(record.value, encoding.value, encoding.text);
-  const timestampMs = timestamp === undefined ? nowMs : timestampOf(timestamp);
+  if (timestamp !== undefined) input.timestampMs = timestampOf(timestamp);
   const sizeBytes = (key?.length ?? 0) + (value?.length ?? 0);
   if (sizeBytes > BATCH_BYTES_MAX - OVERHEAD_BYTES) {
     throw new CodedError(
@@ -107,8 +117,9 @@ export function encodeRecord<Key, Value>(
       `a record of ${sizeBytes} bytes; no batch is larger than ${BATCH_BYTES_MAX}`,
     );
   }
-  if (record.headers === undefined) return { key, value, timestampMs };
-  return { key, value, timestampMs, headers: encodeHeaders(record.headers) };
+  input.key = key;
+  input.value = value;
+  input.headers = record.headers === undefined ? NO_HEADERS : encodeHeaders(record.headers);
 }
 
 /** Throws INVALID_REQUEST unless `records` is a list; a caller may have named it `messages`. */
@@ -118,11 +129,9 @@ export function checkRecords(records: unknown): void {
 }
 
 /** A copy of the record that shares no memory with it. */
-export function copyRecord({ key, value, timestampMs, headers }: RecordInput): RecordInput {
-  const copy = { key: copyBytes(key), value: copyBytes(value), timestampMs };
-  if (headers === undefined) return copy;
+export function copyRecord({ key, value, timestampMs, headers }: ReusedInput): RecordInput {
   const own = headers.map((header) => ({ key: header.key, value: copyBytes(header.value) }));
-  return { ...copy, headers: own };
+  return { key: copyBytes(key), value: copyBytes(value), timestampMs, headers: own };
 }
 
 /** Throws MESSAGE_TOO_LARGE when the records of a conditional append do not fit into one batch. */

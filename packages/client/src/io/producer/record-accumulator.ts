@@ -16,11 +16,13 @@ import {
 import {
   checkFitsOneBatch,
   copyRecord,
+  emptyInput,
   encodeRecord,
   type ProducerRecord,
   RECORDS_CHECKED,
   type RecordContent,
   type RecordEncoding,
+  type ReusedInput,
 } from "./producer-record.ts";
 import type { AppendRequest, SendBatch } from "./producer-requests.ts";
 import { ProducerTopic } from "./producer-topic.ts";
@@ -56,6 +58,7 @@ export class RecordAccumulator<Key, Value> {
   readonly #sender: AccumulatorOptions<Key, Value>["sender"];
   readonly #encoding: RecordEncoding<Key, Value>;
   readonly #scratch = new TextScratch();
+  #input = emptyInput();
   readonly #admission = new AdmissionQueue();
   readonly #time: TurnClock;
   readonly #topics = new Map<string, ProducerTopic>();
@@ -85,13 +88,13 @@ export class RecordAccumulator<Key, Value> {
     const { topic, partition } = record;
     const known = this.#cached(topic, partition);
     if (known !== undefined && this.#memory.hasRoom && !this.#admission.hasWaiting(topic)) {
-      this.#append(this.#topic(known), known, this.#encode(record), partition, waiter);
+      this.#append(known, this.#encode(record), partition, waiter);
       wait?.markTaken();
       return;
     }
     const input = this.#encodeToKeep(record);
     const admitted = this.#admit(topic, { topic, partition, wait }, (found) => {
-      this.#append(this.#topic(found), found, input, partition, waiter);
+      this.#append(found, input, partition, waiter);
     });
     return wait === undefined ? admitted : wait.race(admitted);
   }
@@ -125,7 +128,7 @@ export class RecordAccumulator<Key, Value> {
     const finding = this.#find(nextPlace());
     const admitted = this.#admission.admit(topic, async () => {
       await this.#whenReady(nextPlace(), finding, Math.max(dueMs, this.#listsDueMs), (found) => {
-        this.#append(this.#topic(found), found, first, partition, results);
+        this.#append(found, first, partition, results);
         results.tag++;
         takeRest(found);
       });
@@ -172,6 +175,8 @@ export class RecordAccumulator<Key, Value> {
   /** Called when a turn of the event loop is over. */
   onTurn(): void {
     this.#time.expire();
+    // The input would keep the caller's last value in memory.
+    this.#input = emptyInput();
   }
 
   /** Appends the records from `results.tag` on, until one needs memory or newer metadata. */
@@ -186,18 +191,22 @@ export class RecordAccumulator<Key, Value> {
       const record = records[results.tag] as (typeof records)[number];
       const { partition } = record;
       if (!hasPartition(known, partition ?? 0)) break;
-      this.#append(topic, known, this.#encode(record), partition, results);
+      const input = this.#encode(record);
+      this.#appendTo(topic.queueFor(known, input.key, partition), known, input, results);
       results.tag++;
     }
     if (results.tag > 0) wait?.markTaken();
   }
 
   /** Encodes a record into scratch memory, which the next record overwrites. */
-  #encode(record: RecordContent<Key, Value>): RecordInput {
+  #encode(record: RecordContent<Key, Value>): ReusedInput {
+    const input = this.#input;
     this.#time.update();
     this.#scratch.reset();
+    input.timestampMs = this.#time.wallMs;
     try {
-      return encodeRecord(record, this.#encoding, this.#time.wallMs);
+      encodeRecord(record, this.#encoding, input);
+      return input;
     } catch (error) {
       // Without a buffered record no turn ends with `onTurn`, so the time must expire here.
       this.#time.expire();
@@ -266,22 +275,41 @@ export class RecordAccumulator<Key, Value> {
   }
 
   #append(
-    topic: ProducerTopic,
     known: KnownTopic,
     input: RecordInput,
     partition: number | undefined,
     waiter: RecordWaiter | undefined,
   ): void {
+    this.#appendTo(this.#topic(known).queueFor(known, input.key, partition), known, input, waiter);
+  }
+
+  #appendTo(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    input: RecordInput,
+    waiter: RecordWaiter | undefined,
+  ): void {
+    this.#memory.take(
+      queue.tryExtend(input, waiter) ?? this.#openBatch(queue, known, input, waiter),
+    );
+    this.#sender.markDirty(queue);
+  }
+
+  /** Adds a record to a new batch. Returns the bytes that it takes. */
+  #openBatch(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    input: RecordInput,
+    waiter: RecordWaiter | undefined,
+  ): number {
     const { monotonicMs: nowMs } = this.#time;
-    const queue = topic.queueFor(known, input.key, partition);
     this.#cluster.refreshIfOld(known, nowMs);
     const { grownBytes, closed } = queue.append(input, nowMs, waiter);
-    this.#memory.take(grownBytes);
     if (closed !== undefined) {
       this.#sender.prepare(queue, closed);
-      topic.onBatchClosed(queue.partition);
+      this.onBatchClosed(queue);
     }
-    this.#sender.markDirty(queue);
+    return grownBytes;
   }
 
   #topic({ name }: KnownTopic): ProducerTopic {
