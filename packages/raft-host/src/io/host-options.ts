@@ -82,6 +82,24 @@ export interface RaftHostOptions {
   readonly onGroupFailed?: (group: GroupNumber, failure: GroupFailure) => void;
 }
 
+/** The times of a host, with their defaults. */
+export interface HostTiming {
+  readonly tickMs: number;
+  readonly electionMs: number;
+  readonly electionTicks: number;
+  readonly heartbeatTicks: number;
+}
+
+export function timingOf(options: RaftHostOptions): HostTiming {
+  const { tickMs = 50, electionMs = 1500, heartbeatMs = 150 } = options;
+  return {
+    tickMs,
+    electionMs,
+    electionTicks: Math.max(2, Math.round(electionMs / tickMs)),
+    heartbeatTicks: Math.max(1, Math.round(heartbeatMs / tickMs)),
+  };
+}
+
 export interface GroupFailure {
   readonly reason: string;
   /** The replica's log is damaged: it must not vote again, also not after a restart. */
@@ -133,15 +151,12 @@ export interface GroupHost {
 }
 
 /** What a host gives a group that it adds. */
-export interface HostedGroupOptions extends AddGroupOptions {
+export interface HostedGroupOptions extends AddGroupOptions, HostTiming {
   readonly host: GroupHost;
   readonly view: LogView;
   readonly codec: FrameCodec;
   readonly limits: HostLimits;
   readonly budget: ProposalBudget;
   readonly clock: Clock;
-  readonly electionMs: number;
-  readonly electionTicks: number;
-  readonly heartbeatTicks: number;
   readonly random: (bound: number) => number;
 }

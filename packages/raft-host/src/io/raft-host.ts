@@ -15,7 +15,9 @@ import {
   type GroupHost,
   type HostLimits,
   type HostStats,
+  type HostTiming,
   type RaftHostOptions,
+  timingOf,
 } from "./host-options.ts";
 import { HostedGroup } from "./hosted-group.ts";
 import { Inbox } from "./inbox.ts";
@@ -43,7 +45,7 @@ const TOO_LARGE_PAUSE_MS = 60_000;
 export class RaftHost {
   readonly #options: RaftHostOptions;
   readonly #limits: HostLimits;
-  readonly #tickMs: number;
+  readonly #timing: HostTiming;
   readonly #groups = new Map<GroupNumber, HostedGroup>();
   readonly #turns: Turns;
   readonly #outbox: Outbox;
@@ -65,7 +67,8 @@ export class RaftHost {
     this.#options = options;
     this.#limits = { ...DEFAULT_HOST_LIMITS, ...options.limits };
     const { clock, timers, peers, codec, storage } = options;
-    this.#tickMs = options.tickMs ?? 50;
+    this.#timing = timingOf(options);
+    const { electionTicks, heartbeatTicks } = this.#timing;
     this.#fetches = new FetchQueue(this.#limits.fetchCountMax);
     this.#budget = new ProposalBudget(this.#limits.hostUncommittedBytesMax);
     this.#outbox = new Outbox({
@@ -99,9 +102,9 @@ export class RaftHost {
     });
     this.#hibernation = new Hibernation({
       brokerId: options.brokerId,
-      heartbeatTicks: this.#heartbeatTicks(),
-      electionTicks: this.#electionTicks(),
-      silenceTicks: Math.floor(this.#electionTicks() / 2),
+      heartbeatTicks,
+      electionTicks,
+      silenceTicks: Math.floor(electionTicks / 2),
       send: (to, message) => {
         this.#outbox.add(to, { group: LINK_GROUP, message, frames: NO_FRAMES });
         this.#turns.schedule();
@@ -125,14 +128,7 @@ export class RaftHost {
       takesRecords: options.takesRecords ?? (() => true),
       onStray: (message) => this.#stopped.answer(message, this.#groups.get(message.group)?.self),
     });
-    this.#ticks = new TickSource({
-      ...options,
-      tickMs: this.#tickMs,
-      stallMs: Math.max(this.#electionMs() / 3, this.#tickMs * 4),
-      onTick: () => this.#tick(),
-      restTicks: () => this.#hibernation.restTicks,
-      onRested: (tickCount) => this.#hibernation.skip(tickCount),
-    });
+    this.#ticks = this.#createTicks();
   }
 
   /** Starts to tick. Groups may be added before and after. */
@@ -171,9 +167,7 @@ export class RaftHost {
       limits: this.#limits,
       budget: this.#budget,
       clock: this.#options.clock,
-      electionMs: this.#electionMs(),
-      electionTicks: this.#electionTicks(),
-      heartbeatTicks: this.#heartbeatTicks(),
+      ...this.#timing,
       random: (bound) => this.#options.random.below(bound),
       ...options,
     });
@@ -265,16 +259,16 @@ export class RaftHost {
     if (lane === "bulk") this.#snapshotSender.resume(peer);
   }
 
-  #electionMs(): number {
-    return this.#options.electionMs ?? 1500;
-  }
-
-  #electionTicks(): number {
-    return Math.max(2, Math.round(this.#electionMs() / this.#tickMs));
-  }
-
-  #heartbeatTicks(): number {
-    return Math.max(1, Math.round((this.#options.heartbeatMs ?? 150) / this.#tickMs));
+  #createTicks(): TickSource {
+    const { tickMs, electionMs } = this.#timing;
+    return new TickSource({
+      ...this.#options,
+      tickMs,
+      stallMs: Math.max(electionMs / 3, tickMs * 4),
+      onTick: () => this.#tick(),
+      restTicks: () => this.#hibernation.restTicks,
+      onRested: (tickCount) => this.#hibernation.skip(tickCount),
+    });
   }
 
   #createGroupHost(): GroupHost {
