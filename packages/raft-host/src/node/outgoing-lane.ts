@@ -48,6 +48,8 @@ const NO_BYTES = new Uint8Array(0);
  * lane they always count in full, so a dead peer is still detected in time.
  */
 const QUEUED_PING = 0.1;
+/** An unused lane other than the control lane sends one of so many pings. Each wakes two brokers. */
+const UNUSED_PING_INTERVALS = 10;
 
 /**
  * One connection that this broker dialled, for the messages of one lane (class of traffic: control,
@@ -74,6 +76,8 @@ export class OutgoingLane {
   /** `send` returned "full": `onDrained` is due once half of the budget is free. */
   #isBlocked = false;
   #unansweredPings = 0;
+  /** Pings to leave out, unless a message is sent first. */
+  #spareIntervals = 0;
 
   constructor(options: OutgoingLaneOptions) {
     this.#options = options;
@@ -108,6 +112,7 @@ export class OutgoingLane {
       return "full";
     }
     this.#batch.add(kind, parts, payloadBytes);
+    this.#spareIntervals = 0;
     this.#scheduleFlush();
     return "sent";
   }
@@ -121,7 +126,10 @@ export class OutgoingLane {
       this.close("silent");
       return;
     }
-    const isQueued = this.#options.lane !== "control" && this.#bytesInFlight > 0;
+    const isControl = this.#options.lane === "control";
+    const isQueued = !isControl && this.#bytesInFlight > 0;
+    if (!isQueued && this.#unansweredPings === 0 && this.#spareIntervals-- > 0) return;
+    this.#spareIntervals = isControl ? 0 : UNUSED_PING_INTERVALS - 1;
     this.#unansweredPings += isQueued ? QUEUED_PING : 1;
     this.#batch.add(PING_KIND, [], 0);
     this.#scheduleFlush();

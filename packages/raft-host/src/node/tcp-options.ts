@@ -19,7 +19,7 @@ export interface TcpLimits {
    */
   readonly redialMinMs: number;
   readonly redialMaxMs: number;
-  /** Interval of pings on an open connection. */
+  /** Interval of pings on the control lane, and on other lanes while they are in use. */
   readonly pingMs: number;
   /** Unanswered pings after which the peer counts as silent. */
   readonly silentPingCount: number;

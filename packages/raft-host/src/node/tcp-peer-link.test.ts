@@ -10,7 +10,7 @@ import {
 } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { MalformedMessageError } from "../core/bytes.ts";
-import { encodeHandshake } from "../core/handshake.ts";
+import { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
 import { PEER_MESSAGE, type PeerHello } from "../ports/peer-link.ts";
 import { peerLinkContract, testHello } from "../testing/peer-link-contract.ts";
 import { RecordingPeerHandler } from "../testing/recording-peer-handler.ts";
@@ -200,6 +200,29 @@ async function startMute(hello: PeerHello): Promise<{ server: Server; port: numb
   return { server, port: typeof address === "object" && address !== null ? address.port : 0 };
 }
 
+/** Counts the pings of each lane, and answers them unless the lane is muted. */
+async function startAnswering(hello: PeerHello) {
+  const pingCounts = { control: 0, bulk: 0, copy: 0 };
+  const muted = new Set<string>();
+  const server = createServer((socket) => {
+    socket.on("error", () => socket.destroy());
+    socket.once("data", (bytes: Uint8Array) => {
+      const decoding = decodeHandshake(bytes);
+      if (decoding.kind !== "handshake" || decoding.handshake.type !== "hello") return;
+      const { lane } = decoding.handshake;
+      socket.write(encodeHandshake({ type: "welcome", hello }));
+      socket.on("data", () => {
+        pingCounts[lane]++;
+        if (!muted.has(lane)) socket.write("pong");
+      });
+    });
+  }).listen(0, RIG_HOST);
+  await once(server, "listening");
+  const address = server.address();
+  const port = typeof address === "object" && address !== null ? address.port : 0;
+  return { server, port, pingCounts, muted };
+}
+
 /** Answers every message, but slowly for large ones: after several silence limits. */
 async function startSlow(hello: PeerHello) {
   let readBytes = 0;
@@ -231,6 +254,19 @@ describe("TcpPeerLink and silence", () => {
     expect(handler.downReasons()[0]).toBe("silent");
     await link.stop();
     mute.server.close();
+  });
+
+  it("notices a bulk lane that stops answering while nothing uses it", async () => {
+    const peer = await startAnswering(testHello(SECOND));
+    const { link, handler } = await startLone({ pingMs: 5, silentPingCount: 20 });
+    link.setPeers(new Map([[SECOND, { host: RIG_HOST, port: peer.port }]]));
+    await until(() => peer.pingCounts.control >= 30);
+    expect(peer.pingCounts.bulk).toBeLessThan(peer.pingCounts.control / 2);
+    peer.muted.add("bulk");
+    await until(() => handler.downReasons().length > 0);
+    expect(handler.downReasons()[0]).toBe("silent");
+    await link.stop();
+    peer.server.close();
   });
 
   it("waits for a peer on a slow line while many bytes are in flight", async () => {

@@ -20,10 +20,11 @@ describe("idle groups", () => {
   it("hibernate within half a second, with one heartbeat and one response per link", async () => {
     const cluster = await rested(40);
     expect(cluster.time.monotonicMs()).toBeLessThan(500);
+    await cluster.time.advanceAsync(500);
     const before = { ...cluster.network.sentCount };
     await cluster.time.advanceAsync(1500);
-    // Broker 1 leads all groups: ten heartbeats to each of two peers, and their responses.
-    expect(cluster.network.sentCount.control - before.control).toBe(40);
+    // Broker 1 leads all groups: six heartbeats to each of two peers, and their responses.
+    expect(cluster.network.sentCount.control - before.control).toBe(24);
     expect(cluster.network.sentCount.bulk).toBe(before.bulk);
   });
 
