@@ -7,6 +7,9 @@ import type { FileSystem } from "../ports/file-system.ts";
  * before they can use that space.
  */
 const CHECK_INTERVAL_MS = 250;
+/** Interval while nothing is written and so many reserves are free. A write ends it at once. */
+const IDLE_INTERVAL_MS = 1_000;
+const IDLE_FREE_RESERVES = 16;
 /** Producers are accepted again only with an extra 1/8 of the reserve free, to avoid flapping. */
 const RESUME_DIVISOR = 8;
 /** Below 1/2 of the reserve followers refuse records too: votes and commands have priority. */
@@ -30,11 +33,13 @@ export class DiskReserve {
   readonly #logger: Logger;
   #timer: Timer | undefined;
   #checking: Promise<void> | undefined;
+  #isIdle = false;
   #isReached = false;
   #isStopped = false;
   #freeBytes = Number.POSITIVE_INFINITY;
   #writtenBytes = 0;
   #writtenAtCheck = 0;
+  #writtenAtTimer = 0;
 
   constructor(options: {
     readonly fileSystem: FileSystem;
@@ -81,6 +86,7 @@ export class DiskReserve {
   wrote(totalBytes: number): void {
     this.#writtenBytes = totalBytes;
     if (this.#reserveBytes === 0 || this.#isStopped || this.isHalfUsed) return;
+    if (this.#isIdle) this.#checkAndRepeat();
     const limitBytes = this.#isReached ? this.#reserveBytes / FOLLOWER_DIVISOR : this.#reserveBytes;
     const grownBytes = COPIES_PER_BYTE * (totalBytes - this.#writtenAtCheck);
     if (this.#freeBytes - grownBytes < limitBytes) void this.#check();
@@ -88,9 +94,17 @@ export class DiskReserve {
 
   #setTimer(): void {
     if (this.#isStopped) return;
-    this.#timer = afterPeriod(this.#timers, CHECK_INTERVAL_MS, () => {
-      void this.#check().then(() => this.#setTimer());
-    });
+    const isRoomy = this.#freeBytes > IDLE_FREE_RESERVES * this.#reserveBytes;
+    this.#isIdle = isRoomy && this.#writtenBytes === this.#writtenAtTimer;
+    this.#writtenAtTimer = this.#writtenBytes;
+    const intervalMs = this.#isIdle ? IDLE_INTERVAL_MS : CHECK_INTERVAL_MS;
+    this.#timer = afterPeriod(this.#timers, intervalMs, () => this.#checkAndRepeat());
+  }
+
+  #checkAndRepeat(): void {
+    this.#isIdle = false;
+    this.#timer?.cancel();
+    void this.#check().then(() => this.#setTimer());
   }
 
   /** Only one check at a time: calls to a file system that does not answer must not pile up. */
