@@ -43,6 +43,8 @@ const SUBMIT_TIMEOUT_MS = 3_000;
 const PLANNING_SHARE = 0.05;
 /** Even an idle cluster gets a new plan this often: free disk space changes without notice. */
 const IDLE_PLAN_MS = 60_000;
+/** So many rounds in a row that find the cluster idle make it quiet. */
+const QUIET_ROUNDS = 10;
 
 /**
  * The repairs during one term of this broker as the controller. A round asks all brokers for their
@@ -66,6 +68,7 @@ export class RepairTerm {
   #plannedImage: MetadataImage | undefined;
   /** An operator asked for a rebalance, which has not finished. */
   #isRebalancing = false;
+  #idleRoundCount = 0;
   #planningMs = 0;
   #plannedAtMs = 0;
 
@@ -77,6 +80,11 @@ export class RepairTerm {
   /** Whether any group changes or needs a change. */
   get isBusy(): boolean {
     return this.#sinceMs.size > 0;
+  }
+
+  /** Whether nothing has happened for a while, so that rounds may be rare. */
+  get isQuiet(): boolean {
+    return this.#idleRoundCount >= QUIET_ROUNDS && this.#idleImage === this.#options.view.image;
   }
 
   /** The time that should pass between two plans. */
@@ -107,6 +115,7 @@ export class RepairTerm {
     const upkeep = upkeepCommands(view.image, this.#reports);
     await this.#submitAll(upkeep.map((command) => this.#submit(command)));
     const isIdle = this.#health.isCalm && this.#idleImage === view.image;
+    this.#idleRoundCount = isIdle ? this.#idleRoundCount + 1 : 0;
     if (isIdle && this.#planAgeMs < IDLE_PLAN_MS) return;
     const changes = this.#plan();
     // A plan made without sizes is not carried out, since it could overfill a disk. Planning has

@@ -11,6 +11,8 @@ interface RepairerOptions extends RepairTermOptions {
 }
 
 const ROUND_MS = 1_000;
+/** Each round wakes every broker, so a cluster in which nothing happens has fewer. */
+const QUIET_ROUND_MS = 3_000;
 /** Delay after a change of the metadata during repairs: a finished move lets another begin. */
 const EARLY_ROUND_MS = 100;
 const QUEUED_MAX = 100;
@@ -28,15 +30,16 @@ export class Repairer {
   /** A "describe" request that is queued and has not started. Further ones share its answer. */
   #nextDescription: Promise<RepairsView> | undefined;
   #timer: Timer | undefined;
-  /** The next round comes after `EARLY_ROUND_MS` instead of `ROUND_MS`. */
-  #isEarly = false;
+  /** Delay of the next round. */
+  #delayMs = ROUND_MS;
   #isStopped = false;
 
   constructor(options: RepairerOptions) {
     this.#options = options;
     this.#stopWatching = options.view.onChange(() => {
-      if (this.#isEarly || this.#current?.repairs.isBusy !== true) return;
-      this.#isEarly = true;
+      const delayMs = this.#current?.repairs.isBusy === true ? EARLY_ROUND_MS : ROUND_MS;
+      if (delayMs >= this.#delayMs) return;
+      this.#delayMs = delayMs;
       if (this.#timer !== undefined) this.#schedule();
     });
     this.#schedule();
@@ -96,19 +99,20 @@ export class Repairer {
   #schedule(): void {
     if (this.#isStopped) return;
     const pauseMs = this.#current?.repairs.pauseMs ?? 0;
-    const delayMs = Math.max(pauseMs, this.#isEarly ? EARLY_ROUND_MS : ROUND_MS);
+    const delayMs = Math.max(pauseMs, this.#delayMs);
     this.#timer?.cancel();
     this.#timer = this.#options.timers.after(delayMs, () => void this.#round());
   }
 
   async #round(): Promise<void> {
     this.#timer = undefined;
-    this.#isEarly = false;
+    this.#delayMs = ROUND_MS;
     try {
       await this.#enqueue(async () => this.#repairs()?.round());
     } catch (error) {
       this.#options.logger.error({ error }, "a round of repairs failed");
     }
+    if (this.#current?.repairs.isQuiet === true) this.#delayMs = QUIET_ROUND_MS;
     this.#schedule();
   }
 }
