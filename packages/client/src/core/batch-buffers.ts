@@ -18,7 +18,7 @@ export class BatchBuffers {
     this.#keptBytesMax = options.keptBytesMax;
   }
 
-  /** A pooled buffer; undefined for a small batch, whose caller allocates the memory itself. */
+  /** A pooled buffer; undefined for a small or an oversized batch, whose caller allocates it. */
   take(expectedBytes: number): Uint8Array | undefined {
     const sizeBytes = this.#sizeFor(expectedBytes);
     if (sizeBytes === undefined) return undefined;
@@ -44,6 +44,7 @@ export class BatchBuffers {
   }
 
   #sizeFor(expectedBytes: number): number | undefined {
+    if (expectedBytes > this.#fullBytes) return undefined;
     if (expectedBytes > this.#fullBytes / 4) return this.#fullBytes;
     if (expectedBytes < POOLED_BYTES_MIN) return undefined;
     return 2 ** Math.ceil(Math.log2(expectedBytes));

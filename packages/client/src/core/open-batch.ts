@@ -30,7 +30,8 @@ export class OpenBatch {
     this.createdMs = options.nowMs;
     this.#maxBytes = options.maxBytes;
     const initialBytes = options.expectedBytes;
-    this.#builder = new BatchBuilder({ initialBytes, buffer: options.buffers.take(initialBytes) });
+    const { buffers: pool } = options;
+    this.#builder = new BatchBuilder({ initialBytes, buffer: pool.take(initialBytes), pool });
   }
 
   get sizeBytes(): number {

@@ -46,6 +46,12 @@ export interface BatchBuilderOptions extends ProducerFields {
    * the batch.
    */
   readonly buffer?: Uint8Array | undefined;
+  /** Provides a larger buffer when the batch outgrows its own, and takes the old one. */
+  readonly pool?: {
+    /** At least `sizeBytes`; undefined for a size that is not pooled. */
+    take(sizeBytes: number): Uint8Array | undefined;
+    giveBack(buffer: Uint8Array): void;
+  };
 }
 
 /** Timestamps are in [−1, 2^51], so that the difference of two of them is exact. */
@@ -179,8 +185,11 @@ export class BatchBuilder {
   }
 
   #grow(neededBytes: number): void {
-    const larger = new Uint8Array(Math.max(neededBytes, this.#bytes.length * 2));
+    const { pool } = this.#options;
+    const sizeBytes = Math.max(neededBytes, this.#bytes.length * 2);
+    const larger = pool?.take(sizeBytes) ?? new Uint8Array(sizeBytes);
     larger.set(this.#bytes.subarray(0, this.#position));
+    pool?.giveBack(this.#bytes);
     this.#bytes = larger;
   }
 }
