@@ -1,4 +1,4 @@
-import { afterPeriod, type Logger, type Timer, type Timers } from "@stratalog/base";
+import type { Logger, Timer, Timers } from "@stratalog/base";
 
 /** Checks that must see the same write before it counts as stuck. */
 const CHECKS = 4;
@@ -57,7 +57,7 @@ export class DiskWatch {
   }
 
   start(): void {
-    this.#timer = afterPeriod(this.#timers, this.#checkIntervalMs, () => {
+    this.#timer = this.#timers.after(this.#checkIntervalMs, () => {
       this.#check();
       this.start();
     });

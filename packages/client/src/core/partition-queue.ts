@@ -38,7 +38,8 @@ const LASTING_REFUSALS: readonly ErrorCode[] = [
 
 /**
  * The unsent and unacknowledged records of one partition. The open batch collects new records; the
- * lane queues closed batches until they are stored. Created by `ProducerTopic` and `Producer`.
+ * lane queues closed batches until they are stored. Created by `ProducerTopic` and
+ * `RecordAccumulator`.
  */
 export class PartitionQueue {
   readonly topic: string;

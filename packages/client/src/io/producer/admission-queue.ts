@@ -15,7 +15,7 @@ interface Waiting {
  */
 export class AdmissionQueue {
   readonly #queues = new Map<string, Waiting[]>();
-  /** The outcome of the newest record of each queue. */
+  /** The outcome of the newest call of each queue. */
   readonly #newest = new Map<string, Promise<void>>();
   #waitingCount = 0;
 
@@ -24,7 +24,7 @@ export class AdmissionQueue {
     return this.#queues.has(topic);
   }
 
-  /** Throws BUFFER_FULL when too many records wait. */
+  /** Throws BUFFER_FULL when too many calls wait. */
   check(): void {
     if (this.#waitingCount < WAITING_MAX) return;
     throw new CodedError(
@@ -64,7 +64,7 @@ export class AdmissionQueue {
           (error: unknown) => ({ error }),
         );
         this.#waitingCount--;
-        // The queue is removed before its last record settles, so that the caller's next record
+        // The queue is removed before its last call settles, so that the caller's next record
         // need not wait.
         const isLast = index === taken.length - 1 && queue.length === 0;
         if (isLast) {

@@ -72,6 +72,8 @@ export interface RecordEncoding<Key, Value> {
   readonly key: Serde<Key> | undefined;
   readonly value: Serde<Value> | undefined;
   readonly text: (text: string) => Uint8Array;
+  /** Gives the timestamp of a record that has none. */
+  readonly time: { readonly wallMs: number };
 }
 
 /** An encoded record, which the next one overwrites. */
@@ -90,8 +92,8 @@ const OVERHEAD_BYTES = 4_096;
 const RECORD_OVERHEAD_BYTES = 64;
 
 /**
- * Encodes a record into `input`, whose timestamp stays unless the record has one. Throws
- * SERDE_FAILED, INVALID_REQUEST for an invalid timestamp or header, or MESSAGE_TOO_LARGE.
+ * Encodes a record into `input`. Throws SERDE_FAILED, INVALID_REQUEST for an invalid timestamp or
+ * header, or MESSAGE_TOO_LARGE.
  *
  * A record that passes must not fail later, when it is partly written into a batch with others.
  * Called by `RecordAccumulator`.
@@ -109,7 +111,7 @@ export function encodeRecord<Key, Value>(
   checkPresence(record);
   const key = encodeField(record.key, encoding.key, encoding.text);
   const value = encodeField(record.value, encoding.value, encoding.text);
-  if (timestamp !== undefined) input.timestampMs = timestampOf(timestamp);
+  const timestampMs = timestamp === undefined ? encoding.time.wallMs : timestampOf(timestamp);
   const sizeBytes = (key?.length ?? 0) + (value?.length ?? 0);
   if (sizeBytes > BATCH_BYTES_MAX - OVERHEAD_BYTES) {
     throw new CodedError(
@@ -117,9 +119,12 @@ export function encodeRecord<Key, Value>(
       `a record of ${sizeBytes} bytes; no batch is larger than ${BATCH_BYTES_MAX}`,
     );
   }
+  const headers = record.headers === undefined ? NO_HEADERS : encodeHeaders(record.headers);
+  // The input is written last: a serde or a getter may have sent another record through it.
   input.key = key;
   input.value = value;
-  input.headers = record.headers === undefined ? NO_HEADERS : encodeHeaders(record.headers);
+  input.timestampMs = timestampMs;
+  input.headers = headers;
 }
 
 /** Throws INVALID_REQUEST unless `records` is a list; a caller may have named it `messages`. */

@@ -179,6 +179,23 @@ describe("a producer", () => {
     expect(offsets).toEqual(values);
   });
 
+  test("stores a record whose getter sends another one as it was given", async () => {
+    const producer = log.producer();
+    await producer.send({ topic: "orders", partition: 1, value: "known" });
+    const inner = { topic: "orders", partition: 1, value: Buffer.from("inner"), timestamp: 5 };
+    const headers = {
+      get trace(): string {
+        void producer.enqueue(inner);
+        return "t";
+      },
+    };
+    await producer.send({ topic: "orders", partition: 0, value: Buffer.from("outer"), headers });
+    await producer.flush();
+    expect([stored(0), stored(1)]).toEqual([["outer"], ["known", "inner"]]);
+    const [batch = new Uint8Array()] = cluster.partition("orders", 0).batches;
+    expect([...decodeBatch(batch)].map(({ timestampMs }) => timestampMs)).not.toEqual([5]);
+  });
+
   test("refuses records beyond its buffer memory with BUFFER_FULL", async () => {
     cluster.fateOf = () => "drop";
     const producer = log.producer({ maxBufferBytes: 10_000, maxBlockMs: 200 });

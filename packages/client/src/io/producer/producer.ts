@@ -116,7 +116,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     const wait = abortableWait(options.signal);
     try {
       this.#checkOpen(options.signal);
-      const admitted = this.#accumulator.addAll(batch, results, wait);
+      const admitted = this.#accumulator.addAll({ topic, records }, results, wait);
       if (admitted !== undefined) await admitted;
     } catch (error) {
       // The records before the failed one may be stored.
@@ -133,7 +133,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    */
   async append(request: AppendRequest<Key, Value>, options: WaitOptions = {}): Promise<SendResult> {
     this.#checkOpen(options.signal);
-    const { topic, records } = request;
+    const { topic, partition, records } = request;
     const expectedOffset = fromPublicOffset(request.expectedOffset, "expectedOffset");
     checkRecords(records);
     if (records.length === 0) throw new RangeError("append needs at least one record");
@@ -144,7 +144,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
       (error) => stored.reject(error),
     );
     const wait = abortableWait(options.signal);
-    const admitted = this.#accumulator.addConditional({ ...request, expectedOffset }, first, wait);
+    const checked = { topic, partition, records, expectedOffset };
+    const admitted = this.#accumulator.addConditional(checked, first, wait);
     const result = admitted.then(() => stored.promise);
     return await (wait === undefined ? result : wait.race(result));
   }

@@ -64,7 +64,7 @@ export class RecordAccumulator<Key, Value> {
   readonly #topics = new Map<string, ProducerTopic>();
   /** The queues of conditional appends, by "topic/partition". */
   readonly #conditional = new Map<string, PartitionQueue>();
-  /** Lists of records wait for memory as long as one of them advances: at least until this time. */
+  /** Waits for memory last at least until this time, so that none runs out behind a long list. */
   #listsDueMs = 0;
 
   constructor(options: AccumulatorOptions<Key, Value>) {
@@ -74,9 +74,9 @@ export class RecordAccumulator<Key, Value> {
     this.#memory = options.memory;
     this.#sender = options.sender;
     const { key, value } = options.serdes;
-    const checksLeft = RECORDS_CHECKED;
-    this.#encoding = { checksLeft, key, value, text: (text) => this.#scratch.encode(text) };
     this.#time = new TurnClock(options.cluster.environment.clock);
+    const text = (each: string): Uint8Array => this.#scratch.encode(each);
+    this.#encoding = { checksLeft: RECORDS_CHECKED, key, value, text, time: this.#time };
   }
 
   /** Adds a record to its batch. Returns a promise if the record has to wait for that. */
@@ -104,18 +104,17 @@ export class RecordAccumulator<Key, Value> {
    * wait as one, so no later record of their topic passes any of them.
    */
   addAll(
-    batch: SendBatch<Key, Value>,
+    { topic, records: given }: SendBatch<Key, Value>,
     results: BatchResults,
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
-    const { topic } = batch;
     const known = this.#cached(topic, undefined);
     if (known !== undefined && !this.#admission.hasWaiting(topic)) {
-      this.#appendWhilePossible(known, batch.records, results, wait);
+      this.#appendWhilePossible(known, given, results, wait);
     }
-    if (results.tag === batch.records.length) return;
+    if (results.tag === given.length) return;
     // The caller may use its list again.
-    const records = [...batch.records];
+    const records = [...given];
     const nextPlace = (): Place => ({ topic, partition: records[results.tag]?.partition, wait });
     const first = this.#encodeToKeep(records[results.tag] as RecordContent<Key, Value>);
     const { partition } = nextPlace();
@@ -127,14 +126,14 @@ export class RecordAccumulator<Key, Value> {
     const dueMs = this.#memory.dueMs();
     const finding = this.#find(nextPlace());
     const admitted = this.#admission.admit(topic, async () => {
-      await this.#whenReady(nextPlace(), finding, Math.max(dueMs, this.#listsDueMs), (found) => {
+      await this.#whenReady(nextPlace(), finding, dueMs, (found) => {
         this.#append(found, first, partition, results);
         results.tag++;
         takeRest(found);
       });
       while (results.tag < records.length) {
         const place = nextPlace();
-        await this.#whenReady(place, this.#find(place), this.#listsDueMs, takeRest);
+        await this.#whenReady(place, this.#find(place), dueMs, takeRest);
       }
     });
     return wait === undefined ? admitted : wait.race(admitted);
@@ -203,7 +202,6 @@ export class RecordAccumulator<Key, Value> {
     const input = this.#input;
     this.#time.update();
     this.#scratch.reset();
-    input.timestampMs = this.#time.wallMs;
     try {
       encodeRecord(record, this.#encoding, input);
       return input;
@@ -243,7 +241,9 @@ export class RecordAccumulator<Key, Value> {
     take: (known: KnownTopic) => void,
   ): Promise<void> {
     const known = await finding;
-    while (!this.#memory.hasRoom) await this.#memory.waitForRoom(wait?.signal, dueMs);
+    while (!this.#memory.hasRoom) {
+      await this.#memory.waitForRoom(wait?.signal, Math.max(dueMs, this.#listsDueMs));
+    }
     // After close nothing is sent, so the record must be rejected here.
     this.#scope.check(wait?.signal);
     this.#time.update();

@@ -98,6 +98,16 @@ test("are all refused after `maxBlockMs` when there is no room", async () => {
   await producer.close({ timeoutMs: 0 }).catch(() => {});
 });
 
+test("do not run out of time behind a list that advances", async () => {
+  // Each record fills the buffer and lingers, so the list takes longer than `maxBlockMs`.
+  const producer = orders.log.producer({ maxBufferBytes: 1_024, maxBlockMs: 1_500, lingerMs: 100 });
+  const record = { partition: 0, value: "x".repeat(2_000) };
+  const records = Array.from({ length: 17 }, () => record);
+  const list = producer.sendBatch({ topic: "orders", records });
+  const last = await producer.send({ ...place, value: "last" });
+  expect([(await list).length, last.offset]).toEqual([17, 17n]);
+});
+
 test("are all refused at once when no broker is there", async () => {
   await using log = connect({ brokers: ["127.0.0.1:1"], requestTimeoutMs: 300 });
   const producer = log.producer();
