@@ -18,8 +18,6 @@ const BROKER_FLAGS = [
   "--heap-growing-percent=400",
   // Records wait while young objects are collected. On a busy machine half of that pause would be the wait for helper threads.
   "--no-parallel-scavenge",
-  // A broker has many warm functions and few hot loops, so deep inlining costs more compilation than it saves.
-  "--max-inlined-bytecode-size-cumulative=150",
 ];
 if (process.argv[2] === "broker") for (const flag of BROKER_FLAGS) setFlagsFromString(flag);
 
