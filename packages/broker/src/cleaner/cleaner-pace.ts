@@ -5,11 +5,8 @@ import type { Load } from "../copy/load-watch.ts";
 const KIB = 1024;
 const MIB = 1024 * KIB;
 const IDLE_SIZES = { blockBytes: MIB, stepBytes: 4 * MIB, syncBytes: 8 * MIB };
-/**
- * The sieve's thread leaves its core at each read. With larger blocks a producer's thread would
- * wait for the end of a time slice, even against the lowest priority.
- */
-const BUSY_SIZES = { blockBytes: 192 * KIB, stepBytes: 4 * MIB, syncBytes: 384 * KIB };
+/** The sieve's thread leaves its core at each read, so a block bounds how long producers wait. */
+const BUSY_SIZES = { blockBytes: 512 * KIB, stepBytes: 4 * MIB, syncBytes: 384 * KIB };
 /** While producers are held up, compaction gets this part of its usual share. It never stops. */
 const HELD_UP_FACTOR = 1 / 4;
 /** A longer time between two calls was spent between rounds or waiting for a checkpoint. */
@@ -53,9 +50,11 @@ export class CleanerPace implements CleaningPace {
     this.#resumedMs = nowMs;
     if (this.#owedMs < PAUSE_MS_MIN) return;
     await sleep(time.timers, this.#owedMs, signal);
-    this.#owedMs = 0;
     this.#resumedMs = time.clock.monotonicMs();
-    this.throttledMs += this.#resumedMs - nowMs;
+    const pausedMs = this.#resumedMs - nowMs;
+    // Timers are late by a large part of such a short pause. The next one makes up for that.
+    this.#owedMs = Math.max(-PAUSE_MS_MIN, this.#owedMs - pausedMs);
+    this.throttledMs += pausedMs;
   }
 
   #share(): number {

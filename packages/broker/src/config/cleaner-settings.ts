@@ -17,7 +17,7 @@ export const cleanerSettings = {
     .default(KIB ** 4)
     .describe("Upper bound of what compaction reads and writes."),
   "log.cleaner.busy.percent": whole(1, 100)
-    .default(75)
+    .default(90)
     .describe(
       "Share of the time in which compaction works while producers write to this broker. It " +
         "takes a quarter of that while they are held up, and all the time when there are none.",
