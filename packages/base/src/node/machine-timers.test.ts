@@ -30,7 +30,8 @@ describe("machineTimers", () => {
       expect(set.mock.lastCall?.[1]).toBeLessThan(2 ** 31);
       vi.advanceTimersByTime(60 * dayMs - 1);
       expect(fired).toBe(0);
-      vi.advanceTimersByTime(1);
+      // A long timer is rounded up.
+      vi.advanceTimersByTime(2);
       expect(fired).toBe(1);
     } finally {
       set.mockRestore();

@@ -4,6 +4,8 @@ import { machineClock } from "./machine-clock.ts";
 
 /** Node runs a timer with a longer delay (almost 25 days) after one millisecond. */
 const NODE_DELAY_MS_MAX = 2 ** 31 - 1;
+/** From this delay on a timer is rounded up, so that it does not wake an idle process twice. */
+const ROUNDED_MS_MIN = 100;
 
 /**
  * The event loop's timers: the only code that calls `setTimeout` and `setImmediate`.
@@ -27,8 +29,7 @@ function timersBy(set: (task: () => void, delayMs: number) => NodeJS.Timeout): T
   return {
     after(delayMs, task) {
       const dueMs = machineClock.monotonicMs() + delayMs;
-      const wait = (leftMs: number): NodeJS.Timeout =>
-        set(fire, Math.min(leftMs, NODE_DELAY_MS_MAX));
+      const wait = (leftMs: number): NodeJS.Timeout => set(fire, nodeDelayMs(leftMs));
       const fire = (): void => {
         const leftMs = dueMs - machineClock.monotonicMs();
         if (leftMs <= 0) task();
@@ -44,4 +45,9 @@ function timersBy(set: (task: () => void, delayMs: number) => NodeJS.Timeout): T
       process.nextTick(task);
     },
   };
+}
+
+function nodeDelayMs(delayMs: number): number {
+  if (delayMs < ROUNDED_MS_MIN) return delayMs;
+  return Math.min(Math.ceil(delayMs) + 1, NODE_DELAY_MS_MAX);
 }

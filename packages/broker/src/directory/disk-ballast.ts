@@ -1,4 +1,11 @@
-import { CodedError, type Logger, type Random, type Timer, type Timers } from "@stratalog/base";
+import {
+  afterPeriod,
+  CodedError,
+  type Logger,
+  type Random,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import { type FileSystem, FileSystemError, isDiskFull } from "@stratalog/log-store";
 
 /** Name of the file in the data directory. */
@@ -82,7 +89,8 @@ export class DiskBallast {
     }
     this.#exists = await this.#isWhole();
     if (this.#exists && freeBytes < this.#marginBytes) await this.#release();
-    this.#setTimer(FIRST_CHECK_MS);
+    if (this.#isStopped) return;
+    this.#timer = this.#timers.after(FIRST_CHECK_MS, () => this.#checkAndRepeat());
   }
 
   /**
@@ -146,13 +154,13 @@ export class DiskBallast {
     });
   }
 
-  #setTimer(delayMs: number): void {
-    if (this.#isStopped) return;
-    this.#timer = this.#timers.after(delayMs, () => {
-      this.#checking = this.#check().catch((error: unknown) => {
-        this.#logger.warn({ error }, "the ballast file could not be checked");
-      });
-      void this.#checking.then(() => this.#setTimer(CHECK_INTERVAL_MS));
+  #checkAndRepeat(): void {
+    this.#checking = this.#check().catch((error: unknown) => {
+      this.#logger.warn({ error }, "the ballast file could not be checked");
+    });
+    void this.#checking.then(() => {
+      if (this.#isStopped) return;
+      this.#timer = afterPeriod(this.#timers, CHECK_INTERVAL_MS, () => this.#checkAndRepeat());
     });
   }
 
