@@ -1,4 +1,4 @@
-import type { Logger, Timer, Timers } from "@stratalog/base";
+import { afterPeriod, type Logger, type Timer, type Timers } from "@stratalog/base";
 
 /** Checks that must see the same write before it counts as stuck. */
 const CHECKS = 4;
@@ -7,6 +7,8 @@ const CHECKS = 4;
  */
 const PAUSE_CHECKS = 8;
 const PAUSE_CHECKS_MAX = 256;
+/** While nothing is written, the checks share their turns with the heartbeats of an idle host. */
+const IDLE_CHECK_MS = 250;
 
 /**
  * Hands leaderships over while the disk is stuck or full, so that the followers can continue on
@@ -57,10 +59,14 @@ export class DiskWatch {
   }
 
   start(): void {
-    this.#timer = this.#timers.after(this.#checkIntervalMs, () => {
+    const check = (): void => {
       this.#check();
       this.start();
-    });
+    };
+    const isIdle = this.#batch === undefined && !this.#isFull();
+    this.#timer = isIdle
+      ? afterPeriod(this.#timers, Math.min(IDLE_CHECK_MS, this.#checkIntervalMs), check)
+      : this.#timers.after(this.#checkIntervalMs, check);
   }
 
   stop(): void {

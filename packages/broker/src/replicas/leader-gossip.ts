@@ -5,7 +5,7 @@ import {
   type Timer,
   type Timers,
 } from "@stratalog/base";
-import { decodeLedGroups, encodeLedGroups, type LedGroup } from "./led-groups.ts";
+import { encodeLedGroups, type LedGroup } from "./led-groups.ts";
 import type { LeaderTable } from "./leader-table.ts";
 
 /** The part of raft-host's `Gossip` used here: best effort, to all connected peers. */
@@ -49,7 +49,7 @@ export class LeaderGossip implements Startable {
   }
 
   start(): Promise<void> {
-    this.#channel.on(TOPIC, (from, body) => this.#receive(from, body));
+    this.#channel.on(TOPIC, (from, body) => this.#table.learnAll(from, body));
     this.#scheduleDigest();
     return Promise.resolve();
   }
@@ -71,13 +71,9 @@ export class LeaderGossip implements Startable {
   }
 
   #announce(groups: readonly LedGroup[]): void {
-    this.#table.learnAll(this.#broker, groups);
-    if (groups.length > 0) this.#channel.broadcast(TOPIC, encodeLedGroups(groups));
-  }
-
-  #receive(from: BrokerId, body: Uint8Array): void {
-    // Invalid bytes are ignored; the next full list comes within a second.
-    this.#table.learnAll(from, decodeLedGroups(body) ?? []);
+    const body = encodeLedGroups(groups);
+    this.#table.learnAll(this.#broker, body);
+    if (groups.length > 0) this.#channel.broadcast(TOPIC, body);
   }
 
   #scheduleDigest(): void {

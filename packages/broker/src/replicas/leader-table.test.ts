@@ -43,6 +43,33 @@ describe("LeaderTable", () => {
     expect(table.currentLeaderOf(group)).toEqual(leader(1, 3));
   });
 
+  it("renews the groups of a repeated list, but not one that another broker has won", () => {
+    const time = new ManualTime();
+    const table = new LeaderTable(time);
+    const lost = groupNumber(6);
+    const list = () => encodeLedGroups([group, lost].map((each) => ({ group: each, term: 3 })));
+    table.learnAll(brokerId(1), list());
+    table.learnAll(brokerId(2), encodeLedGroups([{ group: lost, term: 4 }]));
+    time.advance(4_000);
+    table.learnAll(brokerId(1), list());
+    time.advance(4_000);
+    expect(table.currentLeaderOf(group)).toEqual(leader(1, 3));
+    expect(table.currentLeaderOf(lost)).toBeUndefined();
+    // A list without the group does not renew it.
+    table.learnAll(brokerId(1), encodeLedGroups([]));
+    time.advance(1_000);
+    table.learnAll(brokerId(1), encodeLedGroups([]));
+    expect(table.currentLeaderOf(group)).toBeUndefined();
+  });
+
+  it("learns a forgotten group again from a repeated list", () => {
+    const table = new LeaderTable(new ManualTime());
+    table.learnAll(brokerId(1), encodeLedGroups([{ group, term: 3 }]));
+    table.retain(() => false);
+    table.learnAll(brokerId(1), encodeLedGroups([{ group, term: 3 }]));
+    expect(table.leaderOf(group)).toEqual(leader(1, 3));
+  });
+
   it("forgets groups that are gone", () => {
     const table = new LeaderTable(new ManualTime());
     table.learn(group, leader(1, 3));

@@ -1,6 +1,6 @@
 import type { BrokerId, Clock, GroupNumber } from "@stratalog/base";
 import type { GroupLeader, Leaders } from "@stratalog/services";
-import type { LedGroup } from "./led-groups.ts";
+import { decodeLedGroups } from "./led-groups.ts";
 
 /**
  * Leaders publish their groups once a second. After this time without a message a leader is gone or
@@ -8,9 +8,17 @@ import type { LedGroup } from "./led-groups.ts";
  */
 const SILENT_MS = 5_000;
 
+/** A broker's last list of the groups that it leads. */
+interface Report {
+  readonly bytes: Uint8Array;
+  receivedMs: number;
+}
+
 interface ReportedLeader {
   readonly known: GroupLeader;
   reportedMs: number;
+  /** The last list with this group and term. Its repetitions renew the entry. */
+  report?: Report;
 }
 
 /**
@@ -22,6 +30,7 @@ interface ReportedLeader {
 export class LeaderTable implements Leaders {
   readonly #clock: Clock;
   readonly #leaders = new Map<GroupNumber, ReportedLeader>();
+  readonly #reports = new Map<BrokerId, Report>();
   readonly #callbacks = new Set<(group: GroupNumber) => void>();
   #changeCount = 0;
 
@@ -43,7 +52,8 @@ export class LeaderTable implements Leaders {
   currentLeaderOf(group: GroupNumber): GroupLeader | undefined {
     const entry = this.#leaders.get(group);
     if (entry === undefined) return undefined;
-    return this.#clock.monotonicMs() - entry.reportedMs < SILENT_MS ? entry.known : undefined;
+    const reportedMs = Math.max(entry.reportedMs, entry.report?.receivedMs ?? entry.reportedMs);
+    return this.#clock.monotonicMs() - reportedMs < SILENT_MS ? entry.known : undefined;
   }
 
   /**
@@ -62,13 +72,24 @@ export class LeaderTable implements Leaders {
     return true;
   }
 
-  /** Records a broker's report of the groups that it leads. Most of them only renew their entry. */
-  learnAll(leader: BrokerId, groups: readonly LedGroup[]): void {
-    const reportedMs = this.#clock.monotonicMs();
-    for (const { group, term } of groups) {
+  /**
+   * Records a broker's encoded list of groups that it leads; invalid bytes are ignored. Most lists
+   * repeat the last one, and are not decoded.
+   */
+  learnAll(leader: BrokerId, bytes: Uint8Array): void {
+    const receivedMs = this.#clock.monotonicMs();
+    const last = this.#reports.get(leader);
+    if (last !== undefined && Buffer.compare(last.bytes, bytes) === 0) {
+      last.receivedMs = receivedMs;
+      return;
+    }
+    // The bytes may be a view of a much larger message.
+    const report = { bytes: new Uint8Array(bytes), receivedMs };
+    this.#reports.set(leader, report);
+    for (const { group, term } of decodeLedGroups(bytes) ?? []) {
+      this.learn(group, { leader, term });
       const entry = this.#leaders.get(group);
-      if (entry?.known.term === term) entry.reportedMs = reportedMs;
-      else this.learn(group, { leader, term });
+      if (entry?.known.term === term) entry.report = report;
     }
   }
 
@@ -77,6 +98,8 @@ export class LeaderTable implements Leaders {
     for (const group of this.#leaders.keys()) {
       if (!isKnown(group)) this.#leaders.delete(group);
     }
+    // A list may have been ahead of this broker's metadata, so its repetition has to be read.
+    this.#reports.clear();
   }
 
   onChange(callback: (group: GroupNumber) => void): () => void {
