@@ -33,7 +33,7 @@ export {
   encodeConsumeParts,
   encodeProduceParts,
   MESSAGE_PREFIX_BYTES,
-  messagePrefix,
+  writeMessage,
 } from "./message-parts.ts";
 export {
   type CallStatus,

@@ -23,11 +23,31 @@ const FIELD_PREFIX_BYTES_MAX = 1 + 5;
 /** Bytes in front of each gRPC message: a flag for compression and the length. */
 export const MESSAGE_PREFIX_BYTES = 5;
 
-/** gRPC's prefix of an uncompressed message. */
-export function messagePrefix(parts: readonly Uint8Array[]): Buffer {
+/** The part of a writable stream that `writeMessage` needs. */
+interface CorkedStream {
+  cork(): void;
+  uncork(): void;
+  write(chunk: Uint8Array, callback?: (error?: Error | null) => void): unknown;
+}
+
+/**
+ * Writes parts as one uncompressed gRPC message, from their own memory. Returns their size, which
+ * `onWritten` gets too.
+ */
+export function writeMessage(
+  stream: CorkedStream,
+  parts: readonly Uint8Array[],
+  onWritten?: (error: Error | null | undefined, sizeBytes: number) => void,
+): number {
+  const sizeBytes = sizeOfParts(parts);
   const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
-  prefix.writeUInt32BE(sizeOfParts(parts), prefix.writeUInt8(0));
-  return prefix;
+  prefix.writeUInt32BE(sizeBytes, prefix.writeUInt8(0));
+  stream.cork();
+  // Corked chunks are written together, so one callback stands for all of them.
+  stream.write(prefix, (error) => onWritten?.(error, sizeBytes));
+  for (const part of parts) stream.write(part);
+  stream.uncork();
+  return sizeBytes;
 }
 
 /** The size of parts together. */

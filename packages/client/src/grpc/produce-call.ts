@@ -2,14 +2,13 @@ import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from "nod
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { CodedError } from "@stratalog/base";
 import {
-  sizeOfParts,
   encodeProduceParts,
   fromCallError,
   type Input,
   messageCodec,
-  messagePrefix,
   type ProduceStreamRequest,
   type ProduceStreamResponse,
+  writeMessage,
 } from "@stratalog/protocol";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
 import { GrpcMessages } from "./grpc-messages.ts";
@@ -79,13 +78,9 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
   write(request: Input<ProduceStreamRequest>): boolean {
     if (this.#isEnded || this.#stream.closed) return true;
     const parts = encodeProduceParts(request);
-    const sizeBytes = sizeOfParts(parts);
-    this.#pendingBytes += sizeBytes;
-    this.#stream.cork();
-    // Corked chunks are written together, so one callback stands for all of them.
-    this.#stream.write(messagePrefix(parts), () => this.#handleWritten(sizeBytes));
-    for (const part of parts) this.#stream.write(part);
-    this.#stream.uncork();
+    this.#pendingBytes += writeMessage(this.#stream, parts, (_error, sizeBytes) =>
+      this.#handleWritten(sizeBytes),
+    );
     return this.#pendingBytes < CONGESTED_BYTES;
   }
 

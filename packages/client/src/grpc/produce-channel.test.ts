@@ -14,7 +14,7 @@ import {
   type ProduceStreamRequest,
   type ProduceStreamResponse,
   toCallStatus,
-  messagePrefix,
+  writeMessage,
 } from "@stratalog/protocol";
 import { ERROR_METADATA_KEY } from "@stratalog/protocol/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
@@ -70,7 +70,7 @@ function answering(stream: ServerHttp2Stream): void {
       return { correlation, baseOffset: batch.length };
     });
     const answer = responses.encode({ results });
-    stream.write(Buffer.concat([messagePrefix([answer]), answer]));
+    writeMessage(stream, [answer]);
   });
   stream.on("data", (chunk: Buffer) => messages.push(chunk));
   stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));

@@ -2,8 +2,8 @@ import {
   type ConsumeResponse,
   encodeConsumeParts,
   type Input,
-  messagePrefix,
   PROTOBUF_PACKAGE,
+  writeMessage,
 } from "@stratalog/protocol";
 import type { CallStream } from "./grpc-internals.ts";
 
@@ -24,14 +24,9 @@ export function tryWriteUncopied(
 ): boolean {
   // grpc-js sends the headers with the first message, and knows what to do after the end.
   if (!stream.headersSent || !stream.writable || !hasLargeBatches(response)) return false;
-  const parts = encodeConsumeParts(response);
-  stream.cork();
-  // Corked chunks are written together, so one callback stands for all of them.
-  stream.write(messagePrefix(parts), (error) => {
+  writeMessage(stream, encodeConsumeParts(response), (error) => {
     if (!error && !stream.destroyed) onWritten();
   });
-  for (const part of parts) stream.write(part);
-  stream.uncork();
   return true;
 }
 
