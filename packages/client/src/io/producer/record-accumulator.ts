@@ -122,10 +122,7 @@ export class RecordAccumulator<Key, Value> {
       this.#appendWhilePossible(found, records, results, wait);
       this.#listsDueMs = this.#memory.dueMs();
     };
-    this.#admission.check();
-    const dueMs = this.#memory.dueMs();
-    const finding = this.#find(nextPlace());
-    const admitted = this.#admission.admit(topic, async () => {
+    const admitted = this.#inTurn(topic, nextPlace(), async (finding, dueMs) => {
       await this.#whenReady(nextPlace(), finding, dueMs, (found) => {
         this.#append(found, first, partition, results);
         results.tag++;
@@ -221,16 +218,27 @@ export class RecordAccumulator<Key, Value> {
     return input;
   }
 
+  /** Calls `take` in its turn, once the topic is found and there is room. */
+  #admit(queueName: string, place: Place, take: (known: KnownTopic) => void): Promise<void> {
+    return this.#inTurn(queueName, place, (finding, dueMs) =>
+      this.#whenReady(place, finding, dueMs, take),
+    );
+  }
+
   /**
-   * Calls `take` after the earlier records under `queueName` are buffered. The timeouts for topic
+   * Runs `task` after the earlier records under `queueName` are buffered. The timeouts for topic
    * and room start now, not at the front of the queue.
    */
-  #admit(queueName: string, place: Place, take: (known: KnownTopic) => void): Promise<void> {
+  #inTurn(
+    queueName: string,
+    place: Place,
+    task: (finding: KnownTopic | Promise<KnownTopic>, dueMs: number) => Promise<void>,
+  ): Promise<void> {
     // Checked first, so that a refused record starts no metadata request.
     this.#admission.check();
     const dueMs = this.#memory.dueMs();
     const finding = this.#find(place);
-    return this.#admission.admit(queueName, () => this.#whenReady(place, finding, dueMs, take));
+    return this.#admission.admit(queueName, () => task(finding, dueMs));
   }
 
   /** Calls `take` once the topic is found and there is room. */
