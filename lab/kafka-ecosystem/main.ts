@@ -1,6 +1,6 @@
 /**
- * Kafka Connect, Kafka Streams and a schema registry through a `kill -9` of each
- * broker: `npm run lab -- kafka-ecosystem [connect|streams|registry]... [--karapace PYTHON]`.
+ * Kafka Connect, MirrorMaker 2, Kafka Streams and a schema registry through a `kill -9` of each
+ * broker: `npm run lab -- kafka-ecosystem [connect|mirror|streams|registry]... [--karapace PYTHON]`.
  * Then their topics are compacted, and they start again from what is left. Needs Java 17 and Maven;
  * the registry needs a Python that has Karapace 3. Logs stay in test-results/kafka-ecosystem. Exit
  * code 1 when output is missing or wrong.
@@ -17,6 +17,7 @@ import { repositoryRoot } from "../../test/skips.ts";
 import { type Application, Processes, type Surroundings } from "./application.ts";
 import { kafkaConnect } from "./kafka-connect.ts";
 import { kafkaStreams } from "./kafka-streams.ts";
+import { mirrorMaker } from "./mirror-maker.ts";
 import { schemaRegistry } from "./schema-registry.ts";
 
 type Prepare = (around: Surroundings) => Promise<Application>;
@@ -79,6 +80,7 @@ async function run(name: string, prepare: Prepare, jars: string): Promise<void> 
 const { words, karapace } = toolOptions({ karapace: String }, Number.POSITIVE_INFINITY);
 const applications = new Map<string, Prepare>([
   ["connect", kafkaConnect],
+  ["mirror", mirrorMaker],
   ["streams", kafkaStreams],
 ]);
 if (karapace !== undefined) {
