@@ -125,6 +125,8 @@ function judgeLatency(phases: Record<"before" | "during" | "after", Phase>): voi
     factor <= P99_FACTOR_MAX,
     `p99 of producers: ${factor.toFixed(2)} times in the median second`,
   );
+  const overAll = quantile(during.timesMs.flat(), 0.99) / quantile(without.flat(), 0.99);
+  note(`over all records ${overAll.toFixed(2)} times`);
   for (const [name, { timesMs }] of Object.entries(phases)) {
     const [p50, p99] = [0.5, 0.99].map((share) => quantile(timesMs.flat(), share).toFixed(1));
     const bySecond = timesMs.map((each) => quantile(each, 0.99));
