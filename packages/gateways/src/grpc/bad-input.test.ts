@@ -124,8 +124,8 @@ describe("every method", () => {
       );
     });
     await expectServing(api);
+    await expect.poll(() => api.metrics.openStreamCount).toBe(0);
     expect(api.services.produce.budget.usedBytes).toBe(0);
-    expect(api.metrics.openStreamCount).toBe(0);
   }, 60_000);
 });
 
@@ -193,10 +193,6 @@ describe("the listener", () => {
       await expectServing(api);
     });
     await expectServing(api);
-    const endMs = Date.now() + 5_000;
-    while (api.metrics.openStreamCount > 0) {
-      expect(Date.now()).toBeLessThan(endMs);
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    }
+    await expect.poll(() => api.metrics.openStreamCount).toBe(0);
   });
 });

@@ -256,9 +256,9 @@ describe("consume", () => {
     stream.write({ open: { maxMessageBytes: 1_024 } });
     stream.write({ subscribe: { partitions: [{ subscription: 1, topic: "orders" }] } });
     stream.write({ credit: { bytes: 64 * MIB } });
+    await until(() => api.metrics.fetchedBytes > 0);
     await new Promise((resolve) => setTimeout(resolve, 300));
     // The client's window of 8 MiB and its stream's 16 messages, not the 60 MB that are there.
-    expect(api.metrics.fetchedBytes).toBeGreaterThan(0);
     expect(api.metrics.fetchedBytes).toBeLessThan(20 * MIB);
     stream.cancel();
   });

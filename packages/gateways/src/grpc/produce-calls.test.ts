@@ -191,12 +191,10 @@ describe("produceStream", () => {
     while (api.services.produce.budget.usedBytes === 0) await tick();
     stream.cancel();
     await results.ended;
-    // The first commit may make room for another batch before the broker sees the cancellation.
-    while (api.services.produce.budget.usedBytes > 0) {
-      api.cluster.harness("orders", 0).raft.commit();
-      await tick();
-    }
-    expect(api.metrics.openStreamCount).toBe(0);
+    // The client's call ends before the broker sees the cancellation.
+    await expect.poll(() => api.metrics.openStreamCount).toBe(0);
+    api.cluster.harness("orders", 0).raft.commit();
+    await expect.poll(() => api.services.produce.budget.usedBytes).toBe(0);
   });
 
   it("does not let a small batch keep a large message alive", async () => {
