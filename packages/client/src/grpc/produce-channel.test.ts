@@ -217,7 +217,7 @@ describe("ProduceChannel", () => {
       ) => found(null, [{ address: "127.0.0.1", family: 4 }])) as never);
     const { stream, messages } = openStream(`broker.1:${port}`);
     stream.write({ appends: [append(1)] });
-    await vi.waitFor(() => expect(messages).toHaveLength(1));
+    await expect.poll(() => messages).toHaveLength(1);
     expect(lookup.mock.calls[0]?.[0]).toBe("broker.1");
     expect(names).toContain(`broker.1:${port}`);
     lookup.mockRestore();

@@ -1,7 +1,7 @@
 import { brokerId, CodedError, CONTROLLER_GROUP, type TopicId } from "@stratalog/base";
 import { callUnary } from "@stratalog/protocol";
 import { topicByName } from "@stratalog/metadata";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { FakeCluster } from "@stratalog/services/testing";
 import { startPort } from "../testing/running-port.ts";
 
@@ -40,7 +40,7 @@ describe("the admin service", () => {
     };
     const request = { name: "new", partitionCount: 2 };
     const created = callUnary(client.createTopic.bind(client), request, options());
-    await vi.waitFor(() => expect(groups()).toHaveLength(2));
+    await expect.poll(() => groups()).toHaveLength(2);
     api.cluster.lead(groups()[0]!.group, 1);
     expect(await isOpen(created)).toBe(true);
     api.cluster.lead(groups()[1]!.group, 3);
@@ -49,7 +49,7 @@ describe("the admin service", () => {
 
     const more = { name: "new", partitionCount: 3 };
     const grown = callUnary(client.addPartitions.bind(client), more, options());
-    await vi.waitFor(() => expect(groups()).toHaveLength(3));
+    await expect.poll(() => groups()).toHaveLength(3);
     expect(await isOpen(grown)).toBe(true);
     api.cluster.lead(groups()[2]!.group, 2);
     expect((await grown).topic?.partitions[2]?.leaderId).toBe(2);
@@ -200,7 +200,7 @@ describe("the admin service", () => {
     const client = api.client("AdminService");
     const request = { name: "orders", partitionCount: 5 };
     const created = callUnary(client.createTopic.bind(client), request, options());
-    await vi.waitFor(() => expect(topicByName(api.cluster.image, "orders")).toBeDefined());
+    await expect.poll(() => topicByName(api.cluster.image, "orders")).toBeDefined();
     setTimeout(() => behind.follow(api.cluster), 50);
     const { topic } = await created;
     expect(topic?.partitions).toHaveLength(5);
@@ -219,7 +219,7 @@ describe("the admin service", () => {
     const isAltered = (): boolean => {
       return topicByName(api.cluster.image, "orders")?.config["retention.bytes"] === "5";
     };
-    await vi.waitFor(() => expect(isAltered()).toBe(true));
+    await expect.poll(() => isAltered()).toBe(true);
     const other = { "segment.ms": "5000" };
     await api.cluster.submit({ type: "alter-topic-config", name: "orders", set: other, reset: [] });
     behind.follow(api.cluster);

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { CodedError } from "@stratalog/base";
 import {
   apiVersionsApi,
@@ -38,7 +39,7 @@ describe("ApiVersions", () => {
     const header = "0012" + "0009" + "00000002" + "0004" + "77697265";
     const unknownBody = "aabbcc";
     client.sendBytes(Buffer.from(`00000011${header}${unknownBody}`, "hex"));
-    await vi.waitFor(() => expect(client.answered).toEqual([1, 2]));
+    await expect.poll(() => client.answered).toEqual([1, 2]);
   });
 
   it("lists what is served, and Produce from 0 because librdkafka compresses only then", async () => {
@@ -81,10 +82,10 @@ describe("a connection", () => {
     client.send(produceApi, 9, batches(-1, [testBatch()]));
     client.send(produceApi, 9, batches(-1, [testBatch()]));
     client.send(metadataApi, 9, noTopics);
-    await vi.waitFor(() => expect(replica.describe().pendingAppendCount).toBe(2));
+    await expect.poll(() => replica.describe().pendingAppendCount).toBe(2);
     expect(client.answered).toEqual([]);
     raft.commit();
-    await vi.waitFor(() => expect(client.answered).toEqual([1, 2, 3]));
+    await expect.poll(() => client.answered).toEqual([1, 2, 3]);
   });
 
   it("gets no answer to batches without acknowledgement, and ends when one of them fails", async () => {
@@ -92,7 +93,7 @@ describe("a connection", () => {
     const client = await port.connect();
     client.send(produceApi, 9, batches(0, [testBatch()]));
     client.send(metadataApi, 9, noTopics);
-    await vi.waitFor(() => expect(client.answered).toEqual([2]));
+    await expect.poll(() => client.answered).toEqual([2]);
     expect(port.cluster.harness("orders", 0).replica.logEndOffset).toBe(1);
     client.send(produceApi, 9, batches(0, null));
     await client.closed;
@@ -126,7 +127,7 @@ describe("a connection", () => {
     const version = { name: "wire", version: "1.0" };
     expect(users()).toMatchObject([{ clientId: "wire", address: "127.0.0.1", software: version }]);
     client[Symbol.dispose]();
-    await vi.waitFor(() => expect(users()).toEqual([]));
+    await expect.poll(() => users()).toEqual([]);
   });
 
   it("ends after its idle time", async () => {
@@ -147,13 +148,14 @@ describe("a connection", () => {
     const { raft, replica } = port.cluster.harness("orders", 0);
     const request = batches(-1, [testBatch({ values: ["x".repeat(0.4 * MIB)] })]);
     for (let count = 0; count < 4; count++) client.send(produceApi, 9, request);
-    await vi.waitFor(() => expect(guards.mock.lastCall?.[0].isCrowded).toBe(true));
+    await expect.poll(() => guards.mock.lastCall?.[0].isCrowded).toBe(true);
     expect(guards.mock.lastCall?.[0].stalledMs).toBe(0);
     expect(replica.describe().pendingAppendCount).toBe(2);
-    await vi.waitFor(() => {
+    while (client.answered.length < 4) {
       raft.commit();
-      expect(client.answered).toEqual([1, 2, 3, 4]);
-    });
+      await nextTurn();
+    }
+    expect(client.answered).toEqual([1, 2, 3, 4]);
   });
 
   it("makes no answer while the one before waits for its reader", async () => {

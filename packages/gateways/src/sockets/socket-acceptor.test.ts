@@ -46,8 +46,6 @@ it("turns one more away while HANDSHAKES_MAX have not ended", async () => {
   expect(silent.filter((socket) => socket.closed)).toHaveLength(0);
 
   silent[0]?.destroy();
-  await vi.waitFor(async () => {
-    await dial();
-    expect(admit).toHaveBeenCalledTimes(HANDSHAKES_MAX + 1);
-  });
+  const dialAndCount = () => dial().then(() => admit.mock.calls.length);
+  await expect.poll(dialAndCount).toBe(HANDSHAKES_MAX + 1);
 });

@@ -73,7 +73,7 @@ describe("a signal", () => {
     const { signal } = controller;
     const created = orders.log.admin().createTopic({ name: "new", partitions: 1 }, { signal });
     const failure = failureOf(created);
-    await vi.waitFor(() => expect(createTopic).toHaveBeenCalled());
+    await expect.poll(() => createTopic).toHaveBeenCalled();
     controller.abort();
     expect(await failure).toEqual(["ABORTED", true]);
   });

@@ -14,7 +14,7 @@ import {
 } from "@stratalog/kafka-protocol";
 import type { JoinAnswer, PolledGroups } from "@stratalog/services";
 import { fakePolledGroups, type PolledCall } from "@stratalog/services/testing";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
 import type { WireClient } from "../../testing/wire-client.ts";
 
@@ -92,9 +92,9 @@ describe("JoinGroup", () => {
       },
     });
     port.client.send(joinGroupApi, 5, joinRequest);
-    await vi.waitFor(() => expect(signal?.aborted).toBe(false));
+    await expect.poll(() => signal?.aborted).toBe(false);
     port.client[Symbol.dispose]();
-    await vi.waitFor(() => expect(signal?.aborted).toBe(true));
+    await expect.poll(() => signal?.aborted).toBe(true);
   });
 });
 

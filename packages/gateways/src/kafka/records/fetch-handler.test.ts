@@ -85,10 +85,10 @@ describe("Fetch", () => {
       };
     });
     client.send(fetchApi, 11, fetchOf([0, -1], { 0: 0 }));
-    await vi.waitFor(() => expect(listening).toHaveBeenCalled());
+    await expect.poll(() => listening).toHaveBeenCalled();
     expect(stopped).not.toHaveBeenCalled();
     client[Symbol.dispose]();
-    await vi.waitFor(() => expect(stopped).toHaveBeenCalled());
+    await expect.poll(() => stopped).toHaveBeenCalled();
   });
 
   it("answers what waits when the broker stops", async () => {
@@ -97,7 +97,7 @@ describe("Fetch", () => {
     const waiting = client.call(fetchApi, 11, fetchOf([0, -1], { 0: 0 }));
     const { replica } = port.cluster.harness("orders", 0);
     const listening = vi.spyOn(replica, "onAvailable");
-    await vi.waitFor(() => expect(listening).toHaveBeenCalled());
+    await expect.poll(() => listening).toHaveBeenCalled();
     const stopped = port.port.stop(60_000);
     expect((await waiting).responses[0]?.partitions).toMatchObject([{ errorCode: NONE }]);
     await stopped;
