@@ -1,30 +1,27 @@
 import { execFileSync } from "node:child_process";
-import {
-  type ConsumedRecord,
-  type ProducerRecord,
-  partitionOfKey,
-  type Stratalog,
-} from "@stratalog/client";
+import { type ProducerRecord, partitionOfKey, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../integration/eventually.ts";
 import { isRequired } from "../skips.ts";
+import { expectAccessible } from "./accessibility.ts";
 import { launchChromium } from "./chromium.ts";
 import { ConsoleTab, canUseBrowser } from "./console-tab.ts";
+import {
+  letterHeaders,
+  MARKUP,
+  MARKUP_SHOWN,
+  numbers,
+  START_MS,
+  stored,
+} from "./sample-records.ts";
 import { DECLINED_ORDER, seedShop } from "./sample-shop.ts";
-
-const START_MS = Date.UTC(2026, 0, 1);
-const MARKUP = `<img src=x onerror=console.error(1)></script>\u202e\0'; echo "$0" #`;
-const MARKUP_SHOWN = MARKUP.replace("\u202e\0", "‹U+202E›‹U+0000›");
 
 let cluster: TestCluster;
 let log: Stratalog;
 let browser: Browser;
 let tab: ConsoleTab;
-
-const numbers = (length: number, first = 0): number[] =>
-  Array.from({ length }, (_, index) => first + index);
 
 async function send(
   topic: string,
@@ -36,39 +33,8 @@ async function send(
   await Promise.all(records.map((record) => producer.send({ topic, ...record })));
 }
 
-async function stored(topic: string): Promise<ConsumedRecord[]> {
-  const records: ConsumedRecord[] = [];
-  for await (const record of log.replay({ topic })) records.push(record);
-  return records;
-}
-
-function letterHeaders(topic: string, offset: number, error: string): Record<string, string> {
-  const facts = { topic, partition: offset % 3, offset, error, attempts: 1, "failed.at": START_MS };
-  return Object.fromEntries(
-    Object.entries(facts).map(([name, value]) => [`dlq.${name}`, `${value}`]),
-  );
-}
-
 const shownKeys = async (count: number) =>
   (await tab.cells("Records")).slice(0, count).map((cells) => cells[3]);
-
-/** Checks what is shown in both colour schemes and widths; all four pairs only on request. */
-async function expectAccessible(): Promise<void> {
-  const looks = [
-    ["light", 360],
-    ["dark", 1_440],
-    ["dark", 360],
-    ["light", 1_440],
-  ] as const;
-  for (const [colorScheme, width] of looks.slice(isRequired("browser") ? 0 : 2)) {
-    await tab.page.emulateMedia({ colorScheme });
-    await tab.page.setViewportSize({ width, height: 640 });
-    const overflow = await tab.page
-      .locator("main")
-      .evaluate((main) => main.scrollWidth - main.clientWidth);
-    expect.soft([overflow, await tab.violations()], `${colorScheme} at ${width}`).toEqual([0, []]);
-  }
-}
 
 describe.skipIf(!canUseBrowser())("the console in a browser", () => {
   beforeAll(async () => {
@@ -86,7 +52,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
 
   it("leads from an empty cluster to a first record, which a consumer gets as it was typed", async () => {
     await tab.sees(`--brokers ${cluster.addresses.join(",")}`);
-    await expectAccessible();
+    await expectAccessible(tab);
     await tab.press("Create the first topic");
     await tab.fill("Name", "first");
     await tab.fill("Partitions", "5");
@@ -98,7 +64,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await tab.press("Add header");
     await tab.fill("Header name", "source");
     await tab.fill("Header value", "page");
-    await expectAccessible();
+    await expectAccessible(tab);
     await tab.press("Send");
     await tab.sees("1 of 1 record");
     await tab.page.keyboard.press("j");
@@ -110,7 +76,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await tab.press("Send");
     await tab.sees("3 of 3 records");
     const same = [partitionOfKey(Buffer.from("schlüssel"), 5), "schlüssel", "page"];
-    const got = (await stored("first")).map((each) => [
+    const got = (await stored(log, "first")).map((each) => [
       each.partition,
       each.keyText(),
       each.header("source"),
@@ -164,7 +130,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     ])("shows /%s without a barrier", async (path, parameters, text) => {
       await tab.go(path, parameters);
       await tab.sees(text);
-      await expectAccessible();
+      await expectAccessible(tab);
     });
 
     it("goes to a topic and back in a key's time by the keyboard", async () => {
@@ -195,7 +161,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
         `${lag}`,
       ]);
       await expect.poll(() => tab.cells("Plan")).toEqual(rows);
-      await expectAccessible();
+      await expectAccessible(tab);
       await tab.press("Store these offsets");
       await tab.sees("Stored 12 offsets");
       const lags = await log.admin().groupLag("shipping");
@@ -222,7 +188,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await tab.press("Send back");
       await tab.press("Send back");
       await tab.sees("No letter is waiting");
-      const own = (await stored("orders")).filter((each) => each.keyText() === DECLINED_ORDER);
+      const own = (await stored(log, "orders")).filter((each) => each.keyText() === DECLINED_ORDER);
       expect([own[4]?.text(), own[4]?.headers]).toEqual([own[1]?.text(), own[1]?.headers]);
     });
   });
@@ -253,7 +219,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await tab.go("topics/many");
     await tab.fill("Filter records", "value.of.rest = 7 value.n > 500 header.side:odd");
     await tab.sees("54 found in 10,000 of 10,000 records");
-    const wanted = (await stored("many"))
+    const wanted = (await stored(log, "many"))
       .filter((each) => each.header("side") === "odd")
       .map((each) => each.json<{ n: number }>().n)
       .filter((n) => n % 89 === 7 && n > 500)
@@ -320,7 +286,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
         keys.map((key) => ({ key, value: "v", headers })),
       );
     }
-    await eventually("three are left", async () => (await stored(name)).length === 3);
+    await eventually("three are left", async () => (await stored(log, name)).length === 3);
     await tab.go(`topics/${name}`);
     await expect.poll(() => shownKeys(9)).toEqual(["x", "middle", "first"]);
     await tab.sees("3 of 3 records");
@@ -328,13 +294,13 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await expect.poll(() => shownKeys(9)).toEqual(["middle", "x"]);
     await tab.go(`topics/${name}/compaction`);
     await tab.sees(/Partition 0\s+305/);
-    await expectAccessible();
+    await expectAccessible(tab);
     await log.admin().resetOffsets(`${name}.redrive`, { to: "earliest", topics: [name] });
     await tab.go(`dead-letters/${name}`);
     await tab.press("Send all back");
     await tab.press("Send back");
     await tab.sees("No letter is waiting");
-    expect(await stored("sparse")).toHaveLength(3);
+    expect(await stored(log, "sparse")).toHaveLength(3);
   });
 
   it("sends 100 letters back once each, although its page is closed half way", async () => {
@@ -361,7 +327,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await first.press("Send all back");
       await first.press("Send back");
       await expect
-        .poll(async () => (await stored("jobs")).length, { interval: 1 })
+        .poll(async () => (await stored(log, "jobs")).length, { interval: 1 })
         .toBeGreaterThan(0);
     }
     await expect
@@ -371,7 +337,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await tab.press("Send all back");
     await tab.press("Send back");
     await tab.sees("Sent 50 letters back");
-    const got = (await stored("jobs")).map(
+    const got = (await stored(log, "jobs")).map(
       (each) => [Number(each.text()), each.partition] as const,
     );
     expect(got.sort(([a], [b]) => a - b)).toEqual(numbers(100).map((n) => [n, n % 3]));
@@ -425,7 +391,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     expect(await cells("mapped", "2: Down")).toHaveLength(12);
     await tab.go("", { q: "single" });
     await tab.sees("1 broker down");
-    await expectAccessible();
+    await expectAccessible(tab);
     await tab.go("topics/single");
     await tab.sees(`Records of partition ${lost} are missing here: it has no leader`);
   });

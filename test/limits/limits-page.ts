@@ -1,6 +1,7 @@
 import { configReference } from "@stratalog/broker";
 import { CONFIGURED_LIMITS } from "./configured-limits.ts";
-import { FIXED_LIMITS, OTHER_LIMITS } from "./fixed-limits.ts";
+import { FIXED_LIMITS } from "./fixed-limits.ts";
+import { OTHER_LIMITS } from "./other-limits.ts";
 
 /** A setting as the schema has it. */
 export interface Setting {

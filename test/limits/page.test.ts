@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { repositoryRoot } from "../skips.ts";
 import { CONFIGURED_LIMITS } from "./configured-limits.ts";
-import { OTHER_LIMITS } from "./fixed-limits.ts";
+import { OTHER_LIMITS } from "./other-limits.ts";
 import { limitsPage, settings } from "./limits-page.ts";
 
 /** How the name of a setting says that it bounds something. */

@@ -1,0 +1,150 @@
+import { PARTITIONS_PER_TOPIC_MAX } from "@stratalog/metadata";
+import { BROKERS_MAX, PARTITIONS_MAX } from "@stratalog/metadata/testing";
+import type { OtherLimit } from "./limit.ts";
+
+const COUNTS = "test/limits/cluster-counts.test.ts";
+const CLASSIC = "packages/groups/src/core/classic/classic-group.test.ts";
+const PAGES = "packages/gateways/src/http/http-listener.test.ts";
+
+/** Limits without a setting that one request cannot try. Each names the test that proves it. */
+export const OTHER_LIMITS: readonly OtherLimit[] = [
+  {
+    what: "partitions of a topic, of a cluster",
+    bound: [PARTITIONS_PER_TOPIC_MAX, PARTITIONS_MAX]
+      .map((n) => n.toLocaleString("en-US"))
+      .join(" and "),
+    beyond: "INVALID_PARTITIONS",
+    proof: {
+      file: COUNTS,
+      claim: "has topics of up to PARTITIONS_PER_TOPIC_MAX partitions, PARTITIONS_MAX together",
+    },
+  },
+  {
+    what: "brokers of a cluster",
+    bound: BROKERS_MAX.toLocaleString("en-US"),
+    beyond: "INVALID_REQUEST",
+    proof: { file: COUNTS, claim: "has up to BROKERS_MAX brokers" },
+  },
+  {
+    what: "TLS handshakes at one time, on each port for clients",
+    bound: "256",
+    beyond: "the connection is closed as it comes",
+    proof: {
+      file: "packages/gateways/src/sockets/socket-acceptor.test.ts",
+      claim: "turns one more away while HANDSHAKES_MAX have not ended",
+    },
+  },
+  {
+    what: "deadline of a call without a stream",
+    bound: "300,000 ms",
+    beyond: "it is cut to that",
+    proof: {
+      file: "packages/gateways/src/grpc/unary.test.ts",
+      claim: "gives a call the time that its client names, up to CALL_TIMEOUT_MS_MAX",
+    },
+  },
+  {
+    what: "state of the controller, or of one coordinator of groups, that a replica far behind can get",
+    bound: "67,108,864 bytes",
+    beyond: "the replica stays behind, and the leader logs it: delete unused topics or groups",
+    proof: {
+      file: "packages/raft-host/src/io/raft-host-snapshots.test.ts",
+      claim: "tries once a minute to send a state above snapshotBytesMax, and says that it cannot",
+    },
+  },
+  {
+    what: "credit that a consume stream heaps up",
+    bound: "67,108,864 bytes",
+    beyond: "more is not counted",
+    proof: {
+      file: "packages/services/src/sessions.test.ts",
+      claim: "has bounds on subscriptions and credit",
+    },
+  },
+  {
+    what: "reads that wait for the decompression of batches in codecs that their clients do not know",
+    bound: "1,000",
+    beyond: "THROTTLED",
+    proof: {
+      file: "packages/services/src/fetch/recoded-reads.test.ts",
+      claim: "are refused when too many wait",
+    },
+  },
+  {
+    what: "commits in flight of one group session",
+    bound: "64",
+    beyond: "the session is not read until one is answered",
+    proof: {
+      file: "packages/gateways/src/grpc/group-calls.test.ts",
+      claim: "reads no further while too many commits wait",
+    },
+  },
+  {
+    what: "members of a group that assign its partitions themselves",
+    bound: "1,000",
+    beyond: "GROUP_MAX_SIZE_REACHED",
+    proof: { file: CLASSIC, claim: "is refused in a full group" },
+  },
+  {
+    what: "bytes that they send each other through the coordinator, in each direction",
+    bound: "12,582,912",
+    beyond: "GROUP_MAX_SIZE_REACHED",
+    proof: { file: CLASSIC, claim: "may send each other so many bytes, and no more" },
+  },
+  {
+    what: "protocols that one of them offers",
+    bound: "16",
+    beyond: "INVALID_REQUEST",
+    proof: {
+      file: CLASSIC,
+      claim: "offers at most 16 protocols, and has names of at most 255 characters",
+    },
+  },
+  {
+    what: "partitions in the fetch session of a Kafka client",
+    bound: "10,000",
+    beyond: "the client fetches without a session",
+    proof: {
+      file: "packages/gateways/src/kafka/records/fetch-handler.test.ts",
+      claim: "has no session of more than 10,000 partitions",
+    },
+  },
+  {
+    what: "regular expression of topics in a subscription of a Kafka client",
+    bound: "1,000 characters",
+    beyond: "INVALID_REGULAR_EXPRESSION",
+    proof: {
+      file: "packages/broker/src/coordinator/topic-pattern.test.ts",
+      claim: "only what ends in time is a pattern",
+    },
+  },
+  {
+    what: "headers of a request of a page",
+    bound: "8,192 bytes",
+    beyond: "the connection is closed",
+    proof: {
+      file: PAGES,
+      claim: "takes headers of HEADER_BYTES_MAX and none of more",
+    },
+  },
+  {
+    what: "time for a request of a page to come",
+    bound: "5,000 ms",
+    beyond: "the connection is closed",
+    proof: { file: PAGES, claim: "gives a request its time to come, and no more" },
+  },
+  accessLimit("users of a cluster", "10,000"),
+  accessLimit("rights of a user", "1,000"),
+  accessLimit("tokens of a user", "20"),
+  accessLimit("rights and tokens of all users", "100,000"),
+  accessLimit(
+    "log-ins by password between their two calls, on one broker",
+    "10,000",
+    "the oldest must begin again: AUTHENTICATION_FAILED",
+  ),
+];
+
+function accessLimit(what: string, bound: string, beyond = "INVALID_REQUEST"): OtherLimit {
+  const proof = { file: "test/limits/access-counts.test.ts", claim: `"${what}: ${bound}"` };
+  return { what, bound, beyond, proof };
+}
