@@ -13,9 +13,10 @@ import { toolOptions } from "../scripts/tool-options.ts";
 import { figureOf } from "../test/failover/caught-up.ts";
 import { ProcessCluster } from "../test/integration/process-cluster.ts";
 import { openLoopTimes } from "./canonical/open-loop.ts";
+import { stolenSeconds } from "./process-cpu.ts";
 import { machine } from "./report/machine.ts";
 import { judge, note } from "./report/verdict.ts";
-import { Latencies, median, whole } from "./storage/figures.ts";
+import { Latencies, whole } from "./storage/figures.ts";
 
 const MIB = 1024 * 1024;
 const TOPIC = "updates";
@@ -24,7 +25,7 @@ const FILLERS = 8;
 const FILL_RECORDS = 1_000;
 const POLL_MS = 1_000;
 const COMPACTION_MS_MAX = 30 * 60_000;
-/** Does not count after a phase, whose memory and files are still being freed. */
+/** A phase's memory and files are still being freed for this long after it. */
 const SETTLE_SECONDS = 4;
 const P99_FACTOR_MAX = 1.5;
 
@@ -43,6 +44,7 @@ const { "records-per-second": perSecond, "busy-percent": busyPercent } = options
 interface Phase {
   readonly seconds: number;
   readonly timesMs: readonly (readonly number[])[];
+  readonly stolenSeconds: number;
 }
 
 /** Updates random keys; resolves with the number of different ones. */
@@ -84,7 +86,9 @@ async function pollUntil(
     await delay(POLL_MS);
     let rounds = 0;
     for (const id of [1, 2, 3]) {
-      rounds += (await figureOf(cluster.broker(id), "compaction_rounds_total")) ?? 0;
+      const broker = cluster.broker(id);
+      if (!broker.isRunning) throw new Error(`broker ${id} has ended`);
+      rounds += (await figureOf(broker, "compaction_rounds_total")) ?? 0;
     }
     if (isOver(rounds)) return;
   }
@@ -97,6 +101,7 @@ async function beside(
   work: () => Promise<unknown>,
 ): Promise<Phase> {
   const phase = { seconds: 0, timesMs: [] as number[][] };
+  const stolenBefore = await stolenSeconds();
   const startMs = performance.now();
   const produce = async (): Promise<void> => {
     if (perSecond === 0) return;
@@ -105,8 +110,11 @@ async function beside(
     }
   };
   const timed = work().finally(() => (phase.seconds = (performance.now() - startMs) / 1_000));
-  await Promise.all([timed, produce()]);
-  return phase;
+  // A failure of `work` must not close the producer while it still sends.
+  const both = [timed, produce()];
+  await Promise.allSettled(both);
+  await Promise.all(both);
+  return { ...phase, stolenSeconds: (await stolenSeconds()) - stolenBefore };
 }
 
 function quantile(timesMs: readonly number[], share: number): number {
@@ -115,25 +123,22 @@ function quantile(timesMs: readonly number[], share: number): number {
   return latencies.at(share);
 }
 
-function judgeLatency(phases: Record<"before" | "during" | "after", Phase>): void {
-  const { before, during, after } = phases;
-  const without = [...before.timesMs, ...after.timesMs];
-  // One stall of the machine decides the p99 of a whole phase, in either direction.
-  const usualMs = (all: Phase["timesMs"]): number => median(all.map((one) => quantile(one, 0.99)));
-  const factor = usualMs(during.timesMs) / usualMs(without);
-  judge(
-    factor <= P99_FACTOR_MAX,
-    `p99 of producers: ${factor.toFixed(2)} times in the median second`,
-  );
-  const overAll = quantile(during.timesMs.flat(), 0.99) / quantile(without.flat(), 0.99);
-  note(`over all records ${overAll.toFixed(2)} times`);
-  for (const [name, { timesMs }] of Object.entries(phases)) {
-    const [p50, p99] = [0.5, 0.99].map((share) => quantile(timesMs.flat(), share).toFixed(1));
-    const bySecond = timesMs.map((each) => quantile(each, 0.99));
-    note(
-      `${name}: p50 ${p50} ms, p99 ${p99} ms, in the median second ${median(bySecond).toFixed(1)} ms`,
+function judgeLatency(phases: Record<"before" | "during" | "removal" | "after", Phase>): void {
+  const { before, during, removal, after } = phases;
+  const p99Of = (...some: Phase[]): number =>
+    quantile(
+      some.flatMap(({ timesMs }) => timesMs.flat()),
+      0.99,
     );
-    note(`  p99 by second: ${bySecond.map(whole).join(" ")}`);
+  const [withMs, withoutMs] = [p99Of(during, removal), p99Of(before, after)];
+  const times = `${withMs.toFixed(1)} ms; ${withoutMs.toFixed(1)} ms without compaction`;
+  const factor = withMs / withoutMs;
+  judge(factor <= P99_FACTOR_MAX, `p99 of producers ${factor.toFixed(2)} times: ${times}`);
+  for (const [name, phase] of Object.entries(phases)) {
+    const [p50, p99] = [0.5, 0.99].map((share) => quantile(phase.timesMs.flat(), share).toFixed(1));
+    const stolen = whole((100 * phase.stolenSeconds) / phase.seconds);
+    note(`${name}: p50 ${p50} ms, p99 ${p99} ms; the host took ${stolen} % of a core`);
+    note(`  p99 by second: ${phase.timesMs.map((each) => whole(quantile(each, 0.99))).join(" ")}`);
   }
 }
 
@@ -157,13 +162,13 @@ async function measure(cluster: ProcessCluster, client: Stratalog): Promise<void
     await client.admin().alterConfig(TOPIC, { set });
     await pollUntil(cluster, (rounds) => rounds >= options.replicas);
   });
-  await calm(SETTLE_SECONDS);
+  const removal = await calm(SETTLE_SECONDS);
   const after = await calm(options.seconds);
   const times = `${during.seconds.toFixed(1)} s; one reading ${reading.seconds.toFixed(1)} s`;
   judge(during.seconds <= reading.seconds, `compaction ${times}`);
   const leftCount = await countRecords(client);
   judge(leftCount === keyCount, `${whole(leftCount)} records are left of ${whole(keyCount)} keys`);
-  if (perSecond > 0) judgeLatency({ before, during, after });
+  if (perSecond > 0) judgeLatency({ before, during, removal, after });
 }
 
 async function main(): Promise<void> {

@@ -41,6 +41,12 @@ export class CpuMeter {
   }
 }
 
+/** The time for which the host of a virtual machine has withheld its cores; 0 where it is unknown. */
+export async function stolenSeconds(): Promise<number> {
+  const stat = await readFile("/proc/stat", "utf8").catch(() => "");
+  return Number(stat.split(/\s+/, 9)[8] ?? 0) / TICKS_PER_SECOND;
+}
+
 async function ticksOf(pid: number | undefined): Promise<number> {
   if (pid === undefined) return 0;
   const stat = await readFile(`/proc/${pid}/stat`, "utf8");
