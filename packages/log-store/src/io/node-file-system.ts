@@ -203,8 +203,12 @@ class NodeFileHandle implements FileHandle {
 
   async sizeBytes(): Promise<number> {
     this.#check("sizeBytes");
-    const stats = await this.#call<fs.Stats>("sizeBytes", (fd, done) => fs.fstat(fd, done));
-    return stats.size;
+    try {
+      // The kernel has an open file's size in memory, so a task of the thread pool would cost more.
+      return fs.fstatSync(this.#openFd()).size;
+    } catch (error) {
+      throw mapError(error, "sizeBytes", this.path);
+    }
   }
 
   async read(target: Uint8Array, position: number): Promise<number> {
@@ -302,6 +306,11 @@ class NodeFileHandle implements FileHandle {
 
   #check(operation: string): void {
     if (this.#isPoisoned) throw new FileSystemError("POISONED", operation, this.path);
+  }
+
+  #openFd(): number {
+    if (this.#fd === undefined) throw new Error("the file is closed");
+    return this.#fd;
   }
 
   #call<T = void>(
