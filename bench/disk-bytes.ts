@@ -1,6 +1,6 @@
 /**
  * Bytes written to the disk for each byte produced and replica, by the size of a batch:
- * `npm run bench -- disk-bytes [--seconds 2] [--rounds 1] [--border]`.
+ * `npm run bench -- disk-bytes [--seconds 15] [--rounds 1] [--border]`.
  *
  * Three brokers; each partition has one batch on its way at a time, so that no commit merges two.
  * The bytes are `write_bytes` of /proc/PID/io, so it needs Linux. With `--border` a cluster that
@@ -20,15 +20,22 @@ const TOPIC = "batches";
 const PARTITIONS = 12;
 /** A new broker fills a file of its write-ahead log with zeros. That is over after these bytes. */
 const WARM_BYTES = 100 * KIB * KIB;
+const WARM_SECONDS = 2;
 
-const options = toolOptions({ seconds: 2, rounds: 1, border: false });
+// The write-ahead log gets its zeros a MiB at a time, which would dominate a short measurement.
+const options = toolOptions({ seconds: 15, rounds: 1, border: false });
 
 function writtenBytes({ brokers }: ProcessCluster): number {
   const texts = brokers.map(({ pid }) => readFileSync(`/proc/${pid}/io`, "utf8"));
   return texts.reduce((sum, text) => sum + Number(/^write_bytes: (\d+)/m.exec(text)?.[1]), 0);
 }
 
-async function measure(cluster: ProcessCluster, batchKib: number, partitions: number) {
+async function measure(
+  cluster: ProcessCluster,
+  batchKib: number,
+  partitions: number,
+  seconds: number,
+) {
   await using client = connect({ brokers: cluster.addresses });
   await using producer = client.producer({ maxBatchBytes: 512 * KIB });
   const value = new Uint8Array(RECORD_BYTES).fill(7);
@@ -37,15 +44,16 @@ async function measure(cluster: ProcessCluster, batchKib: number, partitions: nu
   let producedBytes = 0;
   const send = async (partition: number): Promise<void> => {
     const records = Array.from({ length }, () => ({ partition, value }));
-    while (performance.now() - startMs < options.seconds * 1000) {
+    while (performance.now() - startMs < seconds * 1000) {
       await producer.sendBatch({ topic: TOPIC, records });
       producedBytes += batchKib * KIB;
     }
   };
   await Promise.all(Array.from({ length: partitions }, (_, partition) => send(partition)));
+  const replicaBytes = (writtenBytes(cluster) - beforeBytes) / REPLICAS;
   const name = `${batchKib} KiB to ${partitions}`;
   return {
-    [`${name}, bytes per byte`]: (writtenBytes(cluster) - beforeBytes) / REPLICAS / producedBytes,
+    [`${name}, bytes per 1,000`]: (1_000 * replicaBytes) / producedBytes,
     [`${name}, MB/s`]: producedBytes / 1000 / (performance.now() - startMs),
   };
 }
@@ -55,8 +63,10 @@ async function start(own: Readonly<Record<string, number>>): Promise<ProcessClus
   const cluster = await ProcessCluster.start({ brokers: REPLICAS, settings });
   await using client = connect({ brokers: cluster.addresses });
   await client.admin().createTopic({ name: TOPIC, partitions: PARTITIONS });
-  while (writtenBytes(cluster) < REPLICAS * WARM_BYTES) await measure(cluster, 32, PARTITIONS);
-  await measure(cluster, 256, PARTITIONS);
+  while (writtenBytes(cluster) < REPLICAS * WARM_BYTES) {
+    await measure(cluster, 32, PARTITIONS, WARM_SECONDS);
+  }
+  await measure(cluster, 256, PARTITIONS, WARM_SECONDS);
   return cluster;
 }
 
@@ -71,7 +81,7 @@ for (let round = 0; round < options.rounds; round++) {
         samples.push({
           client: "",
           target,
-          measured: await measure(cluster, batchKib, partitions),
+          measured: await measure(cluster, batchKib, partitions, options.seconds),
         });
       }
     }
