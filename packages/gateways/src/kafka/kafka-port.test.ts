@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { CodedError } from "@stratalog/base";
 import {
   apiVersionsApi,
@@ -15,7 +14,7 @@ import { testBatch } from "@stratalog/partition/testing";
 import { ANONYMOUS } from "@stratalog/services";
 import { describe, expect, it, vi } from "vitest";
 import { CallMemory } from "../sockets/call-memory.ts";
-import { startKafkaPort } from "../testing/running-kafka-port.ts";
+import { BEFORE_TIMEOUTS, startKafkaPort } from "../testing/running-kafka-port.ts";
 
 const MIB = 1024 * 1024;
 const noTopics = {
@@ -85,7 +84,7 @@ describe("a connection", () => {
     await expect.poll(() => replica.describe().pendingAppendCount).toBe(2);
     expect(client.answered).toEqual([]);
     raft.commit();
-    await expect.poll(() => client.answered).toEqual([1, 2, 3]);
+    await expect.poll(() => client.answered, BEFORE_TIMEOUTS).toEqual([1, 2, 3]);
   });
 
   it("gets no answer to batches without acknowledgement, and ends when one of them fails", async () => {
@@ -127,7 +126,7 @@ describe("a connection", () => {
     const version = { name: "wire", version: "1.0" };
     expect(users()).toMatchObject([{ clientId: "wire", address: "127.0.0.1", software: version }]);
     client[Symbol.dispose]();
-    await expect.poll(() => users()).toEqual([]);
+    await expect.poll(users, BEFORE_TIMEOUTS).toEqual([]);
   });
 
   it("ends after its idle time", async () => {
@@ -151,11 +150,11 @@ describe("a connection", () => {
     await expect.poll(() => guards.mock.lastCall?.[0].isCrowded).toBe(true);
     expect(guards.mock.lastCall?.[0].stalledMs).toBe(0);
     expect(replica.describe().pendingAppendCount).toBe(2);
-    while (client.answered.length < 4) {
+    const commitAndLook = () => {
       raft.commit();
-      await nextTurn();
-    }
-    expect(client.answered).toEqual([1, 2, 3, 4]);
+      return client.answered;
+    };
+    await expect.poll(commitAndLook, BEFORE_TIMEOUTS).toEqual([1, 2, 3, 4]);
   });
 
   it("makes no answer while the one before waits for its reader", async () => {

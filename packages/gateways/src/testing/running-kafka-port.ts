@@ -17,6 +17,9 @@ import { CallMemory } from "../sockets/call-memory.ts";
 import { fakeServices } from "./running-port.ts";
 import { WireClient } from "./wire-client.ts";
 
+/** A bound for `expect.poll` that ends before any timeout of the port could fulfil it. */
+export const BEFORE_TIMEOUTS = { timeout: 4_000 };
+
 /** A port for Kafka's clients on loopback, over fakes, and what it logs as warnings. */
 export interface RunningKafkaPort extends AsyncDisposable {
   readonly cluster: FakeCluster;

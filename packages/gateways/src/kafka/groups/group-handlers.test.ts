@@ -15,7 +15,7 @@ import {
 import type { JoinAnswer, PolledGroups } from "@stratalog/services";
 import { fakePolledGroups, type PolledCall } from "@stratalog/services/testing";
 import { describe, expect, it } from "vitest";
-import { startKafkaPort } from "../../testing/running-kafka-port.ts";
+import { BEFORE_TIMEOUTS, startKafkaPort } from "../../testing/running-kafka-port.ts";
 import type { WireClient } from "../../testing/wire-client.ts";
 
 const groupId = "billing";
@@ -94,7 +94,7 @@ describe("JoinGroup", () => {
     port.client.send(joinGroupApi, 5, joinRequest);
     await expect.poll(() => signal?.aborted).toBe(false);
     port.client[Symbol.dispose]();
-    await expect.poll(() => signal?.aborted).toBe(true);
+    await expect.poll(() => signal?.aborted, BEFORE_TIMEOUTS).toBe(true);
   });
 });
 

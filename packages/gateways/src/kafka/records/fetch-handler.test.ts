@@ -2,7 +2,11 @@ import { getEventListeners } from "node:events";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type RequestTo } from "@stratalog/kafka-protocol";
 import { testBatch } from "@stratalog/partition/testing";
 import { describe, expect, it, vi } from "vitest";
-import { type RunningKafkaPort, startKafkaPort } from "../../testing/running-kafka-port.ts";
+import {
+  BEFORE_TIMEOUTS,
+  type RunningKafkaPort,
+  startKafkaPort,
+} from "../../testing/running-kafka-port.ts";
 import type { KafkaClient } from "../handler.ts";
 
 type Request = RequestTo<typeof fetchApi>;
@@ -88,7 +92,7 @@ describe("Fetch", () => {
     await expect.poll(() => listening).toHaveBeenCalled();
     expect(stopped).not.toHaveBeenCalled();
     client[Symbol.dispose]();
-    await expect.poll(() => stopped).toHaveBeenCalled();
+    await expect.poll(() => stopped, BEFORE_TIMEOUTS).toHaveBeenCalled();
   });
 
   it("answers what waits when the broker stops", async () => {
