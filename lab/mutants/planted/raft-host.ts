@@ -158,14 +158,20 @@ const HOST: readonly Row[] = [
   [
     "followers rest for ever under a leader that fell silent",
     "io/liveness/hibernation.ts",
-    "      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeSilent(link);\n",
+    "      if (this.#tickCount - link.heartbeatTick > patienceTicks) this.#wakeSilent(link);\n",
     "",
   ],
   [
     "a leader that nobody answers rests for ever",
     "io/liveness/hibernation.ts",
-    "      if (this.#tickCount - link.responseTick > silenceTicks) this.#wakeAll(link.led);\n",
+    "      if (this.#tickCount - link.responseTick > silenceTicks) this.#noteSilence(link);\n",
     "",
+  ],
+  [
+    "a leader without a majority rests for ever with one follower",
+    "io/liveness/group-hibernation.ts",
+    "left.length > 0 && this.#isMajorityWith(left)",
+    "left.length > 0",
   ],
   [
     "followers are not told that their leader was taken off its host",

@@ -95,17 +95,26 @@ export class GroupHibernation {
    * reached have agreed, undefined before. Never hibernates without a majority of the voters.
    */
   agree(follower: number): readonly number[] | undefined {
-    const { self, node, members, isAbsent } = this.#options;
+    const { node, members, isAbsent } = this.#options;
     if (node.role !== "leader" || !this.isSettled) {
       this.#agreed = [];
       return undefined;
     }
     if (!this.#agreed.includes(follower)) this.#agreed.push(follower);
-    const { voters } = members.current.confState;
     const reached = members.others.filter((id) => !isAbsent(id));
     if (!reached.every((id) => this.#agreed.includes(id))) return undefined;
-    const votes = voters.filter((id) => id === self || reached.includes(id)).length;
-    return votes * 2 > voters.length ? reached : undefined;
+    return this.#isMajorityWith(reached) ? reached : undefined;
+  }
+
+  /** Whether a hibernating leader keeps a follower and a majority if it counts only these. */
+  keepsQuorum(counts: (follower: number) => boolean): boolean {
+    const left = this.#agreed.filter(counts);
+    return left.length > 0 && this.#isMajorityWith(left);
+  }
+
+  /** The leader goes on hibernating without the followers that cannot be reached. */
+  forget(isLost: (follower: number) => boolean): void {
+    this.#agreed = this.#agreed.filter((id) => !isLost(id));
   }
 
   /**
@@ -123,5 +132,11 @@ export class GroupHibernation {
     this.isHibernating = false;
     this.#agreed = [];
     this.#isAsked = false;
+  }
+
+  #isMajorityWith(followers: readonly number[]): boolean {
+    const { self, members } = this.#options;
+    const { voters } = members.current.confState;
+    return voters.filter((id) => id === self || followers.includes(id)).length * 2 > voters.length;
   }
 }

@@ -16,6 +16,27 @@ function hibernatingCounts(cluster: HostCluster): readonly number[] {
   return [...cluster.brokers.values()].map(({ host }) => host.stats().hibernatingCount);
 }
 
+/** The least number of groups that hibernate on these brokers during the next `durationMs`. */
+async function leastHibernating(
+  cluster: HostCluster,
+  ids: readonly number[],
+  durationMs: number,
+): Promise<number> {
+  let least = Number.POSITIVE_INFINITY;
+  for (let passedMs = 0; passedMs < durationMs; passedMs += 10) {
+    least = Math.min(least, ...ids.map((id) => cluster.broker(id).host.stats().hibernatingCount));
+    await cluster.time.advanceAsync(10);
+  }
+  return least;
+}
+
+function isolate(cluster: HostCluster, id: number): void {
+  for (const other of everyone.filter((each) => each !== id)) {
+    cluster.network.cut(brokerId(id), brokerId(other));
+    cluster.network.cut(brokerId(other), brokerId(id));
+  }
+}
+
 describe("idle groups", () => {
   it("hibernate within half a second, with one heartbeat and one response per link", async () => {
     const cluster = await rested(40);
@@ -142,13 +163,58 @@ describe("idle groups", () => {
 
   it("wake up when no follower responds", async () => {
     const cluster = await rested();
-    const { id } = cluster.broker(1);
-    for (const other of [2, 3]) {
-      cluster.network.cut(id, cluster.broker(other).id);
-      cluster.network.cut(cluster.broker(other).id, id);
-    }
+    isolate(cluster, 1);
     await cluster.until(() => cluster.group(1).group.role !== "leader", 4000);
     expect(cluster.broker(1).host.stats().hibernatingCount).toBe(0);
+  });
+
+  const losses = {
+    dies: (cluster: HostCluster, id: number) => cluster.crash(id),
+    "is cut off": isolate,
+  };
+
+  it.each([
+    ["dies", "dies"],
+    ["dies", "is cut off"],
+    ["is cut off", "dies"],
+    ["is cut off", "is cut off"],
+  ] as const)(
+    "rest when one follower %s, and step down when the other %s",
+    async (first, second) => {
+      const cluster = await rested();
+      losses[first](cluster, 3);
+      expect(await leastHibernating(cluster, [1, 2], 5000)).toBe(1);
+      losses[second](cluster, 2);
+      await cluster.until(() => cluster.group(1).group.role !== "leader", 4000);
+    },
+  );
+
+  it("step down when the followers that are left are no majority", async () => {
+    const cluster = new HostCluster({ brokerCount: 5 });
+    cluster.addGroup(1);
+    await cluster.until(() => hibernatingCounts(cluster).every((count) => count === 1));
+    for (const id of [4, 5]) cluster.crash(id);
+    expect(await leastHibernating(cluster, everyone, 2000)).toBe(1);
+    cluster.crash(3);
+    await cluster.until(() => cluster.group(1).group.role !== "leader", 4000);
+  });
+
+  it("count a follower again that was cut off for a while", async () => {
+    const cluster = await rested();
+    isolate(cluster, 3);
+    await cluster.time.advanceAsync(900);
+    cluster.network.heal();
+    await cluster.time.advanceAsync(500);
+    cluster.crash(2);
+    expect(await leastHibernating(cluster, [1, 3], 5000)).toBe(1);
+  });
+
+  it("rest on the followers while their leader is silent for a second", async () => {
+    const cluster = await rested();
+    await cluster.time.advanceAsync(1000);
+    isolate(cluster, 1);
+    const least = await leastHibernating(cluster, [2, 3], 1000);
+    expect([least, hibernatingCounts(cluster)[0]]).toEqual([1, 0]);
   });
 
   it("fail over by evidence when the leader's process is dead", async () => {

@@ -20,9 +20,7 @@ export interface HibernationOptions {
   /** Ticks between two link heartbeats. */
   readonly heartbeatTicks: number;
   readonly electionTicks: number;
-  /**
-   * Ticks without a heartbeat, or without a response, after which the groups on that link wake up.
-   */
+  /** Ticks without a response after which a leader no longer counts its followers on that link. */
   readonly silenceTicks: number;
   readonly send: (to: BrokerId, heartbeat: LinkHeartbeat) => void;
   readonly markDirty: (group: HostedGroup) => void;
@@ -39,6 +37,8 @@ interface Link {
   /** The ticks at which the peer's last link heartbeat and its last response arrived. */
   heartbeatTick: number;
   responseTick: number;
+  /** The peer does not respond. The groups that are still in `led` have a majority without it. */
+  isSilent: boolean;
   /** A response waits for this host's next link heartbeat, so that both wake the peer once. */
   owesResponse: boolean;
   /**
@@ -52,7 +52,8 @@ interface Link {
  * Idle groups hibernate: they have no ticks and no heartbeats of their own. Instead, all
  * hibernating groups on a link (the connection to one other broker) share one link heartbeat and
  * one response. Either may carry a reset, which makes the receiver wake its side of those groups. A
- * group wakes up with any message for it, any call that changes it and any trouble on its link.
+ * group wakes up with any message for it and any call that changes it. A follower also wakes up
+ * when its leader's link fails, and a leader when it may have lost its majority.
  *
  * Only liveness depends on this. A follower that wakes up while its leader hibernates asks for
  * votes after its election timeout. The request wakes the leader, and the pre-vote is refused: the
@@ -90,9 +91,7 @@ export class Hibernation {
 
   /** Ticks that may pass at once: those between two link heartbeats, if no group needs any. */
   get restTicks(): number {
-    if (this.#awake.size > 0 || this.#toWake.size > 0 || !this.#mayDelayHeartbeats) return 1;
-    const { heartbeatTicks, silenceTicks } = this.#options;
-    return Math.min(2 * heartbeatTicks, Math.floor(silenceTicks / HEARTBEATS_PER_SILENCE));
+    return this.#awake.size > 0 || this.#toWake.size > 0 ? 1 : this.#restTicksMax;
   }
 
   /** The groups that were awake at any time since the last call; some of them twice. */
@@ -138,7 +137,7 @@ export class Hibernation {
     if (followers === undefined) return;
     for (const id of followers) {
       const link = this.#link(replicaIdentity(id).brokerId);
-      if (link.led.size === 0) link.responseTick = this.#tickCount;
+      this.#noteResponse(link);
       link.led.add(group);
     }
     this.#hibernate(group);
@@ -168,7 +167,7 @@ export class Hibernation {
       link.owesResponse = hasFollowers && link.led.size > 0 && this.#mayDelayHeartbeats;
       if (!link.owesResponse) this.#send(from, "link-heartbeat-response", !hasFollowers);
     } else {
-      link.responseTick = this.#tickCount;
+      this.#noteResponse(link);
       if (isReset) this.#wakeAll(link.led);
     }
   }
@@ -205,8 +204,11 @@ export class Hibernation {
 
   handlePeerDown(peer: BrokerId): void {
     const link = this.#link(peer);
-    this.#wakeAll(link.led);
-    this.#wakeAll(link.followed);
+    this.#noteSilence(link);
+    const isThere = (id: number): boolean => replicaIdentity(id).brokerId === peer;
+    for (const group of link.led) group.hibernation.forget(isThere);
+    link.led.clear();
+    this.#wakeSilent(link);
   }
 
   /** Counts ticks that no group needed. The next `tick` acts on them. */
@@ -217,15 +219,17 @@ export class Hibernation {
   /** Called for each tick of the host; passes it on to the groups that are awake. */
   tick(): void {
     this.#tickCount++;
-    const { heartbeatTicks, silenceTicks } = this.#options;
+    const { heartbeatTicks, silenceTicks, electionTicks } = this.#options;
+    // Followers wake up just in time for their election timeout, so a shorter pause wakes none.
+    const patienceTicks = electionTicks - this.#restTicksMax;
     const isHeartbeatDue = this.#tickCount - this.#lastHeartbeatTick >= heartbeatTicks;
     if (isHeartbeatDue) {
       this.#lastHeartbeatTick = this.#tickCount;
       this.#hibernateAlone();
     }
     for (const [broker, link] of this.#links) {
-      if (this.#tickCount - link.responseTick > silenceTicks) this.#wakeAll(link.led);
-      if (this.#tickCount - link.heartbeatTick > silenceTicks) this.#wakeSilent(link);
+      if (this.#tickCount - link.responseTick > silenceTicks) this.#noteSilence(link);
+      if (this.#tickCount - link.heartbeatTick > patienceTicks) this.#wakeSilent(link);
       if (!isHeartbeatDue) continue;
       if (link.owesResponse) this.#send(broker, "link-heartbeat-response", false);
       link.owesResponse = false;
@@ -242,6 +246,25 @@ export class Hibernation {
   get #mayDelayHeartbeats(): boolean {
     const { heartbeatTicks, electionTicks } = this.#options;
     return electionTicks >= 2 * heartbeatTicks * HEARTBEATS_PER_ELECTION_MIN;
+  }
+
+  get #restTicksMax(): number {
+    if (!this.#mayDelayHeartbeats) return 1;
+    const { heartbeatTicks, silenceTicks } = this.#options;
+    return Math.min(2 * heartbeatTicks, Math.floor(silenceTicks / HEARTBEATS_PER_SILENCE));
+  }
+
+  #noteResponse(link: Link): void {
+    link.responseTick = this.#tickCount;
+    link.isSilent = false;
+  }
+
+  /** Wakes the leaders that need this link for their majority, so that they can step down. */
+  #noteSilence(link: Link): void {
+    if (link.isSilent) return;
+    link.isSilent = true;
+    const responds = (id: number): boolean => !this.#link(replicaIdentity(id).brokerId).isSilent;
+    for (const group of link.led) if (!group.hibernation.keepsQuorum(responds)) this.wake(group);
   }
 
   /** Leaders on a crowded host get every second tick. Election timeouts stay exact. */
@@ -301,6 +324,7 @@ export class Hibernation {
       followed: new Set(),
       heartbeatTick: this.#tickCount,
       responseTick: this.#tickCount,
+      isSilent: false,
       owesResponse: false,
       isReset: false,
     };
