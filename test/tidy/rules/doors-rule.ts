@@ -45,7 +45,6 @@ const DOORS: readonly Door[] = [
     in: "import",
     allowed: [
       /^packages\/log-store\/src\/io\/node-file-system(?:\/[\w-]+)?\.ts$/,
-      /^packages\/log-store\/src\/io\/node-file-handle\.ts$/,
       /^packages\/broker\/src\/config\//,
       /^packages\/broker\/src\/node\//,
       /^packages\/protocol\/src\//,

@@ -13,6 +13,7 @@ import { decodeBatch } from "@stratalog/record-batch";
 import { describe, expect, test } from "vitest";
 import { FileSystemError } from "../ports/file-system.ts";
 import { dataFrame, nextPlace, plainFrame } from "../testing/frames.ts";
+import { MemoryFileSystem } from "../testing/memory-file-system.ts";
 import { StoreFixture } from "../testing/store-fixture.ts";
 import type { GroupLog } from "./group-log.ts";
 import { LogStore } from "./log-store.ts";
@@ -39,6 +40,18 @@ function range(from: number, to: number): number[] {
 }
 
 describe("a log store", () => {
+  test("lets file calls block during recovery, and not once it is open", async () => {
+    const steps: string[] = [];
+    const fileSystem = Object.assign(new MemoryFileSystem(), {
+      allowBlocking<T>(work: () => Promise<T>): Promise<T> {
+        steps.push("allowed");
+        return work().finally(() => steps.push("ended"));
+      },
+    });
+    await StoreFixture.open({}, { fileSystem, keyValue: new MemoryKeyValueStore() });
+    expect(steps).toEqual(["allowed", "ended"]);
+  });
+
   test("gives back on the machine's disk what was appended, also after a restart", async () => {
     const directory = await mkdtemp(join(tmpdir(), "log-store-"));
     const keyValue = new MemoryKeyValueStore();

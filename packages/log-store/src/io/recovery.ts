@@ -75,7 +75,12 @@ export class Recovery {
     this.#walDirectory = `${parts.settings.directory}/wal`;
   }
 
-  async run(): Promise<Recovered> {
+  run(): Promise<Recovered> {
+    const recover = (): Promise<Recovered> => this.#recover();
+    return this.#parts.settings.fileSystem.allowBlocking?.(recover) ?? recover();
+  }
+
+  async #recover(): Promise<Recovered> {
     const { fileSystem, directory } = this.#parts.settings;
     await makeDurableDirectory(fileSystem, directory);
     await fileSystem.makeDirectory(this.#walDirectory);

@@ -26,6 +26,11 @@ export interface FileSystem {
   exists(path: string): Promise<boolean>;
   /** Size and free space of the disk that contains a directory. */
   space(directory: string): Promise<DiskSpace>;
+  /**
+   * Runs work during which calls may block the event loop, where that is faster. A stuck disk then
+   * stops the whole process, so this is for a broker that serves nothing yet.
+   */
+  allowBlocking?<T>(work: () => Promise<T>): Promise<T>;
 }
 
 /** `create` creates a missing file; `exclusive` rejects when the file exists. */

@@ -19,10 +19,13 @@ const ALL = { random: new SeededRandom(1), keep: 1 };
 
 describe("the machine's file system", () => {
   for (const { claim, run } of fileSystemContract) {
-    test(claim, async () => {
+    test.each(["pooled", "blocking"])(`${claim}, with %s calls`, async (calls) => {
       const directory = await mkdtemp(join(tmpdir(), "file-system-"));
       cleanups.push(() => rm(directory, { recursive: true }));
-      await expect(run(new NodeFileSystem(), directory)).resolves.toBeUndefined();
+      const fileSystem = new NodeFileSystem();
+      const check = (): Promise<void> => run(fileSystem, directory);
+      const checking = calls === "pooled" ? check() : fileSystem.allowBlocking(check);
+      await expect(checking).resolves.toBeUndefined();
     });
   }
 });

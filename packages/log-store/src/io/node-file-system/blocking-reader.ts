@@ -2,7 +2,8 @@ import { closeSync, constants, openSync, readSync } from "node:fs";
 import { alignUp } from "../../core/bytes.ts";
 import type { Block } from "../../ports/sieve.ts";
 import { alignedBuffer, DIRECT_BLOCK_BYTES } from "../aligned-memory.ts";
-import { CAN_SKIP_CACHE, mapError } from "../node-file-system.ts";
+import { mapError } from "./file-calls.ts";
+import { CAN_SKIP_CACHE } from "./node-file-handle.ts";
 
 /**
  * Reads blocks in the calling thread, so that the reads have its priority and wake no other thread.
