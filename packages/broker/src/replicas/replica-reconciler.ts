@@ -30,8 +30,11 @@ type Wanted = ReadonlyMap<GroupNumber, WantedReplica>;
 
 /** Replicas removed at the same time; each syncs and deletes a few files. */
 const REMOVALS_MAX = 8;
-/** Replicas opened at the same time. They share their syncs, and the messages of their elections. */
-const OPENINGS_MAX = 128;
+/**
+ * Replicas opened at the same time. They share their syncs, and the messages of their elections.
+ * Each round waits for a turn of the event loop, which the replicas that are open make longer.
+ */
+const OPENINGS_MAX = 1_024;
 
 /**
  * Makes the replicas on this broker match an image of the metadata. It reconciles states instead of
