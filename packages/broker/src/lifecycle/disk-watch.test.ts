@@ -4,7 +4,13 @@ import { expect, test } from "vitest";
 import { DiskWatch } from "./disk-watch.ts";
 
 function watched() {
-  const time = new ManualTime();
+  const sharedPeriodsMs: number[] = [];
+  const time: ManualTime = Object.assign(new ManualTime(), {
+    coalesced(periodMs: number, task: () => void) {
+      sharedPeriodsMs.push(periodMs);
+      return time.after(periodMs, task);
+    },
+  });
   const disk = {
     batch: undefined as number | undefined,
     isFull: false,
@@ -23,7 +29,7 @@ function watched() {
     },
   });
   watch.start();
-  return { time, disk, watch };
+  return { time, disk, watch, sharedPeriodsMs };
 }
 
 test("a disk that is slow but answers keeps its leaderships", async () => {
@@ -33,6 +39,15 @@ test("a disk that is slow but answers keeps its leaderships", async () => {
     await time.advanceAsync(900);
   }
   expect(disk.handOvers).toBe(0);
+});
+
+test("checks share the turns of other periodic work only while nothing is written", async () => {
+  const { time, disk, sharedPeriodsMs } = watched();
+  await time.advanceAsync(500);
+  expect(sharedPeriodsMs).toEqual([250, 250, 250]);
+  disk.batch = 1;
+  await time.advanceAsync(1_000);
+  expect(sharedPeriodsMs).toHaveLength(3);
 });
 
 test("a full disk gives leaderships away until it has room", async () => {
