@@ -3,7 +3,7 @@ import { connect } from "@stratalog/client";
 import type { BrokerProcess } from "../../test/integration/broker-process.ts";
 import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import type { Figure } from "../report/figure.ts";
-import { costFigure, costOf, idlePercent, secondsOf } from "./cost.ts";
+import { costFigure, idlePercent, secondsOf } from "./cost.ts";
 
 const CALLS_AT_ONCE = 64;
 /** Brokers that use less of a core than this have no files left to write. */
@@ -27,12 +27,13 @@ export async function* topicFigures(
     Promise.all(Array.from({ length: CALLS_AT_ONCE }, createRest)),
   );
   yield await timed("a first record to each topic", sendToEach);
-  const list = await costOf(cluster, async () => {
+  const list = async (): Promise<void> => {
     const { length } = await client.admin().listTopics();
     if (length !== topicCount) throw new Error(`the list has ${length} topics`);
-  });
-  yield costFigure("list the topics", list.seconds, "s", 2);
+  };
+  yield await timed("list the topics, right after those records", list, 2);
   yield costFigure("idle with the topics", await rest(cluster), "% of a core");
+  yield await timed("list the topics, at rest", list, 2);
   const values = await Promise.all(cluster.brokers.map(residentMiB));
   yield { name: "resident memory of a broker", unit: "MiB", isRate: false, values };
   const stops: number[] = [];
