@@ -14,7 +14,7 @@ import {
 } from "../ports/file-system.ts";
 import { GradualRemover } from "./gradual-remover.ts";
 import { FileCalls, mapError } from "./node-file-system/file-calls.ts";
-import { openHandle } from "./node-file-system/node-file-handle.ts";
+import { openFile, openHandle } from "./node-file-system/node-file-handle.ts";
 
 async function mapped<T>(operation: string, path: string, work: Promise<T>): Promise<T> {
   try {
@@ -87,12 +87,7 @@ export class NodeFileSystem implements FileSystem {
 
   async syncDirectory(directory: string): Promise<void> {
     if (!CAN_SYNC_DIRECTORIES) return;
-    const fd = await this.#calls.run<number>(
-      "open",
-      directory,
-      (done) => fs.open(directory, O_RDONLY, done),
-      () => fs.openSync(directory, O_RDONLY),
-    );
+    const fd = await openFile(this.#calls, directory, O_RDONLY);
     try {
       await this.#calls.run("syncDirectory", directory, (done) => fs.fsync(fd, done));
     } finally {

@@ -49,7 +49,8 @@ export async function openHandle(
   return isSynced ? new SyncedFileHandle(calls, path, fd) : new NodeFileHandle(calls, path, fd);
 }
 
-function openFile(calls: FileCalls, path: string, flags: number): Promise<number> {
+/** Resolves with the descriptor of a file or directory. */
+export function openFile(calls: FileCalls, path: string, flags: number): Promise<number> {
   return calls.run(
     "open",
     path,
