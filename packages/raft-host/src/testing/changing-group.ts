@@ -1,4 +1,4 @@
-import { brokerId, groupNumber, present, replicaIdentity } from "@stratalog/base";
+import { groupNumber, present, replicaIdentity } from "@stratalog/base";
 import type { MemberStep } from "../ports/membership.ts";
 import type { AddGroupOptions, Proposal, RaftGroup } from "../ports/raft-group.ts";
 import { HostCluster, type HostClusterOptions, type RecordingListener } from "./host-cluster.ts";
@@ -69,13 +69,6 @@ export class ChangingGroup extends HostCluster {
     const { self } = this.at(broker);
     this.startBroker(broker, this.crash(broker));
     this.open(self, options);
-  }
-
-  isolate(broker: number): void {
-    for (const { id } of this.brokers.values()) {
-      this.network.cut(brokerId(broker), id);
-      this.network.cut(id, brokerId(broker));
-    }
   }
 
   propose(count: number): void {

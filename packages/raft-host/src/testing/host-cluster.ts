@@ -185,6 +185,14 @@ export class HostCluster {
     return left;
   }
 
+  /** Cuts a broker's links in both directions. */
+  isolate(broker: number): void {
+    for (const { id } of this.brokers.values()) {
+      this.network.cut(brokerId(broker), id);
+      this.network.cut(id, brokerId(broker));
+    }
+  }
+
   /** The broker that leads a group and accepts proposals. */
   leaderOf(group: number): number | undefined {
     for (const [id, { groups }] of this.brokers) {

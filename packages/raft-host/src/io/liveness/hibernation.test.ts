@@ -30,13 +30,6 @@ async function leastHibernating(
   return least;
 }
 
-function isolate(cluster: HostCluster, id: number): void {
-  for (const other of everyone.filter((each) => each !== id)) {
-    cluster.network.cut(brokerId(id), brokerId(other));
-    cluster.network.cut(brokerId(other), brokerId(id));
-  }
-}
-
 describe("idle groups", () => {
   it("hibernate within half a second, with one heartbeat and one response per link", async () => {
     const cluster = await rested(40);
@@ -163,14 +156,14 @@ describe("idle groups", () => {
 
   it("wake up when no follower responds", async () => {
     const cluster = await rested();
-    isolate(cluster, 1);
+    cluster.isolate(1);
     await cluster.until(() => cluster.group(1).group.role !== "leader", 4000);
     expect(cluster.broker(1).host.stats().hibernatingCount).toBe(0);
   });
 
   const losses = {
     dies: (cluster: HostCluster, id: number) => cluster.crash(id),
-    "is cut off": isolate,
+    "is cut off": (cluster: HostCluster, id: number) => cluster.isolate(id),
   };
 
   it.each([
@@ -201,7 +194,7 @@ describe("idle groups", () => {
 
   it("count a follower again that was cut off for a while", async () => {
     const cluster = await rested();
-    isolate(cluster, 3);
+    cluster.isolate(3);
     await cluster.time.advanceAsync(900);
     cluster.network.heal();
     await cluster.time.advanceAsync(500);
@@ -212,7 +205,7 @@ describe("idle groups", () => {
   it("rest on the followers while their leader is silent for a second", async () => {
     const cluster = await rested();
     await cluster.time.advanceAsync(1000);
-    isolate(cluster, 1);
+    cluster.isolate(1);
     const least = await leastHibernating(cluster, [2, 3], 1000);
     expect([least, hibernatingCounts(cluster)[0]]).toEqual([1, 0]);
   });
