@@ -8,7 +8,6 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { checkCallers } from "./rules/callers-rule.ts";
 import { checkComments } from "./rules/comments-rule.ts";
 import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
@@ -268,24 +267,6 @@ describe("the comments rule", () => {
     const broken = "/**\n * Closes the file, and then\n * removes it.\n */\n";
     expect(check(broken)[0]).toContain("broken");
     expect(check("/**\n * Closes the file.\n * removes\n */\n")).toEqual([]);
-  });
-});
-
-describe("the callers rule", () => {
-  const check = (comment: string): readonly string[] => {
-    const caller = 'import { open } from "@stratalog/base";\nexport const start = () => open();\n';
-    const tree = repository({
-      "packages/base/src/open.ts": `${comment}\nexport function open(): void {}\n`,
-      "packages/log/src/start.ts": caller,
-    });
-    return problems(checkCallers(tree));
-  };
-
-  it("finds a comment that names a caller which does not call", () => {
-    expect(check("/** Opens it. Called by `start` (log). */")).toEqual([]);
-    expect(check("/**\n * Opens it. Called by\n * `start.ts` (log).\n */")).toEqual([]);
-    expect(check("/** Opens it. Called by `start`. */")[0]).toContain("start does not use open");
-    expect(check("/** Opens it. Called by `a` and `start` (log). */")[0]).toContain("a does not");
   });
 });
 

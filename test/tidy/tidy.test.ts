@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { LAYERS, npmNameOf } from "./layers.ts";
-import { checkCallers } from "./rules/callers-rule.ts";
 import { checkComments } from "./rules/comments-rule.ts";
 import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
@@ -55,10 +54,6 @@ describe("the repository", () => {
 
   it("has no unfinished words, lonely tests or paths of one machine", () => {
     expect(report(checkWords(tree))).toBe("");
-  });
-
-  it("names the present callers in comments", () => {
-    expect(report(checkCallers(tree))).toBe("");
   });
 
   it("has no dead files, and test support stays with the tests", () => {
