@@ -18,15 +18,17 @@ export const LEVEL = {
   accessControl: 2,
   /** Topics that are compacted by key, and their segments. */
   compaction: 2,
+  /** Settings of topics that the second release refused. */
+  kafkaTopicSettings: 3,
 } as const;
 
 /** The release that introduced each level, the first one first. */
-const RELEASES: readonly string[] = ["0.1.0"];
+const RELEASES: readonly string[] = ["0.1.0", "0.2.0", "0.3.0"];
 
-/** The levels that this build supports. The lowest is the highest level of the previous release. */
+/** The levels that this build supports. Every build opens the data of every release. */
 export const BUILD_FEATURE_LEVELS: FeatureLevels = {
   min: LEVEL.firstRelease,
-  max: LEVEL.kafkaClients,
+  max: RELEASES.length,
 };
 
 /** The highest level that all brokers which form a cluster support: the cluster begins at it. */
