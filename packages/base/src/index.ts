@@ -41,6 +41,7 @@ export { type Random, randomUuid } from "./ports/random.ts";
 export type { Time } from "./ports/time.ts";
 export { afterPeriod, type SleepSignal, sleep, type Timer, type Timers } from "./ports/timers.ts";
 export { type StateFormat, stateFormat } from "./state-format.ts";
+export { RefusalLog } from "./refusal-log.ts";
 export { SeededRandom } from "./seeded-random.ts";
 export { laterRelease, unreadable } from "./stored-format.ts";
 export { type Startable } from "./startable.ts";
