@@ -45,6 +45,7 @@ export const ERROR_CODES = {
   UNKNOWN_TOPIC_OR_PARTITION: again("The topic or partition does not exist (here, yet)."),
   INVALID_PARTITIONS: no("The number of partitions is not allowed; it can only grow."),
   INVALID_REPLICATION_FACTOR: no("More replicas are asked for than there are brokers."),
+  INVALID_REPLICA_ASSIGNMENT: no("The brokers that are named for a new partition cannot hold it."),
   UNKNOWN_BROKER: no("The cluster has no broker with that id."),
   REASSIGNMENT_IN_PROGRESS: no("The replicas of the partition are being changed already."),
   NOT_CONTROLLER: again("Another broker is the controller now."),

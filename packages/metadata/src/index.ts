@@ -33,6 +33,7 @@ export {
   type UpgradeReadiness,
   upgradeReadiness,
 } from "./core/upgrade-readiness.ts";
+export { refuseEarlyPlacement } from "./core/commands/named-replicas.ts";
 export { refuseBeforeUpgrade } from "./core/commands/change-replicas.ts";
 export { brokerIdShape, groupShape, reasonShape, replicaShape } from "./core/fields.ts";
 export { Tally } from "./core/repair/broker-loads.ts";

@@ -24,6 +24,7 @@ import { ProduceService } from "./produce/produce-service.ts";
 import { ProducerIds } from "./produce/producer-ids.ts";
 import { PartitionFinder } from "./topics/partition-finder.ts";
 import { TopicConfigService } from "./topics/topic-config-service.ts";
+import { TopicRefusals } from "./topics/topic-refusals.ts";
 import { type TopicCreationDefaults, TopicService } from "./topics/topic-service.ts";
 
 /** Parts of the broker that the services use. */
@@ -64,6 +65,8 @@ export interface Services extends AccessControl {
   readonly polledGroups: PolledGroupService;
   readonly topics: TopicService;
   readonly topicConfig: TopicConfigService;
+  /** For what a gateway refuses before it can ask a service. */
+  readonly topicRefusals: TopicRefusals;
   readonly cluster: ClusterService;
   readonly drains: DrainService;
   readonly repairs: RepairService;
@@ -81,7 +84,8 @@ export function createServices(options: ServicesOptions): Services {
   const finder = new PartitionFinder({ access, replicas, metadata });
   const budget = new ByteBudget(options.produceInflightBytes);
   metrics.watchInflightBytes(() => budget.usedBytes);
-  const topicOptions = { ...options, access, defaults: options.topicDefaults };
+  const refusals = new TopicRefusals(options.accessHost);
+  const topicOptions = { ...options, access, refusals, defaults: options.topicDefaults };
   const topicConfig = new TopicConfigService(topicOptions);
   const recodedReads = new RecodedReads(metrics, options.recoder);
   return {
@@ -112,6 +116,7 @@ export function createServices(options: ServicesOptions): Services {
     polledGroups: new PolledGroupService({ access, coordinator: options.coordinator }),
     topics: new TopicService({ ...topicOptions, topicConfig, finder }),
     topicConfig,
+    topicRefusals: refusals,
     broker: new BrokerService({ ...options, access, facts: options.brokerFacts }),
     cluster: new ClusterService({
       ...options,
@@ -120,7 +125,7 @@ export function createServices(options: ServicesOptions): Services {
       producerIds: new ProducerIds(brokerId, controller),
     }),
     drains: new DrainService({ brokerId, access, drains: options.drains }),
-    repairs: new RepairService({ ...options, access }),
+    repairs: new RepairService({ ...options, access, refusals }),
     clients,
     metrics,
   };

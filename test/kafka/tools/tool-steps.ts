@@ -27,10 +27,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     difference: "a minimum above the majority is refused, and does not stop the producers later",
   },
   { command: "kafka-topics --create --topic compacted --config cleanup.policy=compact" },
-  {
-    command: "kafka-topics --create --topic placed --replica-assignment 1,1",
-    difference: "the cluster places replicas itself",
-  },
+  { command: "kafka-topics --create --topic placed --replica-assignment 1,1" },
   { command: "kafka-topics --create --topic one --config flush.ms=1000" },
   { command: "kafka-topics --alter --topic orders --partitions 2" },
   { command: "kafka-topics --alter --topic orders --partitions 5" },

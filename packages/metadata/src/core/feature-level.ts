@@ -20,6 +20,8 @@ export const LEVEL = {
   compaction: 2,
   /** Settings of topics that the second release refused. */
   kafkaTopicSettings: 3,
+  /** Topics and partitions whose replicas the client names. */
+  placedReplicas: 3,
 } as const;
 
 /** The release that introduced each level, the first one first. */

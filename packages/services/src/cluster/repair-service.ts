@@ -14,6 +14,7 @@ import type { Access } from "../access/access.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import type { RepairRequest, Repairs, RepairsView } from "../ports/repairs.ts";
+import type { TopicRefusals } from "../topics/topic-refusals.ts";
 import { existingPartition, type PartitionName } from "../topics/partition-finder.ts";
 import { checkFormed, followChange } from "./metadata-wait.ts";
 
@@ -24,6 +25,7 @@ interface Change {
 
 export interface RepairServiceOptions {
   readonly access: Access;
+  readonly refusals: TopicRefusals;
   readonly metadata: ClusterMetadata;
   readonly controller: Controller;
   readonly repairs: Repairs;
@@ -127,11 +129,14 @@ export class RepairService {
     call: Call,
   ): Promise<void> {
     const { name, replicationFactor } = change;
-    this.#options.access.demand(call.principal, "alterTopic", name);
-    this.#checkLevel();
-    const command = { type: "alter-replication-factor", name, replicationFactor } as const;
-    await this.#submit(command, change, call, (image) => {
-      return topicByName(image, name)?.replicationFactor === replicationFactor;
+    const request = { action: "change", topic: name, principal: call.principal } as const;
+    await this.#options.refusals.watch(request, async () => {
+      this.#options.access.demand(call.principal, "alterTopic", name);
+      this.#checkLevel();
+      const command = { type: "alter-replication-factor", name, replicationFactor } as const;
+      await this.#submit(command, change, call, (image) => {
+        return topicByName(image, name)?.replicationFactor === replicationFactor;
+      });
     });
   }
 

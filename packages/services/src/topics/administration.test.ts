@@ -1,4 +1,12 @@
-import { brokerId, machineClock, machineRandom, machineTimers } from "@stratalog/base";
+import {
+  brokerId,
+  type LogFields,
+  machineClock,
+  machineRandom,
+  machineTimers,
+  silentLogger,
+} from "@stratalog/base";
+import { ManualTime } from "@stratalog/base/testing";
 import { topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
 import { batchTasks } from "@stratalog/record-batch";
@@ -22,7 +30,9 @@ const call = {
 const orders = { name: "orders", isDryRun: false };
 
 /** A cluster with topic "orders" of two partitions that broker 1 leads. */
-async function ordersCluster(): Promise<{ cluster: FakeCluster; services: Services }> {
+async function ordersCluster(
+  accessHost = fakeAccessHost,
+): Promise<{ cluster: FakeCluster; services: Services }> {
   const cluster = FakeCluster.formed();
   await cluster.addTopic("orders", 2);
   const services = createServices({
@@ -37,7 +47,7 @@ async function ordersCluster(): Promise<{ cluster: FakeCluster; services: Servic
     controller: cluster,
     coordinator: new FakeCoordinator(),
     repairs: new FakeRepairs(cluster),
-    accessHost: fakeAccessHost,
+    accessHost,
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
@@ -187,5 +197,55 @@ describe("a broker", () => {
         replicas: [{ partition: 1, sizeBytes: expect.any(Number), lagRecords: 0 }],
       },
     ]);
+  });
+});
+
+describe("refusals of topics", () => {
+  async function logging() {
+    const time = new ManualTime();
+    const lines: LogFields[] = [];
+    const warn = (fields: LogFields, message: string) => void lines.push({ ...fields, message });
+    const logger = { ...silentLogger, warn };
+    const host = { ...fakeAccessHost, logger, time: { clock: time, timers: time } };
+    const { services } = await ordersCluster(host);
+    const create = (name: string) => {
+      const creation = { name, config: { "retention.ms": "soon" }, isDryRun: false };
+      return expect(services.topics.create(creation, call)).rejects.toThrow(/retention/);
+    };
+    return { time, lines, services, create };
+  }
+
+  it("are warnings with the topic and the reason, but for a topic that exists", async () => {
+    const { lines, services, create } = await logging();
+    const { topics, topicConfig } = services;
+    await create("new");
+    await Promise.allSettled([
+      topics.create({ ...orders, config: {} }, call),
+      topics.addPartitions({ ...orders, partitionCount: 1 }, call),
+      topicConfig.change({ ...orders, set: {}, reset: ["a"] }, call),
+      topicConfig.replace({ ...orders, config: { b: "1" } }, call),
+      topicConfig.edit({ ...orders, edits: [{ name: "c", kind: "set", value: null }] }, call),
+    ]);
+    expect(lines[0]).toMatchObject({ topic: "new", reason: expect.stringMatching(/retention/) });
+    expect(
+      lines.map(({ message, code }) => `${String(message)}: ${String(code)}`).toSorted(),
+    ).toEqual([
+      "refused to change a topic: INVALID_CONFIG",
+      "refused to change a topic: INVALID_CONFIG",
+      "refused to change a topic: INVALID_REQUEST",
+      "refused to create a topic: INVALID_CONFIG",
+      "refused to grow a topic: INVALID_PARTITIONS",
+    ]);
+  });
+
+  it("are logged at a bounded rate, and the next line counts those left out", async () => {
+    const { time, lines, create } = await logging();
+    for (let n = 0; n < 100; n++) await create("same");
+    expect(lines).toHaveLength(1);
+    for (let n = 0; n < 100; n++) await create(`other-${n}`);
+    expect(lines).toHaveLength(41);
+    time.advance(60_000);
+    await create("same");
+    expect(lines.at(-1)).toMatchObject({ topic: "same", omittedCount: 60 });
   });
 });

@@ -12,6 +12,7 @@ import type { Call } from "../call.ts";
 import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import { existingTopic } from "./partition-finder.ts";
+import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 
 /** Largest number of settings in one request. */
@@ -35,12 +36,20 @@ export interface SettingEdit {
   readonly value: string | null;
 }
 
+/** Several edits of one topic's settings. */
+export interface TopicEdits {
+  readonly name: string;
+  readonly edits: readonly SettingEdit[];
+  readonly isDryRun: boolean;
+}
+
 export interface TopicConfigServiceOptions {
   readonly access: Access;
   readonly metadata: ClusterMetadata;
   readonly controller: Controller;
   readonly random: Random;
   readonly timers: Timers;
+  readonly refusals: TopicRefusals;
   /** This broker's defaults for topic settings. */
   readonly defaults: { readonly config: TopicConfigOverrides };
 }
@@ -65,10 +74,12 @@ export class TopicConfigService {
   }
 
   /** Sets and resets some settings; the others stay. */
-  async change(change: TopicConfigChange, call: Call): Promise<void> {
-    const unknown = change.reset.map(checkTopicSettingName).find((wrong) => wrong !== undefined);
-    if (unknown !== undefined) throw new CodedError("INVALID_CONFIG", unknown);
-    await this.#change(change, call);
+  change(change: TopicConfigChange, call: Call): Promise<void> {
+    return this.#watch(change.name, call, async () => {
+      const unknown = change.reset.map(checkTopicSettingName).find((wrong) => wrong !== undefined);
+      if (unknown !== undefined) throw new CodedError("INVALID_CONFIG", unknown);
+      await this.#change(change, call);
+    });
   }
 
   /** Sets the given settings and resets all others. */
@@ -82,22 +93,22 @@ export class TopicConfigService {
   ): Promise<void> {
     const { name, config: set, isDryRun } = topic;
     const reset = ALL_TOPIC_SETTINGS.filter((setting) => !Object.hasOwn(set, setting));
-    return this.#change({ name, set, reset, isDryRun }, call);
+    return this.#watch(name, call, () => this.#change({ name, set, reset, isDryRun }, call));
   }
 
   /**
    * Makes several edits in one change. "append" and "subtract" start from the list in this broker's
    * copy of the metadata, which may miss the latest change of another caller.
    */
-  async edit(
-    topic: {
-      readonly name: string;
-      readonly edits: readonly SettingEdit[];
-      readonly isDryRun: boolean;
-    },
-    call: Call,
-  ): Promise<void> {
-    const { name, edits, isDryRun } = topic;
+  edit(topic: TopicEdits, call: Call): Promise<void> {
+    return this.#watch(topic.name, call, () => this.#edit(topic, call));
+  }
+
+  #watch(topic: string, { principal }: Call, run: () => Promise<void>): Promise<void> {
+    return this.#options.refusals.watch({ action: "change", topic, principal }, run);
+  }
+
+  async #edit({ name, edits, isDryRun }: TopicEdits, call: Call): Promise<void> {
     const { access, metadata } = this.#options;
     checkFormed(metadata);
     access.demand(call.principal, "alterTopic", name);

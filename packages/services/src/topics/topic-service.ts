@@ -17,6 +17,7 @@ import {
   type TopicImage,
   topicsByName,
   metricsTwinOf,
+  refuseEarlyPlacement,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
@@ -28,6 +29,7 @@ import {
   type TopicConfigChange,
   type TopicConfigService,
 } from "./topic-config-service.ts";
+import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 import { describeTopic, isInternal, type TopicDetails } from "./topic-view.ts";
 
@@ -48,14 +50,14 @@ export interface TopicCreation {
   readonly name: string;
   readonly partitionCount?: number | undefined;
   readonly replicationFactor?: number | undefined;
-  /** Refused when present: the cluster chooses the brokers of each partition. */
+  /** In place of the two numbers above. Absent: the cluster chooses the brokers. */
   readonly placement?: ReplicaPlacement | undefined;
   readonly config: TopicConfigOverrides;
   /** Checks whether the topic could be created, without creating it. */
   readonly isDryRun: boolean;
 }
 
-/** The brokers that a client wants for each partition. */
+/** The brokers that a client wants for each new partition, the preferred leader first. */
 export type ReplicaPlacement = readonly (readonly number[])[];
 
 /** A topic that was created, or that could be. */
@@ -71,6 +73,12 @@ export interface TopicGrowth {
   readonly placement?: ReplicaPlacement | undefined;
   /** Checks whether the topic could grow, without changing it. */
   readonly isDryRun?: boolean;
+}
+
+/** A topic after it has grown. */
+export interface GrownTopic {
+  readonly topic: TopicDetails;
+  readonly previousPartitionCount: number;
 }
 
 /** Filter of a list of topics, which is sorted by name. */
@@ -93,6 +101,7 @@ export interface TopicServiceOptions {
   readonly timers: Timers;
   readonly defaults: TopicCreationDefaults;
   readonly topicConfig: Pick<TopicConfigService, "change">;
+  readonly refusals: TopicRefusals;
 }
 
 /**
@@ -110,7 +119,12 @@ export class TopicService {
    * Creates a topic, or only checks whether it could be created. Answers when the topic accepts
    * records, so that a client that creates many topics is not faster than the brokers.
    */
-  async create(creation: TopicCreation, call: Call): Promise<NewTopicDetails> {
+  create(creation: TopicCreation, call: Call): Promise<NewTopicDetails> {
+    const request = { action: "create", topic: creation.name, principal: call.principal } as const;
+    return this.#options.refusals.watch(request, () => this.#create(creation, call));
+  }
+
+  async #create(creation: TopicCreation, call: Call): Promise<NewTopicDetails> {
     const { access, metadata, controller, leaders, random, defaults } = this.#options;
     checkFormed(metadata);
     const { name, config } = creation;
@@ -118,15 +132,13 @@ export class TopicService {
     access.demand(call.principal, "createTopic", name);
     this.#refuseHiddenTwin(name, call);
     checkSettingSizes(config);
-    refusePlacement(creation.placement);
-    const replicationFactor = creation.replicationFactor ?? defaults.replicationFactor;
+    this.#checkPlacement(creation.placement);
     const command = {
       type: "create-topic",
       // `randomUuid` returns a plain text.
       topicId: randomUuid(random) as TopicId,
       name,
-      partitionCount: creation.partitionCount ?? defaults.partitionCount,
-      ...(replicationFactor === undefined ? {} : { replicationFactor }),
+      ...layoutOf(creation, defaults),
       config,
     } as const;
     if (creation.isDryRun) return this.#basicDetails(this.#dryRun(command), config);
@@ -190,16 +202,26 @@ export class TopicService {
    * Adds partitions to a topic; most keys then map to another partition. Answers when the new
    * partitions accept records.
    */
-  async addPartitions(
+  addPartitions(growth: TopicGrowth, call: Call): Promise<GrownTopic> {
+    const request = { action: "grow", topic: growth.name, principal: call.principal } as const;
+    return this.#options.refusals.watch(request, () => this.#addPartitions(growth, call));
+  }
+
+  async #addPartitions(
     { name, partitionCount, placement, isDryRun = false }: TopicGrowth,
     call: Call,
-  ): Promise<{ readonly topic: TopicDetails; readonly previousPartitionCount: number }> {
+  ): Promise<GrownTopic> {
     const { access, metadata, controller } = this.#options;
     checkFormed(metadata);
     access.demand(call.principal, "alterTopic", name);
-    refusePlacement(placement);
+    this.#checkPlacement(placement);
     const deadlineMs = this.#deadlineMs(call);
-    const command = { type: "add-partitions", name, partitionCount } as const;
+    const command = {
+      type: "add-partitions",
+      name,
+      partitionCount,
+      ...(placement && { placement }),
+    } as const;
     if (isDryRun) {
       const { previousPartitionCount } = this.#dryRun(command);
       return { topic: this.#describe(name), previousPartitionCount };
@@ -253,6 +275,15 @@ export class TopicService {
     return followChange(metadata, { timers, timeoutMs }, isDone);
   }
 
+  #checkPlacement(placement: ReplicaPlacement | undefined): void {
+    const { image, isCurrent } = this.#options.metadata;
+    const tooEarly = placement && refuseEarlyPlacement(image);
+    if (tooEarly === undefined) return;
+    if (isCurrent) throw refusalError(tooEarly);
+    const message = "this broker has just started and has not heard from the controller yet";
+    throw new CodedError("CONTROLLER_NOT_AVAILABLE", message);
+  }
+
   /** The controller's refusal of `a.b` beside `a_b` names the other topic, which may be hidden. */
   #refuseHiddenTwin(name: string, { principal }: Call): void {
     const { access, metadata } = this.#options;
@@ -285,10 +316,17 @@ export class TopicService {
   }
 }
 
-function refusePlacement(placement: ReplicaPlacement | undefined): void {
-  if (placement === undefined) return;
+/** The fields of the command that say how many partitions and replicas a new topic has. */
+function layoutOf(creation: TopicCreation, defaults: TopicCreationDefaults) {
+  const { placement } = creation;
+  if (placement === undefined) {
+    const partitionCount = creation.partitionCount ?? defaults.partitionCount;
+    const replicationFactor = creation.replicationFactor ?? defaults.replicationFactor;
+    return { partitionCount, ...(replicationFactor !== undefined && { replicationFactor }) };
+  }
+  if ((creation.partitionCount ?? creation.replicationFactor) === undefined) return { placement };
   throw new CodedError(
     "INVALID_REQUEST",
-    "the cluster chooses the brokers of each partition: give the replication factor only",
+    "give either the replicas of each partition, or a number of partitions and a replication factor",
   );
 }

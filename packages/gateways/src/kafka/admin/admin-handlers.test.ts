@@ -30,14 +30,12 @@ describe("topics", () => {
         { ...defaults, name: "orders" },
         { ...defaults, name: "twice" },
         { ...defaults, name: "twice" },
-        { ...defaults, name: "chosen", assignments: [{ partitionIndex: 0, brokerIds: [1] }] },
       ],
     });
     expect(topics.map(({ name, errorCode }) => [name, errorCode])).toEqual([
       ["new", KAFKA_ERRORS.NONE],
       ["orders", KAFKA_ERRORS.TOPIC_ALREADY_EXISTS],
       ["twice", KAFKA_ERRORS.INVALID_REQUEST],
-      ["chosen", KAFKA_ERRORS.INVALID_REQUEST],
     ]);
     const created = topicByName(port.cluster.image, "new");
     expect(topics[0]).toMatchObject({

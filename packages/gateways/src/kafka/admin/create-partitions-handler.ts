@@ -10,7 +10,11 @@ export const createPartitionsHandler = kafkaHandler(
     const limited = limitedBy(call, request.timeoutMs);
     const results = await answerEach(request.topics, {
       key: ({ name }) => name,
-      refuse: ({ name }, error) => ({ name, ...failure(error, call) }),
+      refuse: ({ name }, error) => {
+        const { principal, services } = call;
+        services.topicRefusals.log({ action: "grow", topic: name, principal }, error);
+        return { name, ...failure(error, call) };
+      },
       answer: async ({ name, count, assignments }) => {
         const growth = {
           name,

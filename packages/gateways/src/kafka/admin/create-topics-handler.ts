@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import {
   createTopicsApi,
   NO_UUID,
@@ -22,7 +23,7 @@ export const createTopicsHandler = kafkaHandler(
     };
     const topics = await answerEach(request.topics, {
       key: ({ name }) => name,
-      refuse,
+      refuse: (wanted, error) => refuse(wanted, logged(error, wanted, call)),
       answer: async (wanted) => {
         try {
           return await create(wanted, request.validateOnly, limited);
@@ -36,7 +37,7 @@ export const createTopicsHandler = kafkaHandler(
 );
 
 async function create(wanted: Wanted, isDryRun: boolean, call: KafkaCall): Promise<Created> {
-  const { name, numPartitions, replicationFactor, assignments, configs } = wanted;
+  const { name, numPartitions, replicationFactor, configs } = wanted;
   const set = configs.flatMap((one) => (one.value === null ? [] : [[one.name, one.value]]));
   const created = await call.services.topics.create(
     {
@@ -44,7 +45,7 @@ async function create(wanted: Wanted, isDryRun: boolean, call: KafkaCall): Promi
       // -1 stands for the default.
       partitionCount: numPartitions === -1 ? undefined : numPartitions,
       replicationFactor: replicationFactor === -1 ? undefined : replicationFactor,
-      placement: assignments.length === 0 ? undefined : assignments.map((one) => one.brokerIds),
+      placement: placementOf(wanted, call),
       config: Object.fromEntries(set),
       isDryRun,
     },
@@ -67,4 +68,22 @@ async function create(wanted: Wanted, isDryRun: boolean, call: KafkaCall): Promi
       };
     }),
   };
+}
+
+/** The brokers of each partition, in the order of the partitions. A request may have any order. */
+function placementOf(wanted: Wanted, call: KafkaCall): readonly (readonly number[])[] | undefined {
+  if (wanted.assignments.length === 0) return undefined;
+  const sorted = wanted.assignments.toSorted((a, b) => a.partitionIndex - b.partitionIndex);
+  if (sorted.every(({ partitionIndex }, index) => partitionIndex === index)) {
+    return sorted.map(({ brokerIds }) => brokerIds);
+  }
+  const message = `replicas must be named once for each partition from 0 to ${sorted.length - 1}`;
+  throw logged(new CodedError("INVALID_REPLICA_ASSIGNMENT", message), wanted, call);
+}
+
+/** Logs a refusal that the service does not see. */
+function logged(error: CodedError, { name }: Wanted, call: KafkaCall): CodedError {
+  const { principal, services } = call;
+  services.topicRefusals.log({ action: "create", topic: name, principal }, error);
+  return error;
 }

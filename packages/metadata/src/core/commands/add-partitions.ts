@@ -5,6 +5,7 @@ import { placePartitions } from "../placement.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { ControllerContext, CommandResult } from "./command-result.ts";
 import { PARTITIONS_PER_TOPIC_MAX, refuseNoLeader, refusePartitionTotal } from "./create-topic.ts";
+import { namedReplicas, placementShape } from "./named-replicas.ts";
 import { partitionImages } from "./partition-images.ts";
 
 /**
@@ -15,6 +16,8 @@ export const addPartitionsShape = shape.object({
   name: shape.text,
   /** The new total, larger than the current one. */
   partitionCount: shape.integer(),
+  /** For the new partitions only. Absent: the controller chooses the brokers. */
+  placement: shape.optional(placementShape),
 });
 export type AddPartitions = Shaped<typeof addPartitionsShape>;
 
@@ -33,7 +36,7 @@ export function handleAddPartitions(
   command: AddPartitions,
   context: ControllerContext,
 ): CommandResult<PartitionsAdded> {
-  const { name, partitionCount } = command;
+  const { name, partitionCount, placement } = command;
   const topic = changeableTopic(image, name);
   if ("code" in topic) return topic;
   const previousPartitionCount = topic.partitions.length;
@@ -48,15 +51,27 @@ export function handleAddPartitions(
   const added = partitionCount - previousPartitionCount;
   const tooMany = refusePartitionTotal(image, added);
   if (tooMany !== undefined) return tooMany;
-  const placed = placePartitions({
-    image,
-    partitionCount: added,
-    replicationFactor: Math.min(topic.replicationFactor, stayingBrokers(image).length),
-    existing: topic.partitions.map(({ replicas }) => replicas.map(({ brokerId }) => brokerId)),
-    random: context.random,
-  });
+  const firstPartition = previousPartitionCount;
+  const { replicationFactor } = topic;
+  const wanted = { firstPartition, partitionCount: added, replicationFactor };
+  const named = placement && namedReplicas(image, placement, wanted);
+  if (named !== undefined && "code" in named) return named;
+  const placed =
+    named ??
+    placePartitions({
+      image,
+      partitionCount: added,
+      replicationFactor: Math.min(replicationFactor, stayingBrokers(image).length),
+      existing: topic.partitions.map(({ replicas }) => replicas.map(({ brokerId }) => brokerId)),
+      random: context.random,
+    });
   if (placed === undefined) return refuseNoLeader();
-  const partitions = partitionImages({ image, placed, firstPartition: previousPartitionCount });
+  const partitions = partitionImages({
+    image,
+    placed,
+    firstPartition,
+    isPinned: named !== undefined,
+  });
   return accept([{ type: "partitions-added", topicId: topic.topicId, partitions }], {
     previousPartitionCount,
     partitionCount,

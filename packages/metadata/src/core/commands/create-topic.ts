@@ -13,6 +13,7 @@ import {
 import { checkClientTopicName, checkTopicName } from "../topic-name.ts";
 import { metricsTwinOf, partitionTotal } from "../topic-totals.ts";
 import type { ControllerContext, CommandResult } from "./command-result.ts";
+import { namedReplicas, placementShape } from "./named-replicas.ts";
 import { partitionImages } from "./partition-images.ts";
 
 /** Creates a topic and places its partitions. */
@@ -26,6 +27,8 @@ export const createTopicShape = shape.object({
   partitionCount: shape.optional(shape.integer()),
   /** Default: 1 below three brokers, otherwise 3. */
   replicationFactor: shape.optional(shape.integer()),
+  /** In place of the two numbers above. Absent: the controller chooses the brokers. */
+  placement: shape.optional(placementShape),
   config: shape.optional(textMapShape),
 });
 export type CreateTopic = Shaped<typeof createTopicShape>;
@@ -60,8 +63,10 @@ export function handleCreateTopic(
   command: CreateTopic,
   context: ControllerContext,
 ): CommandResult<TopicCreated> {
-  const { topicId, name, kind = "clients", partitionCount = 1, config = {} } = command;
-  const replicationFactor = command.replicationFactor ?? defaultReplicationFactor(image);
+  const { topicId, name, kind = "clients", placement, config = {} } = command;
+  const partitionCount = placement?.length ?? command.partitionCount ?? 1;
+  const chosenFactor = placement?.[0]?.length ?? command.replicationFactor;
+  const replicationFactor = chosenFactor ?? defaultReplicationFactor(image);
   const existing = topicByName(image, name);
   if (existing?.topicId === topicId) {
     return accept([], {
@@ -81,24 +86,24 @@ export function handleCreateTopic(
       : refuse("TOPIC_ALREADY_EXISTS", `topic ${name} exists already`, { topic: name })) ??
     refuseCollision(image, name) ??
     refusePartitionCount(image, partitionCount) ??
-    refuseReplicationFactor(image, replicationFactor) ??
-    refuseConfig(image, config, replicationFactor);
+    (placement === undefined ? refuseReplicationFactor(image, replicationFactor) : undefined);
   if (wrong !== undefined) return wrong;
+  const wanted = { firstPartition: 0, partitionCount, replicationFactor };
+  const named = placement && namedReplicas(image, placement, wanted);
+  if (named !== undefined && "code" in named) return named;
+  const wrongConfig = refuseConfig(image, config, replicationFactor);
+  if (wrongConfig !== undefined) return wrongConfig;
 
   const { random } = context;
-  const placed = placePartitions({
-    image,
-    partitionCount,
-    replicationFactor,
-    existing: [],
-    random,
-  });
+  const placed =
+    named ?? placePartitions({ image, partitionCount, replicationFactor, existing: [], random });
   if (placed === undefined) return refuseNoLeader();
-  const partitions = partitionImages({ image, placed, firstPartition: 0 });
+  const isPinned = named !== undefined;
+  const partitions = partitionImages({ image, placed, firstPartition: 0, isPinned });
   const topic = { topicId, name, kind, replicationFactor, config, partitions };
   // A factor of 1 that is only the default of a small cluster is raised to 3 with the third broker.
   const growsWithCluster =
-    command.replicationFactor === undefined &&
+    chosenFactor === undefined &&
     replicationFactor === 1 &&
     image.featureLevel >= LEVEL.replicaChanges;
   return accept(

@@ -16,13 +16,16 @@ export function partitionImages(request: {
   /** For each new partition, the brokers of its replicas. */
   readonly placed: readonly (readonly BrokerId[])[];
   readonly firstPartition: number;
+  /** A client named these brokers, so balancing must leave the replicas there. */
+  readonly isPinned: boolean;
 }): readonly PartitionImage[] {
-  const { image, placed, firstPartition } = request;
+  const { image, placed, firstPartition, isPinned } = request;
   // The counter is a checked number below 2^32, and the record's reader checks it again.
   const replicaEpoch = image.nextEpoch as ReplicaEpoch;
   return placed.map((brokers, index) => ({
     partition: (firstPartition + index) as PartitionNumber,
     group: groupNumber(image.nextGroup + index),
     replicas: brokers.map((brokerId) => ({ brokerId, replicaEpoch })),
+    ...(isPinned && { isPinned }),
   }));
 }
