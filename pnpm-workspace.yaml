@@ -43,6 +43,7 @@ catalog:
   axe-core: 4.14.1
   cli-table3: 0.6.5
   commander: 14.0.3
+  csv-parse: 7.0.3
   fast-check: 4.10.2
   fzstd: 0.1.1
   grpc-health-check: 2.1.0
