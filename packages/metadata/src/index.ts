@@ -25,6 +25,7 @@ export { type MetadataRecord, metadataRecordShape } from "./core/records.ts";
 export { replayMetadata } from "./core/replay.ts";
 export type { TopicSettingType } from "./core/topic-setting-rule.ts";
 export { metadataFormat, recordsOf } from "./core/snapshot.ts";
+export * from "./core/stored-settings.ts";
 export * from "./core/topic-config.ts";
 export { checkTopicName } from "./core/topic-name.ts";
 export {

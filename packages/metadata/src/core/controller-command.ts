@@ -21,6 +21,7 @@ import {
   alterReplicationFactorShape,
   handleAlterReplicationFactor,
 } from "./commands/alter-replication-factor.ts";
+import { alterSettingsShape, handleAlterSettings } from "./commands/alter-settings.ts";
 import { alterTopicConfigShape, handleAlterTopicConfig } from "./commands/alter-topic-config.ts";
 import { handleChangeAccess } from "./commands/change-access.ts";
 import {
@@ -67,6 +68,7 @@ export const controllerCommandShape = shape.tagged({
   "delete-topic": deleteTopicShape,
   "add-partitions": addPartitionsShape,
   "alter-topic-config": alterTopicConfigShape,
+  "alter-settings": alterSettingsShape,
   "allocate-producer-ids": allocateProducerIdsShape,
   "raise-feature-level": raiseFeatureLevelShape,
   "want-replicas": wantReplicasShape,
@@ -92,6 +94,7 @@ export interface ControllerResponses {
   readonly "delete-topic": { readonly topicId: TopicId };
   readonly "add-partitions": PartitionsAdded;
   readonly "alter-topic-config": { readonly config: TopicConfigOverrides };
+  readonly "alter-settings": Done;
   readonly "allocate-producer-ids": ProducerIdBlock;
   readonly "raise-feature-level": { readonly featureLevel: number };
   readonly "want-replicas": Done;
@@ -132,6 +135,7 @@ export const CONTROLLER_RESPONSE_SHAPES: {
     partitionCount: shape.integer(1),
   }),
   "alter-topic-config": shape.object({ config: textMapShape }),
+  "alter-settings": doneShape,
   "allocate-producer-ids": shape.object({
     firstProducerId: shape.integer(1),
     count: shape.integer(1),
@@ -175,6 +179,8 @@ export function handleControllerCommand(
       return handleAddPartitions(image, command, context);
     case "alter-topic-config":
       return handleAlterTopicConfig(image, command);
+    case "alter-settings":
+      return handleAlterSettings(image, command);
     case "allocate-producer-ids":
       return handleAllocateProducerIds(image, command);
     case "raise-feature-level":

@@ -18,6 +18,10 @@ export const LEVEL = {
   accessControl: 2,
   /** Topics that are compacted by key, and their segments. */
   compaction: 2,
+  /** Settings of groups, and throttles of brokers. */
+  storedSettings: 3,
+  /** The call that asks a leader to hand partitions to their preferred leaders. */
+  preferredElections: 3,
   /** Settings of topics that the second release refused. */
   kafkaTopicSettings: 3,
   /** Topics and partitions whose replicas the client names. */

@@ -10,6 +10,7 @@ import {
 } from "@stratalog/base";
 import { LEVEL } from "./feature-level.ts";
 import type { ReplicaSet } from "./replica-set.ts";
+import type { SettingOwner, StoredSettings } from "./stored-settings.ts";
 import type { TopicConfigOverrides } from "./topic-config.ts";
 
 /** The address of a broker that others connect to. */
@@ -103,6 +104,8 @@ export interface MetadataImage {
   readonly brokerStates: ReadonlyMap<BrokerId, BrokerState>;
   readonly topics: PersistentMap<TopicId, TopicImage>;
   readonly topicIds: PersistentMap<string, TopicId>;
+  /** Only groups and brokers on which something is set, by name. */
+  readonly settings: Readonly<Record<SettingOwner, PersistentMap<string, StoredSettings>>>;
   readonly nextGroup: number;
   readonly nextEpoch: number;
   readonly nextProducerId: number;
@@ -123,6 +126,7 @@ export function emptyImage(): MetadataImage {
     brokerStates: new Map(),
     topics: PersistentMap.empty(),
     topicIds: PersistentMap.empty(),
+    settings: { group: PersistentMap.empty(), broker: PersistentMap.empty() },
     nextGroup: 1,
     nextEpoch: 1,
     nextProducerId: 1,

@@ -14,6 +14,7 @@ import {
   topicIdShape,
   uuidShape,
 } from "./fields.ts";
+import { SETTING_OWNERS } from "./stored-settings.ts";
 
 /**
  * Records of the controller's log, as shapes (validating schemas). The metadata changes only by
@@ -85,6 +86,12 @@ export const metadataRecordShape = shape.tagged({
     firstEpoch: counterShape,
     retiredDirectories: shape.list(directoryIdShape),
     isFull: shape.flag,
+  }),
+  /** All settings of a group or broker after the change, not a difference. */
+  "settings-changed": shape.exact({
+    owner: shape.oneOf(SETTING_OWNERS),
+    name: shape.text,
+    settings: textMapShape,
   }),
   "access-changed": shape.exact({ record: accessRecordShape }),
 });

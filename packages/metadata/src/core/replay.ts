@@ -86,6 +86,8 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       const { type: _, ...state } = record;
       return withBrokerState(image, state);
     }
+    case "settings-changed":
+      return withSettings(image, record);
     case "access-changed":
       return { ...image, access: replayAccess(image.access, record.record) };
     default:
@@ -140,6 +142,16 @@ function withFactor(
     topics = topics.with(id, { ...topicOf(topics, id), replicationFactor, growsWithCluster });
   }
   return { ...image, topics };
+}
+
+function withSettings(
+  image: MetadataImage,
+  { owner, name, settings }: RecordOf<"settings-changed">,
+): MetadataImage {
+  const before = image.settings[owner];
+  const isEmpty = Object.keys(settings).length === 0;
+  const after = isEmpty ? before.without(name) : before.with(name, settings);
+  return { ...image, settings: { ...image.settings, [owner]: after } };
 }
 
 function withBrokerState(image: MetadataImage, state: BrokerState): MetadataImage {

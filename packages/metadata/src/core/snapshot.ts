@@ -5,6 +5,7 @@ import { emptyImage, type MetadataImage, topicsByName } from "./image.ts";
 import { METADATA_RECORD_VERSION, type MetadataRecord, metadataRecordShape } from "./records.ts";
 import { replayMetadata } from "./replay.ts";
 import { brokersOf, foundersOf } from "./replica-set.ts";
+import { SETTING_OWNERS } from "./stored-settings.ts";
 
 /** The records that create this image from the empty one, in a fixed order. */
 export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
@@ -26,6 +27,12 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
     records.push({ type: "broker-state-changed", ...state });
   }
   for (const topic of topicsByName(image)) records.push({ type: "topic-created", ...topic });
+  for (const owner of SETTING_OWNERS) {
+    const owned = [...image.settings[owner].entries()].toSorted(([a], [b]) => (a < b ? -1 : 1));
+    for (const [name, settings] of owned) {
+      records.push({ type: "settings-changed", owner, name, settings });
+    }
+  }
   for (const record of accessRecordsOf(image.access)) {
     records.push({ type: "access-changed", record });
   }

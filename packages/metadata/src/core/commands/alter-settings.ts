@@ -1,0 +1,52 @@
+import { accept, type Done, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
+import { LEVEL } from "../feature-level.ts";
+import { textMapShape } from "../fields.ts";
+import type { MetadataImage } from "../image.ts";
+import { checkStoredSettings, SETTING_OWNERS } from "../stored-settings.ts";
+import type { CommandResult } from "./command-result.ts";
+
+/** Bounds the image: as in Kafka, the settings of a group outlast the group. */
+export const SETTING_OWNERS_MAX = 10_000;
+
+/** Sets some settings of a group or broker, and resets others to their defaults. */
+export const alterSettingsShape = shape.object({
+  owner: shape.oneOf(SETTING_OWNERS),
+  /** A group's name, a broker's id, or `ALL_BROKERS`. */
+  name: shape.text,
+  set: textMapShape,
+  /** Names that are not set are ignored. */
+  reset: shape.list(shape.text),
+});
+type AlterSettings = Shaped<typeof alterSettingsShape>;
+
+/** Writes all settings that the group or broker has afterwards. */
+export function handleAlterSettings(
+  image: MetadataImage,
+  { owner, name, set, reset }: AlterSettings,
+): CommandResult<Done> {
+  const tooEarly = refuseEarlySettings(image);
+  if (tooEarly !== undefined) return tooEarly;
+  const problem = checkStoredSettings(owner, set);
+  if (problem !== undefined) return refuse("INVALID_CONFIG", problem);
+  const before = image.settings[owner].get(name);
+  if (before === undefined) {
+    if (Object.keys(set).length === 0) return accept([], {});
+    if (image.settings[owner].size >= SETTING_OWNERS_MAX) {
+      const message = `${SETTING_OWNERS_MAX} ${owner}s have settings already: reset those of some`;
+      return refuse("INVALID_REQUEST", message);
+    }
+  }
+  const kept = Object.entries(before ?? {}).filter(([setting]) => !reset.includes(setting));
+  const settings = { ...Object.fromEntries(kept), ...set };
+  return accept([{ type: "settings-changed", owner, name, settings }], {});
+}
+
+function refuseEarlySettings({ featureLevel }: MetadataImage): Refusal | undefined {
+  if (featureLevel >= LEVEL.storedSettings) return undefined;
+  return refuse(
+    "UNSUPPORTED_VERSION",
+    `settings of groups and throttles exist from feature level ${LEVEL.storedSettings} on, and ` +
+      `the cluster is at ${featureLevel}: run \`strata cluster upgrade finish\` first. Until then ` +
+      "the brokers' group.consumer.session.timeout.ms and repair.bytes.per.second hold",
+  );
+}
