@@ -1,5 +1,9 @@
 export * from "./core/classic/classic-generation.ts";
-export { ClassicGroup, type ClassicCommitter } from "./core/classic/classic-group.ts";
+export {
+  ClassicGroup,
+  type ClassicCommitter,
+  type SessionRange,
+} from "./core/classic/classic-group.ts";
 export type { ClassicPhase } from "./core/classic/barrier.ts";
 export * from "./core/classic/classic-requests.ts";
 export type { OffsetsDeleted } from "./core/commands/delete-offsets.ts";

@@ -121,6 +121,10 @@ interface GroupsConfig {
   readonly partitions: number;
   /** Heartbeat interval requested from members. Each member sets its own session timeout. */
   readonly heartbeatIntervalMs: number;
+  /** The times of Kafka's clients with `group.protocol=consumer`; a group may have its own. */
+  readonly pollTiming: { readonly sessionTimeoutMs: number; readonly heartbeatIntervalMs: number };
+  /** The session timeouts that Kafka's clients with the classic protocol may ask for. */
+  readonly classicSessionMs: { readonly min: number; readonly max: number };
   /** Time in which a member must return after its connection was closed. */
   readonly reconnectMs: number;
   /**

@@ -108,6 +108,15 @@ function contradictions(values: SettingValues): string[] {
   if (values["broker.session.timeout.ms"] <= values["broker.heartbeat.interval.ms"]) {
     problems.push("broker.session.timeout.ms must be larger than broker.heartbeat.interval.ms");
   }
+  const pollIntervalMs = values["group.consumer.heartbeat.interval.ms"] ?? 0;
+  if (values["group.consumer.session.timeout.ms"] <= pollIntervalMs) {
+    problems.push(
+      "group.consumer.session.timeout.ms must be larger than group.consumer.heartbeat.interval.ms",
+    );
+  }
+  if (values["group.max.session.timeout.ms"] < values["group.min.session.timeout.ms"]) {
+    problems.push("group.max.session.timeout.ms must be at least group.min.session.timeout.ms");
+  }
   // A client's message holds a batch and its surrounding fields.
   if (values["socket.request.max.bytes"] < values["max.message.bytes"] + MESSAGE_OVERHEAD_BYTES) {
     problems.push(
@@ -177,16 +186,29 @@ function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained"> 
       keepFilesMs: values["repair.keep.files.ms"],
       isBalancing: values["auto.replica.rebalance.enable"],
     },
-    groups: {
-      partitions: values["groups.topic.num.partitions"],
-      heartbeatIntervalMs: values["group.heartbeat.interval.ms"],
-      reconnectMs: values["group.reconnect.ms"],
-      initialRebalanceDelayMs: values["group.initial.rebalance.delay.ms"],
-      offsetsRetentionMs: values["offsets.retention.ms"],
-    },
+    groups: groupsOf(values),
     access: accessConfigOf(values),
     limits: limitsOf(values),
     autoCreateTopics: values["auto.create.topics.enable"],
+  };
+}
+
+function groupsOf(values: SettingValues): BrokerConfig["groups"] {
+  return {
+    partitions: values["groups.topic.num.partitions"],
+    heartbeatIntervalMs: values["group.heartbeat.interval.ms"],
+    pollTiming: {
+      sessionTimeoutMs: values["group.consumer.session.timeout.ms"],
+      heartbeatIntervalMs:
+        values["group.consumer.heartbeat.interval.ms"] ?? values["group.heartbeat.interval.ms"],
+    },
+    classicSessionMs: {
+      min: values["group.min.session.timeout.ms"],
+      max: values["group.max.session.timeout.ms"],
+    },
+    reconnectMs: values["group.reconnect.ms"],
+    initialRebalanceDelayMs: values["group.initial.rebalance.delay.ms"],
+    offsetsRetentionMs: values["offsets.retention.ms"],
   };
 }
 

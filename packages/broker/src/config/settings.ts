@@ -285,6 +285,24 @@ export const brokerSettings = z.object({
   "group.heartbeat.interval.ms": whole(100, 60_000)
     .default(5 * SECOND_MS)
     .describe("Interval of group members' heartbeats."),
+  "group.consumer.session.timeout.ms": whole(SECOND_MS, 1_800_000)
+    .default(45 * SECOND_MS)
+    .describe(
+      "Time without a heartbeat after which a Kafka client with group.protocol=consumer is " +
+        "removed from its group, unless the group has its own consumer.session.timeout.ms.",
+    ),
+  "group.consumer.heartbeat.interval.ms": whole(100, 60_000)
+    .optional()
+    .describe(
+      "Interval of those clients' heartbeats, unless the group has its own. Default: " +
+        "group.heartbeat.interval.ms, or a third of a session that is no longer than that.",
+    ),
+  "group.min.session.timeout.ms": whole(1, DAY_MS)
+    .default(6 * SECOND_MS)
+    .describe("Least session.timeout.ms of Kafka's clients with the classic protocol."),
+  "group.max.session.timeout.ms": whole(1, DAY_MS)
+    .default(1_800 * SECOND_MS)
+    .describe("Largest session.timeout.ms of Kafka's clients with the classic protocol."),
   "group.reconnect.ms": whole(100, 1_800_000)
     .default(10 * SECOND_MS)
     .describe(

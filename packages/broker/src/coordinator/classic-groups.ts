@@ -19,6 +19,7 @@ import {
   type SyncAnswer,
   type SyncClassic,
   type Ticket,
+  type SessionRange,
 } from "@stratalog/groups";
 import { notCoordinator } from "./coordinator-errors.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
@@ -53,6 +54,7 @@ export class ClassicGroups {
   readonly #timers: Timers;
   readonly #logger: Logger;
   readonly #initialDelayMs: number;
+  readonly #sessionMs: SessionRange;
   readonly #groups = new Map<GroupId, LiveGroup>();
   readonly #sessions: DeadlineHeap<MemberKey>;
   /** When each group stops waiting for its members to join or sync. */
@@ -70,12 +72,14 @@ export class ClassicGroups {
     readonly logger: Logger;
     /** How long a group without members waits for more after the first one. */
     readonly initialDelayMs: number;
+    readonly sessionMs: SessionRange;
   }) {
     const { clock, timers } = options;
     this.#replica = options.replica;
     this.#timers = timers;
     this.#logger = options.logger;
     this.#initialDelayMs = options.initialDelayMs;
+    this.#sessionMs = options.sessionMs;
     this.#sessions = new DeadlineHeap({ clock, timers, onDue: (key) => this.#expire(key) });
     this.#waits = new DeadlineHeap({
       clock,
@@ -211,7 +215,11 @@ export class ClassicGroups {
     const known = this.#groups.get(groupId);
     if (known !== undefined) return known;
     const stored = this.#replica.state.groups.get(groupId)?.classic;
-    const core = new ClassicGroup(groupId, { initialDelayMs: this.#initialDelayMs, stored });
+    const core = new ClassicGroup(groupId, {
+      initialDelayMs: this.#initialDelayMs,
+      sessionMs: this.#sessionMs,
+      stored,
+    });
     const live: LiveGroup = { core, tickets: new Map(), stored: undefined };
     this.#groups.set(groupId, live);
     return live;

@@ -12,7 +12,13 @@ import {
   type Timers,
   type TopicId,
 } from "@stratalog/base";
-import type { GroupRecord, GroupsExpired, TopicsFollowed, TopicsView } from "@stratalog/groups";
+import type {
+  GroupRecord,
+  GroupsExpired,
+  SessionRange,
+  TopicsFollowed,
+  TopicsView,
+} from "@stratalog/groups";
 import type { MetadataImage } from "@stratalog/metadata";
 import type { Replication } from "@stratalog/raft-host";
 import { ReplicatedStateMachine, StateSnapshotStore } from "@stratalog/state-machine";
@@ -23,6 +29,7 @@ import { type GroupsReplica, groupsMachine, topicsView } from "./groups-machine.
 import { type MemberKey, memberKey } from "./member-key.ts";
 import { MemberPolls } from "./member-polls.ts";
 import { MemberWatch } from "./member-watch.ts";
+import type { PollTiming } from "./poll-timing.ts";
 
 /** Changes of topics are collected for this long before the groups are updated. */
 const TOPICS_BATCH_MS = 200;
@@ -49,8 +56,10 @@ export interface CoordinatorReplicaContext {
   readonly reconnectMs: number;
   /** How long an empty classic group (Kafka's JoinGroup) waits for more members after the first. */
   readonly initialRebalanceDelayMs: number;
-  /** Heartbeat interval of Kafka clients that poll for their assignment. */
-  readonly heartbeatIntervalMs: number;
+  /** The session timeouts that members of classic groups may ask for. */
+  readonly classicSessionMs: SessionRange;
+  /** The times of Kafka clients that poll for their assignment, unless their group has its own. */
+  readonly pollTiming: PollTiming;
   onFatal(error: Error): void;
 }
 
@@ -110,7 +119,8 @@ export class CoordinatorReplica {
     this.topics = topicsView(view);
     this.#watch = new MemberWatch({ replica: machine, clock, timers, logger, reconnectMs });
     const initialDelayMs = context.initialRebalanceDelayMs;
-    this.classic = new ClassicGroups({ replica: machine, clock, timers, logger, initialDelayMs });
+    const rules = { initialDelayMs, sessionMs: context.classicSessionMs };
+    this.classic = new ClassicGroups({ replica: machine, clock, timers, logger, ...rules });
     this.polls = new MemberPolls(this, context);
     machine.onChange(({ records }) => this.#onChange(records));
     machine.onRoleChange(({ role, leader }) => this.#onRole(role === "leader", leader));

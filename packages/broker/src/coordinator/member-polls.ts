@@ -6,14 +6,14 @@ import {
   keysOf,
   partitionsByTopic,
   REBALANCE_TIMEOUT_MS,
-  SESSION_TIMEOUT_MS,
 } from "@stratalog/groups";
 import { LEVEL } from "@stratalog/metadata";
 import type { MemberPoll, PollAnswer, PollRefusalCode } from "@stratalog/services";
 import type { ClusterView } from "../controller/metadata-view.ts";
 import type { CoordinatorReplica } from "./coordinator-replica.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";
-import { isTopicPattern } from "./topic-pattern.ts";
+import { type PollTiming, pollTimingOf } from "./poll-timing.ts";
+import { checkTopicPattern } from "./topic-pattern.ts";
 
 /** What the leader remembers of a member that polls. */
 interface PollingMember {
@@ -39,16 +39,16 @@ const PAUSED_EPOCH = -2;
 export class MemberPolls {
   readonly #replica: CoordinatorReplica;
   readonly #view: ClusterView;
-  readonly #heartbeatIntervalMs: number;
+  readonly #defaultTiming: PollTiming;
   readonly #members = new Map<MemberKey, PollingMember>();
 
   constructor(
     replica: CoordinatorReplica,
-    options: { readonly heartbeatIntervalMs: number; readonly view: ClusterView },
+    options: { readonly pollTiming: PollTiming; readonly view: ClusterView },
   ) {
     this.#replica = replica;
     this.#view = options.view;
-    this.#heartbeatIntervalMs = options.heartbeatIntervalMs;
+    this.#defaultTiming = options.pollTiming;
   }
 
   /** Address of a polling member's client. */
@@ -79,10 +79,8 @@ export class MemberPolls {
     if (poll.step === "join" && poll.topics === undefined && !isPattern) {
       return refused("INVALID_REQUEST", "a member that joins names its topics");
     }
-    if (isPattern && !isTopicPattern(topicPattern)) {
-      const message = `${topicPattern.slice(0, 100)} is no regular expression in the syntax of RE2`;
-      return refused("INVALID_REGULAR_EXPRESSION", message);
-    }
+    const problem = isPattern ? checkTopicPattern(topicPattern) : undefined;
+    if (problem !== undefined) return refused("INVALID_REGULAR_EXPRESSION", problem);
     if (isPattern && this.#view.image.featureLevel < LEVEL.kafkaClients) {
       const message =
         "a broker of the cluster runs a release without patterns of topics; upgrade it";
@@ -115,7 +113,11 @@ export class MemberPolls {
     if (refusal !== undefined) return refusal;
     if (step !== "join" && known === undefined) return unknownMember(groupId, memberId);
     this.#replica.touch(groupId, memberId);
-    await this.#submit(poll, known);
+    const timing = pollTimingOf(this.#view.image, groupId, this.#defaultTiming);
+    const { sessionTimeoutMs, heartbeatIntervalMs } = timing;
+    await this.#submit(poll, known, sessionTimeoutMs);
+    // The member's next heartbeat comes at the new interval, which the old session may not cover.
+    if (known?.member.sessionTimeoutMs !== sessionTimeoutMs) this.#replica.touch(groupId, memberId);
     const next = this.#find(groupId, memberId);
     if (next === undefined) return unknownMember(groupId, memberId);
     const { memberEpoch, revision, assigned } = next.member;
@@ -125,7 +127,6 @@ export class MemberPolls {
     const isUnsent = this.#members.get(memberKey(groupId, memberId))?.sentRevision !== revision;
     this.#remember(poll, revision, false);
     const partitions = isFull || isUnsent ? partitionsByTopic(assigned.keys()) : undefined;
-    const heartbeatIntervalMs = this.#heartbeatIntervalMs;
     return { ok: true, memberId, memberEpoch, heartbeatIntervalMs, assigned: partitions };
   }
 
@@ -146,7 +147,11 @@ export class MemberPolls {
   }
 
   /** Submits what a heartbeat changes: "join" for a subscription, "report" for owned partitions. */
-  async #submit(poll: MemberPoll, known: Known | undefined): Promise<void> {
+  async #submit(
+    poll: MemberPoll,
+    known: Known | undefined,
+    sessionTimeoutMs: number,
+  ): Promise<void> {
     const { machine } = this.#replica;
     const { topics, topicPattern, step } = poll;
     const groupId = poll.groupId as GroupId;
@@ -155,8 +160,9 @@ export class MemberPolls {
     const revision = poll.owned === undefined ? 0 : this.#doneRevision(groupId, known, owned);
     // In an ordinary heartbeat `step` is the member's epoch.
     const memberEpoch = step === "join" ? 0 : Number(step);
-    if (step === "join" || topics !== undefined || topicPattern !== undefined) {
-      const place = { groupId, memberId, memberEpoch, revision, owned };
+    const isRetimed = known?.member.sessionTimeoutMs !== sessionTimeoutMs;
+    if (step === "join" || topics !== undefined || topicPattern !== undefined || isRetimed) {
+      const place = { groupId, memberId, memberEpoch, revision, owned, sessionTimeoutMs };
       await machine.submit({ type: "join", ...place, ...subscriptionOf(poll, known?.member) });
       return;
     }
@@ -233,7 +239,6 @@ function subscriptionOf(poll: MemberPoll, known: Member | undefined) {
     clientId: poll.clientId,
     topics: poll.topics ?? known?.topics ?? [],
     ...(pattern === "" ? {} : { pattern }),
-    sessionTimeoutMs: SESSION_TIMEOUT_MS.default,
     rebalanceTimeoutMs: Math.min(Math.max(wantedMs, min), max),
     assignor: poll.assignor === "range" ? ("range" as const) : ("uniform" as const),
   };

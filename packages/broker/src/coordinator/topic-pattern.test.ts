@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { isTopicPattern, matchesPattern, TOPIC_PATTERN_LENGTH_MAX } from "./topic-pattern.ts";
+import { checkTopicPattern, matchesPattern, TOPIC_PATTERN_LENGTH_MAX } from "./topic-pattern.ts";
 
 it("a pattern matches whole names", () => {
   expect(matchesPattern("orders.*", "orders-eu")).toBe(true);
@@ -8,11 +8,13 @@ it("a pattern matches whole names", () => {
 });
 
 it("only what ends in time is a pattern", () => {
-  expect(isTopicPattern("\\pL+[0-9]{2}")).toBe(true);
-  expect(isTopicPattern("(a")).toBe(false);
-  expect(isTopicPattern("(?=a)a")).toBe(false);
-  expect(isTopicPattern("((a{100}){100}){100}")).toBe(false);
-  expect(isTopicPattern("a".repeat(TOPIC_PATTERN_LENGTH_MAX + 1))).toBe(false);
+  expect(checkTopicPattern("\\pL+[0-9]{2}")).toBeUndefined();
+  expect(checkTopicPattern("(a")).toContain("syntax of RE2");
+  expect(checkTopicPattern("(?=a)a")).toContain("syntax of RE2");
+  expect(checkTopicPattern("((a{100}){100}){100}")).toContain("syntax of RE2");
+  expect(checkTopicPattern("a".repeat(TOPIC_PATTERN_LENGTH_MAX + 1))).toContain(
+    "at most 1000 characters",
+  );
   expect(matchesPattern("(a*)*b", "a".repeat(249))).toBe(false);
 });
 

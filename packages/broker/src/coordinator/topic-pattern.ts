@@ -16,15 +16,18 @@ export function matchesPattern(pattern: string, name: string): boolean {
   return compile(pattern).matches(name);
 }
 
-/** Whether a text is a regular expression that groups can use. */
-export function isTopicPattern(text: string): boolean {
-  if (text.length > TOPIC_PATTERN_LENGTH_MAX) return false;
+/** Why a text is no regular expression that groups can use; undefined when it is one. */
+export function checkTopicPattern(text: string): string | undefined {
+  if (text.length > TOPIC_PATTERN_LENGTH_MAX) {
+    return `a regular expression has at most ${TOPIC_PATTERN_LENGTH_MAX} characters, and this one ${text.length}`;
+  }
   try {
     compile(text);
-    return true;
-  } catch {
+    return undefined;
+  } catch (error) {
     // The compiler throws only for its input.
-    return false;
+    const reason = error instanceof Error ? error.message.slice(0, 200) : "";
+    return `${text.slice(0, 100)} is no regular expression in the syntax of RE2: ${reason}`;
   }
 }
 

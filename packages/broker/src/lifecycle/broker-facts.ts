@@ -12,12 +12,16 @@ export function brokerFacts(
   httpPort: number,
 ): BrokerFacts {
   const { dataDir, topicDefaults } = config;
-  const setting = (name: SettingName, value: number | string | undefined): BrokerSetting => ({
+  const setting = (
+    name: SettingName,
+    value: number | string | boolean | undefined,
+  ): BrokerSetting => ({
     name,
     value: value === undefined ? null : String(value),
     isChanged: value !== settingRule(name).defaultValue,
   });
   const { replicationFactor } = topicDefaults;
+  const { pollTiming, classicSessionMs } = config.groups;
   return {
     directory: dataDir,
     space: () => fileSystem.space(dataDir),
@@ -37,6 +41,18 @@ export function brokerFacts(
       setting("retention.ms", topicDefaults.retentionMs),
       setting("retention.bytes", topicDefaults.retentionBytes),
       setting("max.message.bytes", topicDefaults.maxMessageBytes),
+      setting("auto.leader.rebalance.enable", config.leaderRebalance.isEnabled),
+      setting("group.consumer.session.timeout.ms", pollTiming.sessionTimeoutMs),
+      {
+        name: "group.consumer.heartbeat.interval.ms",
+        value: String(pollTiming.heartbeatIntervalMs),
+        isChanged:
+          pollTiming.heartbeatIntervalMs !==
+          settingRule("group.heartbeat.interval.ms").defaultValue,
+      },
+      setting("group.min.session.timeout.ms", classicSessionMs.min),
+      setting("group.max.session.timeout.ms", classicSessionMs.max),
+      setting("group.initial.rebalance.delay.ms", config.groups.initialRebalanceDelayMs),
       setting("offsets.retention.ms", config.groups.offsetsRetentionMs),
     ],
   };

@@ -136,7 +136,12 @@ export class ClassicDesk {
 
   #load(): ClassicGroup {
     const stored = this.state.groups.get(CLASSIC_GROUP)?.classic;
-    const group = new ClassicGroup(CLASSIC_GROUP, { initialDelayMs: this.#initialDelayMs, stored });
+    const sessionMs = { min: 6_000, max: 1_800_000 };
+    const group = new ClassicGroup(CLASSIC_GROUP, {
+      initialDelayMs: this.#initialDelayMs,
+      sessionMs,
+      stored,
+    });
     for (const effect of group.takeEffects()) this.#apply(effect);
     return group;
   }

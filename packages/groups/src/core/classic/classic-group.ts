@@ -14,8 +14,11 @@ import {
 import { CLASSIC_TEXT_LENGTH_MAX, NAME_LENGTH_MAX, PROTOCOLS_PER_MEMBER_MAX } from "../limits.ts";
 import { isSameOffer, type LiveMember } from "./roster.ts";
 
-/** The session timeouts that a member may ask for; the same range as in Kafka. */
-const CLASSIC_SESSION_MS = { min: 6_000, max: 1_800_000 } as const;
+/** The session timeouts that a member may ask for, in milliseconds, both ends included. */
+export interface SessionRange {
+  readonly min: number;
+  readonly max: number;
+}
 
 const DONE: PlainAnswer = { ok: true };
 
@@ -36,17 +39,20 @@ export interface ClassicCommitter extends MemberIdentity {
  */
 export class ClassicGroup {
   readonly #barrier: Barrier;
+  readonly #sessionMs: SessionRange;
 
   constructor(
     groupId: GroupId,
     options: {
       /** How long a group without members waits for more after the first one. */
       readonly initialDelayMs: number;
+      readonly sessionMs: SessionRange;
       /** The generation of an earlier coordinator. */
       readonly stored?: ClassicGeneration | undefined;
     },
   ) {
     this.#barrier = new Barrier(groupId, options);
+    this.#sessionMs = options.sessionMs;
     if (options.stored !== undefined) this.#barrier.restore(options.stored);
   }
 
@@ -175,7 +181,7 @@ export class ClassicGroup {
 
   #join(request: JoinClassic, ticket: Ticket): ClassicRefusal | undefined {
     const { sessionTimeoutMs, memberId, instanceId } = request;
-    const { min, max } = CLASSIC_SESSION_MS;
+    const { min, max } = this.#sessionMs;
     if (sessionTimeoutMs < min || sessionTimeoutMs > max) {
       return refuseClassic("INVALID_SESSION_TIMEOUT");
     }
