@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { CodedError } from "@stratalog/base";
+import { CodedError, type Timer } from "@stratalog/base";
 import {
   encodeResponse,
   MalformedMessage,
@@ -16,12 +16,15 @@ import { QuotaGate } from "./quota-gate.ts";
 import { RequestMemory } from "./request-memory.ts";
 import { ConnectionLogIn } from "./sasl/connection-log-in.ts";
 import { bareMessageHandler, encodeBareMessage } from "./sasl/sasl-handlers.ts";
+import { isUnansweredRequest } from "./unanswered-request.ts";
 import { clientAddress } from "../sockets/client-address.ts";
 
 /** Reading pauses when a connection has this many unanswered requests. */
 const REQUESTS_MAX = 128;
 /** Largest request of a client that has yet to log in. It leaves room for a long token. */
 const LOG_IN_BYTES_MAX = 64 * 1024;
+/** Time that a client gets to end its side after the broker's. Some producers never read. */
+export const LINGER_MS = 10_000;
 
 interface Request {
   /** Undefined for a bare message of SASL, which follows version 0 of SaslHandshake. */
@@ -29,6 +32,8 @@ interface Request {
   readonly reader: MessageReader;
   readonly handler: KafkaHandler;
   readonly bytes: number;
+  /** Whether it came after `drain`, so that the end of the connection does not wait for it. */
+  readonly isLate: boolean;
   /** Set once, so that a request which waits for a quota is not audited again. */
   isAdmitted?: true;
 }
@@ -37,6 +42,7 @@ interface Request {
 interface Answer {
   pieces: readonly Uint8Array[] | undefined;
   isReady: boolean;
+  readonly isLate: boolean;
   readonly sentCallbacks: (() => void)[];
 }
 
@@ -65,6 +71,8 @@ export class KafkaConnection {
   /** Whether the last request that was started belongs to a pipelined API. */
   #isPipelining = false;
   #isDraining = false;
+  #isRefused = false;
+  #lingerTimer: Timer | undefined;
   #isCorked = false;
   #lastRequestMs: number;
   #stopWaitingForRoom: (() => void) | undefined;
@@ -116,7 +124,10 @@ export class KafkaConnection {
     return this.#lastRequestMs;
   }
 
-  /** Answers what was read, ends long polls, and closes the connection. */
+  /**
+   * Answers what was read, ends long polls, and closes the connection. Later requests are dropped,
+   * and their client sends them again. Batches with acks=0 are still stored: it would not.
+   */
   drain(): void {
     this.#isDraining = true;
     this.#closedOrDraining.abort();
@@ -129,7 +140,11 @@ export class KafkaConnection {
   }
 
   #endWhenIdle(): void {
-    if (this.#isDraining && this.isIdle && !this.#socket.writableEnded) this.#socket.end();
+    if (!this.#isDraining || this.#socket.writableEnded || this.#socket.destroyed) return;
+    if ((this.#answers[0] ?? this.#requests[0])?.isLate === false) return;
+    this.#socket.end();
+    const { timers } = this.#environment.steadyTime;
+    this.#lingerTimer = timers.after(LINGER_MS, () => this.#socket.destroy());
   }
 
   #read(chunk: Buffer): void {
@@ -146,13 +161,15 @@ export class KafkaConnection {
   }
 
   #receive(frame: Uint8Array): void {
-    if (this.#isDraining || this.#socket.destroyed) return;
+    if (this.#isRefused || this.#socket.destroyed) return;
     const { handlers } = this.#environment;
+    const isLate = this.#isDraining;
     try {
+      if (isLate && (this.#logIn.expectsBareMessage || !isUnansweredRequest(frame))) return;
       const reader = new MessageReader(frame);
       const bytes = frame.length;
       if (this.#logIn.expectsBareMessage) {
-        this.#enqueue({ header: undefined, reader, handler: bareMessageHandler, bytes });
+        this.#enqueue({ header: undefined, reader, handler: bareMessageHandler, bytes, isLate });
         return;
       }
       const header = readRequestHeader(reader, (key) => handlers.get(key)?.api);
@@ -166,7 +183,7 @@ export class KafkaConnection {
         const served = `${versions[0]} to ${versions[1]} are served`;
         this.#refuse(`it asked for ${name} in version ${apiVersion}; ${served}`);
       } else {
-        this.#enqueue({ header, reader, handler, bytes });
+        this.#enqueue({ header, reader, handler, bytes, isLate });
       }
     } catch (error) {
       this.#fail(error);
@@ -212,11 +229,11 @@ export class KafkaConnection {
   }
 
   #start(request: Request, isOverQuota: boolean): void {
-    const { header, reader, handler, bytes } = request;
+    const { header, reader, handler, bytes, isLate } = request;
     const { clock } = this.#environment.steadyTime;
     const { metrics } = this.#environment;
     const startMs = clock.monotonicMs();
-    const answer: Answer = { pieces: undefined, isReady: false, sentCallbacks: [] };
+    const answer: Answer = { pieces: undefined, isReady: false, isLate, sentCallbacks: [] };
     this.#answers.push(answer);
     this.#runningCount++;
     handler
@@ -348,11 +365,13 @@ export class KafkaConnection {
   #refuseAfterAnswer(reason: string): void {
     this.#environment.refuse(this.client, reason);
     this.#requests.length = 0;
+    this.#isRefused = true;
     this.#isDraining = true;
     this.#socket.once("finish", () => this.#socket.destroy());
   }
 
   #close(): void {
+    this.#lingerTimer?.cancel();
     this.#logIn.close();
     this.#gate.close();
     this.#requests.length = 0;
