@@ -14,4 +14,5 @@ const token = storedToken();
 if (token !== undefined) apiSession.authorization = `Bearer ${token}`;
 apiSession.onRefusal = () => void refreshSession();
 
+document.querySelector("#unloaded")?.remove();
 render(<App />, document.body);
