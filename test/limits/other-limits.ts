@@ -120,8 +120,8 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
   },
   {
     what: "headers of a request of a page",
-    bound: "8,192 bytes",
-    beyond: "the connection is closed",
+    bound: "32,768 bytes",
+    beyond: "status 431",
     proof: {
       file: PAGES,
       claim: "takes headers of HEADER_BYTES_MAX and none of more",

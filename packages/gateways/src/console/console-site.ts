@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { NEEDS, type Operation } from "@stratalog/access";
 import { ByteBudget, CodedError } from "@stratalog/base";
 import { failureStatus } from "../http/failure-status.ts";
-import { type Page, plain, type Site } from "../http/http-listener.ts";
+import { type Page, plain, refused, type Site } from "../http/http-listener.ts";
 import { type HttpPath, isPathOf, PATH_OPERATIONS } from "../http/path-operations.ts";
 import type { CallTarget } from "./call-target.ts";
 import { ConsoleApi, demandRoom, failureAsJson } from "./console-api.ts";
@@ -19,6 +19,8 @@ export interface ConsoleSiteOptions {
   readonly readFile: (name: string) => Promise<Uint8Array>;
   /** Host names besides those of loopback, in lower case. */
   readonly hosts: readonly string[];
+  /** The address at which browsers reach the console, when a proxy may stand between. */
+  readonly url?: string | undefined;
   readonly isReadOnly: boolean;
 }
 
@@ -72,7 +74,8 @@ export class ConsoleSite implements Site {
       return { ...plain(405, `only ${allowed[0]}`), headers: { allow: allowed.join(", ") } };
     }
     if (!isCall) return this.#files.answer(path, headers);
-    return refuseForeignCall(headers) ?? this.#admit(path, request, response).catch(failurePage);
+    const refusal = refuseForeignCall(headers, this.#options.url);
+    return refusal ?? this.#admit(path, request, response).catch(failurePage);
   }
 
   /** Answers a call if its size, its sender and the free memory allow it; reads no body before. */
@@ -81,8 +84,9 @@ export class ConsoleSite implements Site {
     const { isPublic } = NEEDS[operation];
     const bytesMax = isPublic ? LOG_IN_BYTES_MAX : CONSOLE_BODY_BYTES_MAX;
     const bodyBytes = Number(request.headers["content-length"]);
-    if (Number.isNaN(bodyBytes)) return plain(411, "a call needs a content-length");
-    if (bodyBytes > bytesMax) return plain(413, `a call may have ${bytesMax} bytes`);
+    if (Number.isNaN(bodyBytes))
+      return refused(411, "a call needs a content-length, which a proxy must pass on");
+    if (bodyBytes > bytesMax) return refused(413, `a call may have ${bytesMax} bytes`);
     const target = await this.#options.admit(request, operation);
     // Clients that have not logged in must not use up the memory of those that have.
     if (isPublic) return await this.#call(path, request, target);

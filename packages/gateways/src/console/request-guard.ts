@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { type Page, plain } from "../http/http-listener.ts";
+import { type Page, refused } from "../http/http-listener.ts";
 
 const LOOPBACK_NAMES = ["localhost", "127.0.0.1", "[::1]"];
 const HOST = /^(\[[\da-f:.]+\]|[\w.-]+)(?::\d{1,5})?$/;
@@ -30,17 +30,35 @@ export function refuseHost(
 ): Page | undefined {
   const name = HOST.exec(headers.host?.toLowerCase() ?? "")?.[1] ?? "";
   if (LOOPBACK_NAMES.includes(name) || hosts.includes(name)) return undefined;
-  return plain(421, "the console is not served under this name; see the setting console.hosts");
+  const remedy = "see the setting console.hosts";
+  return refused(421, `the console is not served under the name ${shown(name)}; ${remedy}`);
 }
 
-/** Refuses a call that a page of another origin may have sent. `refuseHost` must have passed it. */
-export function refuseForeignCall(headers: IncomingHttpHeaders): Page | undefined {
-  const { origin, host, "sec-fetch-site": site = "same-origin" } = headers;
-  const isOwn = origin === undefined || origin === `http://${host}` || origin === `https://${host}`;
-  if (!isOwn || site !== "same-origin") return plain(403, "calls of other origins are refused");
+/**
+ * Refuses a call that a page of another origin may have sent. `refuseHost` must have passed it.
+ * The origin of `url` counts as its own too, because a proxy may change `Host` or drop its port.
+ */
+export function refuseForeignCall(
+  headers: IncomingHttpHeaders,
+  url: string | undefined,
+): Page | undefined {
+  const { origin, host = "", "sec-fetch-site": site = "same-origin" } = headers;
+  if (site !== "same-origin") return refused(403, "calls of other origins are refused");
+  const own = [`http://${host}`, `https://${host}`, url && new URL(url).origin];
+  if (origin !== undefined && !own.includes(origin)) {
+    return refused(
+      403,
+      `calls of other origins are refused: Origin is ${shown(origin)} and Host is ${shown(host)}; ` +
+        "behind a proxy, set console.url to the address that browsers use",
+    );
+  }
   // A foreign page needs a preflight for these headers, and no preflight is granted.
   if (headers["stratalog-console"] !== "1" || headers["content-type"] !== "application/json") {
-    return plain(403, "a call needs stratalog-console: 1 and content-type: application/json");
+    return refused(403, "a call needs stratalog-console: 1 and content-type: application/json");
   }
   return undefined;
+}
+
+function shown(header: string): string {
+  return JSON.stringify(header.slice(0, 100));
 }

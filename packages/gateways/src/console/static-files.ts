@@ -34,7 +34,9 @@ export class StaticFiles {
   }
 
   async answer(path: string, request: IncomingHttpHeaders): Promise<Page> {
-    if (!isPathOf(FILES, path)) return plain(404, "no such page");
+    if (!isPathOf(FILES, path)) {
+      return plain(404, "no such page; the console is at /, so a proxy must take its prefix off");
+    }
     const file = FILES[path];
     const { bytes, gzipped, etag } = this.#loaded.get(file.name) ?? (await this.#load(file.name));
     const takesGzip = request["accept-encoding"]?.includes("gzip") === true;

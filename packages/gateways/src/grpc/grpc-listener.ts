@@ -6,7 +6,15 @@ import {
   type ServerOptions,
 } from "@grpc/grpc-js";
 import { ReflectionService } from "@grpc/reflection";
-import { afterPeriod, type Logger, type Random, type Timer, type Timers } from "@stratalog/base";
+import {
+  afterPeriod,
+  type Clock,
+  type Logger,
+  type Random,
+  RefusalLog,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import {
   PROTOBUF_PACKAGE,
   reflectionDefinition,
@@ -37,6 +45,7 @@ export interface GrpcListenerOptions {
   readonly services: ServiceImplementations;
   readonly guards: GuardedCalls;
   readonly calls: OpenCalls;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
@@ -73,7 +82,7 @@ export const LISTENER_LIMITS: ListenerLimits = {
 
 /** Interval of the check for slow clients. */
 const SWEEP_MS = 1_000;
-/** Checks between two log lines about refused clients. */
+/** Checks between two log lines about slow clients. */
 const SWEEPS_PER_LINE = 10;
 
 /** Server options; each replaces a default of grpc-js that does not fit. */
@@ -102,7 +111,7 @@ export class GrpcListener implements ClientPort {
   readonly #limits: ListenerLimits;
   #sweepTimer: Timer | undefined;
   #sweepsToLogLine = 0;
-  #logged = { refused: 0, stalled: 0 };
+  #loggedStalledCount = 0;
   #injector: ConnectionInjector | undefined;
   #acceptor: SocketAcceptor | undefined;
 
@@ -118,7 +127,10 @@ export class GrpcListener implements ClientPort {
     this.#health = new HealthImplementation();
     this.#health.addToServer(this.#server);
     new ReflectionService(reflectionDefinition()).addToServer(this.#server);
-    this.#counter = new ConnectionCounter(this.#limits);
+    this.#counter = new ConnectionCounter(
+      this.#limits,
+      new RefusalLog(options.logger, options.clock),
+    );
     this.#sessions = new Http2Sessions({
       limits: this.#limits,
       counter: this.#counter,
@@ -168,10 +180,8 @@ export class GrpcListener implements ClientPort {
         "HTTP/2 windows stay at 64 KiB: this version of grpc-js cannot change them",
       );
     }
-    const { tls, logger } = this.#options;
     const acceptor = new SocketAcceptor({
-      tls,
-      logger,
+      tls: this.#options.tls,
       handshakeTimeoutMs: this.#limits.handshakeMs,
       protocol: "h2",
       counter: this.#counter,
@@ -220,26 +230,21 @@ export class GrpcListener implements ClientPort {
   #scheduleSweep(): void {
     this.#sweepTimer = afterPeriod(this.#options.timers, SWEEP_MS, () => {
       this.#options.guards.memory.endStalled();
-      this.#logRefused();
+      this.#logStalled();
       this.#scheduleSweep();
     });
   }
 
-  /** Logs one line for all clients refused since the last line. */
-  #logRefused(): void {
+  /** Logs one line for all slow calls since the last line. */
+  #logStalled(): void {
     if (this.#sweepsToLogLine-- > 0) return;
-    const logged = this.#logged;
-    const now = { refused: this.refusedConnectionCount, stalled: this.stalledCallCount };
-    if (now.refused === logged.refused && now.stalled === logged.stalled) return;
+    const slowCalls = this.stalledCallCount - this.#loggedStalledCount;
+    if (slowCalls === 0) return;
     this.#sweepsToLogLine = SWEEPS_PER_LINE;
-    this.#logged = now;
+    this.#loggedStalledCount += slowCalls;
     this.#options.logger.warn(
-      {
-        connections: now.refused - logged.refused,
-        slowCalls: now.stalled - logged.stalled,
-        open: this.connectionCount,
-      },
-      "clients were turned away: too many connections, no HTTP/2 in time, or too slow",
+      { slowCalls, open: this.connectionCount },
+      "calls were ended because their clients were too slow; see connection.stalled.timeout.ms",
     );
   }
 

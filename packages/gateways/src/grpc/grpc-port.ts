@@ -72,6 +72,7 @@ export function createGrpcPort(options: GrpcPortOptions): ClientPort {
     services: bindMethods(environment, methods),
     guards,
     calls,
+    clock,
     timers,
     random,
     logger,

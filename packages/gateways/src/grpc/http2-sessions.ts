@@ -1,5 +1,6 @@
 import type { Random, Timer, Timers } from "@stratalog/base";
 import { keepAlive } from "@stratalog/protocol";
+import { clientAddress } from "../sockets/client-address.ts";
 import type { ConnectionCounter } from "../sockets/connection-counter.ts";
 import type { Http2Session } from "./http2-window.ts";
 
@@ -49,9 +50,17 @@ export class Http2Sessions {
     this.#open.add(session);
     session.once("close", () => this.#open.delete(session));
     session.setLocalWindowSize(windowBytes);
+    const address = clientAddress(session.socket);
     const timer = timers.after(limits.handshakeMs, () => {
-      counter.countRefused();
+      counter.refuse(address, "the client sent no HTTP/2 within connection.handshake.timeout.ms");
       session.destroy();
+    });
+    session.once("error", ({ code }) => {
+      if (code !== "ERR_HTTP2_ERROR") return;
+      counter.refuse(
+        address,
+        "the client sent something else than gRPC, such as TLS or Kafka's protocol",
+      );
     });
     // The client acknowledged our settings, so it speaks HTTP/2.
     session.once("localSettings", () => timer.cancel());

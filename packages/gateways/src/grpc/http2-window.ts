@@ -22,12 +22,17 @@ export const HTTP2_SETTINGS: Http2Settings = {
 export interface Http2Session {
   setLocalWindowSize(bytes: number): void;
   once(event: "localSettings" | "close", listener: () => void): unknown;
+  once(event: "error", listener: (error: NodeJS.ErrnoException) => void): unknown;
   /** Refuses new calls, and closes the session when its open calls have ended. */
   close(): void;
   destroy(error?: Error): void;
   readonly destroyed: boolean;
   ping(onAnswer: () => void): boolean;
-  readonly socket: { readonly bytesRead: number; readonly bytesWritten: number };
+  readonly socket: {
+    readonly bytesRead: number;
+    readonly bytesWritten: number;
+    readonly remoteAddress?: string | undefined;
+  };
 }
 
 /** The part of a Node HTTP/2 server used here. */

@@ -75,7 +75,9 @@ describe("connections", () => {
     const fourth = await open(api);
     await settled(() => api.listener.connectionCount === 2);
     await settled(() => lines.length > 0);
-    expect(lines).toEqual([{ connections: 1, slowCalls: 0, open: 2 }]);
+    expect(lines).toMatchObject([
+      { address: "127.0.0.1", reason: expect.stringContaining("max.connections.per.ip") },
+    ]);
     for (const session of [second, fourth]) session.destroy();
   });
 

@@ -1,14 +1,24 @@
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { connect } from "node:net";
-import { silentLogger } from "@stratalog/base";
+import { type LogFields, silentLogger } from "@stratalog/base";
 import { afterEach, describe, expect, it } from "vitest";
-import { HEADER_BYTES_MAX, HttpListener, type Pages, plain, type Site } from "./http-listener.ts";
+import {
+  HEADER_BYTES_MAX,
+  HttpListener,
+  type Pages,
+  plain,
+  refused,
+  type Site,
+} from "./http-listener.ts";
 
 const stops: (() => Promise<void>)[] = [];
+const lines: LogFields[] = [];
+const logger = { ...silentLogger, warn: (fields: LogFields) => lines.push(fields) };
 
 afterEach(async () => {
   for (const stop of stops.splice(0)) await stop();
+  lines.length = 0;
 });
 
 async function serve(
@@ -16,9 +26,14 @@ async function serve(
   {
     port = 0,
     ...bounds
-  }: { readonly port?: number; readonly requestMs?: number; readonly site?: Site } = {},
+  }: {
+    readonly port?: number;
+    readonly requestMs?: number;
+    readonly site?: Site;
+    readonly connectionsMax?: number;
+  } = {},
 ): Promise<string> {
-  const options = { host: "127.0.0.1", port, pages, logger: silentLogger, ...bounds };
+  const options = { host: "127.0.0.1", port, pages, logger, ...bounds };
   const listener = new HttpListener(options);
   stops.push(() => listener.stop());
   return `http://127.0.0.1:${await listener.start()}`;
@@ -58,12 +73,10 @@ describe("HttpListener", () => {
     expect([broken.status, await broken.text()]).toEqual([500, "internal error\n"]);
   });
 
-  it("closes connections that speak no HTTP or too much of it", async () => {
+  it("closes connections that speak no HTTP, with a line", async () => {
     const url = await serve(pages);
     expect(await raw(url, "\x16\x03\x01 nonsense\r\n\r\n")).toBe("");
-    expect(await raw(url, `GET / HTTP/1.1\r\nx: ${"y".repeat(20_000)}\r\n\r\n`)).not.toContain(
-      "200",
-    );
+    expect(lines).toMatchObject([{ address: "127.0.0.1", reason: expect.stringContaining("TLS") }]);
     expect((await fetch(url)).status).toBe(200);
   });
 
@@ -75,7 +88,25 @@ describe("HttpListener", () => {
     };
     // Node counts a little less than the bytes of the headers.
     expect(await raw(url, request(HEADER_BYTES_MAX))).toContain("200 OK");
-    expect(await raw(url, request(HEADER_BYTES_MAX + 100))).not.toContain("200");
+    for (const bytes of [HEADER_BYTES_MAX + 100, 20 * HEADER_BYTES_MAX]) {
+      expect(await raw(url, request(bytes))).toMatch(/^HTTP\/1.1 431 .*delete the cookies/s);
+    }
+    expect(lines).toMatchObject([{ reason: expect.stringContaining("more than 32768 bytes") }]);
+  });
+
+  it("names the setting when it has all its connections", async () => {
+    const url = await serve(pages, { connectionsMax: 1 });
+    await once(connect(Number(new URL(url).port), "127.0.0.1").resume(), "connect");
+    expect(await raw(url, "")).toBe("");
+    expect(lines).toMatchObject([
+      { address: "127.0.0.1", reason: expect.stringContaining("http.max.connections") },
+    ]);
+  });
+
+  it("logs what its site refuses", async () => {
+    const url = await serve(pages, { site: { answer: async () => refused(421, "not here") } });
+    expect((await fetch(`${url}/console.js`)).status).toBe(421);
+    expect(lines).toMatchObject([{ address: "127.0.0.1", reason: "not here" }]);
   });
 
   it("gives a request its time to come, and no more", async () => {

@@ -7,11 +7,21 @@ import {
   type ServerResponse,
 } from "node:http";
 import { createServer as createTlsServer } from "node:https";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { NEEDS } from "@stratalog/access";
-import { backgroundTimers, CodedError, type Logger, present } from "@stratalog/base";
+import {
+  backgroundTimers,
+  CodedError,
+  type Logger,
+  machineClock,
+  present,
+  RefusalLog,
+} from "@stratalog/base";
 import { bindListener } from "../sockets/bind-listener.ts";
+import { clientAddress } from "../sockets/client-address.ts";
 import { followCertificates, type ListenerTls, tlsServerOptions } from "../sockets/listener-tls.ts";
+import { logRefusedConnection } from "../sockets/refused-connection.ts";
 import { failureStatus } from "./failure-status.ts";
 import type { HttpDoor } from "./http-door.ts";
 import { type HttpPath, isPathOf, PATH_OPERATIONS } from "./path-operations.ts";
@@ -22,6 +32,8 @@ export interface Page {
   readonly contentType: string;
   readonly body: string | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
+  /** A reason for the log, when the remedy is with the operator. */
+  readonly refusal?: string;
 }
 
 /** Answers the requests for all paths that have no page. The listener sends the answer. */
@@ -52,8 +64,13 @@ export interface HttpListenerOptions {
 }
 
 const CONNECTIONS_MAX_DEFAULT = 256;
-/** Limit for the headers of one request, as Node counts them. */
-export const HEADER_BYTES_MAX = 8 * 1024;
+/**
+ * Limit for the headers of one request, as Node counts them. Beside a token they hold cookies that
+ * no page reads: those of a log-in proxy, and of every other port of the host.
+ */
+export const HEADER_BYTES_MAX = 32 * 1024;
+/** Time for a client to finish sending headers that are too large, and to read the answer. */
+const LINGER_MS = 2_000;
 const REQUEST_MS_DEFAULT = 5_000;
 /** The path whose bodies hold records, and how many times `requestMs` they get in addition. */
 const UPLOAD_PATH: HttpPath = "/api/v1/calls";
@@ -61,6 +78,14 @@ const UPLOAD_GRACE_FACTOR = 5;
 const KEEP_ALIVE_MS = 10_000;
 /** A client that takes nothing of its answer for this long loses its connection. */
 const STALLED_MS = 30_000;
+
+const HEADERS_TOO_LARGE = [
+  "HTTP/1.1 431 Request Header Fields Too Large",
+  "connection: close",
+  "content-type: text/plain; charset=utf-8",
+  "",
+  `the headers of this request have more than ${HEADER_BYTES_MAX} bytes: delete the cookies of this host\n`,
+].join("\r\n");
 
 function boundsOf(requestMs: number): ServerOptions {
   return {
@@ -77,12 +102,14 @@ function boundsOf(requestMs: number): ServerOptions {
 export class HttpListener {
   readonly #options: HttpListenerOptions;
   readonly #server: Server;
+  readonly #refusals: RefusalLog;
   /** Requests for `UPLOAD_PATH` that the site has neither refused nor answered. */
   readonly #uploads = new WeakMap<Duplex, IncomingMessage>();
   #stopFollowingCertificates: () => void = () => {};
 
   constructor(options: HttpListenerOptions) {
     this.#options = options;
+    this.#refusals = new RefusalLog(options.logger, machineClock);
     const answer = (request: IncomingMessage, response: ServerResponse): void => {
       this.#answer(request, response).catch((error: unknown) => {
         options.logger.error({ err: error, path: pathOf(request) }, "a page failed");
@@ -91,13 +118,15 @@ export class HttpListener {
       });
     };
     this.#server = this.#createServer(answer);
-    this.#server.maxConnections = options.connectionsMax ?? CONNECTIONS_MAX_DEFAULT;
-    this.#server.timeout = STALLED_MS;
-    this.#server.on("clientError", (error: NodeJS.ErrnoException, socket) => {
-      if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && this.#extendUpload(socket)) return;
-      // The client does not speak HTTP, so it gets no response.
-      socket.destroy();
+    const { connectionsMax = CONNECTIONS_MAX_DEFAULT } = options;
+    this.#server.maxConnections = connectionsMax;
+    this.#server.on("drop", (dropped?: { readonly remoteAddress?: string }) => {
+      const reason = `the port has ${connectionsMax} connections, the limit of http.max.connections`;
+      logRefusedConnection(this.#refusals, clientAddress(dropped ?? {}), reason);
     });
+    this.#server.timeout = STALLED_MS;
+    // The sockets of a server that listens on a port are TCP sockets.
+    this.#server.on("clientError", (error, socket) => this.#endBroken(error, socket as Socket));
   }
 
   /** Binds and resolves with the port. Rejects with ADDRESS_IN_USE or INVALID_CONFIG. */
@@ -115,6 +144,28 @@ export class HttpListener {
     });
   }
 
+  /** Ends a connection whose request Node could not read. */
+  #endBroken({ code = "" }: NodeJS.ErrnoException, socket: Socket): void {
+    const log = (reason: string): void =>
+      logRefusedConnection(this.#refusals, clientAddress(socket), reason);
+    if (code === "HPE_HEADER_OVERFLOW") {
+      // Node reports each further chunk. Closing with unread bytes would discard the answer.
+      if (socket.writableEnded) return;
+      log(`the headers of a request have more than ${HEADER_BYTES_MAX} bytes`);
+      socket.end(HEADERS_TOO_LARGE);
+      backgroundTimers.after(LINGER_MS, () => socket.destroy());
+      return;
+    }
+    if (code === "ERR_HTTP_REQUEST_TIMEOUT") {
+      if (this.#extendUpload(socket)) return;
+      // Browsers open connections that they may never use.
+      if (socket.bytesRead > 0) log("a request did not arrive in time");
+    } else if (code.startsWith("HPE_")) {
+      log(`the client sent something else than HTTP/1, such as TLS or gRPC (${code})`);
+    }
+    socket.destroy();
+  }
+
   /** Node has one time limit for all paths, and reports it once for a request. */
   #extendUpload(socket: Duplex): boolean {
     const request = this.#uploads.get(socket);
@@ -130,7 +181,9 @@ export class HttpListener {
     const bounds = boundsOf(requestMs);
     if (tls === undefined) return createServer(bounds, answer);
     const server = createTlsServer({ ...bounds, ...tlsServerOptions(tls, requestMs) }, answer);
-    this.#stopFollowingCertificates = followCertificates(server, tls, this.#options.logger);
+    this.#stopFollowingCertificates = followCertificates(server, tls, (address, reason) =>
+      logRefusedConnection(this.#refusals, address, reason),
+    );
     return server;
   }
 
@@ -144,6 +197,10 @@ export class HttpListener {
       const page = await site
         .answer(path, request, response)
         .finally(() => this.#uploads.delete(socket));
+      if (page.refusal !== undefined) {
+        const fields = { address: clientAddress(socket), reason: page.refusal };
+        this.#refusals.warn(page.refusal, fields, "a request to the console was refused");
+      }
       respond(response, page);
       return;
     }
@@ -179,6 +236,11 @@ function pathOf({ url = "/" }: IncomingMessage): string {
 /** A page of one line of text. */
 export function plain(status: number, text: string): Page {
   return { status, contentType: "text/plain; charset=utf-8", body: `${text}\n` };
+}
+
+/** A page that refuses a request, and gives the log the same reason. */
+export function refused(status: number, reason: string): Page {
+  return { ...plain(status, reason), refusal: reason };
 }
 
 function respond(response: ServerResponse, page: Page): void {

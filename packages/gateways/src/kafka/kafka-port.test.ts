@@ -1,4 +1,7 @@
+import { once } from "node:events";
+import { connect } from "node:net";
 import { CodedError } from "@stratalog/base";
+import { ManualTime } from "@stratalog/base/testing";
 import {
   apiVersionsApi,
   describeConfigsApi,
@@ -7,14 +10,17 @@ import {
   initProducerIdApi,
   NO_UUID,
   KAFKA_ERRORS,
+  MessageWriter,
   metadataApi,
   produceApi,
+  writeRequestHeader,
 } from "@stratalog/kafka-protocol";
 import { testBatch } from "@stratalog/partition/testing";
 import { ANONYMOUS } from "@stratalog/services";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CallMemory } from "../sockets/call-memory.ts";
 import { BEFORE_TIMEOUTS, startKafkaPort } from "../testing/running-kafka-port.ts";
+import { LINGER_MS } from "./kafka-connection.ts";
 
 const MIB = 1024 * 1024;
 const noTopics = {
@@ -27,6 +33,16 @@ const software = { clientSoftwareName: "wire", clientSoftwareVersion: "1.0" };
 function batches(acks: number, ...records: readonly (readonly Uint8Array[] | null)[]) {
   const partitionData = records.map((one) => ({ index: 0, records: one }));
   return { acks, timeoutMs: 5_000, topicData: [{ name: "orders", partitionData }] };
+}
+
+function produceFrame(acks: number): Uint8Array {
+  const writer = new MessageWriter();
+  const header = { apiKey: produceApi.key, apiVersion: 9, correlationId: 1, clientId: "shop" };
+  writeRequestHeader(writer, produceApi, header);
+  produceApi.writeRequest(writer, 9, batches(acks, [testBatch()]));
+  const length = Buffer.alloc(4);
+  length.writeInt32BE(writer.size);
+  return Buffer.concat([length, ...writer.finish()]);
 }
 
 describe("ApiVersions", () => {
@@ -128,6 +144,40 @@ describe("a connection", () => {
     client[Symbol.dispose]();
     await expect.poll(users, BEFORE_TIMEOUTS).toEqual([]);
   });
+
+  it.each([
+    [{ connections: 1 }, /max\.connections$/],
+    [{ connectionsPerAddress: 1 }, /max\.connections\.per\.ip$/],
+  ])("above the limit %o ends with one line that names the setting", async (limits, setting) => {
+    await using port = await startKafkaPort(limits);
+    await port.connect();
+    for (let count = 0; count < 3; count++) await (await port.connect()).closed;
+    expect(port.warnings).toMatchObject([
+      { address: "127.0.0.1", reason: expect.stringMatching(setting) },
+    ]);
+    expect(port.port.refusedConnectionCount).toBe(3);
+  });
+
+  it.each(["age", "stop"])(
+    "stores batches with acks=0, and no others, that cross its end by %s",
+    async (cause) => {
+      const time = new ManualTime();
+      await using port = await startKafkaPort({ ageMs: 500, time: { clock: time, timers: time } });
+      const socket = connect({ host: "127.0.0.1", port: port.number, allowHalfOpen: true });
+      onTestFinished(() => void socket.destroy());
+      await expect.poll(() => port.port.connectionCount).toBe(1);
+      if (cause === "age") time.advance(2_000);
+      else void port.port.stop(2 * LINGER_MS);
+      await once(socket.resume(), "end");
+      for (const acks of [-1, 0, 1, 0]) socket.write(produceFrame(acks));
+      const { replica } = port.cluster.harness("orders", 0);
+      await expect.poll(() => replica.logEndOffset).toBe(2);
+      // This client never ends its side.
+      time.advance(LINGER_MS);
+      await expect.poll(() => port.port.connectionCount).toBe(0);
+      expect(replica.logEndOffset).toBe(2);
+    },
+  );
 
   it("ends after its idle time", async () => {
     await using port = await startKafkaPort({ idleMs: 10 });

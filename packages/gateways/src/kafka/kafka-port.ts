@@ -5,6 +5,7 @@ import {
   type Clock,
   type Logger,
   type Random,
+  RefusalLog,
   type Time,
   type Timer,
   type Timers,
@@ -67,8 +68,6 @@ export interface KafkaPortOptions extends KafkaSettings {
 
 /** Interval of the check for slow and for old connections. */
 const SWEEP_MS = 1_000;
-/** Time between two log lines about disconnected clients. */
-const LOG_MS = 1_000;
 /** Spreads the ends of connections that were opened together. */
 const AGE_JITTER = 0.1;
 
@@ -79,18 +78,18 @@ const AGE_JITTER = 0.1;
 export class KafkaPort implements ClientPort {
   readonly #options: KafkaPortOptions;
   readonly #environment: KafkaEnvironment;
+  readonly #refusals: RefusalLog;
   readonly #counter: ConnectionCounter;
   /** Open connections, each with the time at which it reaches its age limit. */
   readonly #connections = new Map<KafkaConnection, number>();
   readonly #sockets = new Set<Socket>();
   #acceptor: SocketAcceptor | undefined;
   #sweepTimer: Timer | undefined;
-  #loggedAtMs = Number.NEGATIVE_INFINITY;
-  #unloggedCount = 0;
 
   constructor(options: KafkaPortOptions) {
     this.#options = options;
-    this.#counter = new ConnectionCounter(options.limits);
+    this.#refusals = new RefusalLog(options.logger, options.steadyTime.clock);
+    this.#counter = new ConnectionCounter(options.limits, this.#refusals);
     const handlers = kafkaHandlers(options);
     this.#environment = {
       listener: options.name,
@@ -124,10 +123,9 @@ export class KafkaPort implements ClientPort {
   setServing(): void {}
 
   async start(): Promise<number> {
-    const { tls, logger, limits } = this.#options;
+    const { tls, limits } = this.#options;
     this.#acceptor = new SocketAcceptor({
       tls,
-      logger,
       handshakeTimeoutMs: limits.handshakeMs,
       protocol: undefined,
       counter: this.#counter,
@@ -197,21 +195,11 @@ export class KafkaPort implements ClientPort {
     });
   }
 
-  /**
-   * Logs at most one disconnected client a second, with the number left out since the last line.
-   */
   #logRefusal({ address, clientId, software }: KafkaClient, reason: string): void {
-    const nowMs = this.#options.steadyTime.clock.monotonicMs();
     this.#counter.countRefused();
-    if (nowMs < this.#loggedAtMs + LOG_MS) {
-      this.#unloggedCount++;
-      return;
-    }
-    this.#loggedAtMs = nowMs;
-    const others = this.#unloggedCount;
-    this.#unloggedCount = 0;
-    this.#options.logger.warn(
-      { address, clientId, software, reason, others },
+    this.#refusals.warn(
+      `${address} ${reason}`,
+      { address, clientId, software, reason },
       "a client of the Kafka port was disconnected",
     );
   }

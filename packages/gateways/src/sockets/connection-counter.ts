@@ -1,5 +1,7 @@
 import type { Socket } from "node:net";
+import type { RefusalLog } from "@stratalog/base";
 import { clientAddress } from "./client-address.ts";
+import { logRefusedConnection } from "./refused-connection.ts";
 
 /** Limits on the connections of a listener. */
 export interface ConnectionBounds {
@@ -14,13 +16,15 @@ export interface ConnectionBounds {
  */
 export class ConnectionCounter {
   readonly #bounds: ConnectionBounds;
+  readonly #log: RefusalLog;
   /** Connections by address; at most one entry per connection. */
   readonly #byAddress = new Map<string, number>();
   #openCount = 0;
   #refusedCount = 0;
 
-  constructor(bounds: ConnectionBounds) {
+  constructor(bounds: ConnectionBounds, log: RefusalLog) {
     this.#bounds = bounds;
+    this.#log = log;
   }
 
   get openCount(): number {
@@ -37,8 +41,13 @@ export class ConnectionCounter {
     const { connections, connectionsPerAddress } = this.#bounds;
     const address = clientAddress(socket);
     const sameCount = this.#byAddress.get(address) ?? 0;
-    if (this.#openCount >= connections || sameCount >= connectionsPerAddress) {
-      this.#refusedCount++;
+    if (this.#openCount >= connections) {
+      this.refuse(address, `the port has ${connections} connections, the limit of max.connections`);
+      return false;
+    }
+    if (sameCount >= connectionsPerAddress) {
+      const reason = `the address has ${sameCount} connections, the limit of max.connections.per.ip`;
+      this.refuse(address, reason);
       return false;
     }
     this.#openCount++;
@@ -47,7 +56,13 @@ export class ConnectionCounter {
     return true;
   }
 
-  /** Counts a connection that was refused after `admit`, for example for its protocol. */
+  /** Counts and logs a connection that is closed before its first request. */
+  refuse(address: string, reason: string): void {
+    this.countRefused();
+    logRefusedConnection(this.#log, address, reason);
+  }
+
+  /** Counts a refusal that has a line of its own. */
   countRefused(): void {
     this.#refusedCount++;
   }

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, type Socket } from "node:net";
-import { silentLogger } from "@stratalog/base";
+import { type LogFields, machineClock, RefusalLog, silentLogger } from "@stratalog/base";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { ConnectionCounter } from "./connection-counter.ts";
 import type { ListenerTls } from "./listener-tls.ts";
@@ -16,11 +16,12 @@ const TLS: ListenerTls = {
 
 it("turns one more away while HANDSHAKES_MAX have not ended", async () => {
   const bounds = { connections: 1_000, connectionsPerAddress: 1_000 };
-  const counter = new ConnectionCounter(bounds);
+  const lines: LogFields[] = [];
+  const logger = { ...silentLogger, warn: (fields: LogFields) => lines.push(fields) };
+  const counter = new ConnectionCounter(bounds, new RefusalLog(logger, machineClock));
   const admit = vi.spyOn(counter, "admit");
   const acceptor = new SocketAcceptor({
     tls: TLS,
-    logger: silentLogger,
     handshakeTimeoutMs: 60_000,
     protocol: "h2",
     counter,
@@ -44,6 +45,9 @@ it("turns one more away while HANDSHAKES_MAX have not ended", async () => {
   await closed(await dial());
   expect(admit).toHaveBeenCalledTimes(HANDSHAKES_MAX);
   expect(silent.filter((socket) => socket.closed)).toHaveLength(0);
+  expect(lines).toMatchObject([
+    { address: "127.0.0.1", reason: "256 TLS handshakes are under way" },
+  ]);
 
   silent[0]?.destroy();
   const dialAndCount = () => dial().then(() => admit.mock.calls.length);

@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
-import type { Logger } from "@stratalog/base";
+import { clientAddress } from "./client-address.ts";
 import type { ConnectionCounter } from "./connection-counter.ts";
 import { followCertificates, type ListenerTls, tlsServerOptions } from "./listener-tls.ts";
 
@@ -10,7 +10,6 @@ export interface SocketAcceptorOptions {
   readonly tls: ListenerTls | undefined;
   /** Protocol that encrypted clients must negotiate (ALPN); undefined: none. */
   readonly protocol: string | undefined;
-  readonly logger: Logger;
   /** Time for a TLS handshake. */
   readonly handshakeTimeoutMs: number;
   readonly counter: ConnectionCounter;
@@ -52,14 +51,18 @@ export class SocketAcceptor {
   }
 
   #createTlsServer(options: SocketAcceptorOptions, tls: ListenerTls): Server {
-    const { logger, handshakeTimeoutMs, protocol, counter, accept } = options;
+    const { handshakeTimeoutMs, protocol, counter, accept } = options;
     const server = createTlsServer({
       ...tlsServerOptions(tls, handshakeTimeoutMs),
       ...(protocol === undefined ? {} : { ALPNProtocols: [protocol] }),
       noDelay: true,
     });
     server.on("connection", (socket: Socket) => {
-      if (this.#handshakes.size >= HANDSHAKES_MAX || !counter.admit(socket)) {
+      const isCrowded = this.#handshakes.size >= HANDSHAKES_MAX;
+      if (isCrowded) {
+        counter.refuse(clientAddress(socket), `${HANDSHAKES_MAX} TLS handshakes are under way`);
+      }
+      if (isCrowded || !counter.admit(socket)) {
         socket.destroy();
         return;
       }
@@ -74,10 +77,13 @@ export class SocketAcceptor {
       for (const open of this.#handshakes) {
         if (hasSamePeer(open, socket)) this.#handshakes.delete(open);
       }
-      if (protocol === undefined || socket.alpnProtocol === protocol) accept(socket);
-      else socket.destroy();
+      if (protocol === undefined || socket.alpnProtocol === protocol) return accept(socket);
+      counter.refuse(clientAddress(socket), `the client does not offer ${protocol} by ALPN`);
+      socket.destroy();
     });
-    this.#stopFollowing = followCertificates(server, tls, logger);
+    this.#stopFollowing = followCertificates(server, tls, (address, reason) =>
+      counter.refuse(address, reason),
+    );
     return server;
   }
 }

@@ -48,6 +48,7 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
   });
   server.on("connection", (socket: Socket) => {
     if (handshakes.size >= options.handshakeCountMax) {
+      warn("too many are under way; see peer.max.handshakes", socket.remoteAddress);
       socket.destroy();
       return;
     }

@@ -225,6 +225,11 @@ export class TcpPeerLink implements PeerLink {
     const { timers, logger } = this.#options;
     if (this.#state !== "started" || this.#greetingCount() >= this.#limits.greetingCountMax) {
       socket.on("error", (error) => logger.debug({ reason: error.message }, "refused peer failed"));
+      if (this.#state === "started") {
+        const message =
+          "a peer connection was refused: too many handshakes; see peer.max.handshakes";
+        this.#warnings.warn(message, { address: socket.remoteAddress }, message);
+      }
       socket.destroy();
       return;
     }
