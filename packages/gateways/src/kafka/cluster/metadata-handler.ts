@@ -28,6 +28,8 @@ interface Wanted {
 
 /** Longest wait for the automatic creation of a topic. After a timeout the client asks again. */
 const CREATION_MS_MAX = 5_000;
+/** First version whose answer may have a topic without a name. Requests may from version 10. */
+const NULL_NAME_SINCE = 12;
 
 /** Answers with the brokers and the leaders of partitions. Called by `kafkaHandlers`. */
 export function metadataHandler({ autoCreateTopics }: KafkaSettings): KafkaHandler {
@@ -80,7 +82,11 @@ function wantedTopics(
 ): readonly Wanted[] | "all" {
   // Version 0 has no null list: an empty list asks for all topics.
   if (topics === null || (version === 0 && topics.length === 0)) return "all";
-  const wanted = topics.map(({ name, topicId }) => ({ name: name ?? undefined, topicId }));
+  // An id that is not zero decides, whatever the name is: Java's client sends an empty one with it.
+  const wanted = topics.map(({ name, topicId }) => ({
+    name: topicId === NO_UUID ? (name ?? undefined) : undefined,
+    topicId,
+  }));
   return distinct(wanted, ({ name, topicId }) => name ?? topicId);
 }
 
@@ -91,7 +97,8 @@ async function answerTopic(
 ): Promise<Topic> {
   const wantedName = name ?? visibleTopicName(topicId, call);
   if (wantedName === undefined) {
-    return failedTopic({ name: null, topicId, errorCode: KAFKA_ERRORS.UNKNOWN_TOPIC_ID });
+    const noName = call.version < NULL_NAME_SINCE ? "" : null;
+    return failedTopic({ name: noName, topicId, errorCode: KAFKA_ERRORS.UNKNOWN_TOPIC_ID });
   }
   try {
     const known = findTopic(wantedName, call);

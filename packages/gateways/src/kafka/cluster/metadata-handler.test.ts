@@ -1,0 +1,59 @@
+import { KAFKA_ERRORS, metadataApi, NO_UUID, type RequestOf } from "@stratalog/kafka-protocol";
+import { topicByName } from "@stratalog/metadata";
+import { describe, expect, it } from "vitest";
+import { type RunningKafkaPort, startKafkaPort } from "../../testing/running-kafka-port.ts";
+
+const UNKNOWN_ID = "99999999-0000-4000-8000-000000000001";
+
+async function ask(
+  port: RunningKafkaPort,
+  topics: RequestOf<typeof metadataApi>["topics"],
+  version = 12,
+) {
+  const flags = {
+    includeClusterAuthorizedOperations: false,
+    includeTopicAuthorizedOperations: false,
+  };
+  return (await port.connect()).call(metadataApi, version, { ...flags, topics });
+}
+
+describe("the topics of a request", () => {
+  it.each([null, "", "another"])("are found by their ids when the name is %j", async (name) => {
+    await using port = await startKafkaPort({ autoCreateTopics: true });
+    const { topicId } = topicByName(port.cluster.image, "orders")!;
+    const { topics } = await ask(port, [
+      { topicId, name },
+      { topicId: UNKNOWN_ID, name },
+      { topicId, name },
+    ]);
+    expect(topics).toMatchObject([
+      { name: "orders", topicId, errorCode: KAFKA_ERRORS.NONE },
+      { name: null, topicId: UNKNOWN_ID, errorCode: KAFKA_ERRORS.UNKNOWN_TOPIC_ID },
+    ]);
+  });
+
+  it("get an error for an unknown id also in a version whose answer needs a name", async () => {
+    await using port = await startKafkaPort();
+    const { topics } = await ask(port, [{ topicId: UNKNOWN_ID, name: null }], 10);
+    expect(topics).toMatchObject([{ name: "", errorCode: KAFKA_ERRORS.UNKNOWN_TOPIC_ID }]);
+  });
+
+  it("get an error each when they have neither a name nor an id", async () => {
+    await using port = await startKafkaPort();
+    const { topics } = await ask(port, [
+      { topicId: NO_UUID, name: "" },
+      { topicId: NO_UUID, name: null },
+    ]);
+    expect(topics.map(({ errorCode }) => errorCode)).toEqual([
+      KAFKA_ERRORS.INVALID_TOPIC,
+      KAFKA_ERRORS.UNKNOWN_TOPIC_ID,
+    ]);
+  });
+
+  it("are all for a null list, and none for an empty one except in version 0", async () => {
+    await using port = await startKafkaPort();
+    expect((await ask(port, null)).topics).toMatchObject([{ name: "orders" }]);
+    expect((await ask(port, [])).topics).toEqual([]);
+    expect((await ask(port, [], 0)).topics).toMatchObject([{ name: "orders" }]);
+  });
+});
