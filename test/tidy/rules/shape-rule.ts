@@ -3,7 +3,10 @@ import { packageOf, type SourceTree, typescriptFiles, type Violation } from "../
 const LINES_MAX = 400;
 const TEST_LINES_MAX = 600;
 /** Longer files whose one job needs the length, and why it does. */
-export const LONG_FILES: Readonly<Record<string, string>> = {};
+export const LONG_FILES: Readonly<Record<string, string>> = {
+  "packages/raft-host/src/io/hosted-group.ts":
+    "one replica's face to its host and to its user; the work is in the parts that it delegates to",
+};
 const COLUMNS_MAX = 100;
 const VAGUE_NAMES = /^(?:.*-)?(?:utils?|helpers?|manager|common|misc|stuff)\.tsx?$/;
 

@@ -116,11 +116,7 @@ function restate({ self }: LeaderView): MemberPlan {
   return { step: { type: "applying" }, propose: one("update", self) };
 }
 
-/**
- * A member is in sync when it has what was committed an election timeout ago, and the last
- * configuration entry. A limit as a percentage would allow gigabytes of lag in a long log. A limit
- * of zero would never be met under steady load.
- */
+/** A member that is to vote or lead needs the last configuration entry too, however recent. */
 function isInSync(view: LeaderView, member: ReplicaId): boolean {
   const { match, isLive } = view.progressOf(member);
   return isLive && match >= Math.max(view.recentCommitIndex, view.membership.index);

@@ -68,6 +68,7 @@ export class HostedGroup implements RaftGroup {
   #term = 0;
   #leader = NO_REPLICA;
   #reportedCommitIndex = 0;
+  #hasCaughtUp = false;
 
   constructor(options: HostedGroupOptions) {
     const { group, self, replicas, listener, view, codec, limits, appliedIndex } = options;
@@ -88,7 +89,8 @@ export class HostedGroup implements RaftGroup {
     this.#storage = new GroupStorage({ group, view, codec, adapter: this.#adapter });
     const node = createNode(options, this.#adapter, this.members);
     this.node = node;
-    this.#leadership = new Leadership({ group, node, view, codec, budget: options.budget });
+    const { budget, clock, electionMs } = options;
+    this.#leadership = new Leadership({ group, node, view, codec, budget, clock, electionMs });
     this.#applier = new Applier({
       listener,
       storage: this.#storage,
@@ -144,6 +146,12 @@ export class HostedGroup implements RaftGroup {
     return this.members.current;
   }
 
+  get hasCaughtUp(): boolean {
+    // A leader asks to hibernate only when its followers have everything.
+    this.#hasCaughtUp ||= this.#role === "leader" || this.hibernation.isHibernating;
+    return this.#hasCaughtUp;
+  }
+
   get hasFailed(): boolean {
     return this.#failure !== undefined;
   }
@@ -191,10 +199,17 @@ export class HostedGroup implements RaftGroup {
       group: this.group,
       nextOffset: this.nextOffset,
       durableIndex: this.#storage.durableIndex,
+      recentCommitIndex: this.#leadership.sampleCommit(),
       failure: this.#failure,
       stoppedReplicas: this.members.others.filter((id) => this.stoppedPeers.has(id)),
       ...this.node.status(),
     };
+  }
+
+  /** A tick of the host, for a group that is awake. */
+  tick(): void {
+    this.#leadership.sampleCommit();
+    this.node.tick();
   }
 
   /** First step of a turn: the group's storage write. Undefined when there is nothing to do. */
@@ -278,6 +293,10 @@ export class HostedGroup implements RaftGroup {
   receive(message: Message): void {
     try {
       this.node.step(message);
+      // Only an append has the leader's whole commit index; a heartbeat's ends at this log's end.
+      if (message.type === "append" && message.term === this.node.term) {
+        this.#hasCaughtUp ||= this.node.commitIndex >= message.commit;
+      }
     } catch (error) {
       if (!(error instanceof RaftInvariantError)) throw error;
       const isDamaged = error instanceof LostEntriesError;

@@ -1,5 +1,6 @@
-import { assert, type GroupNumber } from "@stratalog/base";
+import { assert, type Clock, type GroupNumber } from "@stratalog/base";
 import type { ProposeResult, RaftNode } from "raft-ts";
+import { RecentCommits } from "../core/recent-commits.ts";
 import type { Frame, FrameCodec } from "../ports/frame.ts";
 import type { LogView } from "../ports/log-storage.ts";
 import type { Proposal, ProposalResult } from "../ports/raft-group.ts";
@@ -10,6 +11,8 @@ export interface LeadershipOptions {
   readonly view: LogView;
   readonly codec: FrameCodec;
   readonly budget: ProposalBudget;
+  readonly clock: Clock;
+  readonly electionMs: number;
 }
 
 /**
@@ -22,6 +25,7 @@ export class Leadership {
   /** 0 while this replica does not lead. */
   #term = 0;
   #nextOffset = 0;
+  #commits: RecentCommits | undefined;
 
   constructor(options: LeadershipOptions) {
     this.#options = options;
@@ -46,11 +50,20 @@ export class Leadership {
   begin(term: number): void {
     this.end();
     this.#term = term;
-    this.#nextOffset = this.#options.view.nextOffset;
+    const { view, node, electionMs } = this.#options;
+    this.#nextOffset = view.nextOffset;
+    this.#commits = new RecentCommits(node.commitIndex, electionMs);
+  }
+
+  /** Notes the commit index, and returns what it was an election timeout ago on this leader. */
+  sampleCommit(): number {
+    const { node, clock } = this.#options;
+    return this.#commits?.note(node.commitIndex, clock.monotonicMs()) ?? node.commitIndex;
   }
 
   end(): void {
     this.#term = 0;
+    this.#commits = undefined;
     this.#options.budget.close(this.#options.group);
   }
 

@@ -115,6 +115,11 @@ export interface GroupStatus extends Status {
   readonly group: GroupNumber;
   readonly nextOffset: number;
   readonly durableIndex: number;
+  /**
+   * On a leader, the commit index as it was an election timeout ago. A replica that runs and has
+   * reached it is in sync.
+   */
+  readonly recentCommitIndex: number;
   /** Why the replica stopped; undefined while it runs. */
   readonly failure: string | undefined;
   /** Other replicas that stopped for good, according to their hosts. */
@@ -158,6 +163,8 @@ export interface RaftGroup extends Replication {
   readonly lastIndex: number;
   /** The newest membership that this replica has applied. */
   readonly membership: Membership;
+  /** Whether this replica has, once since it was added, had all that its leader had committed. */
+  readonly hasCaughtUp: boolean;
   readonly hibernation: {
     /** This replica leads an idle group whose other members are all connected and up to date. */
     readonly isUnanimous: boolean;

@@ -274,7 +274,7 @@ export class Hibernation {
       this.#mayDelayHeartbeats && this.#awake.size > AWAKE_MAX && this.#tickCount % 2 === 0;
     for (const group of this.#awake) {
       if (skipsLeaders && group.role === "leader") continue;
-      group.node.tick();
+      group.tick();
       if (group.node.hasReady()) markDirty(group);
     }
   }

@@ -128,7 +128,7 @@ describe("a learner", () => {
     await group.time.advanceAsync(2000);
     group.network.isBulkFull = true;
     await group.write(10);
-    await group.time.advanceAsync(200);
+    await group.time.advanceAsync(2000);
     expect(group.step()).toEqual({ type: "catching-up", replica: 2, lagEntries: 10 });
   });
 

@@ -10,6 +10,7 @@ import {
 import { type LeaderView, planMemberStep } from "../../core/member-plan.ts";
 import { membershipContext } from "../../core/membership-codec.ts";
 import type { MemberStep, WantedMembers } from "../../ports/membership.ts";
+import type { GroupStatus } from "../../ports/raft-group.ts";
 import type { GroupMembers } from "./group-members.ts";
 
 /** What the steps need from their group. */
@@ -17,12 +18,10 @@ export interface SteppedGroup {
   readonly node: RaftNode;
   readonly members: GroupMembers;
   readonly isLeaderReady: boolean;
+  status(): GroupStatus;
   isAbsent(replica: ReplicaId): boolean;
   deliver(message: Message): void;
 }
-
-/** Samples of the commit index per election timeout, however often a step is asked for. */
-const SAMPLE_COUNT_MAX = 16;
 
 /**
  * Carries out the steps of a membership change that `planMemberStep` decides, during one term as
@@ -33,7 +32,6 @@ export class MemberSteps {
   readonly #group: SteppedGroup;
   readonly #clock: Clock;
   readonly #electionMs: number;
-  #commits: { readonly atMs: number; readonly index: number }[] = [];
   /** Index of the last configuration entry that was proposed here. */
   #proposedIndex = 0;
   #underWayUntilMs = 0;
@@ -57,7 +55,7 @@ export class MemberSteps {
       () => `replicas [${replicas.join()}] of revision ${revision} cannot be wanted`,
     );
     const nowMs = this.#clock.monotonicMs();
-    const view = this.#view(nowMs);
+    const view = this.#view();
     const { step, propose, transferTo } = planMemberStep(view, wanted);
     this.#underWayUntilMs = step.type === "settled" ? 0 : nowMs + this.#electionMs;
     if (transferTo !== undefined) this.#handOver(view, transferTo);
@@ -65,32 +63,22 @@ export class MemberSteps {
     return step;
   }
 
-  #view(nowMs: number): LeaderView {
+  #view(): LeaderView {
     const { node, members, isLeaderReady } = this.#group;
-    const { progress } = node.status();
+    const { progress, recentCommitIndex } = this.#group.status();
     return {
       self: node.id,
       membership: members.current,
       isApplying: !isLeaderReady || node.appliedIndex < this.#proposedIndex,
       areVotersConfirmed: members.areVotersConfirmed,
       lastIndex: node.lastIndex,
-      recentCommitIndex: this.#sampleCommit(nowMs),
+      recentCommitIndex,
       progressOf: (member) => {
         const found = progress.find(({ id }) => id === member);
         const { match, recentActive } = present(found, "progress of a member");
         return { match, isLive: recentActive && !this.#group.isAbsent(member) };
       },
     };
-  }
-
-  /** Notes the commit index, and returns the oldest sample of the last election timeout. */
-  #sampleCommit(nowMs: number): number {
-    this.#commits = this.#commits.filter(({ atMs }) => nowMs - atMs <= this.#electionMs);
-    const last = this.#commits.at(-1);
-    if (last === undefined || nowMs - last.atMs >= this.#electionMs / SAMPLE_COUNT_MAX) {
-      this.#commits.push({ atMs: nowMs, index: this.#group.node.commitIndex });
-    }
-    return present(this.#commits[0], "sample of the commit index").index;
   }
 
   /**
