@@ -34,7 +34,7 @@ export const PLANTED_IN_COMPACTION: readonly Mutant[] = [
   },
   {
     id: "sequences count only the records that are left",
-    path: "packages/partition/src/io/appender.ts",
+    path: "packages/partition/src/core/batch-identity.ts",
     find: "recordCount: frame.span",
     replace: "recordCount: Math.max(1, frame.payload[60] ?? 0)",
   },

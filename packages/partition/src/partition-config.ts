@@ -6,6 +6,8 @@ export interface PartitionConfig {
   readonly retentionMs: number;
   /** The oldest records are deleted when the partition is larger; −1 keeps them. */
   readonly retentionBytes: number;
+  /** Whether records get the leader's time in place of their producer's. */
+  readonly hasLogAppendTime: boolean;
 }
 
 /**
@@ -16,6 +18,7 @@ export const PARTITION_CONFIG_DEFAULTS: PartitionConfig = {
   maxMessageBytes: 1_048_588,
   retentionMs: -1,
   retentionBytes: -1,
+  hasLogAppendTime: false,
 };
 
 /** Limits of one replica's memory and waiting times. */

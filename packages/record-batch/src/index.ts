@@ -1,6 +1,12 @@
 import { installNativeCrc32c } from "./node/native-crc32c.ts";
 
 export { BatchBuilder, isTimestampMs, patchProducer } from "./core/batch-builder.ts";
+export {
+  lacksMaxTimestamp,
+  logAppendTimeOf,
+  patchLogAppendTime,
+  patchMaxTimestamp,
+} from "./core/batch-time.ts";
 export { BATCH_RECORDS_MAX, validateBatch } from "./core/batch-validation.ts";
 export { type Decoder, openBatchWith } from "./core/codec.ts";
 export { COMPRESSIONS, type Compression, FIRST_COMPRESSIONS } from "./core/compression.ts";
@@ -11,6 +17,7 @@ export {
   type BatchHeader,
   baseOffsetOf,
   baseSequenceOf,
+  baseTimestampOf,
   compressionTypeOf,
   crcOf,
   endOffsetOf,
@@ -38,6 +45,11 @@ export { BatchFilter, emptiedBatch, type FilteredRecord } from "./node/batch-fil
 export { compressBatch, decodeBatch, isCodecLoaded, loadCodec, openBatch } from "./node/codecs.ts";
 export { batchTasks } from "./node/batch-tasks.ts";
 export type { DenseBatches, DenseRange } from "./node/dense-batches.ts";
-export { checkKeys, type KeyCheck } from "./node/key-check.ts";
+export {
+  inspectRecords,
+  type RecordCheck,
+  type RecordFindings,
+  type RecordRules,
+} from "./node/record-check.ts";
 
 installNativeCrc32c();

@@ -29,6 +29,7 @@ export type { ServiceMetrics } from "./ports/service-metrics.ts";
 export type { AppendOptions } from "./produce/produce-service.ts";
 export { type AppendOutcome, ProduceSession } from "./produce/produce-session.ts";
 export { createServices, type Services } from "./services.ts";
+export { RefusedRecords } from "./produce/refused-records.ts";
 export { type SettingEdit, TOPIC_SETTINGS_MAX } from "./topics/topic-config-service.ts";
 export type { TopicCreation } from "./topics/topic-service.ts";
 export type { SettingSource, TopicSettingDetails } from "./topics/topic-settings.ts";

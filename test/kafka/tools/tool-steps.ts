@@ -22,10 +22,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   { command: "kafka-topics --create --topic wrong --replication-factor 5" },
   { command: "kafka-topics --create --topic wrong --config no.such.setting=1" },
   { command: "kafka-topics --create --topic wrong --config retention.ms=soon" },
-  {
-    command: "kafka-topics --create --topic short --config min.insync.replicas=2",
-    difference: "a minimum above the majority is refused, and does not stop the producers later",
-  },
+  { command: "kafka-topics --create --topic short --config min.insync.replicas=2" },
   { command: "kafka-topics --create --topic compacted --config cleanup.policy=compact" },
   { command: "kafka-topics --create --topic placed --replica-assignment 1,1" },
   { command: "kafka-topics --create --topic one --config flush.ms=1000" },

@@ -1,4 +1,9 @@
-import { ALL_TOPIC_SETTINGS, TOPIC_CONFIG, topicSettingRule } from "@stratalog/metadata";
+import {
+  ALL_TOPIC_SETTINGS,
+  allowedValues,
+  TOPIC_CONFIG,
+  topicSettingRule,
+} from "@stratalog/metadata";
 
 /** Reference of the settings of topics as Markdown. Called by `configurationPage`. */
 export function topicSettingsReference(): string {
@@ -6,12 +11,13 @@ export function topicSettingsReference(): string {
   const withoutEffect = ALL_TOPIC_SETTINGS.filter((name) => !names.includes(name));
   return `## Settings of topics
 
-\`strata topic create --config\`, \`strata topic alter --set\` and Kafka's tools set them.
+\`strata topic create --config\`, \`strata topic alter --set\` and Kafka's tools set them. What Kafka 3 or 4.1 takes is taken, but for two
+values that would promise something false: \`remote.storage.enable=true\`, and a \`min.insync.replicas\` above both 2 and the majority.
+A value that release 0.2.0 refused needs [feature level](operations.md) 3.
 
 ${table(names)}
 
 Kafka's tools also set and read the following ones. They are checked and stored, and change nothing.
-A value that would promise something else is refused.
 
 ${table(withoutEffect)}`;
 }
@@ -20,28 +26,8 @@ function table(names: readonly string[]): string {
   const rows = names.map((name) => {
     const rule = topicSettingRule(name);
     const fallback = name === "min.insync.replicas" ? "the majority" : rule?.default;
-    return `| \`${name}\` | ${allowed(name)} | ${fallback} | ${rule?.meaning} |`;
+    return `| \`${name}\` | ${rule && allowedValues(rule)} | ${fallback} | ${rule?.meaning} |`;
   });
   const head = ["| setting | allowed | default | meaning |", "| --- | --- | --- | --- |"];
   return [...head, ...rows].join("\n");
-}
-
-function allowed(name: string): string {
-  const rule = topicSettingRule(name);
-  switch (rule?.kind) {
-    case "choice":
-      return rule.type === "list"
-        ? `a list of ${rule.choices.join(", ")}`
-        : rule.choices.join(" or ");
-    case "number": {
-      const orUnlimited = rule.unlimited === undefined ? "" : ` or ${rule.unlimited}`;
-      return rule.max === Number.MAX_SAFE_INTEGER
-        ? `at least ${rule.min}${orUnlimited}`
-        : `${rule.min} to ${rule.max}${orUnlimited}`;
-    }
-    case "replicas":
-      return "* or a list of partition:broker";
-    case undefined:
-      return "";
-  }
 }

@@ -18,8 +18,8 @@ async function answer({ id, batch, work }: Numbered<RecoderTask>): Promise<void>
     }
     case "make-dense":
       return send(await batchTasks.makeDense(batch, work.range));
-    case "check-keys":
-      return send(await batchTasks.checkKeys(batch));
+    case "inspect-records":
+      return send(await batchTasks.inspectRecords(batch, work.rules));
   }
 }
 

@@ -1,6 +1,6 @@
 import type { WorkerOptions } from "node:worker_threads";
 import type { Logger } from "@stratalog/base";
-import type { DenseBatches, DenseRange, KeyCheck } from "@stratalog/record-batch";
+import type { DenseBatches, DenseRange, RecordCheck, RecordRules } from "@stratalog/record-batch";
 import type { BatchRecoder } from "@stratalog/services";
 import { TaskThread, threadModule } from "./task-thread.ts";
 
@@ -10,7 +10,7 @@ export interface RecoderTask {
   readonly work:
     | { readonly kind: "recode"; readonly plainBytesMax: number }
     | { readonly kind: "make-dense"; readonly range: DenseRange }
-    | { readonly kind: "check-keys" };
+    | { readonly kind: "inspect-records"; readonly rules: RecordRules };
 }
 
 /** The result of a task. */
@@ -19,8 +19,8 @@ export interface RecoderAnswer {
 }
 
 /**
- * Decompresses record batches: for clients that cannot read them, and to check keys. The work runs
- * in a worker thread, which starts with the first batch. Created by `nodeEnvironment`.
+ * Decompresses record batches: for clients that cannot read them, and to check their records. The
+ * work runs in a worker thread, which starts with the first batch. Created by `nodeEnvironment`.
  */
 export class ThreadedRecoder implements BatchRecoder {
   readonly #thread: TaskThread<RecoderTask, RecoderAnswer>;
@@ -44,8 +44,8 @@ export class ThreadedRecoder implements BatchRecoder {
     return this.#run(batch, { kind: "make-dense", range });
   }
 
-  checkKeys(batch: Uint8Array): Promise<KeyCheck> {
-    return this.#run(batch, { kind: "check-keys" });
+  inspectRecords(batch: Uint8Array, rules: RecordRules): Promise<RecordCheck> {
+    return this.#run(batch, { kind: "inspect-records", rules });
   }
 
   async stop(): Promise<void> {

@@ -211,7 +211,7 @@ describe("changing topics", () => {
     expect(response).toEqual({
       config: { "max.message.bytes": "2097152", "retention.bytes": "5000" },
     });
-    const impossible = { "min.insync.replicas": "2" };
+    const impossible = { "min.insync.replicas": "3" };
     const change = { name: "orders", set: impossible, reset: [] };
     expect(refusal(image, { type: "alter-topic-config", ...change })[0]).toBe("INVALID_CONFIG");
   });
@@ -224,6 +224,28 @@ describe("changing topics", () => {
       const [, message] = refusal({ ...image, featureLevel: LEVEL.firstRelease }, command);
       expect(message).toContain("finish the upgrade");
       expect(run({ ...image, featureLevel: LEVEL.compaction }, command).records).toHaveLength(1);
+    }
+  });
+
+  it.each([
+    ["compression.type", "lz4"],
+    ["message.timestamp.type", "LogAppendTime"],
+    ["message.timestamp.after.max.ms", "3600000"],
+    ["message.format.version", "2.8"],
+    ["segment.ms", "100"],
+    ["retention.bytes", "-2"],
+    ["retention.ms", " 5"],
+    ["cleanup.policy", ""],
+    ["min.insync.replicas", "2"],
+    ["unclean.leader.election.enable", "true"],
+  ])("takes %s=%j only when no broker of the second release is left", (name, value) => {
+    const set = { [name]: value };
+    const { image } = run(cluster(1), create("orders"));
+    const alter = { type: "alter-topic-config", name: "orders", set, reset: [] } as const;
+    const at = (featureLevel: number) => ({ ...image, featureLevel });
+    for (const command of [alter, create("prices", { config: set })]) {
+      expect(refusal(at(LEVEL.kafkaTopicSettings - 1), command)[1]).toContain("finish the upgrade");
+      expect(run(at(LEVEL.kafkaTopicSettings), command).records).toHaveLength(1);
     }
   });
 

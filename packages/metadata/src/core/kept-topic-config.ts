@@ -11,7 +11,7 @@ const SYNCED = "Unused: a record is synced to disk before it is acknowledged.";
 /**
  * Kafka's topic settings that are only kept: they have no effect in Stratalog. Kafka's tools set
  * them and read them back, so they are validated as in Kafka, and stored. A value that promises
- * missing behaviour, such as `remote.storage.enable=true`, is refused.
+ * missing behaviour, as `remote.storage.enable=true` does, is refused.
  */
 export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
   "compression.gzip.level": number("integer", -1, { min: 1, max: 9, unlimited: -1 }, AS_PRODUCED),
@@ -32,16 +32,39 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
     { min: 0 },
     "Unused: the broker's setting of this name decides.",
   ),
+  "internal.segment.bytes": {
+    ...number(
+      "integer",
+      1_073_741_824,
+      { min: -INTEGER_MAX - 1 },
+      "Unused: for Kafka's own tests.",
+    ),
+    isUnlisted: true,
+  },
   "leader.replication.throttled.replicas": replicas(),
   "local.retention.bytes": number("long", -2, { min: -2 }, NO_TIERS),
   "local.retention.ms": number("long", -2, { min: -2 }, NO_TIERS),
-  "message.timestamp.after.max.ms": timestampBound(),
-  "message.timestamp.before.max.ms": timestampBound(),
+  "message.downconversion.enable": {
+    kind: "choice",
+    type: "boolean",
+    default: "true",
+    choices: ["true", "false"],
+    meaning: "Unused, of Kafka 3: no client gets the formats of before Kafka 0.11.",
+    isUnlisted: true,
+  },
+  "message.format.version": {
+    kind: "version",
+    type: "text",
+    default: "3.0-IV1",
+    meaning: "Unused, of Kafka 3: all batches have the format of Kafka 0.11 and later.",
+    isUnlisted: true,
+  },
   "min.insync.replicas": number(
     "integer",
     1,
     { min: 1 },
-    "Unused: a majority of the replicas has every acknowledged record. More cannot be asked for.",
+    "Unused: a majority of the replicas has every acknowledged record. More than that " +
+      "majority is refused; 2 is taken for a single replica too, which then suffices, as in Kafka 4.",
   ),
   preallocate: flag("Unused: segments grow as they are written."),
   "remote.log.copy.disable": flag(NO_TIERS),
@@ -55,8 +78,7 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
   ),
   "segment.jitter.ms": number("long", 0, { min: 0 }, "Unused: segments end at `segment.ms`."),
   "unclean.leader.election.enable": flag(
-    "false: only a replica with every acknowledged record can lead.",
-    "only a replica with every acknowledged record can lead",
+    "Unused: only a replica with every acknowledged record can lead.",
   ),
 };
 
@@ -79,10 +101,4 @@ function flag(meaning: string, because?: string): TopicSettingRule {
 
 function replicas(): TopicSettingRule {
   return { kind: "replicas", type: "list", default: "", meaning: ONE_BUDGET };
-}
-
-function timestampBound(): TopicSettingRule {
-  const because = "records are accepted with any timestamp";
-  const meaning = `Only ${LONG_MAX}: ${because}.`;
-  return { kind: "choice", type: "long", default: LONG_MAX, choices: [LONG_MAX], because, meaning };
 }

@@ -16,9 +16,9 @@ describe("topic configuration", () => {
       segmentBytes: 1_073_741_824,
       segmentMs: 604_800_000,
       maxMessageBytes: 1_048_576,
-      compressionType: "producer",
       compaction: undefined,
-      messageTimestampType: "CreateTime",
+      hasLogAppendTime: false,
+      timestampBounds: undefined,
     });
   });
 
@@ -26,6 +26,7 @@ describe("topic configuration", () => {
     ["delete", 5, false],
     ["compact", -1, true],
     ["delete, compact", 5, true],
+    ["", -1, false],
   ])("with the policy %j has a retention of %i; compacts: %s", (policy, retention, compacts) => {
     const set = { "cleanup.policy": policy, "retention.ms": "5", "retention.bytes": "5" };
     const config = resolveTopicConfig(set);
@@ -42,6 +43,29 @@ describe("topic configuration", () => {
     });
   });
 
+  it.each([
+    ["segment.ms", "100", { segmentMs: 1_000 }],
+    ["segment.bytes", "14", { segmentBytes: 16_384 }],
+    ["max.message.bytes", "2147483647", { maxMessageBytes: 16_777_216 }],
+    ["max.message.bytes", "100", { maxMessageBytes: 100 }],
+    ["retention.bytes", "-9223372036854775808", { retentionBytes: -1 }],
+    ["retention.ms", "9223372036854775806", { retentionMs: Number.MAX_SAFE_INTEGER }],
+    ["retention.ms", " +5 ", { retentionMs: 5 }],
+    ["message.timestamp.type", "LogAppendTime ", { hasLogAppendTime: true }],
+  ])("takes %s=%j as Kafka does, and applies %j", (name, value, applied) => {
+    expect(checkTopicSetting(name, value)).toBeUndefined();
+    expect(resolveTopicConfig({ [name]: value })).toMatchObject(applied);
+  });
+
+  it("bounds the producer's timestamps, by Kafka 3's setting where no newer one is set", () => {
+    const after = { "message.timestamp.after.max.ms": "5" };
+    const boundsWith = (more: object) => resolveTopicConfig({ ...after, ...more }).timestampBounds;
+    expect(boundsWith({})).toEqual({ beforeMaxMs: Number.MAX_SAFE_INTEGER, afterMaxMs: 5 });
+    const both = { "message.timestamp.difference.max.ms": "9" };
+    expect(boundsWith(both)).toEqual({ beforeMaxMs: 9, afterMaxMs: 5 });
+    expect(boundsWith({ "message.timestamp.type": "LogAppendTime" })).toBeUndefined();
+  });
+
   it("accepts its own defaults", () => {
     for (const name of ALL_TOPIC_SETTINGS) {
       expect(checkTopicSetting(name, String(topicSettingRule(name)?.default))).toBeUndefined();
@@ -53,7 +77,7 @@ describe("topic configuration", () => {
     expect(topicSetting({}, "segment.ms")).toBe("604800000");
   });
 
-  it.each(["1e3", "0x10", " 5", "", "1.5", "99999999999999999999", "NaN", "--1"])(
+  it.each(["1e3", "0x10", "5 5", "", "1.5", "99999999999999999999", "NaN", "--1"])(
     "refuses %j as a number",
     (value) => {
       expect(checkTopicSetting("retention.ms", value)).toContain("whole number");
@@ -75,7 +99,11 @@ describe("settings that only Kafka gives a meaning", () => {
     ["compression.gzip.level", "-1"],
     ["leader.replication.throttled.replicas", "*"],
     ["follower.replication.throttled.replicas", "0:1,1:2"],
-    ["unclean.leader.election.enable", "false"],
+    ["follower.replication.throttled.replicas", "0:1, 1:2,"],
+    ["unclean.leader.election.enable", "true"],
+    ["compression.type", "lz4"],
+    ["message.format.version", "2.8-IV1"],
+    ["message.downconversion.enable", "false"],
   ])("are accepted: %s=%s", (name, value) => {
     expect(checkTopicSetting(name, value)).toBeUndefined();
   });
@@ -90,26 +118,25 @@ describe("settings that only Kafka gives a meaning", () => {
     ["compression.gzip.level", "0"],
     ["leader.replication.throttled.replicas", "0"],
     ["min.insync.replicas", "0"],
+    ["compression.type", "none"],
+    ["message.format.version", "new"],
+    ["message.timestamp.after.max.ms", "-1"],
+    ["segment.ms", "0"],
+    ["retention.ms", "-2"],
+    ["cleanup.policy", "compact,"],
   ])("have Kafka's limits: %s=%s", (name, value) => {
     expect(checkTopicSetting(name, value)).toContain(`${name} must be`);
   });
 
-  it.each([
-    ["compression.type", "zstd", "do not compress"],
-    ["message.timestamp.type", "LogAppendTime", "do not change"],
-    ["message.timestamp.before.max.ms", "1000", "any timestamp"],
-    ["unclean.leader.election.enable", "true", "every acknowledged record"],
-    ["remote.storage.enable", "true", "no remote storage"],
-  ])("are refused, with the reason, when they would be a false promise: %s=%s", (...one) => {
-    const [name, value, reason] = one;
-    expect(checkTopicSetting(name, value)).toContain(reason);
+  it("are refused, with the reason, when they would be a false promise", () => {
+    expect(checkTopicSetting("remote.storage.enable", "true")).toContain("no remote storage");
   });
 
   it("promise no more replicas of a record than the majority that has it", () => {
     const minimum = { "min.insync.replicas": "2" };
     expect(checkReplicaMinimum(minimum, 3)).toBeUndefined();
     expect(checkReplicaMinimum({}, 1)).toBeUndefined();
-    expect(checkReplicaMinimum(minimum, 1)).toContain("at most 1");
+    expect(checkReplicaMinimum(minimum, 1)).toBeUndefined();
     expect(checkReplicaMinimum({ "min.insync.replicas": "3" }, 3)).toContain("at most 2");
   });
 });

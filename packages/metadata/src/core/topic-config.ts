@@ -1,6 +1,8 @@
 import { KEPT_TOPIC_CONFIG } from "./kept-topic-config.ts";
 import { checkSetting, LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 
+export { allowedValues } from "./topic-setting-rule.ts";
+
 /**
  * Settings of a topic. Names follow Kafka's. Values are texts, as users write them. Only values
  * that were set are stored, so a new default applies to all topics that did not set one.
@@ -21,6 +23,12 @@ export interface CompactionConfig {
   readonly minDirtyRatio: number;
 }
 
+/** How far the timestamp of a new record may be from the broker's clock. */
+export interface TimestampBounds {
+  readonly beforeMaxMs: number;
+  readonly afterMaxMs: number;
+}
+
 /** All settings of a topic, including defaults. */
 export interface TopicConfig {
   /** Milliseconds that records are kept; -1: for ever, as always without the policy "delete". */
@@ -31,14 +39,17 @@ export interface TopicConfig {
   readonly segmentMs: number;
   /** Largest batch, after compression. */
   readonly maxMessageBytes: number;
-  readonly compressionType: "producer";
   /** Undefined unless `cleanup.policy` includes "compact". */
   readonly compaction: CompactionConfig | undefined;
-  readonly messageTimestampType: "CreateTime";
+  /** Whether records get the broker's time in place of their producer's. */
+  readonly hasLogAppendTime: boolean;
+  /** Undefined when every timestamp is accepted. */
+  readonly timestampBounds: TimestampBounds | undefined;
 }
 
 const YEARS_100_MS = 3_155_760_000_000;
 const MIB = 1_048_576;
+const INTEGER_MAX = 2_147_483_647;
 
 /** The settings that partitions apply, with default, limits and meaning. */
 export const TOPIC_CONFIG = {
@@ -48,6 +59,7 @@ export const TOPIC_CONFIG = {
     default: -1,
     min: 0,
     max: YEARS_100_MS,
+    accepted: { min: 0, max: Number.MAX_SAFE_INTEGER },
     unlimited: -1,
     meaning: "Milliseconds that records are kept; -1 keeps them for ever.",
   },
@@ -57,16 +69,18 @@ export const TOPIC_CONFIG = {
     default: -1,
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
+    accepted: { min: Number.MIN_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER },
     unlimited: -1,
-    meaning: "Bytes per partition that are kept; -1 sets no limit.",
+    meaning: "Bytes per partition that are kept; below 0 there is no limit.",
   },
   "segment.bytes": {
     kind: "number",
     type: "integer",
     default: 1024 * MIB,
     min: 16_384,
-    max: 2_147_483_647,
-    meaning: "Size at which a partition begins another segment file.",
+    max: INTEGER_MAX,
+    accepted: { min: 14, max: INTEGER_MAX },
+    meaning: "Size at which a partition begins another segment file. Less than 16384 acts as that.",
   },
   "segment.ms": {
     kind: "number",
@@ -74,7 +88,10 @@ export const TOPIC_CONFIG = {
     default: 604_800_000,
     min: 1_000,
     max: YEARS_100_MS,
-    meaning: "Age in milliseconds at which a partition begins another segment file.",
+    accepted: { min: 1, max: Number.MAX_SAFE_INTEGER },
+    meaning:
+      "Age in milliseconds at which a partition begins another segment file. Less than 1000 " +
+      "acts as that.",
   },
   "max.message.bytes": {
     kind: "number",
@@ -82,15 +99,18 @@ export const TOPIC_CONFIG = {
     default: MIB,
     min: 1_024,
     max: 16 * MIB,
-    meaning: "Largest record batch that is accepted, after compression.",
+    accepted: { min: 0, max: INTEGER_MAX },
+    meaning:
+      "Largest record batch that is accepted, after compression. More than 16777216 acts as that.",
   },
   "compression.type": {
     kind: "choice",
     type: "text",
     default: "producer",
-    choices: ["producer"],
-    because: "brokers do not compress batches again",
-    meaning: "producer: batches are kept as the producer compressed them.",
+    choices: ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"],
+    meaning:
+      "Batches are kept as the producer compressed them, whichever is set. Readers get the same " +
+      "records.",
   },
   "cleanup.policy": {
     kind: "choice",
@@ -99,7 +119,8 @@ export const TOPIC_CONFIG = {
     choices: ["delete", "compact"],
     meaning:
       "delete: old segments go by age or size, when a retention is set. compact: the last record " +
-      "of each key stays, and retention does not apply. compact,delete: both remove records.",
+      "of each key stays, and retention does not apply. compact,delete: both remove records. " +
+      "Empty: neither does.",
   },
   "min.compaction.lag.ms": {
     kind: "number",
@@ -137,20 +158,39 @@ export const TOPIC_CONFIG = {
     kind: "choice",
     type: "text",
     default: "CreateTime",
-    choices: ["CreateTime"],
-    because: "brokers do not change the timestamps of records",
-    meaning: "CreateTime: records carry the producer's time.",
+    choices: ["CreateTime", "LogAppendTime"],
+    meaning:
+      "CreateTime: records carry the producer's time. LogAppendTime: new records get the time at " +
+      "which the leader appended them.",
+  },
+  "message.timestamp.before.max.ms": timestampBound(
+    "With CreateTime, a record this many milliseconds behind the broker's clock is the oldest " +
+      "that is accepted.",
+  ),
+  "message.timestamp.after.max.ms": timestampBound(
+    "With CreateTime, a record this many milliseconds ahead of the broker's clock is the latest " +
+      "that is accepted.",
+  ),
+  "message.timestamp.difference.max.ms": {
+    ...timestampBound("Of Kafka 3: stands in for each of the two bounds above that is not set."),
+    isUnlisted: true,
   },
 } as const satisfies Record<string, TopicSettingRule>;
+
+function timestampBound(meaning: string) {
+  const max = Number.MAX_SAFE_INTEGER;
+  return { kind: "number", type: "long", default: LONG_MAX, min: 0, max, meaning } as const;
+}
 
 /** Name of a setting that partitions apply. */
 export type TopicConfigName = keyof typeof TOPIC_CONFIG;
 
-/** Names of the settings that partitions apply, in the order of the table. */
-export const TOPIC_CONFIG_NAMES: readonly TopicConfigName[] = Object.keys(
-  TOPIC_CONFIG,
+/** Names of the listed settings that partitions apply, in the order of the table. */
+export const TOPIC_CONFIG_NAMES: readonly TopicConfigName[] =
   // The keys of the table are exactly the members of the type.
-) as TopicConfigName[];
+  (Object.keys(TOPIC_CONFIG) as TopicConfigName[]).filter((name) => {
+    return !("isUnlisted" in TOPIC_CONFIG[name]);
+  });
 
 const RULES: ReadonlyMap<string, TopicSettingRule> = new Map(
   Object.entries({ ...TOPIC_CONFIG, ...KEPT_TOPIC_CONFIG }),
@@ -184,16 +224,18 @@ export function checkTopicSetting(name: string, value: string): string | undefin
 /**
  * Why `min.insync.replicas` is too high for this replication factor; undefined when it is not. A
  * record is acknowledged once a majority of the replicas has it, so no more can be guaranteed.
+ * Kafka caps the minimum at the number of replicas, so the usual 2 is true of a single replica too,
+ * and stays true when that topic grows to three.
  */
 export function checkReplicaMinimum(
   overrides: TopicConfigOverrides,
   replicationFactor: number,
 ): string | undefined {
   const minimum = Number(overrides["min.insync.replicas"] ?? 1);
-  const majority = majorityOf(replicationFactor);
-  if (minimum <= majority) return undefined;
+  const highest = Math.max(2, majorityOf(replicationFactor));
+  if (minimum <= highest) return undefined;
   return (
-    `min.insync.replicas is at most ${majority} for a replication factor of ${replicationFactor}, ` +
+    `min.insync.replicas is at most ${highest} for a replication factor of ${replicationFactor}, ` +
     `not ${minimum}: records are acknowledged when a majority of the replicas has them`
   );
 }
@@ -210,7 +252,7 @@ export function hasCleanupPolicy(
   overrides: TopicConfigOverrides,
   policy: "compact" | "delete",
 ): boolean {
-  // Producers ask for each batch. Neither name is part of the other, so no list is made.
+  // Neither name is part of the other, so no list is made.
   return topicSetting(overrides, "cleanup.policy").includes(policy);
 }
 
@@ -237,20 +279,34 @@ function compactionConfig(overrides: TopicConfigOverrides): CompactionConfig {
   };
 }
 
-/**
- * All settings of a topic, including defaults. The overrides were validated when they were set.
- * Called by `open-partition.ts` (broker).
- */
+function timestampBounds(overrides: TopicConfigOverrides): TimestampBounds | undefined {
+  const boundMs = (name: TopicConfigName): number => {
+    const ownMs = numberSetting(overrides, name);
+    if (ownMs < Number.MAX_SAFE_INTEGER) return ownMs;
+    return numberSetting(overrides, "message.timestamp.difference.max.ms");
+  };
+  const beforeMaxMs = boundMs("message.timestamp.before.max.ms");
+  const afterMaxMs = boundMs("message.timestamp.after.max.ms");
+  const isBounded = Math.min(beforeMaxMs, afterMaxMs) < Number.MAX_SAFE_INTEGER;
+  return isBounded ? { beforeMaxMs, afterMaxMs } : undefined;
+}
+
+/** All settings of a topic, including defaults. The overrides were validated when they were set. */
 export function resolveTopicConfig(overrides: TopicConfigOverrides): TopicConfig {
   const hasRetention = hasCleanupPolicy(overrides, "delete");
+  const hasLogAppendTime =
+    topicSetting(overrides, "message.timestamp.type").trim() === "LogAppendTime";
+  const number = (name: TopicConfigName): number => numberSetting(overrides, name);
   return {
-    retentionMs: hasRetention ? numberSetting(overrides, "retention.ms") : -1,
-    retentionBytes: hasRetention ? numberSetting(overrides, "retention.bytes") : -1,
-    segmentBytes: numberSetting(overrides, "segment.bytes"),
-    segmentMs: numberSetting(overrides, "segment.ms"),
-    maxMessageBytes: numberSetting(overrides, "max.message.bytes"),
-    compressionType: "producer",
+    retentionMs: hasRetention ? number("retention.ms") : -1,
+    retentionBytes: hasRetention ? Math.max(-1, number("retention.bytes")) : -1,
+    // Smaller segments would make a file of each write.
+    segmentBytes: Math.max(number("segment.bytes"), TOPIC_CONFIG["segment.bytes"].min),
+    segmentMs: Math.max(number("segment.ms"), TOPIC_CONFIG["segment.ms"].min),
+    // A larger batch could be stored, but no released SDK could read it.
+    maxMessageBytes: Math.min(number("max.message.bytes"), TOPIC_CONFIG["max.message.bytes"].max),
     compaction: hasCleanupPolicy(overrides, "compact") ? compactionConfig(overrides) : undefined,
-    messageTimestampType: "CreateTime",
+    hasLogAppendTime,
+    timestampBounds: hasLogAppendTime ? undefined : timestampBounds(overrides),
   };
 }

@@ -17,6 +17,7 @@ export interface PendingAppend {
   readonly baseOffset: number;
   readonly sizeBytes: number;
   readonly proposedAtMs: number;
+  readonly logAppendTimeMs?: number | undefined;
   /** More than one when retries arrive while the first attempt is in flight. */
   readonly waiters: Set<AppendWaiter>;
 }

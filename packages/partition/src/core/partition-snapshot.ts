@@ -29,7 +29,12 @@ const snapshotShape = shape.object({
       epoch: counter,
       seenWallMs: counter,
       batches: shape.list(
-        shape.object({ firstSequence: counter, lastSequence: counter, baseOffset: counter }),
+        shape.object({
+          firstSequence: counter,
+          lastSequence: counter,
+          baseOffset: counter,
+          logAppendTimeMs: shape.optional(counter),
+        }),
       ),
     }),
   ),

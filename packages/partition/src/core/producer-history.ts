@@ -5,6 +5,8 @@ export interface ProducerBatch {
   readonly firstSequence: number;
   readonly lastSequence: number;
   readonly baseOffset: number;
+  /** The time that the broker gave its records. The answer to a duplicate repeats it. */
+  readonly logAppendTimeMs?: number | undefined;
 }
 
 /** The newest epoch of a producer and the last batches of that epoch, oldest first. */
@@ -28,6 +30,8 @@ export interface BatchIdentity {
   readonly epoch: number;
   readonly firstSequence: number;
   readonly recordCount: number;
+  /** The time that the broker gave its records, once it has. */
+  readonly logAppendTimeMs?: number | undefined;
 }
 
 /** Batches to remember per producer: as many as a Kafka producer may have in flight. */

@@ -181,5 +181,6 @@ function toBatch(identity: BatchIdentity, baseOffset: number): ProducerBatch {
     firstSequence: identity.firstSequence,
     lastSequence: lastSequenceOf(identity),
     baseOffset,
+    logAppendTimeMs: identity.logAppendTimeMs,
   };
 }

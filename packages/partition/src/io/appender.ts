@@ -1,16 +1,17 @@
 import { type Clock, CodedError, type ErrorCode } from "@stratalog/base";
 import {
+  BATCH_HEADER_BYTES,
   BATCH_RECORDS_MAX,
   COMPRESSIONS,
   patchBaseOffset,
   patchLeaderEpoch,
+  patchLogAppendTime,
+  patchMaxTimestamp,
   validateBatch,
-  baseSequenceOf,
-  producerEpochOf,
-  producerIdOf,
 } from "@stratalog/record-batch";
 import type { BatchHeader, Compression } from "@stratalog/record-batch";
 import { AppendQueue, type AppendWaiter, type PendingAppend } from "../core/append-queue.ts";
+import { identityOf } from "../core/batch-identity.ts";
 import type { BatchIdentity } from "../core/producer-history.ts";
 import type { ProducerTable } from "../core/producer-table.ts";
 import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
@@ -160,7 +161,7 @@ export class Appender {
     if (request.refusal !== undefined) throw request.refusal;
     this.#checkExpectedOffset(request.expectedOffset);
     this.#checkPressure();
-    this.#propose({ request, header, identity, reply });
+    this.#propose(request, header, reply);
   }
 
   /**
@@ -192,13 +193,17 @@ export class Appender {
   }
 
   #validate(batch: Uint8Array): BatchHeader {
+    const maxBytes = this.config.maxMessageBytes;
     const validation = validateBatch(batch, {
-      maxBytes: this.config.maxMessageBytes,
+      maxBytes,
       maxRecords: BATCH_RECORDS_MAX,
       compressions: this.#compressions(),
     });
     if (validation.ok) return validation.header;
-    throw new CodedError(validation.code, `${this.#state.name}: ${validation.message}`);
+    const details = batch.length > maxBytes ? { maxBytes } : {};
+    throw new CodedError(validation.code, `${this.#state.name}: ${validation.message}`, {
+      details,
+    });
   }
 
   /**
@@ -212,10 +217,9 @@ export class Appender {
       case "next":
         return false;
       case "duplicate": {
-        const { baseOffset } = verdict.batch;
-        const pending = this.#queue.find(baseOffset);
+        const pending = this.#queue.find(verdict.batch.baseOffset);
         if (pending === undefined || pending.isAcknowledged) {
-          reply.resolve(this.#result(baseOffset, this.#state.replication.term, true));
+          reply.resolve(this.#result(verdict.batch, this.#state.replication.term, true));
         } else {
           this.#wait(pending.append, request, { reply, duplicate: true });
         }
@@ -279,20 +283,27 @@ export class Appender {
     return new CodedError("THROTTLED", `${bytes} bytes of ${name} are not stored yet; retry soon`);
   }
 
-  #propose(append: {
-    readonly request: ProduceRequest;
-    readonly header: BatchHeader;
-    readonly identity: BatchIdentity | undefined;
-    readonly reply: Reply;
-  }): void {
-    const { request, header, identity, reply } = append;
+  #propose(request: ProduceRequest, header: BatchHeader, reply: Reply): void {
     const { replication } = this.#state;
-    const { batch } = request;
+    const { batch, maxTimestampMs = header.maxTimestamp } = request;
+    const logAppendTimeMs = this.config.hasLogAppendTime ? this.#clock.wallMs() : undefined;
+    let sentHeader: Uint8Array | undefined;
+    if (logAppendTimeMs !== undefined) {
+      sentHeader = new Uint8Array(batch.subarray(0, BATCH_HEADER_BYTES));
+      patchLogAppendTime(batch, logAppendTimeMs);
+    } else if (maxTimestampMs !== header.maxTimestamp) {
+      patchMaxTimestamp(batch, maxTimestampMs);
+    }
     patchBaseOffset(batch, 0, replication.nextOffset);
     patchLeaderEpoch(batch, 0, replication.term);
     const answer = replication.propose({ kind: "data", payload: batch, span: header.recordCount });
-    if (!answer.ok) throw this.#refused(answer.reason);
+    if (!answer.ok) {
+      // A batch that waits for room is validated again, and no producer may send the broker's time.
+      if (sentHeader !== undefined) batch.set(sentHeader);
+      throw this.#refused(answer.reason);
+    }
     const { index, term, baseOffset } = answer;
+    const identity = identityOf(header, logAppendTimeMs);
     if (identity !== undefined) this.#producers.propose(identity, baseOffset);
     const pending: PendingAppend = {
       index,
@@ -300,10 +311,11 @@ export class Appender {
       baseOffset,
       sizeBytes: batch.byteLength,
       proposedAtMs: this.#clock.monotonicMs(),
+      logAppendTimeMs,
       waiters: new Set(),
     };
     this.#queue.push(pending);
-    if (request.acks === "none") reply.resolve(this.#result(baseOffset, term, false));
+    if (request.acks === "none") reply.resolve(this.#result(pending, term, false));
     else this.#wait(pending, request, { reply, duplicate: false });
   }
 
@@ -324,9 +336,9 @@ export class Appender {
     const { reply, duplicate } = call;
     const waiter: AppendWaiter = {
       acks: request.acks === "leader" ? "leader" : "all",
-      onStored: ({ baseOffset, term }) => {
+      onStored: (stored) => {
         this.#deadlines.remove(deadline);
-        reply.resolve(this.#result(baseOffset, term, duplicate));
+        reply.resolve(this.#result(stored, stored.term, duplicate));
       },
       onLost: () => {
         this.#deadlines.remove(deadline);
@@ -341,37 +353,12 @@ export class Appender {
     pending.waiters.add(waiter);
   }
 
-  #result(baseOffset: number, leaderEpoch: number, duplicate: boolean): ProduceResult {
+  #result(
+    { baseOffset, logAppendTimeMs }: Pick<PendingAppend, "baseOffset" | "logAppendTimeMs">,
+    leaderEpoch: number,
+    duplicate: boolean,
+  ): ProduceResult {
     const { logStartOffset } = this.#state.log;
-    return { baseOffset, leaderEpoch, logStartOffset, duplicate };
+    return { baseOffset, leaderEpoch, logStartOffset, duplicate, logAppendTimeMs };
   }
-}
-
-/** The producer fields of a header; undefined when the batch is not idempotent. */
-function identityOf(header: {
-  readonly producerId: number;
-  readonly producerEpoch: number;
-  readonly baseSequence: number;
-  readonly recordCount: number;
-}): BatchIdentity | undefined {
-  if (header.producerId < 0 || header.baseSequence < 0) return undefined;
-  return {
-    producerId: header.producerId,
-    epoch: header.producerEpoch,
-    firstSequence: header.baseSequence,
-    recordCount: header.recordCount,
-  };
-}
-
-/** The identity of a batch in the log. Compaction removes records, but not their sequences. */
-export function storedIdentity(frame: {
-  readonly payload: Uint8Array;
-  readonly span: number;
-}): BatchIdentity | undefined {
-  return identityOf({
-    producerId: producerIdOf(frame.payload, 0),
-    producerEpoch: producerEpochOf(frame.payload, 0),
-    baseSequence: baseSequenceOf(frame.payload, 0),
-    recordCount: frame.span,
-  });
 }

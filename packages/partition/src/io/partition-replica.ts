@@ -6,6 +6,7 @@ import type {
   InstalledSnapshot,
   Replication,
 } from "@stratalog/raft-host";
+import { storedIdentity } from "../core/batch-identity.ts";
 import { decodePartitionCommand } from "../core/partition-command.ts";
 import {
   decodePartitionSnapshot,
@@ -34,7 +35,7 @@ import type {
   PartitionReadRequest,
   RecordDeletion,
 } from "../ports/partition-service.ts";
-import { Appender, storedIdentity } from "./appender.ts";
+import { Appender } from "./appender.ts";
 import { LogStart } from "./log-start.ts";
 import { Reader } from "./reader.ts";
 import type { PartitionReplicaOptions } from "./replica-options.ts";

@@ -1,4 +1,10 @@
-import { baseOffsetOf, type Compression, leaderEpochOf } from "@stratalog/record-batch";
+import {
+  baseOffsetOf,
+  type Compression,
+  decodeBatch,
+  leaderEpochOf,
+  validateBatch,
+} from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it } from "vitest";
 import type { StoragePressure } from "./appender.ts";
@@ -358,5 +364,43 @@ describe("a call that waits for room", () => {
       { code: "THROTTLED" },
       { code: "NOT_LEADER" },
     ]);
+  });
+});
+
+describe("a topic with the broker's time", () => {
+  const config = { hasLogAppendTime: true };
+
+  it("gives it to every record, under a valid checksum", async () => {
+    const { replica, raft, time } = await openLeader({ config });
+    const stored = replica.produce({ ...acksAll, batch: testBatch({ values: ["a", "b"] }) });
+    raft.commit();
+    expect((await stored).logAppendTimeMs).toBe(time.wallMs());
+    const [batch = new Uint8Array()] = (await replica.read({ offset: 0, maxBytes: 1 })).batches;
+    expect(validateBatch(batch, { maxBytes: 200, controlBatches: "accept" }).ok).toBe(true);
+    const times = [...decodeBatch(batch)].map(({ timestampMs }) => timestampMs);
+    expect(times).toEqual([time.wallMs(), time.wallMs()]);
+  });
+
+  it("tells a duplicate the time of its original, in flight and stored", async () => {
+    const { replica, raft, time } = await openLeader({ config });
+    const send = () => replica.produce({ ...acksAll, batch: from(0) });
+    const original = { duplicate: true, logAppendTimeMs: time.wallMs() };
+    void send();
+    await time.advanceAsync(100);
+    const inFlight = send();
+    raft.commit();
+    expect(await inFlight).toMatchObject(original);
+    expect(await send()).toMatchObject(original);
+  });
+
+  it("stores a batch that had to wait for room", async () => {
+    const { replica, raft, time } = await openLeader({ config });
+    raft.refusal = "overloaded";
+    const waiting = watch(replica.produce({ ...acksAll, batch: from(0), waitsForRoom: true }));
+    raft.refusal = undefined;
+    await time.advanceAsync(500);
+    raft.commit();
+    await turn();
+    expect(waiting.state).toMatchObject({ baseOffset: 0, duplicate: false });
   });
 });

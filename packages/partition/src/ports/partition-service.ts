@@ -58,6 +58,8 @@ export interface ProduceRequest {
    * already: the topic's policy may have changed since an earlier attempt.
    */
   readonly refusal?: CodedError;
+  /** The newest time of the batch's records, when they were read. It corrects the header. */
+  readonly maxTimestampMs?: number;
   /** The call fails with WRONG_EXPECTED_OFFSET when the partition does not end at this offset. */
   readonly expectedOffset?: number | undefined;
   /** The client's leader epoch. */
@@ -71,6 +73,8 @@ export interface ProduceResult {
   readonly logStartOffset: number;
   /** The batch was already stored; `baseOffset` is its offset. */
   readonly duplicate: boolean;
+  /** The time that the broker gave the records; undefined when they keep their own. */
+  readonly logAppendTimeMs?: number | undefined;
 }
 
 export interface PartitionReadRequest {

@@ -34,11 +34,14 @@ export interface BatchRules {
 /** The header of a valid batch, or why it is invalid. */
 export type BatchValidation = { readonly ok: true; readonly header: BatchHeader } | BatchFailure;
 
-/**
- * Maximum number of records that a producer puts into one batch. It bounds the memory of readers,
- * which may decode a whole batch at once.
- */
+/** Maximum number of records that the SDK puts into one batch. Brokers of every release take it. */
 export const BATCH_RECORDS_MAX = 50_000;
+
+/**
+ * Maximum number of records in a stored batch. Kafka's producers limit a batch by its bytes alone.
+ * It bounds the memory of readers, which may decode a whole batch at once.
+ */
+export const STORED_RECORDS_MAX = 1_000_000;
 
 /** An empty record: length, attributes, two deltas, two null lengths, no headers. */
 const RECORD_BYTES_MIN = 7;
@@ -117,7 +120,7 @@ function checkCount(header: BatchHeader, rules: BatchRules): BatchFailure | unde
   if (recordCount > maxRecords) {
     return batchFailure(
       "MESSAGE_TOO_LARGE",
-      `a batch of ${recordCount} records; at most ${maxRecords} are allowed`,
+      `a batch of ${recordCount} records; at most ${maxRecords} are allowed: send smaller batches`,
     );
   }
   return undefined;

@@ -1,8 +1,8 @@
 import { compressionTypeOf } from "../core/header.ts";
 import { loadCodec } from "./codecs.ts";
 import { type DenseBatches, denseBatches, type DenseRange } from "./dense-batches.ts";
-import { checkKeys, type KeyCheck } from "./key-check.ts";
 import { recodeBatch } from "./recode-batch.ts";
+import { inspectRecords, type RecordCheck, type RecordRules } from "./record-check.ts";
 
 /** The tasks for which brokers decompress a client's batch. They run in a thread. */
 export const batchTasks = {
@@ -13,8 +13,8 @@ export const batchTasks = {
     await loadCodec(compressionTypeOf(batch, 0) ?? "none");
     return await denseBatches(batch, range);
   },
-  async checkKeys(batch: Uint8Array): Promise<KeyCheck> {
+  async inspectRecords(batch: Uint8Array, rules: RecordRules): Promise<RecordCheck> {
     await loadCodec(compressionTypeOf(batch, 0) ?? "none");
-    return checkKeys(batch);
+    return inspectRecords(batch, rules);
   },
 };

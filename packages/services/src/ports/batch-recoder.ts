@@ -1,4 +1,4 @@
-import type { DenseBatches, DenseRange, KeyCheck } from "@stratalog/record-batch";
+import type { DenseBatches, DenseRange, RecordCheck, RecordRules } from "@stratalog/record-batch";
 
 /**
  * Decompresses and rewrites batches outside of the event loop. The caller keeps the bytes of
@@ -12,6 +12,6 @@ export interface BatchRecoder {
   recode(batch: Uint8Array, plainBytesMax: number): Promise<Uint8Array>;
   /** The records of a sparse batch, in batches with a record at each offset. */
   makeDense(batch: Uint8Array, range: DenseRange): Promise<DenseBatches>;
-  /** Finds the records that a compacted topic refuses. */
-  checkKeys(batch: Uint8Array): Promise<KeyCheck>;
+  /** Finds the records that a topic refuses, and the newest time of all. */
+  inspectRecords(batch: Uint8Array, rules: RecordRules): Promise<RecordCheck>;
 }

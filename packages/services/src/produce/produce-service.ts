@@ -1,12 +1,23 @@
 import { type Acks, type ByteBudget, type Clock, CodedError } from "@stratalog/base";
+import {
+  resolveTopicConfig,
+  type TopicConfig,
+  type TopicConfigOverrides,
+} from "@stratalog/metadata";
 import type { ProduceResult } from "@stratalog/partition";
-import { BatchBuilder, type RecordInput } from "@stratalog/record-batch";
+import {
+  BATCH_HEADER_BYTES,
+  BatchBuilder,
+  lacksMaxTimestamp,
+  type RecordInput,
+  type RecordRules,
+} from "@stratalog/record-batch";
 import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
-import { KeyedAppends } from "./keyed-appends.ts";
+import { CheckedAppends } from "./checked-appends.ts";
 
 /** Options of an append. */
 export interface AppendOptions extends PartitionName {
@@ -38,7 +49,8 @@ export class ProduceService {
   readonly budget: ByteBudget;
   readonly quotas: Quotas;
   readonly #finder: PartitionFinder;
-  readonly #appends: KeyedAppends;
+  readonly #appends: CheckedAppends;
+  readonly #configs = new WeakMap<TopicConfigOverrides, TopicConfig>();
   readonly #clock: Clock;
   readonly #metrics: ServiceMetrics;
 
@@ -50,7 +62,7 @@ export class ProduceService {
     readonly metrics: ServiceMetrics;
     readonly recoder: BatchRecoder;
   }) {
-    this.#appends = new KeyedAppends(options.recoder);
+    this.#appends = new CheckedAppends(options.recoder);
     this.#finder = options.finder;
     this.quotas = options.quotas;
     this.budget = options.budget;
@@ -69,8 +81,7 @@ export class ProduceService {
     this.budget.take(bytes);
     try {
       const replica = this.#finder.find(request, "produce", principal);
-      const needsKeys = this.#finder.hasPolicy(request.topic, "compact");
-      const result = await this.#appends.append(replica, request, needsKeys);
+      const result = await this.#appends.append(replica, request, this.#rulesFor(request));
       this.#metrics.appended(bytes, this.#clock.monotonicMs() - startMs);
       return result;
     } catch (error) {
@@ -92,5 +103,28 @@ export class ProduceService {
     const builder = new BatchBuilder();
     for (const record of records) builder.append(record);
     return await this.append({ ...options, batch: builder.build() }, principal);
+  }
+
+  /** Undefined when the batch's records need not be read. */
+  #rulesFor({ topic, batch }: BatchRequest): RecordRules | undefined {
+    const { compaction, timestampBounds: bounds, hasLogAppendTime } = this.#configOf(topic);
+    const needsKeys = compaction !== undefined;
+    if (bounds !== undefined) {
+      const nowMs = this.#clock.wallMs();
+      const latestMs = Math.min(nowMs + bounds.afterMaxMs, Number.MAX_SAFE_INTEGER);
+      return { needsKeys, times: { earliestMs: nowMs - bounds.beforeMaxMs, latestMs } };
+    }
+    const lacksTime =
+      !hasLogAppendTime && batch.length >= BATCH_HEADER_BYTES && lacksMaxTimestamp(batch);
+    return needsKeys || lacksTime ? { needsKeys } : undefined;
+  }
+
+  #configOf(topic: string): TopicConfig {
+    const settings = this.#finder.settingsOf(topic);
+    const known = this.#configs.get(settings);
+    if (known !== undefined) return known;
+    const config = resolveTopicConfig(settings);
+    this.#configs.set(settings, config);
+    return config;
   }
 }

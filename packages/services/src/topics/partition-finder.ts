@@ -4,6 +4,7 @@ import {
   checkTopicName,
   hasCleanupPolicy,
   type PartitionImage,
+  type TopicConfigOverrides,
   type TopicImage,
   topicByName,
 } from "@stratalog/metadata";
@@ -90,9 +91,14 @@ export class PartitionFinder {
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topicId } });
   }
 
+  /** The settings that are set on a topic. The object stays the same until one of them changes. */
+  settingsOf(topic: string): TopicConfigOverrides {
+    return topicByName(this.#metadata.image, topic)?.config ?? {};
+  }
+
   /** Whether the `cleanup.policy` of a topic includes `policy`. */
   hasPolicy(topic: string, policy: "compact" | "delete"): boolean {
-    return hasCleanupPolicy(topicByName(this.#metadata.image, topic)?.config ?? {}, policy);
+    return hasCleanupPolicy(this.settingsOf(topic), policy);
   }
 
   #checkTopicId(topic: string, topicId: string): void {

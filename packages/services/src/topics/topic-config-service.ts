@@ -18,6 +18,8 @@ import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 /** Largest number of settings in one request. */
 export const TOPIC_SETTINGS_MAX = 64;
 const SETTING_CHARACTERS_MAX = 1_024;
+/** Kafka's limit. A list of throttled replicas has an entry for each replica of a topic. */
+const REPLICA_LIST_CHARACTERS_MAX = 32_767;
 
 /** Sets settings of a topic and returns others to their defaults. */
 export interface TopicConfigChange {
@@ -153,7 +155,9 @@ export class TopicConfigService {
 /** Refuses values that are too long to store. Called by `TopicService` too. */
 export function checkSettingSizes(config: TopicConfigOverrides): void {
   const long = Object.keys(config).find((name) => {
-    return (config[name] ?? "").length > SETTING_CHARACTERS_MAX;
+    const isReplicaList = topicSettingRule(name)?.kind === "replicas";
+    const lengthMax = isReplicaList ? REPLICA_LIST_CHARACTERS_MAX : SETTING_CHARACTERS_MAX;
+    return (config[name] ?? "").length > lengthMax;
   });
   if (long !== undefined) throw new CodedError("INVALID_REQUEST", `${long} is too long`);
 }

@@ -35,6 +35,7 @@ export function topicSettings(
   return ALL_TOPIC_SETTINGS.flatMap((name) => {
     const rule = topicSettingRule(name);
     if (rule === undefined) return [];
+    if (rule.isUnlisted === true && topic.config[name] === undefined) return [];
     const { type, meaning } = rule;
     // Raft commits on a majority, so that is the default of `min.insync.replicas`.
     const builtIn =

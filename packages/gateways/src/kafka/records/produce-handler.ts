@@ -12,6 +12,7 @@ import {
   magicOf,
   totalBytesOf,
 } from "@stratalog/record-batch";
+import { RefusedRecords } from "@stratalog/services";
 import { partitionErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler, noteTopic } from "../handler.ts";
 
@@ -21,6 +22,11 @@ type Partition = ResponseTo<typeof produceApi>["responses"][number]["partitionRe
 const ACKS: Readonly<Record<number, Acks>> = { [-1]: "all", 0: "none", 1: "leader" };
 /** First version whose clients may send zstd. */
 const ZSTD_SINCE = 7;
+/** Short, because an answer may have one for each record of a batch. */
+const FAULT_MESSAGES = {
+  "no-key": "a compacted topic needs a key",
+  timestamp: "the timestamp is out of range",
+} as const;
 
 /**
  * Appends batches. Each one reaches the service synchronously, so pipelined requests keep their
@@ -72,23 +78,40 @@ async function append(
   }
   try {
     const timeoutMs = Math.min(Math.max(0, request.timeoutMs), call.timeoutMs);
-    const { baseOffset, logStartOffset } = await call.services.produce.append(
+    const result = await call.services.produce.append(
       // Waits instead of refusing: without idempotence, later batches in flight would overtake a
       // refused one.
       { topic, partition, batch: records, acks, timeoutMs, waitsForRoom: true },
       call.principal,
     );
-    return { index: partition, errorCode: KAFKA_ERRORS.NONE, baseOffset, logStartOffset };
+    const { baseOffset, logStartOffset, logAppendTimeMs = -1 } = result;
+    return {
+      index: partition,
+      errorCode: KAFKA_ERRORS.NONE,
+      baseOffset,
+      logAppendTimeMs,
+      logStartOffset,
+    };
   } catch (error) {
     const errorMessage = CodedError.is(error) ? error.message : null;
-    const code = partitionErrorOf(error, call);
-    // The request is well formed; what is wrong with it is the batch.
-    const errorCode = code === KAFKA_ERRORS.INVALID_REQUEST ? KAFKA_ERRORS.INVALID_RECORD : code;
-    const { recordIndex: batchIndex } = CodedError.from(error).details;
-    const recordErrors =
-      typeof batchIndex === "number" ? [{ batchIndex, batchIndexErrorMessage: errorMessage }] : [];
-    return { ...failed, errorCode, errorMessage, recordErrors };
+    const faults = error instanceof RefusedRecords ? error.faults : [];
+    const recordErrors = faults.map(({ index, fault }) => {
+      return { batchIndex: index, batchIndexErrorMessage: FAULT_MESSAGES[fault] };
+    });
+    return { ...failed, errorCode: appendErrorOf(error, call), errorMessage, recordErrors };
   }
+}
+
+function appendErrorOf(error: unknown, call: KafkaCall): number {
+  const code = partitionErrorOf(error, call);
+  const { untimelyCount, maxBytes } = CodedError.from(error).details;
+  if (untimelyCount !== undefined) return KAFKA_ERRORS.INVALID_TIMESTAMP;
+  // The request is well formed; what is wrong with it is the batch.
+  if (code === KAFKA_ERRORS.INVALID_REQUEST) return KAFKA_ERRORS.INVALID_RECORD;
+  // Java's producer answers MESSAGE_TOO_LARGE by splitting to its `batch.size`. A batch with too many
+  // records or decompressed bytes would come again as it is, so it gets an error that ends it.
+  const isOwnLimit = code === KAFKA_ERRORS.MESSAGE_TOO_LARGE && maxBytes === undefined;
+  return isOwnLimit ? KAFKA_ERRORS.RECORD_LIST_TOO_LARGE : code;
 }
 
 /** Kafka's error code for an append that cannot be served; undefined for a valid one. */

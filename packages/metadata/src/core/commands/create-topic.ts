@@ -4,6 +4,7 @@ import { LEVEL } from "../feature-level.ts";
 import { textMapShape, topicIdShape } from "../fields.ts";
 import { type MetadataImage, type TopicKind, topicByName } from "../image.ts";
 import { placePartitions } from "../placement.ts";
+import { settingBeyondSecondRelease } from "../second-release-topic-config.ts";
 import {
   checkCompactionLags,
   checkReplicaMinimum,
@@ -196,7 +197,16 @@ export function refuseConfig(
     );
   }
   const impossible = checkReplicaMinimum(config, replicationFactor) ?? checkCompactionLags(config);
-  return impossible === undefined ? undefined : refuse("INVALID_CONFIG", impossible);
+  if (impossible !== undefined) return refuse("INVALID_CONFIG", impossible);
+  if (featureLevel >= LEVEL.kafkaTopicSettings) return undefined;
+  const name = settingBeyondSecondRelease(config, replicationFactor);
+  if (name === undefined) return undefined;
+  return refuse(
+    "INVALID_CONFIG",
+    `${name}=${config[name]} is accepted from feature level ${LEVEL.kafkaTopicSettings} on, and ` +
+      `the cluster is at ${featureLevel}: finish the upgrade first`,
+    { name },
+  );
 }
 
 /** All registered brokers are fenced, so none can lead a new partition. */

@@ -2,31 +2,34 @@ import { CodedError } from "@stratalog/base";
 import type { PartitionService, ProduceRequest, ProduceResult } from "@stratalog/partition";
 import {
   BATCH_HEADER_BYTES,
-  checkKeys,
+  baseTimestampOf,
+  inspectRecords,
   compressionTypeOf,
-  type KeyCheck,
+  type RecordCheck,
+  type RecordRules,
 } from "@stratalog/record-batch";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
+import { RefusedRecords } from "./refused-records.ts";
 
 type Replica = Pick<PartitionService, "produce">;
 type Request = ProduceRequest & { readonly topic: string };
 
 /**
- * Passes batches to their partitions in order, and checks the keys of those for compacted topics.
+ * Passes batches to their partitions in order, and reads the records of those that come with rules.
  * A compressed batch is checked in a thread, and later batches of its partition wait for it. The
- * broker's budget of unanswered bytes bounds the queue. Created by `ProduceService`.
+ * broker's budget of unanswered bytes bounds the queue.
  */
-export class KeyedAppends {
-  readonly #recoder: Pick<BatchRecoder, "checkKeys">;
+export class CheckedAppends {
+  readonly #recoder: Pick<BatchRecoder, "inspectRecords">;
   /** Resolves when the last waiting batch has reached its partition. */
   readonly #lastTurns = new Map<Replica, Promise<void>>();
 
-  constructor(recoder: Pick<BatchRecoder, "checkKeys">) {
+  constructor(recoder: Pick<BatchRecoder, "inspectRecords">) {
     this.#recoder = recoder;
   }
 
-  append(replica: Replica, request: Request, needsKeys: boolean): Promise<ProduceResult> {
-    const checked = needsKeys ? this.#check(request) : request;
+  append(replica: Replica, request: Request, rules?: RecordRules): Promise<ProduceResult> {
+    const checked = rules === undefined ? request : this.#check(request, rules);
     const previous = this.#lastTurns.get(replica);
     if (previous === undefined && !(checked instanceof Promise)) return replica.produce(checked);
     return new Promise((resolve) => {
@@ -39,27 +42,30 @@ export class KeyedAppends {
   }
 
   /** A refused batch still goes to its partition, which tracks the producer's sequence. */
-  #check(request: Request): Request | Promise<Request> {
+  #check(request: Request, rules: RecordRules): Request | Promise<Request> {
     const { batch } = request;
     if (batch.length < BATCH_HEADER_BYTES || compressionTypeOf(batch, 0) === "none") {
-      return judged(request, checkKeys(batch));
+      return judged(request, rules, inspectRecords(batch, rules));
     }
-    return this.#recoder.checkKeys(batch).then(
-      (check) => judged(request, check),
+    return this.#recoder.inspectRecords(batch, rules).then(
+      (check) => judged(request, rules, check),
       // The thread's failure is THROTTLED, which waiting in the partition would not cure.
       (error: unknown) => ({ ...request, waitsForRoom: false, refusal: CodedError.from(error) }),
     );
   }
 }
 
-function judged(request: Request, check: KeyCheck): Request {
-  const { topic } = request;
-  if (!check.ok) {
+function judged(request: Request, rules: RecordRules, check: RecordCheck): Request {
+  const { topic, batch } = request;
+  if (check.ok) {
+    const isClean = check.keylessIndexes.length + check.untimelyIndexes.length === 0;
+    if (isClean) return { ...request, maxTimestampMs: check.maxTimestampMs };
+    return { ...request, refusal: new RefusedRecords(topic, check, rules) };
+  }
+  if (rules.needsKeys || rules.times !== undefined) {
     return { ...request, refusal: new CodedError(check.code, `${topic}: ${check.message}`) };
   }
-  const { keylessCount, firstIndex: recordIndex } = check;
-  if (keylessCount === 0) return request;
-  const message = `topic ${topic} is compacted, so each record needs a key`;
-  const details = { topic, keylessCount, recordIndex };
-  return { ...request, refusal: new CodedError("INVALID_REQUEST", message, { details }) };
+  // Only the time was wanted. The topic takes unreadable records, so the first one's has to do.
+  const firstMs = baseTimestampOf(batch, 0);
+  return Number.isSafeInteger(firstMs) ? { ...request, maxTimestampMs: firstMs } : request;
 }

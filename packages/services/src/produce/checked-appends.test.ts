@@ -2,9 +2,10 @@ import { CodedError, deferred, encodeUtf8 } from "@stratalog/base";
 import { openLeader, testBatch } from "@stratalog/partition/testing";
 import { BatchBuilder, batchTasks, compressBatch } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
-import { KeyedAppends } from "./keyed-appends.ts";
+import { CheckedAppends } from "./checked-appends.ts";
 
 const request = { topic: "prices", acks: "none", timeoutMs: 1_000 } as const;
+const KEYS = { needsKeys: true };
 
 function batchOf(...keys: readonly (string | null)[]): Uint8Array {
   const builder = new BatchBuilder();
@@ -20,7 +21,7 @@ describe("appends to a compacted topic", () => {
     const { replica } = await openLeader();
     const append = async (plain: Uint8Array) => {
       const batch = await compressBatch(plain, compression);
-      return await new KeyedAppends(batchTasks).append(replica, { ...request, batch }, true);
+      return await new CheckedAppends(batchTasks).append(replica, { ...request, batch }, KEYS);
     };
     await expect(append(batchOf("a", null, "b", null))).rejects.toMatchObject({
       code: "INVALID_REQUEST",
@@ -32,14 +33,15 @@ describe("appends to a compacted topic", () => {
   it("keep their order behind a batch that is being checked", async () => {
     const { replica } = await openLeader();
     const gate = deferred<void>();
-    const appends = new KeyedAppends({
-      checkKeys: (batch) => gate.promise.then(() => batchTasks.checkKeys(batch)),
+    const appends = new CheckedAppends({
+      inspectRecords: (batch, rules) =>
+        gate.promise.then(() => batchTasks.inspectRecords(batch, rules)),
     });
     const compressed = await compressBatch(batchOf("a"), "gzip");
     const results = Promise.all([
-      appends.append(replica, { ...request, batch: compressed }, true),
-      appends.append(replica, { ...request, batch: batchOf("b") }, true),
-      appends.append(replica, { ...request, batch: batchOf(null) }, false),
+      appends.append(replica, { ...request, batch: compressed }, KEYS),
+      appends.append(replica, { ...request, batch: batchOf("b") }, KEYS),
+      appends.append(replica, { ...request, batch: batchOf(null) }),
     ]);
     gate.resolve();
     expect((await results).map(({ baseOffset }) => baseOffset)).toEqual([0, 1, 2]);
@@ -48,9 +50,9 @@ describe("appends to a compacted topic", () => {
   it("fail at once when the thread does", async () => {
     const { replica } = await openLeader();
     const ended = new CodedError("THROTTLED", "the thread ended");
-    const appends = new KeyedAppends({ checkKeys: () => Promise.reject(ended) });
+    const appends = new CheckedAppends({ inspectRecords: () => Promise.reject(ended) });
     const batch = await compressBatch(batchOf("a"), "gzip");
-    const append = appends.append(replica, { ...request, batch, waitsForRoom: true }, true);
+    const append = appends.append(replica, { ...request, batch, waitsForRoom: true }, KEYS);
     await expect(append).rejects.toBe(ended);
   });
 
@@ -59,7 +61,11 @@ describe("appends to a compacted topic", () => {
     const append = (needsKeys: boolean) => {
       const batch = testBatch({ producer: { id: 7, epoch: 0, sequence: 0 } });
       const idempotent = { ...request, acks: "all", batch } as const;
-      return new KeyedAppends(batchTasks).append(replica, idempotent, needsKeys);
+      return new CheckedAppends(batchTasks).append(
+        replica,
+        idempotent,
+        needsKeys ? KEYS : undefined,
+      );
     };
     const first = append(false);
     raft.commit();
@@ -69,10 +75,10 @@ describe("appends to a compacted topic", () => {
 
   it("are refused when they are cut off anywhere", async () => {
     const { replica } = await openLeader();
-    const appends = new KeyedAppends(batchTasks);
+    const appends = new CheckedAppends(batchTasks);
     for (const whole of [batchOf("a"), await compressBatch(batchOf("a"), "gzip")]) {
       for (let length = 0; length < whole.length; length++) {
-        const append = appends.append(replica, { ...request, batch: whole.slice(0, length) }, true);
+        const append = appends.append(replica, { ...request, batch: whole.slice(0, length) }, KEYS);
         await expect(append).rejects.toMatchObject({ code: "CORRUPT_BATCH" });
       }
     }
