@@ -66,6 +66,29 @@ describe("topics", () => {
     ]);
   });
 
+  it("are deleted by an id beside an empty name, and never by an id beside a name", async () => {
+    await using port = await startKafkaPort();
+    await port.cluster.addTopic("mail", 1);
+    const client = await port.connect();
+    const [orders = "", mail = ""] = ["orders", "mail"].map((name) => {
+      return port.cluster.image.topicIds.get(name);
+    });
+    const errorsOf = async (...topics: { name: string | null; topicId: string }[]) => {
+      const { responses } = await client.call(deleteTopicsApi, 6, { topics, timeoutMs: 1_000 });
+      return responses.map(({ errorCode }) => errorCode);
+    };
+    const { NONE, INVALID_REQUEST } = KAFKA_ERRORS;
+    expect(
+      await errorsOf({ name: "orders", topicId: mail }, { name: null, topicId: NO_UUID }),
+    ).toEqual([INVALID_REQUEST, INVALID_REQUEST]);
+    expect(port.cluster.image.topics.size).toBe(2);
+    expect(await errorsOf({ name: "", topicId: orders }, { name: "", topicId: mail })).toEqual([
+      NONE,
+      NONE,
+    ]);
+    expect(port.cluster.image.topics.size).toBe(0);
+  });
+
   it("grow, when they are not only checked", async () => {
     await using port = await startKafkaPort();
     const client = await port.connect();

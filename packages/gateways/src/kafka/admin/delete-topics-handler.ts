@@ -1,7 +1,8 @@
+import { CodedError } from "@stratalog/base";
 import { deleteTopicsApi, KAFKA_ERRORS, NO_UUID, type ResponseTo } from "@stratalog/kafka-protocol";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 import { visibleTopicName } from "../visible-topic.ts";
-import { answerEach, type PartOutcome, outcomeOf, limitedBy } from "./resource-calls.ts";
+import { answerEach, failure, type PartOutcome, outcomeOf, limitedBy } from "./resource-calls.ts";
 
 type Deleted = ResponseTo<typeof deleteTopicsApi>["responses"][number];
 
@@ -19,12 +20,8 @@ export const deleteTopicsHandler = kafkaHandler(
     const limited = limitedBy(call, request.timeoutMs);
     const named = request.topicNames.map((name) => ({ name, topicId: NO_UUID }));
     const responses = await answerEach<Wanted, Deleted>([...named, ...request.topics], {
-      key: ({ name, topicId }) => name ?? topicId,
-      refuse: (wanted, error) => ({
-        ...wanted,
-        errorCode: KAFKA_ERRORS.INVALID_REQUEST,
-        errorMessage: error.message,
-      }),
+      key: ({ name, topicId }) => (topicId === NO_UUID ? `topic ${name}` : `id ${topicId}`),
+      refuse: (wanted, error) => ({ ...wanted, ...failure(error, call) }),
       answer: (wanted) => deleteTopic(wanted, limited),
     });
     return { responses };
@@ -33,7 +30,12 @@ export const deleteTopicsHandler = kafkaHandler(
 
 async function deleteTopic({ name, topicId }: Wanted, call: KafkaCall): Promise<Deleted> {
   const { topics, metadata, access } = call.services;
-  if (name !== null) {
+  // Some clients send an empty name beside the id. A real one might be of another topic.
+  if (topicId === NO_UUID ? name === null : Boolean(name)) {
+    const error = new CodedError("INVALID_REQUEST", "a topic is deleted by its name or by its id");
+    return { name, topicId, ...failure(error, call) };
+  }
+  if (name !== null && topicId === NO_UUID) {
     const isVisible = access.allows(call.principal, "describeTopic", name);
     const knownId = isVisible ? (metadata.image.topicIds.get(name) ?? NO_UUID) : NO_UUID;
     return { name, topicId: knownId, ...(await outcomeOf(topics.delete({ name }, call), call)) };
