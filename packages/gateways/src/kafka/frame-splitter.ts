@@ -1,5 +1,8 @@
-/** Why a client's bytes are no requests of Kafka's protocol. */
-export type FrameProblem = "HTTP" | "TLS" | "a request that is too large";
+/** The largest request, and what an operator knows that limit as. */
+interface FrameLimit {
+  readonly maxBytes: number;
+  readonly name: string;
+}
 
 const LENGTH_BYTES = 4;
 /** Requests up to this size use Node's shared buffer pool, which is cheaper than allocating. */
@@ -10,7 +13,7 @@ const SHARED_BYTES_MAX = 2_048;
  * copied out of the socket's chunks, because its records stay in memory after it is answered.
  */
 export class FrameSplitter {
-  readonly #maxBytes: () => number;
+  readonly #limit: () => FrameLimit;
   readonly #onFrame: (frame: Uint8Array) => void;
   readonly #length = Buffer.alloc(LENGTH_BYTES);
   #lengthBytes = 0;
@@ -18,11 +21,11 @@ export class FrameSplitter {
   #frameBytes = 0;
 
   constructor(options: {
-    /** Largest request; asked at the start of each frame. */
-    readonly maxBytes: () => number;
+    /** Asked at the start of each frame. */
+    readonly limit: () => FrameLimit;
     readonly onFrame: (frame: Uint8Array) => void;
   }) {
-    this.#maxBytes = options.maxBytes;
+    this.#limit = options.limit;
     this.#onFrame = options.onFrame;
   }
 
@@ -31,8 +34,11 @@ export class FrameSplitter {
     return this.#lengthBytes + this.#frameBytes;
   }
 
-  /** Calls `onFrame` for each completed request. If it returns a problem, reading must stop. */
-  push(chunk: Buffer): FrameProblem | undefined {
+  /**
+   * Calls `onFrame` for each completed request. Returns what the client sent in place of one, if
+   * anything; then reading must stop.
+   */
+  push(chunk: Buffer): string | undefined {
     let position = 0;
     while (position < chunk.length) {
       if (this.#lengthBytes < LENGTH_BYTES) {
@@ -41,7 +47,8 @@ export class FrameSplitter {
         position += copied;
         if (this.#lengthBytes < LENGTH_BYTES) return undefined;
         const size = this.#length.readInt32BE(0);
-        if (size < 0 || size > this.#maxBytes()) return problemOf(this.#length);
+        const limit = this.#limit();
+        if (size < 0 || size > limit.maxBytes) return problemOf(this.#length, limit);
         this.#frame =
           size <= SHARED_BYTES_MAX ? Buffer.allocUnsafe(size) : Buffer.allocUnsafeSlow(size);
       }
@@ -59,7 +66,8 @@ export class FrameSplitter {
 }
 
 /** Guesses the client's protocol from an invalid length. A TLS handshake begins with 0x16 0x03. */
-function problemOf(start: Buffer): FrameProblem {
+function problemOf(start: Buffer, { maxBytes, name }: FrameLimit): string {
   if (start[0] === 0x16 && start[1] === 0x03) return "TLS";
-  return /^[A-Z]{2,4} ?$/.test(start.toString("latin1")) ? "HTTP" : "a request that is too large";
+  if (/^[A-Z]{2,4} ?$/.test(start.toString("latin1"))) return "HTTP";
+  return `a request that is too large: ${start.readUInt32BE(0)} bytes, and ${name} is ${maxBytes}`;
 }

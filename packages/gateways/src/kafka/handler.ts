@@ -52,6 +52,8 @@ export interface KafkaCall extends Call {
   readonly isOverQuota: boolean;
   /** How long the client should wait before its next request. */
   throttleMs(): number;
+  /** Logs that the request, or a part of it, is refused: many tools swallow the error. */
+  logRefusal(reason: string): void;
   /** Makes this request the connection's last, and logs why. Its answer is still sent. */
   closeAfterAnswer(reason: string): void;
   /** Closes the connection: the only way to report an error to a client that expects no answer. */

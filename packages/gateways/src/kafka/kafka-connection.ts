@@ -104,8 +104,10 @@ export class KafkaConnection {
     };
     this.#lastRequestMs = environment.steadyTime.clock.monotonicMs();
     this.#splitter = new FrameSplitter({
-      maxBytes: () =>
-        Math.min(environment.requestBytesMax, this.#logIn.isRequired ? LOG_IN_BYTES_MAX : Infinity),
+      limit: () =>
+        this.#logIn.isRequired && LOG_IN_BYTES_MAX < environment.requestBytesMax
+          ? { maxBytes: LOG_IN_BYTES_MAX, name: "the limit before a log-in" }
+          : { maxBytes: environment.requestBytesMax, name: "socket.request.max.bytes" },
       onFrame: (frame) => this.#receive(frame),
     });
     socket.on("data", (chunk) => this.#read(chunk));
@@ -274,6 +276,10 @@ export class KafkaConnection {
       logIn: this.#logIn,
       isOverQuota,
       throttleMs: () => this.#gate.throttleMs(principal, handler.operation),
+      logRefusal: (reason) => {
+        const refusal = { api: handler.api.name, user: principal.user, reason };
+        this.#environment.logRefusal(this.client, refusal);
+      },
       closeAfterAnswer: (reason) => this.#refuseAfterAnswer(reason),
       disconnect: () => this.#socket.destroy(),
       onSent: (callback) => answer.sentCallbacks.push(callback),

@@ -7,6 +7,13 @@ export interface KafkaMetrics {
   kafkaAnswered(api: string, durationMs: number): void;
 }
 
+/** Who was refused what, and why. */
+export interface RefusedRequest {
+  readonly api: string;
+  readonly user: string | undefined;
+  readonly reason: string;
+}
+
 /** Parts that all connections of a listener share. */
 export interface KafkaEnvironment {
   readonly listener: string;
@@ -24,4 +31,6 @@ export interface KafkaEnvironment {
   readonly timeoutMs: number;
   /** Reports a client that was disconnected for what it sent, or for its log-in. */
   refuse(client: KafkaClient, reason: string): void;
+  /** Reports a request that was answered with a refusal. */
+  logRefusal(client: KafkaClient, refusal: RefusedRequest): void;
 }

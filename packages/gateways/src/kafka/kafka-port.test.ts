@@ -117,7 +117,7 @@ describe("a connection", () => {
   it.each([
     ["HTTP", "GET / HTTP/1.1\r\n\r\n", "it sent HTTP"],
     ["TLS", "\x16\x03\x01\x02\x00\x01\x00", "it sent TLS"],
-    ["garbage", "\x7f\xff\xff\xff", "it sent a request that is too large"],
+    ["garbage", "\x7f\xff\xff\xff", "2147483647 bytes, and socket.request.max.bytes is 1048576"],
     ["an API that is not served", "\0\0\0\x0a\0\x63\0\0\0\0\0\0\0\0", "it asked for API 99"],
     ["an old version", "\0\0\0\x0a\0\0\0\x02\0\0\0\0\0\0", "it asked for Produce in version 2"],
     ["half a request", "\0\0\0\x0a\0\x03\0\x01\0\0\0\0\0\0", "a request is malformed"],

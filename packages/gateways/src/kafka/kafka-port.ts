@@ -3,6 +3,7 @@ import { TLSSocket } from "node:tls";
 import {
   afterPeriod,
   type Clock,
+  type LogFields,
   type Logger,
   type Random,
   RefusalLog,
@@ -68,6 +69,8 @@ export interface KafkaPortOptions extends KafkaSettings {
 
 /** Interval of the check for slow and for old connections. */
 const SWEEP_MS = 1_000;
+/** A client chooses its id, and a refusal may quote its names. */
+const LOGGED_CHARACTERS_MAX = 500;
 /** Spreads the ends of connections that were opened together. */
 const AGE_JITTER = 0.1;
 
@@ -103,7 +106,9 @@ export class KafkaPort implements ClientPort {
       metrics: options.metrics,
       requestBytesMax: options.limits.messageBytes,
       timeoutMs: options.requestTimeoutMs,
-      refuse: (client, reason) => this.#logRefusal(client, reason),
+      refuse: (client, reason) => this.#logDisconnect(client, reason),
+      logRefusal: (client, refusal) =>
+        this.#log(client, { ...refusal }, "a request of a Kafka client was refused"),
     };
     options.metrics.watchConnections({
       open: () => this.connectionCount,
@@ -195,12 +200,23 @@ export class KafkaPort implements ClientPort {
     });
   }
 
-  #logRefusal({ address, clientId, software }: KafkaClient, reason: string): void {
+  #logDisconnect(client: KafkaClient, reason: string): void {
     this.#counter.countRefused();
+    this.#log(client, { reason }, "a client of the Kafka port was disconnected");
+  }
+
+  #log(
+    client: KafkaClient,
+    fields: LogFields & { readonly reason: string },
+    message: string,
+  ): void {
+    const { address, software } = client;
+    const clientId = client.clientId.slice(0, LOGGED_CHARACTERS_MAX);
+    const reason = fields.reason.slice(0, LOGGED_CHARACTERS_MAX);
     this.#refusals.warn(
       `${address} ${reason}`,
-      { address, clientId, software, reason },
-      "a client of the Kafka port was disconnected",
+      { address, clientId, software, ...fields, reason },
+      message,
     );
   }
 }

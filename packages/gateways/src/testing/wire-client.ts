@@ -33,7 +33,7 @@ export class WireClient implements Disposable {
     this.closed = once(socket, "close");
     socket.on("error", () => {});
     const splitter = new FrameSplitter({
-      maxBytes: () => ANSWER_BYTES_MAX,
+      limit: () => ({ maxBytes: ANSWER_BYTES_MAX, name: "the limit of answers" }),
       onFrame: (frame) => (this.#onBareFrame ? this.#onBareFrame(frame) : this.#take(frame)),
     });
     socket.on("data", (chunk) => splitter.push(chunk));

@@ -27,6 +27,7 @@ export class TopicRefusals {
   readonly #lines: RateBucket;
   /** When each refusal was last logged, the oldest first. */
   readonly #loggedMs = new Map<string, number>();
+  readonly #seen = new WeakSet<CodedError>();
   /** Refusals without a line since the last line. */
   #omittedCount = 0;
 
@@ -49,6 +50,7 @@ export class TopicRefusals {
   /** Ignores errors that are no refusals: bugs, and calls that may have taken effect. */
   log({ action, topic: name, principal }: TopicRequest, error: unknown): void {
     if (!CodedError.is(error) || error.outcomeUnknown) return;
+    this.#seen.add(error);
     const topic = name.slice(0, TEXT_CHARACTERS_MAX);
     const reason = error.message.slice(0, TEXT_CHARACTERS_MAX);
     if (!this.#admit(`${action} ${topic} ${reason}`)) {
@@ -62,6 +64,11 @@ export class TopicRefusals {
     const level = error.code === "TOPIC_ALREADY_EXISTS" ? "info" : "warn";
     const fields = { topic, code: error.code, reason, user, peer, ...omitted };
     this.#logger[level](fields, `refused to ${action} a topic`);
+  }
+
+  /** Whether an error went through `log`, so that a gateway need not log it again. */
+  hasSeen(error: CodedError): boolean {
+    return this.#seen.has(error);
   }
 
   #admit(key: string): boolean {

@@ -76,15 +76,19 @@ export const scramCredentialHandlers: readonly KafkaHandler[] = [describeHandler
 /** Makes all edits of one user, or none. A password for a new name creates the user. */
 async function alter(name: string, edits: readonly Edit[], call: KafkaCall): Promise<PartOutcome> {
   const { users } = call.services;
+  const refuse = (error: KafkaError, reason: string): PartOutcome => {
+    call.logRefusal(reason);
+    return refused(error, reason);
+  };
   if (new Set(edits.map(({ mechanism }) => mechanism)).size < edits.length) {
-    return refused("DUPLICATE_RESOURCE", "a password is changed twice");
+    return refuse("DUPLICATE_RESOURCE", "a password is changed twice");
   }
   const verifiers: Verifier[] = [];
   const removedMechanisms: ScramMechanism[] = [];
   for (const edit of edits) {
     const mechanism = SCRAM_MECHANISMS.find((one) => NUMBERS[one] === edit.mechanism);
     if (mechanism === undefined) {
-      return refused("UNSUPPORTED_SASL_MECHANISM", `use ${SCRAM_MECHANISMS.join(" or ")}`);
+      return refuse("UNSUPPORTED_SASL_MECHANISM", `use ${SCRAM_MECHANISMS.join(" or ")}`);
     }
     if ("salt" in edit) {
       const { iterations, saltedPassword } = edit;
@@ -95,7 +99,7 @@ async function alter(name: string, edits: readonly Edit[], call: KafkaCall): Pro
         saltedPassword.length === bytes
           ? checkVerifier(verifier)
           : `a salted password of ${mechanism} has ${bytes} bytes`;
-      if (problem !== undefined) return refused("UNACCEPTABLE_CREDENTIAL", problem);
+      if (problem !== undefined) return refuse("UNACCEPTABLE_CREDENTIAL", problem);
       verifiers.push(verifier);
     } else {
       const { passwords } = users.describe(name, call);

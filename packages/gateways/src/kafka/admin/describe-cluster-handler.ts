@@ -16,6 +16,7 @@ export const describeClusterHandler = kafkaHandler(
     const none = { endpointType, clusterId: "", brokers: [] };
     if (endpointType !== BROKERS) {
       const errorMessage = "this is the address of a broker";
+      call.logRefusal(`a client asked for endpoints of type ${endpointType}: ${errorMessage}`);
       return { ...none, errorCode: KAFKA_ERRORS.MISMATCHED_ENDPOINT_TYPE, errorMessage };
     }
     try {

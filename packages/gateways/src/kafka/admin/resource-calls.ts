@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type ErrorCode } from "@stratalog/base";
 import { KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { administrationErrorOf } from "../error-codes.ts";
 import type { KafkaCall } from "../handler.ts";
@@ -15,8 +15,22 @@ export const DONE: PartOutcome = { errorCode: KAFKA_ERRORS.NONE, errorMessage: n
 /** Changes of one request that are made at the same time. */
 const PARALLEL_MAX = 16;
 
-/** The outcome of a part that failed. */
+/** Errors that say "not here" or "not so". Denials have the audit log, and the others pass. */
+const REFUSALS: ReadonlySet<ErrorCode> = new Set([
+  "INVALID_REQUEST",
+  "INVALID_CONFIG",
+  "INVALID_GROUP_ID",
+  "INVALID_REPLICATION_FACTOR",
+  "UNSUPPORTED_VERSION",
+  "UNKNOWN_BROKER",
+  "REASSIGNMENT_IN_PROGRESS",
+  "LAST_ADMINISTRATOR",
+]);
+
+/** The outcome of a part that failed. A refusal is logged. */
 export function failure(error: unknown, call: KafkaCall): PartOutcome {
+  const isRefusal = CodedError.is(error) && REFUSALS.has(error.code);
+  if (isRefusal && !call.services.topicRefusals.hasSeen(error)) call.logRefusal(error.message);
   const errorMessage = CodedError.is(error) ? error.message : null;
   return { errorCode: administrationErrorOf(error, call), errorMessage };
 }

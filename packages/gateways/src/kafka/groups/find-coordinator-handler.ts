@@ -1,10 +1,10 @@
 import { CodedError } from "@stratalog/base";
-import { findCoordinatorApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
+import { findCoordinatorApi, KAFKA_ERRORS, type KafkaError } from "@stratalog/kafka-protocol";
 import { addressOn } from "../../leader-address.ts";
 import { coordinatorErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 
-const GROUP_KEY = 0;
+const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const;
 /** First version with a list of keys. */
 const LIST_SINCE = 4;
 /** Time to find a coordinator, which may have to be elected. Clients ask again after that. */
@@ -37,9 +37,7 @@ export const findCoordinatorHandler = kafkaHandler(
 );
 
 async function find(groupId: string, keyType: number, call: KafkaCall): Promise<Answer> {
-  if (keyType !== GROUP_KEY) {
-    return failed(KAFKA_ERRORS.UNSUPPORTED_VERSION, "transactions are not supported");
-  }
+  if (keyType !== KEY_TYPE.group) return refuseKeyType(keyType, call);
   const { services, listener } = call;
   try {
     const timeoutMs = Math.min(call.timeoutMs, SEARCH_MS_MAX);
@@ -53,6 +51,28 @@ async function find(groupId: string, keyType: number, call: KafkaCall): Promise<
     return { errorCode: KAFKA_ERRORS.NONE, errorMessage: null, nodeId, host, port };
   } catch (error) {
     return failed(coordinatorErrorOf(error, call), CodedError.from(error).message);
+  }
+}
+
+/**
+ * The errors are chosen by what clients do with them: librdkafka ends its search at these two
+ * denials alone, and retries any other error until its timeout, without showing it.
+ */
+function refuseKeyType(keyType: number, call: KafkaCall): Answer {
+  const refuse = (error: KafkaError, reason: string): Answer => {
+    call.logRefusal(reason);
+    return failed(KAFKA_ERRORS[error], reason);
+  };
+  switch (keyType) {
+    case KEY_TYPE.transaction:
+      return refuse(
+        "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
+        "transactions are not supported: leave transactional.id unset",
+      );
+    case KEY_TYPE.share:
+      return refuse("CLUSTER_AUTHORIZATION_FAILED", "share groups are not supported");
+    default:
+      return refuse("INVALID_REQUEST", `there are no coordinators of type ${keyType}`);
   }
 }
 

@@ -182,8 +182,6 @@ it("FindCoordinator answers with the address on the client's listener, one key o
   expect(one).toMatchObject({ errorCode: 0, nodeId: 1, host: "b1.test", port: 9010 });
   const many = await client.call(findCoordinatorApi, 4, { coordinatorKeys: ["a", "b"] });
   expect(many.coordinators).toMatchObject([{ key: "a", nodeId: 1 }, { key: "b" }]);
-  const transaction = await client.call(findCoordinatorApi, 3, { key: "t", keyType: 1 });
-  expect(transaction).toMatchObject({ errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION });
 });
 
 it("tools see both types of groups, each where Kafka shows it", async () => {

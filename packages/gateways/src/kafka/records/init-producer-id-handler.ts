@@ -11,6 +11,7 @@ export const initProducerIdHandler = kafkaHandler(
     const failed = { producerId: -1, producerEpoch: -1 };
     if (request.transactionalId !== null) {
       // There are no transactions yet; this error ends the producer.
+      call.logRefusal("transactions are not supported: leave transactional.id unset");
       return { ...failed, errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION };
     }
     try {
