@@ -15,6 +15,7 @@ export {
   plain,
   type Site,
 } from "./http/http-listener.ts";
+export { KAFKA_NAMES } from "./kafka/admin/broker-settings.ts";
 export {
   KafkaPort,
   type KafkaPortMetrics,

@@ -4,18 +4,18 @@ import type { SettingValues } from "./settings.ts";
 
 /** The settings `access.*`, once `accessProblems` has found nothing. */
 export function accessConfigOf(values: SettingValues): BrokerConfig["access"] {
-  const { issuer, audience = "", url, file = "", userClaim } = oauthValues(values);
-  const keys = url === undefined ? { file } : { url };
+  const { issuer, audience = "", url, caFile, file = "", ...claims } = oauthValues(values);
+  const keys = url === undefined ? { file } : { url, caFile };
   return {
     adminFile: values["access.admin.file"],
-    oauth: issuer === undefined ? undefined : { issuer, audience, keys, userClaim },
+    oauth: issuer === undefined ? undefined : { issuer, audience, keys, ...claims },
   };
 }
 
 /** Problems between the settings `access.*`, one line each. */
 export function accessProblems(values: SettingValues): string[] {
-  const { issuer, audience, url, file } = oauthValues(values);
-  if ((issuer ?? audience ?? url ?? file) === undefined) return [];
+  const { issuer, audience, url, caFile, file } = oauthValues(values);
+  if ((issuer ?? audience ?? url ?? caFile ?? file) === undefined) return [];
   const problems: string[] = [];
   if (issuer === undefined || audience === undefined) {
     problems.push("OAuth needs both access.oauth.issuer and access.oauth.audience");
@@ -28,6 +28,9 @@ export function accessProblems(values: SettingValues): string[] {
       "access.oauth.jwks.url must be https, or http on loopback, and hold no user or password",
     );
   }
+  if (caFile !== undefined && !/^https:/i.test(url ?? "")) {
+    problems.push("access.oauth.jwks.ca.file needs an access.oauth.jwks.url with https");
+  }
   return problems;
 }
 
@@ -36,6 +39,8 @@ function oauthValues(values: SettingValues) {
     issuer: values["access.oauth.issuer"],
     audience: values["access.oauth.audience"],
     url: values["access.oauth.jwks.url"],
+    caFile: values["access.oauth.jwks.ca.file"],
+    audienceClaim: values["access.oauth.audience.claim"],
     file: values["access.oauth.jwks.file"],
     userClaim: values["access.oauth.user.claim"],
   };

@@ -8,12 +8,20 @@ export const accessSettings = {
     "The first administrator of a cluster that never had users, as `strata user hash` prints it.",
   ),
   "access.oauth.issuer": optionalText("Accepts OAuth tokens (JWT) whose claim `iss` is this."),
-  "access.oauth.audience": optionalText("What the claim `aud` of those tokens must contain."),
+  "access.oauth.audience": optionalText("The audience for which those tokens must be meant."),
+  "access.oauth.audience.claim": nonEmptyText()
+    .default("aud")
+    .describe("The claim that is the audience, or a list with it; `client_id` for Amazon Cognito."),
   "access.oauth.jwks.url": optionalText(
     "Where the issuer publishes its keys: https, or http on loopback.",
+  ),
+  "access.oauth.jwks.ca.file": optionalText(
+    "Authorities that sign the certificate of that URL, PEM. Unset: those that Node trusts.",
   ),
   "access.oauth.jwks.file": optionalText("The issuer's keys as a file, in place of the URL."),
   "access.oauth.user.claim": nonEmptyText()
     .default("sub")
-    .describe("The claim that names the user, who must exist in the cluster."),
+    .describe(
+      "The claim that names the user, who must exist in the cluster. Dots lead into nested claims.",
+    ),
 };

@@ -9,6 +9,8 @@ export interface TlsConfig {
   readonly caFile: string | undefined;
   /** Whether the other side may, or must, show a certificate signed by these authorities. */
   readonly clientAuth: "none" | "optional" | "required";
+  /** Oldest version that the other side may use. Undefined: TLS 1.3. */
+  readonly minVersion?: "TLSv1.2" | "TLSv1.3";
   /** Only for the peer port: a broker's certificate has one of these names. Undefined: any. */
   readonly brokerNames?: readonly string[] | undefined;
   /**
@@ -42,8 +44,12 @@ export interface Seed {
 export interface OAuthConfig {
   readonly issuer: string;
   readonly audience: string;
+  /** The claim that must hold `audience`. */
+  readonly audienceClaim: string;
   /** Where its public keys are, as a JSON Web Key Set. */
-  readonly keys: { readonly url: string } | { readonly file: string };
+  readonly keys:
+    | { readonly url: string; readonly caFile?: string | undefined }
+    | { readonly file: string };
   readonly userClaim: string;
 }
 
@@ -216,6 +222,8 @@ export interface BrokerConfig {
   readonly webConsole: ConsoleConfig | undefined;
   /** Every setting as operators see it. */
   readonly explained: readonly ExplainedSetting[];
+  /** What is valid but may not be meant, one line each. */
+  readonly warnings: readonly string[];
   /** Whether a topic is created when a Kafka client asks for it by name. */
   readonly autoCreateTopics: boolean;
 }

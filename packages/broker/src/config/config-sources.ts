@@ -1,15 +1,21 @@
 import { readFile } from "node:fs/promises";
 import { CodedError, decodeTextFile } from "@stratalog/base";
 import { parse } from "yaml";
-import { SETTING_NAMES, type SettingName } from "./settings.ts";
+import { refusePropertiesFile } from "./kafka-advice.ts";
+import { brokerSettings, SETTING_NAMES, type SettingName } from "./settings.ts";
 
 /** One configured value and its source. */
 export interface GivenValue {
   readonly key: string;
   readonly value: unknown;
+  /** In a file: the value with the characters that were written in place of each number or flag. */
+  readonly written?: unknown;
   /** File, variable or flag, for messages. */
   readonly origin: string;
 }
+
+/** The variables of a process. */
+export type Variables = Readonly<Record<string, string | undefined>>;
 
 /** Text of a configuration file, and its path for messages. */
 export interface ConfigFile {
@@ -96,11 +102,15 @@ function flatten(mapping: Readonly<Record<string, unknown>>, prefix: string): [s
 
 /** The values of a YAML file. Errors: INVALID_CONFIG for text that is not a YAML mapping. */
 export function valuesOfFile(file: ConfigFile): GivenValue[] {
+  // A lone CR ends a line in YAML, which the parser does not support.
+  const text = file.text.replaceAll(/\r\n?/g, "\n");
   let document: unknown;
+  let asTexts: unknown;
   try {
-    // A lone CR ends a line in YAML, which the parser does not support.
-    document = parse(file.text.replaceAll(/\r\n?/g, "\n"), { maxAliasCount: 0 });
+    document = parse(text, { maxAliasCount: 0 });
+    asTexts = parse(text, { schema: "failsafe", logLevel: "error" });
   } catch (error) {
+    refusePropertiesFile(file.path, text);
     const reason = error instanceof Error ? (error.message.split("\n")[0] ?? "") : String(error);
     // Text copied from a web page may have no-break spaces, which editors do not show.
     const hint = file.text.includes("\u00A0") ? " (the file has no-break spaces)" : "";
@@ -109,7 +119,8 @@ export function valuesOfFile(file: ConfigFile): GivenValue[] {
     });
   }
   if (document === null || document === undefined) return [];
-  if (!isMapping(document)) {
+  if (!isMapping(document) || !isMapping(asTexts)) {
+    refusePropertiesFile(file.path, text);
     throw new CodedError(
       "INVALID_CONFIG",
       `${file.path} must hold a mapping of settings, such as "node.id: 1"`,
@@ -117,7 +128,13 @@ export function valuesOfFile(file: ConfigFile): GivenValue[] {
   }
   const values = flatten(document, "");
   for (const [key, value] of values) refuseBrokenText(file, `${key}: ${String(value)}`);
-  return values.map(([key, value]) => ({ key, value, origin: file.path }));
+  const written = new Map(flatten(asTexts, ""));
+  return values.map(([key, value]) => ({
+    key,
+    value,
+    written: written.get(key),
+    origin: file.path,
+  }));
 }
 
 /**
@@ -137,17 +154,19 @@ function refuseBrokenText({ path, text }: ConfigFile, setting: string): void {
 
 /**
  * The values of the environment. Every `STRATALOG_*` variable counts as a setting, so that misspelt
- * names are reported, except those of a Kubernetes Service.
+ * names are reported, except those of a Kubernetes Service. Templates leave variables empty, so an
+ * empty one counts as unset, unless its setting may be empty.
  */
-export function valuesOfEnvironment(
-  environment: Readonly<Record<string, string | undefined>>,
-): GivenValue[] {
+export function valuesOfEnvironment(environment: Variables): GivenValue[] {
   return Object.entries(environment).flatMap(([variable, value]): GivenValue[] => {
     if (!variable.startsWith(ENV_PREFIX) || value === undefined) return [];
     if (OTHER_VARIABLES.has(variable) || isOfService(variable, value)) return [];
     const guess = variable.slice(ENV_PREFIX.length).toLowerCase().replaceAll("_", ".");
-    const key = KEY_OF_VARIABLE.get(variable) ?? guess;
-    return [{ key, value, origin: `environment variable ${variable}` }];
+    const key = KEY_OF_VARIABLE.get(variable);
+    if (value === "" && key !== undefined && !brokerSettings.shape[key].safeParse("").success) {
+      return [];
+    }
+    return [{ key: key ?? guess, value, origin: `environment variable ${variable}` }];
   });
 }
 

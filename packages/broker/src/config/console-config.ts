@@ -26,6 +26,16 @@ export function consoleProblems({ "console.url": url }: SettingValues): string[]
   return ["console.url must be an address that begins with http:// or https://"];
 }
 
+/** Entries of `console.hosts` that no request can match, one line each. */
+export function consoleWarnings({ "console.hosts": names = "" }: SettingValues): string[] {
+  const rule = "console.hosts takes names without scheme, port or *";
+  return names
+    .split(",")
+    .map((name) => name.trim())
+    .filter((name) => !/^(?:\[[\da-f:.]+\]|[\w.-]*)$/i.test(name))
+    .map((name) => `${rule}, so "${name}" matches no request`);
+}
+
 /** Where browsers reach the console; undefined when it is off or its address is not known. */
 export function consoleUrlOf(config: BrokerConfig, boundPort: number): string | undefined {
   const { host, tls } = config.listeners.http;

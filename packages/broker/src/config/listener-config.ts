@@ -74,6 +74,8 @@ export function listenerProblems(values: SettingValues): string[] {
       problems.push(`listeners.${listener}.${given.join(", ")} needs listeners.${listener}.port`);
     }
   }
+  const malformed = hostProblems(values);
+  if (malformed.length > 0) return [...problems, ...malformed];
   problems.push(...addressProblems(values), ...brokerNamesProblems(values));
   if (values.insecure) return problems;
   const exposed = exposedListeners(listenersOf(values)).map(
@@ -94,6 +96,28 @@ export function exposedListeners(
     if (config === undefined || config.tls !== undefined || isLoopback(config.host)) return [];
     return [{ name, host: config.host }];
   });
+}
+
+/** Finds hosts of open listeners that are none, such as an entry of Kafka's `advertised.listeners`. */
+function hostProblems(values: SettingValues): string[] {
+  // `Object.entries` loses the types of the keys and values.
+  const listeners = Object.entries(listenersOf(values)) as [string, ListenerConfig | undefined][];
+  return listeners.flatMap(([name, listener]) =>
+    Object.entries({ "": listener?.host, "advertised.": listener?.advertisedHost })
+      .filter(([, host]) => host !== undefined && !isHost(host))
+      .map(
+        ([kind, host]) =>
+          `listeners.${name}.${kind}host is ${JSON.stringify(host)}; it must be one host name or IP ` +
+          `address, without scheme or variable, and the port belongs in listeners.${name}.${kind}port`,
+      ),
+  );
+}
+
+function isHost(text: string): boolean {
+  // An IPv6 address may have brackets and a zone.
+  const address = text.replace(/^\[(.*)\]$/, "$1").replace(/%[\w.-]+$/, "");
+  const isIpv6 = /^[\da-f:.]+$/i.test(address) && URL.canParse(`http://[${address}]`);
+  return isIpv6 || isWildcard(text) || /^[\p{L}\p{M}\p{N}_.-]+$/u.test(text);
 }
 
 /**
@@ -199,6 +223,9 @@ function tlsOf(
     keyFile,
     caFile: values[`listeners.${listener}.tls.ca.file`],
     clientAuth: values[`listeners.${listener}.tls.client.auth`],
+    ...((listener === "kafka" || listener === "kafka.external") && {
+      minVersion: values[`listeners.${listener}.tls.min.version`],
+    }),
     ...(listener === "peer" && { brokerNames: brokerNamesOf(values) }),
     advertisedHost,
   };

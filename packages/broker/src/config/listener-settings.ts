@@ -3,6 +3,17 @@ import { nonEmptyText, whole } from "./setting-types.ts";
 
 export const port = () => whole(0, 65_535);
 
+/** A port that others connect to, so never 0. */
+export const advertisedPort = () => whole(1, 65_535).optional();
+
+/** The oldest TLS of a port for Kafka's clients, many of which are set to 1.2. */
+export function minTlsVersion() {
+  return z
+    .enum(["TLSv1.2", "TLSv1.3"])
+    .default("TLSv1.2")
+    .describe("With TLS: the oldest version that clients may use. Other ports need TLSv1.3.");
+}
+
 /** Whether clients of the listener may, or must, show a certificate. */
 export function clientAuth() {
   return z
@@ -62,7 +73,7 @@ export function optionalListener<Name extends string>(
     "advertised.host": optionalText().describe(
       `Host that ${clients} connect to. Unset: the bound host.`,
     ),
-    "advertised.port": optionalPort().describe(
+    "advertised.port": advertisedPort().describe(
       `Port that ${clients} connect to. Unset: the bound port.`,
     ),
     "tls.cert.file": optionalText().describe("Certificate chain, PEM; enables TLS."),

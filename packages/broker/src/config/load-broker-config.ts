@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { CodedError, nearestName } from "@stratalog/base";
 import { accessConfigOf, accessProblems } from "./access-config.ts";
 import type { BrokerConfig, LimitsConfig } from "./broker-config.ts";
@@ -7,25 +8,23 @@ import {
   valuesOfEnvironment,
   valuesOfFile,
   valuesOfFlags,
+  type Variables,
 } from "./config-sources.ts";
-import { consoleConfigOf, consoleProblems } from "./console-config.ts";
+import { consoleConfigOf, consoleProblems, consoleWarnings } from "./console-config.ts";
+import { kafkaAdvice, kafkaVariableWarnings } from "./kafka-advice.ts";
 import { defaultPort, listenerProblems, listenersOf } from "./listener-config.ts";
+import { readSetting } from "./read-setting.ts";
 import { parseSeed } from "./seed.ts";
-import { settingRule } from "./setting-rules.ts";
-import {
-  brokerSettings,
-  isSettingName,
-  SETTING_NAMES,
-  type SettingName,
-  type SettingValues,
-} from "./settings.ts";
+import { brokerSettings, isSettingName, SETTING_NAMES, type SettingValues } from "./settings.ts";
 
 /** Sources of configuration. A later source wins: defaults, file, environment, flags. */
 export interface ConfigSources {
   readonly file?: ConfigFile;
-  readonly environment?: Readonly<Record<string, string | undefined>>;
+  readonly environment?: Variables;
   /** Each is `key=value`. */
   readonly flags?: readonly string[];
+  /** Whether a file or folder exists. Default: on this machine. */
+  readonly exists?: (path: string) => boolean;
 }
 
 /** Room for the rest of a message around its batch. */
@@ -38,24 +37,27 @@ const PORT_MAX = 65_535;
  * (cli).
  */
 export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
-  const given = [
-    ...(sources.file === undefined ? [] : valuesOfFile(sources.file)),
-    ...valuesOfEnvironment(sources.environment ?? {}),
-    ...valuesOfFlags(sources.flags ?? []),
-  ];
+  const { file, environment = {}, flags = [], exists = existsSync } = sources;
+  const ofFile = file === undefined ? [] : valuesOfFile(file);
+  const given = [...ofFile, ...valuesOfEnvironment(environment), ...valuesOfFlags(flags)];
+  const warnings = [...repeatedKeys(ofFile), ...kafkaVariableWarnings(Object.keys(environment))];
   const problems: string[] = given.flatMap((item) => unknownKey(item) ?? []);
   // Only the winning value of a setting is checked.
   const winners = new Map(given.map((item) => [item.key, item]));
   const raw: Record<string, unknown> = {};
   for (const key of SETTING_NAMES) {
-    const winner = winners.get(key);
-    const problem = checkValue(key, winner);
-    if (problem !== undefined) problems.push(problem);
-    else if (winner !== undefined) raw[key] = winner.value;
+    const reading = readSetting(key, winners.get(key), exists);
+    if ("problem" in reading) {
+      problems.push(reading.problem);
+      continue;
+    }
+    if (reading.value !== undefined) raw[key] = reading.value;
+    if (reading.warning !== undefined) warnings.push(reading.warning);
   }
   refuse(problems);
   const values = brokerSettings.parse(raw);
   refuse(contradictions(values));
+  warnings.push(...consoleWarnings(values));
   // Clients may read these. A secret must be the content of a file, never the value of a setting.
   const explained = SETTING_NAMES.map((name) => ({
     name,
@@ -63,7 +65,7 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
     origin: winners.get(name)?.origin ?? "",
     meaning: brokerSettings.shape[name].description ?? "",
   }));
-  return { ...toBrokerConfig(values), explained };
+  return { ...toBrokerConfig(values), explained, warnings };
 }
 
 function refuse(problems: readonly string[]): void {
@@ -79,16 +81,20 @@ function unknownKey(item: GivenValue): string | undefined {
   if (isSettingName(item.key)) return undefined;
   const nearest = nearestName(item.key, SETTING_NAMES);
   const advice =
-    nearest === undefined ? "see `strata broker --settings`" : `did you mean "${nearest}"?`;
+    kafkaAdvice(item.key) ??
+    (nearest === undefined ? "see `strata broker --settings`" : `did you mean "${nearest}"?`);
   return `unknown configuration key "${item.key}" (${item.origin}); ${advice}`;
 }
 
-function checkValue(key: SettingName, winner: GivenValue | undefined): string | undefined {
-  if (brokerSettings.shape[key].safeParse(winner?.value).success) return undefined;
-  const rule = settingRule(key);
-  if (winner === undefined) return `${key} is missing; it must be ${rule.allowed}`;
-  const shown = JSON.stringify(winner.value) ?? "nothing";
-  return `${key} is ${shown.slice(0, 80)} (${winner.origin}); it must be ${rule.allowed}`;
+/** YAML refuses a key that stands twice, but not one that is once nested and once dotted. */
+function repeatedKeys(ofFile: readonly GivenValue[]): string[] {
+  const keys = ofFile.map(({ key }) => key);
+  return ofFile
+    .filter(({ key }, at) => keys.indexOf(key) < at && keys.lastIndexOf(key) === at)
+    .map(
+      ({ key, value, written, origin }) =>
+        `${origin} has ${key} more than once; the last value holds: ${String(written ?? value)}`,
+    );
 }
 
 /** Problems between settings whose values are each valid alone. */
@@ -135,7 +141,7 @@ function contradictions(values: SettingValues): string[] {
   return problems;
 }
 
-function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained"> {
+function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained" | "warnings"> {
   return {
     nodeId: values["node.id"],
     dataDir: values["data.dir"],

@@ -8,6 +8,10 @@ import { brokerSettings, type SettingName } from "./settings.ts";
 export interface SettingRule {
   /** For messages: "a whole number from 1 to 65535". */
   readonly allowed: string;
+  /** Whether the value is a text, although it may look like a number. */
+  readonly isText: boolean;
+  /** The words among which the value is chosen; empty for other settings. */
+  readonly choices: readonly string[];
   readonly defaultValue: unknown;
   readonly isRequired: boolean;
   readonly meaning: string;
@@ -30,6 +34,8 @@ export function settingRule(key: SettingName): SettingRule {
   const json = z.toJSONSchema(schema);
   return {
     allowed: allowedText(json),
+    isText: json.type === "string",
+    choices: (json.type === "boolean" ? [true, false] : (json.enum ?? [])).map(String),
     defaultValue: json.default,
     isRequired: !schema.safeParse(undefined).success,
     meaning: schema.description ?? "",

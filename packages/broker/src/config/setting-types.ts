@@ -21,13 +21,6 @@ export function parseList(value: unknown): unknown {
     .filter((item) => item !== "");
 }
 
-/**
- * Returns a YAML value as text. YAML reads a name made of digits as a number; it is meant as text.
- */
-function textOf(value: unknown): unknown {
-  return typeof value === "number" ? String(value) : value;
-}
-
 /** A whole number in a range. */
 export function whole(min: number, max: number) {
   return z.preprocess(parseScalar, z.int().min(min).max(max));
@@ -40,5 +33,5 @@ export function wholeOrUnlimited(min: number, max: number) {
 
 /** A text that is not empty. */
 export function nonEmptyText() {
-  return z.preprocess(textOf, z.string().min(1).max(1024));
+  return z.string().min(1).max(1024);
 }

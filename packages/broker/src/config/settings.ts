@@ -4,7 +4,9 @@ import { cleanerSettings } from "./cleaner-settings.ts";
 import { consoleSettings } from "./console-settings.ts";
 import { limitSettings } from "./limit-settings.ts";
 import {
+  advertisedPort,
   clientAuth,
+  minTlsVersion,
   optionalListener,
   peerCertificateSettings,
   port,
@@ -79,9 +81,9 @@ export const brokerSettings = z.object({
   "listeners.client.advertised.host": nonEmptyText()
     .optional()
     .describe("Host that clients connect to. Unset: the bound host."),
-  "listeners.client.advertised.port": port()
-    .optional()
-    .describe("Port that clients connect to. Unset: the bound port."),
+  "listeners.client.advertised.port": advertisedPort().describe(
+    "Port that clients connect to. Unset: the bound port.",
+  ),
   "listeners.client.tls.cert.file": nonEmptyText()
     .optional()
     .describe("Certificate chain, PEM; enables TLS."),
@@ -102,11 +104,13 @@ export const brokerSettings = z.object({
     bind: "Address to bind for Kafka's clients.",
     clients: "Kafka's clients",
   }),
+  "listeners.kafka.tls.min.version": minTlsVersion(),
   ...optionalListener("kafka.external", {
     port: "Second port for Kafka's clients, which reach the broker by another address. Unset: closed.",
     bind: "Address to bind for the second port for Kafka's clients.",
     clients: "clients of this port",
   }),
+  "listeners.kafka.external.tls.min.version": minTlsVersion(),
   "auto.create.topics.enable": z
     .preprocess(parseScalar, z.boolean())
     .default(true)
@@ -120,9 +124,9 @@ export const brokerSettings = z.object({
   "listeners.peer.advertised.host": nonEmptyText()
     .optional()
     .describe("Host that other brokers connect to. Unset: the bound host."),
-  "listeners.peer.advertised.port": port()
-    .optional()
-    .describe("Port that other brokers connect to. Unset: the bound port."),
+  "listeners.peer.advertised.port": advertisedPort().describe(
+    "Port that other brokers connect to. Unset: the bound port.",
+  ),
   "listeners.peer.tls.cert.file": nonEmptyText()
     .optional()
     .describe("Certificate chain, PEM; enables TLS."),

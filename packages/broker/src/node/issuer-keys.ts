@@ -2,13 +2,13 @@ import {
   type Clock,
   CodedError,
   decodeJson,
-  decodeTextFile,
   encodeUtf8,
   type Logger,
   shape,
 } from "@stratalog/base";
 import type { JWTVerifyGetKey } from "jose";
 import type { OAuthConfig } from "../config/broker-config.ts";
+import { download } from "./download.ts";
 import { jose } from "./jose.ts";
 import { readTextFile } from "./text-file.ts";
 
@@ -18,8 +18,6 @@ const REFRESH_MS = 300_000;
 const USABLE_MS = 3_600_000;
 /** Least time between two loads: any client can cause one by a token with an unknown key. */
 const PAUSE_MS = 5_000;
-const DOWNLOAD_MS = 3_000;
-const DOWNLOAD_BYTES_MAX = 1024 * 1024;
 
 const keySetShape = shape.object({ keys: shape.list(shape.object({ kty: shape.text })) });
 
@@ -38,21 +36,38 @@ export class IssuerKeys {
     this.#clock = clock;
     this.#logger = logger;
     if ("file" in source) this.#take(readKeyFile(source.file));
+    else readAuthorities(source.caFile);
   }
 
-  /** Finds a token's key. Rejects with a CodedError only when the keys are out of reach. */
-  readonly find: JWTVerifyGetKey = async (header, token) => {
-    if (this.#ageMs >= REFRESH_MS) await this.#reload();
-    if (this.#loaded === undefined || this.#ageMs >= USABLE_MS) throw outOfReach();
+  /**
+   * Runs the check of a token with these keys, and again with newer ones if its key may be among
+   * those. Rejects as `check` does, or with a retriable CodedError when newer keys are not at hand.
+   */
+  async use<T>(check: (find: JWTVerifyGetKey) => Promise<T>): Promise<T> {
+    const earlierAttempt = this.#attempt;
+    let namesKey = false;
+    const find: JWTVerifyGetKey = async (header, token) => {
+      namesKey = header.kid !== undefined;
+      if (this.#ageMs >= REFRESH_MS) await this.#reload();
+      if (this.#loaded === undefined || this.#ageMs >= USABLE_MS) throw outOfReach();
+      return await this.#loaded.find(header, token);
+    };
+    const lacksKey = (error: unknown): boolean => {
+      const { JWKSNoMatchingKey, JWSSignatureVerificationFailed } = jose().errors;
+      if (error instanceof JWKSNoMatchingKey) return true;
+      return !namesKey && error instanceof JWSSignatureVerificationFailed;
+    };
     try {
-      return await this.#loaded.find(header, token);
+      return await check(find);
     } catch (error) {
-      if (!(error instanceof jose().errors.JWKSNoMatchingKey)) throw error;
-      // The issuer may have a new key.
-      if (!(await this.#reload())) throw outOfReach();
-      return await this.#loaded.find(header, token);
+      if (!lacksKey(error)) throw error;
     }
-  };
+    if (!(await this.#reload())) throw outOfReach();
+    return await check(find).catch((error: unknown) => {
+      // Keys that were asked for before the token came prove nothing about it.
+      throw lacksKey(error) && this.#attempt === earlierAttempt ? notLoadedYet() : error;
+    });
+  }
 
   get #ageMs(): number {
     return this.#clock.monotonicMs() - (this.#loaded?.atMs ?? -Infinity);
@@ -68,7 +83,11 @@ export class IssuerKeys {
   async #load(): Promise<boolean> {
     const source = this.#source;
     try {
-      this.#take("file" in source ? readKeyFile(source.file) : await download(source.url));
+      this.#take(
+        "file" in source
+          ? readKeyFile(source.file)
+          : await download(source.url, readAuthorities(source.caFile)),
+      );
       return true;
     } catch (error) {
       this.#logger.warn({ ...source, err: error }, "the OAuth issuer's keys cannot be loaded");
@@ -92,21 +111,20 @@ function readKeyFile(path: string): string {
   return readTextFile(path, "access.oauth.jwks.file");
 }
 
-async function download(url: string): Promise<string> {
-  // A redirect could lead to an address without TLS.
-  const response = await fetch(url, {
-    redirect: "error",
-    signal: AbortSignal.timeout(DOWNLOAD_MS),
-  });
-  const chunks: Uint8Array[] = [];
-  let sizeBytes = 0;
-  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
-    sizeBytes += chunk.length;
-    if (sizeBytes > DOWNLOAD_BYTES_MAX) throw new Error(`more than ${DOWNLOAD_BYTES_MAX} bytes`);
-    chunks.push(chunk);
-  }
-  if (!response.ok) throw new Error(`HTTP status ${response.status}`);
-  return decodeTextFile(Buffer.concat(chunks));
+function readAuthorities(path: string | undefined): string | undefined {
+  if (path === undefined) return undefined;
+  const pem = readTextFile(path, "access.oauth.jwks.ca.file");
+  // For an empty text Node would trust its own list.
+  if (pem.includes("CERTIFICATE-----")) return pem;
+  throw new CodedError(
+    "INVALID_CONFIG",
+    `access.oauth.jwks.ca.file ${path} has no certificate in PEM`,
+  );
+}
+
+function notLoadedYet(): CodedError {
+  const message = `this broker does not know the token's key yet; try again in ${PAUSE_MS / 1_000} s`;
+  return new CodedError("BROKER_NOT_AVAILABLE", message);
 }
 
 function outOfReach(): CodedError {

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { present, silentLogger } from "@stratalog/base";
+import { type LogFields, present, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { SignJWT, UnsecuredJWT } from "jose";
 import { expect, it, onTestFinished } from "vitest";
@@ -18,14 +18,16 @@ const ADM = { user: "adm", expiresMs: EXPIRY_SECONDS * 1_000 };
 const RETRIABLE = { code: "BROKER_NOT_AVAILABLE", retriable: true };
 
 function keyOf(
-  kid: string,
+  kid: string | undefined,
   alg = "ES256",
   pair = generateKeyPairSync("ec", { namedCurve: "P-256" }),
 ) {
   return {
     published: { ...pair.publicKey.export({ format: "jwk" }), kid },
     sign: (claims: object = {}) =>
-      new SignJWT({ ...CLAIMS, ...claims }).setProtectedHeader({ alg, kid }).sign(pair.privateKey),
+      new SignJWT({ ...CLAIMS, ...claims })
+        .setProtectedHeader({ alg, ...(kid && { kid }) })
+        .sign(pair.privateKey),
   };
 }
 
@@ -49,7 +51,9 @@ async function start(...settings: readonly string[]) {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`;
   const time = new ManualTime();
   const config = configOf("issuer=issuer", "audience=log", `jwks.url=${url}`, ...settings);
-  return { served, time, issuer: new OAuthIssuer(config, time, silentLogger) };
+  const lines: LogFields[] = [];
+  const logger = { ...silentLogger, warn: (fields: LogFields) => lines.push(fields) };
+  return { served, time, lines, issuer: new OAuthIssuer(config, time, logger) };
 }
 
 it("takes the user from the configured claim, with each kind of key", async () => {
@@ -98,7 +102,7 @@ it("follows a rotation of keys, and asks at most once in five seconds", async ()
   const { issuer, served, time } = await start();
   const second = keyOf("second");
   const [old, renewed] = [await first.sign(), await second.sign()];
-  await Promise.all([old, renewed, renewed].map((token) => issuer.verify(token)));
+  await Promise.allSettled([old, renewed, renewed].map((token) => issuer.verify(token)));
   expect(served.count).toBe(1);
   served.keys.push(second.published);
   time.advance(5_000);
@@ -106,6 +110,56 @@ it("follows a rotation of keys, and asks at most once in five seconds", async ()
   served.keys.shift();
   time.advance(300_000);
   expect(await issuer.verify(old)).toBeUndefined();
+});
+
+it.each([
+  ["an id", first, keyOf("second")],
+  ["no id", keyOf(undefined), keyOf(undefined)],
+])(
+  "refuses a key with %s for good only by keys that it loaded after the token came",
+  async (_id, old, next) => {
+    const { issuer, served, time } = await start();
+    const renewed = await next.sign();
+    served.keys = [old.published];
+    expect(await issuer.verify(renewed)).toBeUndefined();
+    served.keys = [next.published];
+    time.advance(4_999);
+    await expect(issuer.verify(renewed)).rejects.toMatchObject(RETRIABLE);
+    time.advance(1);
+    expect(await issuer.verify(renewed)).toEqual(ADM);
+    expect(served.count).toBe(2);
+  },
+);
+
+it("compares the audience with the configured claim alone", async () => {
+  const { issuer } = await start("audience.claim=client_id");
+  expect(await issuer.verify(await first.sign({ aud: undefined, client_id: "log" }))).toEqual(ADM);
+  for (const claims of [{}, { client_id: "logs" }]) {
+    expect(await issuer.verify(await first.sign(claims))).toBeUndefined();
+  }
+});
+
+it("finds the user in a nested claim, whose names may have dots", async () => {
+  const { issuer } = await start("user.claim=kubernetes.io.account.name");
+  const nested = { kubernetes: 1, "kubernetes.io": { account: { name: "billing" } } };
+  const userOf = async (claims: object) => (await issuer.verify(await first.sign(claims)))?.user;
+  expect(await userOf(nested)).toBe("billing");
+  expect(await userOf({ ...nested, "kubernetes.io.account.name": "shop" })).toBe("shop");
+  expect(await userOf({ "kubernetes.io": { account: null } })).toBeUndefined();
+});
+
+it("logs why it refuses, with the subject only if the signature is good", async () => {
+  const { issuer, lines } = await start();
+  for (const claims of [{ aud: "other" }, { iss: "other" }, { exp: 1 }]) {
+    await issuer.verify(await first.sign(claims));
+  }
+  await issuer.verify(await keyOf("first").sign());
+  expect(lines).toMatchObject([
+    { subject: "adm", reason: "its claim aud lacks access.oauth.audience" },
+    { subject: "adm", reason: "its claim iss is not accepted" },
+    { subject: "adm", reason: "its claim exp is not accepted" },
+    { subject: undefined, reason: "ERR_JWS_SIGNATURE_VERIFICATION_FAILED" },
+  ]);
 });
 
 it("keeps its keys for an hour of an outage, and then asks clients to retry", async () => {

@@ -1,3 +1,4 @@
+import { constants } from "node:crypto";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { type Clock, CodedError, type Logger, type Timer, type Timers } from "@stratalog/base";
 import type { TlsConfig } from "../config/broker-config.ts";
@@ -6,6 +7,22 @@ import { type CertificatePurpose, certificateProblems } from "./certificate-prob
 import { readTextFile } from "./text-file.ts";
 
 const RELOAD_INTERVAL_MS = 2_000;
+
+/**
+ * TLS 1.2 with what 1.3 guarantees: forward secrecy, authenticated encryption, and no
+ * renegotiation, by which a client could change its certificate.
+ */
+const FROM_TLS_1_2: SecureContextOptions = {
+  minVersion: "TLSv1.2",
+  ciphers: [
+    "TLS_AES_256_GCM_SHA384",
+    "TLS_CHACHA20_POLY1305_SHA256",
+    "TLS_AES_128_GCM_SHA256",
+    "ECDHE+AESGCM",
+    "ECDHE+CHACHA20",
+  ].join(":"),
+  secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
+};
 
 /**
  * A listener's certificate, key and authorities, reloaded when the files change. Created by
@@ -142,7 +159,7 @@ function readMaterial(config: TlsConfig): SecureContextOptions {
     cert: readPem(certFile),
     key: readPem(keyFile),
     ...(caFile === undefined ? {} : { ca: readPem(caFile) }),
-    minVersion: "TLSv1.3",
+    ...(config.minVersion === "TLSv1.2" ? FROM_TLS_1_2 : { minVersion: "TLSv1.3" }),
   };
 }
 

@@ -35,9 +35,10 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     // With `--exit` the exit code is the verdict of the tour, which did not run.
     return options.exit === true ? EXIT.error : EXIT.ok;
   }
-  // Validates the input before the cluster starts.
-  const flags = ["node.id=1", `data.dir=${options.data}`, ...options.set];
-  const { webConsole } = loadBrokerConfig({ flags });
+  // Validates the input before the cluster starts, with the listeners that its brokers will have.
+  const flags = ["node.id=1", `data.dir=${options.data}`, "listeners.kafka.port=0", ...options.set];
+  const { webConsole, warnings } = loadBrokerConfig({ flags });
+  for (const warning of warnings) output.note(warning);
   const tour = options.tour === true ? await import("../tour/run-tour.ts") : undefined;
   const history = await tour?.loadHistory(options.events);
   let isUp = false;

@@ -2,7 +2,7 @@ import type { BrokerSetting } from "@stratalog/services";
 import type { KafkaSettings } from "../handlers.ts";
 
 /** Kafka's names of our brokers' settings. */
-const KAFKA_NAMES: Readonly<Record<string, readonly string[]>> = {
+export const KAFKA_NAMES: Readonly<Record<string, readonly string[]>> = {
   "node.id": ["broker.id", "node.id"],
   "data.dir": ["log.dir", "log.dirs"],
   rack: ["broker.rack"],

@@ -1,0 +1,59 @@
+import { environmentName, type GivenValue } from "./config-sources.ts";
+import { settingRule } from "./setting-rules.ts";
+import { brokerSettings, type SettingName } from "./settings.ts";
+
+/** A value that the setting's schema takes, or the reason why there is none. */
+export type SettingReading =
+  | { readonly value: unknown; readonly warning?: string }
+  | { readonly problem: string };
+
+/** What a shell, Docker, Kubernetes, Windows or a template would have replaced. */
+const UNEXPANDED = /\$[{(A-Za-z_]|%[A-Za-z_]\w{2,}%|\{\{|^~/;
+
+/** Reads the value of one setting as its author meant it. `exists` looks for a file or folder. */
+export function readSetting(
+  key: SettingName,
+  given: GivenValue | undefined,
+  exists: (path: string) => boolean,
+): SettingReading {
+  const value = given === undefined ? undefined : meantValue(key, given);
+  const isValid = brokerSettings.shape[key].safeParse(value).success;
+  if (given === undefined) {
+    return isValid
+      ? { value }
+      : { problem: `${key} is missing; it must be ${settingRule(key).allowed}` };
+  }
+  const subject = `${key} is ${JSON.stringify(value).slice(0, 80)} (${given.origin})`;
+  const holdsVariable = typeof value === "string" && UNEXPANDED.test(value);
+  const advice = `variables and ~ are not expanded: write the value out, or give it as ${environmentName(key)}`;
+  if (!isValid) {
+    const rule = `${subject}; it must be ${settingRule(key).allowed}`;
+    return { problem: holdsVariable ? `${rule}; ${advice}` : rule };
+  }
+  const isPath = /\.(?:dir|file)$/.test(key);
+  // Release 0.2.0 read `data.dir: 01` as the folder 1, which may hold the records.
+  const asNumber = typeof given.value === "number" ? String(given.value) : undefined;
+  if (isPath && asNumber !== undefined && asNumber !== value && exists(asNumber)) {
+    const warning = `${subject}, but "${asNumber}" exists and stays in use: write the name in quotes`;
+    return { value: asNumber, warning };
+  }
+  if (!holdsVariable) return { value };
+  if (!isPath) return { value, warning: `${subject} and is taken as it stands; ${advice}` };
+  if (!exists(throughLastVariable(value))) return { problem: `${subject}; ${advice}` };
+  return { value, warning: `${subject}, and a path of this very name stays in use; ${advice}` };
+}
+
+/** A text keeps its characters, which a number would round, and a choice may have capitals. */
+function meantValue(key: SettingName, { value, written }: GivenValue): unknown {
+  if (value === null) return value;
+  const { isText, choices } = settingRule(key);
+  const meant = isText ? (written ?? value) : value;
+  if (typeof meant !== "string") return meant;
+  return choices.find((choice) => choice.toLowerCase() === meant.toLowerCase()) ?? meant;
+}
+
+/** The path without the folders below the last name that looks like a variable. */
+function throughLastVariable(path: string): string {
+  const names = path.split(/(?=[/\\])/);
+  return names.slice(0, names.findLastIndex((name) => UNEXPANDED.test(name)) + 1).join("");
+}
