@@ -1,13 +1,16 @@
 import { machineClock } from "@stratalog/base";
 import type { DeleteRecordsOptions } from "@stratalog/client";
 import { type Command, InvalidArgumentError } from "commander";
-import { parsePosition } from "../records/topic-position.ts";
+import { timeInWords } from "../records/time-text.ts";
+import { parsePosition, type TopicPosition, warnOfPositions } from "../records/topic-position.ts";
 import type { CliContext } from "./cli-context.ts";
 import { type FormatOptions, printFacts, useClient, withFormatOptions } from "./client-command.ts";
 import { addPartition } from "./option-parsers.ts";
 
+type End = Extract<TopicPosition, { kind: "latest" | "offset" | "time" }>;
+
 interface DeletionOptions extends FormatOptions {
-  readonly before: DeleteRecordsOptions["before"];
+  readonly before: End;
   readonly partition?: readonly number[];
   readonly yes?: boolean;
 }
@@ -32,11 +35,15 @@ Examples:
   strata topic delete-records clicks --before 1200 --partition 3 --yes`,
     )
     .action(async (name: string, options: DeletionOptions, command: Command) => {
-      const { before, partition: partitions } = options;
+      const { before: end, partition: partitions } = options;
+      const { output, signal } = context;
+      warnOfPositions(output, end);
+      const when = end.kind === "time" ? ` from before ${timeInWords(end.timestampMs)}` : "";
       if (options.yes !== true) {
-        command.error(`error: this deletes records of ${name}; confirm with --yes`);
+        command.error(`error: this deletes records of ${name}${when}; confirm with --yes`);
       }
-      const { signal } = context;
+      if (when !== "") output.note(`deleting the records${when}`);
+      const before = limitOf(end);
       const deletion = { before, signal, ...(partitions === undefined ? {} : { partitions }) };
       const left = await useClient(options, (client) => {
         return client.admin().deleteRecords(name, deletion);
@@ -49,10 +56,15 @@ Examples:
     });
 }
 
-function parseEnd(text: string): DeleteRecordsOptions["before"] {
+function parseEnd(text: string): End {
   const position = parsePosition(text, machineClock.wallMs());
-  if (position?.kind === "latest") return "latest";
-  if (position?.kind === "offset") return { offset: position.offset };
-  if (position?.kind === "time") return { timestamp: position.timestampMs };
-  throw new InvalidArgumentError("It must be end, an offset, or @time.");
+  if (position !== undefined && position.kind !== "earliest" && position.kind !== "last") {
+    return position;
+  }
+  throw new InvalidArgumentError("It must be end, an offset, or @time (@2026-01-31T12:00, @-30d).");
+}
+
+function limitOf(end: End): DeleteRecordsOptions["before"] {
+  if (end.kind === "latest") return "latest";
+  return end.kind === "offset" ? { offset: end.offset } : { timestamp: end.timestampMs };
 }

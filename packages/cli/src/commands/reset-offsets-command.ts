@@ -1,13 +1,16 @@
 import { machineClock } from "@stratalog/base";
 import type { PartitionReset, OffsetResetOptions, ResetPoint } from "@stratalog/client";
 import { type Command, InvalidArgumentError } from "commander";
-import { parsePosition } from "../records/topic-position.ts";
+import { timeInWords } from "../records/time-text.ts";
+import { parsePosition, type TopicPosition, warnOfPositions } from "../records/topic-position.ts";
 import { type FormatOptions, printFacts, useClient, withFormatOptions } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { addPartition, collect } from "./option-parsers.ts";
 
+type Target = Exclude<TopicPosition, { kind: "last" }>;
+
 interface ResetOptions extends FormatOptions {
-  readonly to?: ResetPoint;
+  readonly to?: Target;
   readonly shift?: ResetPoint;
   readonly topic?: readonly string[];
   readonly partition?: readonly number[];
@@ -30,16 +33,24 @@ export function addResetOffsets(group: Command, context: CliContext): void {
     .description(
       "Sets the committed offsets of a group. Without --execute it only shows the change.",
     )
-    .option("--to <where>", "start, end, an offset, or @time (@2026-01-31T12:00, @-1h)", parsePoint)
+    .option(
+      "--to <where>",
+      "start, end, an offset, or @time (@2026-01-31T12:00, @-1h)",
+      parseTarget,
+    )
     .option("--shift <records>", "forward (10) or back (-10) from the committed offset", parseShift)
     .option("--topic <topic>", "only this topic; may be given again", collect)
     .option("--partition <number>", "only this one of the topic; may be given again", addPartition)
     .option("--execute", "do it")
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, options: ResetOptions, command: Command) => {
-      const to = options.to ?? options.shift;
+      const to = options.to === undefined ? options.shift : pointOf(options.to);
       if (to === undefined || (options.to !== undefined && options.shift !== undefined)) {
         command.error("error: say where to, with either --to or --shift");
+      }
+      warnOfPositions(context.output, options.to);
+      if (options.to?.kind === "time") {
+        context.output.note(`the time is ${timeInWords(options.to.timestampMs)}`);
       }
       const { topic, partition } = options;
       const wanted: OffsetResetOptions = {
@@ -77,12 +88,17 @@ async function printResets(
   if (options.execute !== true) context.output.note("nothing was changed: add --execute");
 }
 
-function parsePoint(text: string): ResetPoint {
+function parseTarget(text: string): Target {
   const position = parsePosition(text, machineClock.wallMs());
-  if (position?.kind === "earliest" || position?.kind === "latest") return position.kind;
-  if (position?.kind === "offset") return { offset: position.offset };
-  if (position?.kind === "time") return { timestamp: position.timestampMs };
-  throw new InvalidArgumentError("It must be start, end, an offset, or @time.");
+  if (position !== undefined && position.kind !== "last") return position;
+  throw new InvalidArgumentError(
+    "It must be start, end, an offset, or @time (@2026-01-31T12:00, @-1h).",
+  );
+}
+
+function pointOf(target: Target): ResetPoint {
+  if (target.kind === "offset") return { offset: target.offset };
+  return target.kind === "time" ? { timestamp: target.timestampMs } : target.kind;
 }
 
 function parseShift(text: string): ResetPoint {

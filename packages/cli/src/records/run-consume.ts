@@ -6,7 +6,12 @@ import type { ConsumeCommandOptions } from "../commands/consume-command.ts";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { noteWait } from "../output/note-wait.ts";
-import { POSITION_HELP, type TopicPosition, parsePosition } from "./topic-position.ts";
+import {
+  POSITION_HELP,
+  type TopicPosition,
+  parsePosition,
+  warnOfPositions,
+} from "./topic-position.ts";
 import { printRecords } from "./print-records.ts";
 import { offsetsAt } from "./offsets-at.ts";
 
@@ -30,6 +35,7 @@ export async function runConsume(
   context: CliContext,
 ): Promise<number> {
   const { topic, start, options } = consume;
+  warnOfPositions(context.output, start);
   let text = waitText(topic, start);
   let count = 0;
   const wait = { text: () => text, count: () => count };

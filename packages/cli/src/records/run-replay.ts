@@ -4,14 +4,20 @@ import { useClient } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import type { ReplayCommandOptions } from "../commands/replay-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
-import { POSITION_HELP, type TopicPosition, parsePosition } from "./topic-position.ts";
+import {
+  POSITION_HELP,
+  type TopicPosition,
+  parsePosition,
+  warnOfPositions,
+} from "./topic-position.ts";
 import { printRecords } from "./print-records.ts";
 import { offsetsAt } from "./offsets-at.ts";
 
 /** The range that `--from` and `--to` select. */
 export interface ReplayBounds {
   readonly from: TopicPosition;
-  readonly to: "end" | ReplayPoint;
+  /** Undefined: the end. */
+  readonly to: Place | undefined;
 }
 
 /** Parses `--from` and `--to`; returns a message when one is invalid. */
@@ -21,9 +27,9 @@ export function parseReplay(options: ReplayCommandOptions): ReplayBounds | strin
   if (from === undefined) return `--from ${options.from}: write ${POSITION_HELP}`;
   if (from.kind === "latest") return `--from ${options.from}: a replay has nothing after the end`;
   const to = parsePosition(options.to, nowMs);
-  if (to?.kind === "latest") return { from, to: "end" };
-  if (to?.kind === "offset" || to?.kind === "time") return { from, to: pointOf(to) };
-  return `--to ${options.to}: write end, an offset, or @time`;
+  if (to?.kind === "latest") return { from, to: undefined };
+  if (to?.kind === "offset" || to?.kind === "time") return { from, to };
+  return `--to ${options.to}: write end, an offset, or @time (@2026-01-31T12:00, @-1h)`;
 }
 
 /** Runs `strata replay` and resolves to its exit code. */
@@ -38,10 +44,12 @@ export async function runReplay(
   const { topic, range, options } = replay;
   const { partition } = options;
   const { signal } = context;
+  warnOfPositions(context.output, range.from, range.to);
+  const to = range.to === undefined ? "end" : pointOf(range.to);
   await useClient(options, async (client) => {
     const from = await startOf(client, replay, signal);
     const partitions = partition === undefined ? {} : { partitions: [partition] };
-    const records = client.replay({ topic, from, to: range.to, ...partitions, signal });
+    const records = client.replay({ topic, from, to, ...partitions, signal });
     await printRecords(records, options, context);
   });
   return signal.aborted ? EXIT.interrupted : EXIT.ok;
