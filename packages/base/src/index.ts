@@ -1,6 +1,7 @@
 export type { Acks } from "./acks.ts";
 export { assert, present, unreachable } from "./assert.ts";
 export { BoundedQueue } from "./bounded-queue.ts";
+export { looksBinary } from "./binary.ts";
 export type { Brand } from "./brand.ts";
 export { ByteBudget } from "./byte-budget.ts";
 export { CodedError, type ErrorDetails } from "./coded-error.ts";

@@ -45,6 +45,7 @@ async function wait(repairsAt: (seconds: number) => readonly Repair[], check?: G
     },
     output: {
       line: () => {},
+      fields: () => {},
       note: (text) => notes.push(text),
       progress: (text) => bars.push(text),
     },

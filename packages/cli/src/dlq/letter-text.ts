@@ -1,5 +1,6 @@
 import { type ConsumedRecord, type DeadLetter, originalHeaders } from "@stratalog/client";
-import { recordAsJson, recordAsText } from "../records/record-text.ts";
+import { inertLine, shownBytes } from "../output/terminal-text.ts";
+import { recordAsFields, recordAsJson } from "../records/record-text.ts";
 
 /** A dead letter as one line of JSON: the original record, its origin and the failure. */
 export function letterAsJson(record: ConsumedRecord, letter: DeadLetter | undefined): string {
@@ -35,7 +36,11 @@ export function letterAsJson(record: ConsumedRecord, letter: DeadLetter | undefi
 
 /** A dead letter as two lines of text: origin and failure, then the record. */
 export function letterAsText(record: ConsumedRecord, letter: DeadLetter | undefined): string {
-  const text = recordAsText(printedOf(record));
+  // Further lines of a value are indented too, so that none passes for another letter.
+  const text = recordAsFields(printedOf(record))
+    .map(shownBytes)
+    .join("\t")
+    .replaceAll("\n", "\n  ");
   const place = `${record.partition}/${record.offset}`;
   if (letter === undefined) return `${place}  not a dead letter\n  ${text}`;
   const { topic, partition, offset, attempts, error, group, failedAtMs } = letter;
@@ -43,7 +48,8 @@ export function letterAsText(record: ConsumedRecord, letter: DeadLetter | undefi
   const who = group === "" ? "" : ` by ${group}`;
   const often = attempts === 1 ? "once" : `${attempts} times`;
   const why = error.replaceAll(/\s*\n\s*/g, " ");
-  return `${place}  ${when}  ${topic}/${partition} at ${offset}, tried ${often}${who}: ${why}\n  ${text}`;
+  const failure = `${topic}/${partition} at ${offset}, tried ${often}${who}: ${why}`;
+  return `${place}  ${when}  ${inertLine(failure)}\n  ${text}`;
 }
 
 function printedOf(record: ConsumedRecord): Parameters<typeof recordAsJson>[0] {

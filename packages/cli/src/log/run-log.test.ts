@@ -73,6 +73,7 @@ async function strata(...args: readonly string[]): Promise<Ran> {
   const context: CliContext = {
     output: {
       line: (text) => lines.push(text),
+      fields: () => {},
       note: (text) => notes.push(text),
       progress: () => {},
     },

@@ -1,4 +1,5 @@
 import type { Logger } from "@stratalog/base";
+import { inertText } from "./terminal-text.ts";
 
 /**
  * Prints the SDK's log messages, one line each, to standard error: long waits, records that
@@ -13,5 +14,5 @@ export const clientWarnings: Logger = {
 };
 
 function print(message: string): void {
-  process.stderr.write(`strata: ${message}\n`);
+  process.stderr.write(`strata: ${inertText(message)}\n`);
 }

@@ -1,7 +1,14 @@
-/** Output of a command: data goes to standard output, messages go to standard error. */
+import { inertLine, inertText, shownBytes } from "./terminal-text.ts";
+
+/**
+ * Output of a command: data goes to standard output, messages go to standard error. Any text may
+ * hold a client's, so its control characters leave as escapes, also into a pipe such as `| tail`.
+ */
 export interface Output {
   /** A line of data, on standard output. */
   line(text: string): void;
+  /** A line of keys and values with tabs between: exact bytes, or on a terminal inert text or hex. */
+  fields(fields: readonly Uint8Array[]): void;
   /** A message, on standard error. */
   note(text: string): void;
   /** Replaces the current progress line; shown on a terminal only. */
@@ -10,6 +17,8 @@ export interface Output {
 
 /** Maximum width of a progress line. */
 const PROGRESS_COLUMNS = 79;
+const TAB = Uint8Array.of(0x09);
+const LINE_FEED = Uint8Array.of(0x0a);
 
 /** The process's own streams. Created by `main`. */
 export class ProcessOutput implements Output {
@@ -25,21 +34,27 @@ export class ProcessOutput implements Output {
   }
 
   line(text: string): void {
-    this.#clear();
-    process.stdout.write(`${text}\n`);
-    if (process.stdout.errored !== null) this.#onBroken();
+    this.#write(`${inertText(text)}\n`);
+  }
+
+  fields(fields: readonly Uint8Array[]): void {
+    if (process.stdout.isTTY) return this.#write(`${fields.map(shownBytes).join("\t")}\n`);
+    const parts: Uint8Array[] = [];
+    for (const field of fields) parts.push(field, TAB);
+    parts.splice(-1, 1, LINE_FEED);
+    this.#write(Buffer.concat(parts));
   }
 
   note(text: string): void {
     this.#clear();
-    process.stderr.write(`${text}\n`);
+    process.stderr.write(`${inertText(text)}\n`);
   }
 
   progress(text: string): void {
     if (!process.stderr.isTTY) return;
     // A wrapped line cannot be replaced. Some terminals report 0 columns.
     const columns = (process.stderr.columns || PROGRESS_COLUMNS + 1) - 1;
-    const shown = text.slice(0, Math.min(PROGRESS_COLUMNS, columns));
+    const shown = inertLine(text).slice(0, Math.min(PROGRESS_COLUMNS, columns));
     process.stderr.write(`\r${shown.padEnd(this.#progressLength)}`);
     this.#progressLength = shown.length;
   }
@@ -47,6 +62,12 @@ export class ProcessOutput implements Output {
   /** Clears the progress line. */
   end(): void {
     this.#clear();
+  }
+
+  #write(data: string | Uint8Array): void {
+    this.#clear();
+    process.stdout.write(data);
+    if (process.stdout.errored !== null) this.#onBroken();
   }
 
   #clear(): void {

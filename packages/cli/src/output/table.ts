@@ -1,4 +1,5 @@
 import CliTable from "cli-table3";
+import { inertLine } from "./terminal-text.ts";
 
 const NO_BORDERS = {
   top: "",
@@ -34,7 +35,8 @@ export function formatTable(
       rows.length > 0 && rows.every((row) => typeof row[column] === "number") ? "right" : "left",
     ),
   } satisfies CliTable.TableConstructorOptions;
-  const cells = rows.map((row) => row.map(String));
+  // Escaped here, so that the widths are right and no cell makes a row of its own.
+  const cells = rows.map((row) => row.map((cell) => inertLine(String(cell))));
   // Each short table contains the widest cells, so that all have the same columns.
   const widest = headings.map((heading, column) =>
     cells.reduce((longest, row) => longer(longest, row[column] ?? ""), heading),

@@ -1,6 +1,9 @@
 import type { ConsumedRecord } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
-import { recordAsJson, recordAsText } from "./record-text.ts";
+import type { Output } from "../output/output.ts";
+import { recordAsFields, recordAsJson } from "./record-text.ts";
+
+const LINE_FEED = 0x0a;
 
 /** Options of `printRecords`. */
 export interface PrintOptions {
@@ -19,12 +22,11 @@ export async function printRecords(
   context: CliContext,
 ): Promise<number> {
   const { output, signal } = context;
-  const format = options.json === true ? recordAsJson : recordAsText;
+  const print = options.json === true ? jsonPrinter(output) : plainPrinter(output);
   let count = 0;
   for await (const record of records) {
     if (signal.aborted) break;
-    const { topic, partition, offset, timestamp, key, value, headers } = record;
-    output.line(format({ topic, partition, offset, timestampMs: timestamp, key, value, headers }));
+    print(record);
     // The output is closed: leaving the loop here keeps the record uncommitted.
     if (signal.aborted) break;
     count += 1;
@@ -32,4 +34,23 @@ export async function printRecords(
     if (count === options.max) break;
   }
   return count;
+}
+
+function jsonPrinter(output: Output): (record: ConsumedRecord) => void {
+  return ({ topic, partition, offset, timestamp: timestampMs, key, value, headers }) =>
+    output.line(recordAsJson({ topic, partition, offset, timestampMs, key, value, headers }));
+}
+
+function plainPrinter(output: Output): (record: ConsumedRecord) => void {
+  let hasWarned = false;
+  return (record) => {
+    const fields = recordAsFields(record);
+    output.fields(fields);
+    if (hasWarned || !fields.some((field) => field.includes(LINE_FEED))) return;
+    hasWarned = true;
+    output.note(
+      `strata: the record at offset ${record.offset} of partition ${record.partition} has a line ` +
+        "feed in it; only --json keeps such records apart",
+    );
+  };
 }

@@ -1,5 +1,7 @@
 import { decodeUtf8Strict } from "@stratalog/base";
 
+const NO_BYTES = new Uint8Array();
+
 /** A record as consume and replay print it. */
 export interface PrintedRecord {
   readonly topic: string;
@@ -34,8 +36,10 @@ export function recordAsJson(record: PrintedRecord): string {
   });
 }
 
-/** The record as text: key and value separated by a tab, or the value alone without a key. */
-export function recordAsText(record: PrintedRecord): string {
-  const value = record.value === null ? "" : Buffer.from(record.value).toString("utf8");
-  return record.key === null ? value : `${Buffer.from(record.key).toString("utf8")}\t${value}`;
+/** The fields of a record's plain line: key and value, or the value alone without a key. */
+export function recordAsFields({
+  key,
+  value,
+}: Pick<PrintedRecord, "key" | "value">): readonly Uint8Array[] {
+  return key === null ? [value ?? NO_BYTES] : [key, value ?? NO_BYTES];
 }
