@@ -9,6 +9,7 @@ function program() {
   const context: CliContext = {
     output: {
       line: (text) => lines.push(text),
+      fields: () => {},
       note: (text) => errors.push(text),
       progress: () => {},
     },
@@ -62,6 +63,11 @@ describe("the command line", () => {
     [["access", "grant", "shop"], "name a right"],
     [["quota", "set", "shop"], "name a limit"],
     [["user", "delete", "shop"], "confirm with --yes"],
+    [["topic", "delete-records", "a", "--before", "@12.01.2024", "--yes"], "@2026-01-31T12:00"],
+    [["topic", "delete-records", "a", "--before", "@2024-01-12"], "before 12 January 2024"],
+    [["produce", "a", "--key-separator", ""], "every record an empty key"],
+    [["produce", "a", "--separator", ";"], "need --csv"],
+    [["produce", "a", "--repartition"], "need --json"],
     [["broker", "--bogus"], "unknown option"],
   ])("refuses %j before doing anything", async (args, expected) => {
     const { root, errors } = program();

@@ -1,26 +1,30 @@
-import { encodeUtf8, type Shape, ShapeError, shape } from "@stratalog/base";
+import { encodeUtf8, nearestName, type Shape, ShapeError, shape } from "@stratalog/base";
 import { badLine } from "./bad-line.ts";
+import type { InputRecord, WarnOnce } from "./input-record.ts";
 import { parseJsonLine } from "./json-line.ts";
-
-/** A record that was read from a line of JSON. */
-export interface JsonRecord {
-  readonly key: Uint8Array | null;
-  readonly value: Uint8Array | null;
-  readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
-  /** Default: the current time. */
-  readonly timestamp?: number;
-}
+import { isLikelyTime, unitText } from "./time-text.ts";
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
+const FIELDS = ["topic", "partition", "offset", "timestamp", "key", "value", "headers"];
+const HEADER_FIELDS = ["key", "value"];
+/** The names in the dumps of kcat. */
+const OTHER_NAMES = new Map([
+  ["payload", "value"],
+  ["ts", "timestamp"],
+]);
 
 /** Bytes as `recordAsJson` writes them: null, a string, or base64 in an object. */
 const bytes: Shape<Uint8Array | null> = {
   read(value, path) {
     if (value === null) return null;
     if (typeof value === "string") return encodeUtf8(value);
-    const base64 =
-      typeof value === "object" && value !== undefined ? Reflect.get(value, "base64") : 0;
-    if (typeof base64 === "string" && BASE64.test(base64)) return Buffer.from(base64, "base64");
+    const base64 = fieldOf(value, "base64");
+    // A single digit after the last group of four holds no byte, and would be dropped.
+    const isBase64 =
+      typeof base64 === "string" &&
+      BASE64.test(base64) &&
+      base64.replace(/=+$/, "").length % 4 !== 1;
+    if (isBase64) return Buffer.from(base64, "base64");
     throw new ShapeError(`${path}: expected a text, null, or {"base64": "..."}`);
   },
 };
@@ -36,24 +40,82 @@ const LINE = shape.object({
 });
 
 /**
- * Parses a line that `--json` of consume, replay or export printed. Topic, partition and offset are
- * ignored. Errors: INVALID_REQUEST with the line's number.
+ * Parses a line that `--json` of consume, replay or export printed. Its offset is ignored, and any
+ * other field that is not read gets a warning. Errors: INVALID_REQUEST with the line's number.
  */
-export function parseJsonRecord(line: Uint8Array, number: number): JsonRecord {
-  const { key, value, headers, timestamp } = readRecord(parseJsonLine(line, number), number);
+export function parseJsonRecord(line: Uint8Array, number: number, warn: WarnOnce): InputRecord {
+  const json = parseJsonLine(line, number);
+  warnOfUnread(json, "the field", FIELDS, { number, warn });
+  const listed = fieldOf(json, "headers");
+  for (const header of Array.isArray(listed) ? listed : []) {
+    warnOfUnread(header, "a header with the field", HEADER_FIELDS, { number, warn });
+  }
+  const { key, value, headers = [], timestamp } = readRecord(json, number);
+  if (timestamp !== undefined && !isLikelyTime(timestamp)) {
+    warn("timestamp", () => `line ${number}: the timestamp ${unitText(timestamp)}`);
+  }
   return {
     key: key ?? null,
     value,
-    headers: (headers ?? []).map((each) => ({ key: each.key, value: each.value ?? null })),
-    ...(timestamp === undefined ? {} : { timestamp }),
+    headers: headers.map((each) => ({ key: each.key, value: each.value ?? null })),
+    timestamp,
+    origin: originOf(json, number, warn),
   };
 }
 
-function readRecord(line: unknown, number: number): ReturnType<typeof LINE.read> {
+function readRecord(json: unknown, number: number): ReturnType<typeof LINE.read> {
+  if (isObject(json) && !Object.hasOwn(json, "value")) {
+    const other = Object.keys(json).find((name) => meantBy(name, FIELDS) === "value");
+    const hint = other === undefined ? "null deletes its key" : `rename "${other}"`;
+    throw badLine(number, `has no field "value"; ${hint}`);
+  }
   try {
-    return LINE.read(line, "");
+    return LINE.read(json, "");
   } catch (error) {
     if (error instanceof ShapeError) throw badLine(number, `is no record: ${error.message}`);
     throw error;
   }
+}
+
+function originOf(json: unknown, number: number, warn: WarnOnce): InputRecord["origin"] {
+  const [topic, partition] = [fieldOf(json, "topic"), fieldOf(json, "partition")];
+  if (partition === undefined || partition === null) return undefined;
+  if (typeof partition === "number" && Number.isSafeInteger(partition) && partition >= 0) {
+    return { topic: typeof topic === "string" ? topic : undefined, partition };
+  }
+  warn(
+    "partition",
+    () =>
+      `line ${number} has a "partition" that is no whole number from 0, and is placed by its key`,
+  );
+  return undefined;
+}
+
+function warnOfUnread(
+  json: unknown,
+  what: string,
+  known: readonly string[],
+  { number, warn }: { readonly number: number; readonly warn: WarnOnce },
+): void {
+  if (!isObject(json)) return;
+  for (const name of Object.keys(json)) {
+    if (known.includes(name)) continue;
+    warn(`${what} ${name}`, () => {
+      const meant = meantBy(name, known);
+      const hint = meant === undefined ? "" : `; did you mean "${meant}"?`;
+      return `line ${number} has ${what} ${JSON.stringify(name)}, which is not stored${hint}`;
+    });
+  }
+}
+
+function meantBy(name: string, known: readonly string[]): string | undefined {
+  return OTHER_NAMES.get(name) ?? nearestName(name, known);
+}
+
+function isObject(json: unknown): json is object {
+  return typeof json === "object" && json !== null && !Array.isArray(json);
+}
+
+function fieldOf(json: unknown, name: string): unknown {
+  return isObject(json) ? Reflect.get(json, name) : undefined;
 }

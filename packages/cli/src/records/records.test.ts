@@ -1,10 +1,11 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { warningOnce } from "./input-record.ts";
 import { parseJsonRecord } from "./json-record.ts";
 import { parseLineRecord } from "./line-record.ts";
 import { splitLines } from "./line-splitter.ts";
 import { parsePosition } from "./topic-position.ts";
-import { recordAsJson, recordAsText } from "./record-text.ts";
+import { recordAsFields, recordAsJson } from "./record-text.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (value: Uint8Array | null) =>
@@ -12,6 +13,19 @@ const text = (value: Uint8Array | null) =>
 
 const hex = (value: Uint8Array | null) =>
   value === null ? null : Buffer.from(value).toString("hex");
+
+const quiet = () => {};
+
+/** The warnings that reading these lines gives. */
+function warningsOf(lines: readonly string[], keyField?: string): readonly string[] {
+  const notes: string[] = [];
+  const warn = warningOnce((note) => notes.push(note));
+  for (const [index, line] of lines.entries()) {
+    if (keyField === undefined) parseJsonRecord(bytes(line), index + 1, warn);
+    else parseLineRecord(bytes(line), index + 1, { keyField }, warn);
+  }
+  return notes;
+}
 
 describe("splitLines", () => {
   it("yields the same lines for any split into chunks", async () => {
@@ -46,7 +60,7 @@ describe("splitLines", () => {
 
 describe("parseLineRecord", () => {
   const parse = (line: string, format = {}) => {
-    const { key, value } = parseLineRecord(bytes(line), 7, format);
+    const { key, value } = parseLineRecord(bytes(line), 7, format, quiet);
     return [text(key), text(value)];
   };
 
@@ -58,13 +72,34 @@ describe("parseLineRecord", () => {
   });
 
   it.each([
+    ['{"id":1.10}', "id", "1.10"],
+    ['{"a":"1.10\\" 2","b":1.10,"id":1.1}', "id", "1.1"],
+    ['{"id":9007199254740993}', "id", "9007199254740993"],
+    ['{"id":1.00000000000000001}', "id", "1.00000000000000001"],
+    ['{"id":7.0}', "id", "7"],
+    ['{"ids":[4,1e400]}', "ids.1", "1e400"],
+    ['{"user.id":"flat"}', "user.id", "flat"],
+    ['{"a":{"b.c":{"d":"deep"}}}', "a.b.c.d", "deep"],
+    ['{"a.b":"flat","a":{"b":"nested"}}', "a.b", "nested"],
+    ['{"a.b":"flat","a":{"b":"nested"}}', "a\\.b", "flat"],
+    ['\0\0\0\0\u0007{"id":"framed"}', "id", "framed"],
+  ])("finds in %j by %s the key %s", (line, keyField, key) => {
+    expect(parse(line, { keyField })).toEqual([key, line]);
+  });
+
+  it("warns once of a number that can be written in two ways", () => {
+    expect(warningsOf(['{"id":1.5}', '{"id":1.10}', '{"id":1.20}'], "id")).toEqual([
+      'line 2: the number 1.10 gives the key "1.10", not "1.1"',
+    ]);
+  });
+
+  it.each([
     ["plain", { keySeparator: ":" }, 'line 7 of the input has no ":"'],
     ["plain", { keyField: "id" }, "line 7 of the input is not JSON"],
     ['[{"id":1}]', { keyField: "id" }, "line 7 of the input is a list"],
     ["{}", { keyField: "id" }, 'has no field "id"'],
     ["{}", { keyField: "constructor" }, 'has no field "constructor"'],
     ['{"id":null}', { keyField: "id" }, "neither text nor number"],
-    ['{"id":9007199254740993}', { keyField: "id" }, 'has a "id" that would be rounded'],
   ])("refuses %s with its number", (line, format, expected) => {
     expect(() => parse(line, format)).toThrow(expected);
   });
@@ -86,6 +121,15 @@ describe("parsePosition", () => {
     ["-10", { kind: "last", count: 10n }],
     ["--1", undefined],
     ["@yesterday", undefined],
+    ["@0", { kind: "time", timestampMs: 0 }],
+    [
+      "@1767225600",
+      {
+        kind: "time",
+        timestampMs: 1_767_225_600,
+        warning: expect.stringContaining("January 1970"),
+      },
+    ],
     ["soon", undefined],
   ])("reads %s", (input, expected) => {
     expect(parsePosition(input, nowMs)).toEqual(expected);
@@ -105,7 +149,12 @@ describe("parseJsonRecord", () => {
     fc.assert(
       fc.property(record, (printed) => {
         const line = recordAsJson({ topic: "t", partition: 1, offset: 2n, ...printed });
-        const { key, value, headers: read, timestamp } = parseJsonRecord(bytes(line), 1);
+        const {
+          key,
+          value,
+          headers: read = [],
+          timestamp,
+        } = parseJsonRecord(bytes(line), 1, quiet);
         expect({ key: hex(key), value: hex(value), timestamp }).toEqual({
           key: hex(printed.key),
           value: hex(printed.value),
@@ -117,16 +166,38 @@ describe("parseJsonRecord", () => {
     );
   });
 
+  it("names each field that it does not store, once", () => {
+    const line = '{"Key":"k","value":"v","ts":1,"trace":2,"headers":[{"key":"h","Value":"x"}]}';
+    expect(warningsOf([line, line])).toEqual([
+      'line 1 has the field "Key", which is not stored; did you mean "key"?',
+      'line 1 has the field "ts", which is not stored; did you mean "timestamp"?',
+      'line 1 has the field "trace", which is not stored',
+      'line 1 has a header with the field "Value", which is not stored; did you mean "value"?',
+    ]);
+    const many = Array.from({ length: 100 }, (_, index) => `{"value":"","field-${index}":1}`);
+    expect(warningsOf(many)).toHaveLength(21);
+  });
+
+  it("warns of a timestamp in seconds and of a partition that is none", () => {
+    const printed = '{"topic":"t","partition":0,"offset":"1","timestamp":1767225600000,"value":""}';
+    expect(warningsOf([printed, '{"value":"","timestamp":1767225600,"partition":"2"}'])).toEqual([
+      expect.stringMatching(/^line 2: the timestamp 1767225600 is read as milliseconds.* 1970/),
+      expect.stringContaining('line 2 has a "partition" that is no whole number'),
+    ]);
+  });
+
   it.each([
     ["plain", "is not JSON"],
     ["[]", "is a list"],
     ['{"key":5,"value":""}', '.key: expected a text, null, or {"base64": "..."}'],
-    ['{"key":"k"}', ".value: expected a text"],
+    ['{"key":"k"}', 'has no field "value"; null deletes its key'],
+    ['{"key":"k","payload":"v","headers":["h","x"]}', 'has no field "value"; rename "payload"'],
+    ['{"value":{"base64":"QUJDR"}}', ".value: expected a text"],
     ['{"value":{"amount":5}}', ".value: expected a text"],
     ['{"value":{"base64":"a b"}}', ".value: expected a text"],
   ])("refuses %s", (line, expected) => {
-    expect(() => parseJsonRecord(bytes(line), 7)).toThrow(/^line 7 of the input /);
-    expect(() => parseJsonRecord(bytes(line), 7)).toThrow(expected);
+    expect(() => parseJsonRecord(bytes(line), 7, quiet)).toThrow(/^line 7 of the input /);
+    expect(() => parseJsonRecord(bytes(line), 7, quiet)).toThrow(expected);
   });
 });
 
@@ -153,8 +224,8 @@ describe("records for people and programs", () => {
     });
   });
 
-  it("are key and value as text", () => {
-    expect(recordAsText({ ...record, value: bytes("v") })).toBe("k\tv");
-    expect(recordAsText({ ...record, key: null, value: null })).toBe("");
+  it("are the exact bytes of key and value in a plain line", () => {
+    expect(recordAsFields(record).map(hex)).toEqual(["6b", "ff"]);
+    expect(recordAsFields({ key: null, value: null }).map(hex)).toEqual([""]);
   });
 });

@@ -1,14 +1,17 @@
+import { gzipSync } from "node:zlib";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { partitionOfKey } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import type { CliContext } from "../commands/cli-context.ts";
+import type { ProduceCommandOptions } from "../commands/produce-command.ts";
 import { LineSet } from "./line-set.ts";
 import { runProduce } from "./run-produce.ts";
 
 const context: CliContext = {
-  output: { line: () => {}, note: () => {}, progress: () => {} },
+  output: { line: () => {}, fields: () => {}, note: () => {}, progress: () => {} },
   signal: new AbortController().signal,
   force: new AbortController().signal,
   outliveTerminal: () => {},
@@ -36,4 +39,68 @@ it("names the lines that are left after a failure, and a second run sends them",
   const stored: (string | null)[] = [];
   for await (const record of log.replay({ topic: "orders" })) stored.push(record.text());
   expect(stored).toEqual(["one", "two", "four", "three"]);
+});
+
+/** A cluster with the topic "orders", and a way to send it a file. */
+async function shop(partitions: number) {
+  const cluster = await startTestCluster();
+  const log = cluster.connect();
+  const folder = await mkdtemp(join(tmpdir(), "strata-produce-"));
+  onTestFinished(async () => {
+    await log.close();
+    await cluster[Symbol.asyncDispose]();
+    await rm(folder, { recursive: true });
+  });
+  await log.admin().createTopic({ name: "orders", partitions });
+  const produce = async (content: string | Uint8Array, flags: Partial<ProduceCommandOptions>) => {
+    const [file, notes] = [join(folder, "input"), [] as string[]];
+    await writeFile(file, content);
+    const output = { ...context.output, note: (text: string) => void notes.push(text) };
+    const options = { brokers: cluster.addresses.join(","), file, compression: "none" } as const;
+    await runProduce("orders", { ...options, ...flags }, { ...context, output });
+    return notes.filter((note) => note.startsWith("strata: "));
+  };
+  const stored = async () => {
+    const found: string[] = [];
+    for await (const each of log.replay({ topic: "orders" }))
+      found.push(`${each.keyText()}@${each.partition}`);
+    return found.toSorted();
+  };
+  return { log, produce, stored };
+}
+
+it("keeps the partitions of copies, unless the file or their topic shows another number", async () => {
+  const { log, produce, stored } = await shop(3);
+  await log.admin().createTopic({ name: "small", partitions: 2 });
+  const lines = (key: string, topic: string, partitions: readonly number[]): string =>
+    partitions.map((partition) => JSON.stringify({ topic, partition, key, value: "" })).join("\n");
+  expect(await produce(lines("a", "gone", [0, 1, 2]), { json: true })).toEqual([]);
+  expect(await produce(lines("b", "gone", [0, 1, 5]), { json: true })).toEqual([
+    expect.stringContaining("the input goes up to partition 5, so records move"),
+  ]);
+  expect(await produce(lines("c", "small", [0, 1]), { json: true })).toEqual([
+    expect.stringContaining("small has 2, so records move"),
+  ]);
+  const [b, c] = ["b", "c"].map((key) => `${key}@${partitionOfKey(Buffer.from(key), 3)}`);
+  expect(await stored()).toEqual(["a@0", "a@1", "a@2", b, b, b, c, c]);
+});
+
+it("goes on after a bad row of CSV by the lines in which rows begin", async () => {
+  const { produce, stored } = await shop(1);
+  const flags = { csv: true, keyField: "id" };
+  await expect(produce('id,note\r\na,"x\r\ny"\r\nb\r\nc,z', flags)).rejects.toThrow(
+    /^line 4 of the input has 1 cell .*; 1 record stored; --lines 4- goes on/,
+  );
+  await produce('id,note\r\na,"x\r\ny"\r\nb,\r\nc,z', { ...flags, lines: LineSet.parse("4-")! });
+  expect(await stored()).toEqual(["a@0", "b@0", "c@0"]);
+});
+
+it("names a file that is not lines, and gives no other advice about it", async () => {
+  const { produce } = await shop(1);
+  const packed = gzipSync("id,name\n1,Ann\n");
+  expect(await produce(packed, {})).toEqual([expect.stringContaining("a gzip file")]);
+  await expect(produce(packed, { csv: true })).rejects.toThrow("is a gzip file");
+  expect(await produce(Buffer.from("\uFEFFid;name\r\n1;Ann\r\n", "utf16le"), {})).toEqual([
+    expect.stringContaining("looks like CSV"),
+  ]);
 });

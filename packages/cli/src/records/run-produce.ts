@@ -1,7 +1,6 @@
-import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { CodedError, encodeUtf8, machineClock } from "@stratalog/base";
-import type { Producer, ProducerRecord } from "@stratalog/client";
+import type { ProducerRecord, Stratalog } from "@stratalog/client";
 import { useClient } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import type { ProduceCommandOptions } from "../commands/produce-command.ts";
@@ -14,12 +13,10 @@ import {
   formatRate,
   progressBar,
 } from "../output/figures.ts";
-import { utf8Of } from "./input-text.ts";
-import type { JsonRecord } from "./json-record.ts";
-import type { LineRecord } from "./line-record.ts";
+import type { InputRecord } from "./input-record.ts";
 import { LineSet } from "./line-set.ts";
-import { splitLines } from "./line-splitter.ts";
-import { recordReader } from "./record-reader.ts";
+import { RecordPlacement } from "./record-placement.ts";
+import { highestPartitionIn, readInput } from "./produce-input.ts";
 import { SentLines } from "./sent-lines.ts";
 
 const PROGRESS_LINES = 1000;
@@ -37,8 +34,7 @@ export async function runProduce(
   const { output, signal, force } = context;
   const startMs = machineClock.monotonicMs();
   const run = await useClient(options, async (client) => {
-    const producer = client.producer({ compression: options.compression });
-    const sending = new ProduceRun(producer, { topic, options, context });
+    const sending = new ProduceRun(client, { topic, options, context });
     const forget = whenAborted(force, () => output.note(sending.describeUnsettled()));
     await sending.send().finally(forget);
     // Without a record nothing has checked that the topic exists; this call does.
@@ -74,14 +70,28 @@ class ProduceRun {
   readonly #request: ProduceRequest;
   readonly #wanted: LineSet;
   readonly #sent: SentLines;
+  readonly #placement: RecordPlacement;
   /** The next line to read. */
   #next = 1;
   #emptyCount = 0;
 
-  constructor(producer: Producer, request: ProduceRequest) {
+  constructor(client: Stratalog, request: ProduceRequest) {
+    const { topic, options, context } = request;
+    const { output, signal } = context;
     this.#request = request;
-    this.#wanted = request.options.lines ?? LineSet.all;
-    this.#sent = new SentLines(producer);
+    this.#wanted = options.lines ?? LineSet.all;
+    this.#sent = new SentLines(client.producer({ compression: options.compression }));
+    this.#placement = new RecordPlacement(topic, options, {
+      partitionCount: async () =>
+        (await client.admin().describeTopic(topic, { signal })).partitions.length,
+      // A list needs no right on the other topic; it leaves out what the user may not see.
+      otherPartitionCount: async (name) =>
+        (await client.admin().listTopics({ prefix: name, signal })).find(
+          (each) => each.name === name,
+        )?.partitionCount,
+      highestInInput: () => highestPartitionIn(options, context),
+      note: (text) => output.note(`strata: ${text}`),
+    });
   }
 
   /** Number of empty lines that were sent as records. */
@@ -110,9 +120,11 @@ class ProduceRun {
     try {
       await this.#readAndSend();
     } catch (error) {
-      failure = error;
+      // Ctrl-C cuts the input off, perhaps within quotes.
+      if (!this.#request.context.signal.aborted) failure = error;
     }
     await this.#sent.settled();
+    this.#placement.end();
     failure ??= this.#sent.failure;
     if (failure === undefined) return;
     const { code, message, details } = CodedError.from(failure);
@@ -123,28 +135,26 @@ class ProduceRun {
 
   async #readAndSend(): Promise<void> {
     const { options, context } = this.#request;
-    const { file, encoding } = options;
     const { output, signal } = context;
-    const toRecord = recordReader(options, (text) => output.note(`strata: ${text}`));
     const addFields = this.#addSharedFields();
-    const totalBytes = file === undefined ? undefined : await sizeOf(file);
+    const totalBytes = options.file === undefined ? undefined : await sizeOf(options.file);
     let readBytes = 0;
-    for await (const lines of splitLines(utf8Of(input(file, context), encoding))) {
-      for (const line of lines) {
+    for await (const entries of readInput(options, context)) {
+      for (const { line, lineCount, sizeBytes, toRecord } of entries) {
         // Ctrl-C cuts the input off, perhaps in the middle of this line.
         if (signal.aborted || this.#sent.failure !== undefined) return;
-        const record = this.#wanted.has(this.#next) ? toRecord(line, this.#next) : undefined;
+        const record = this.#wanted.has(line) ? toRecord() : undefined;
         if (record !== undefined) {
-          if (line.byteLength === 0) this.#emptyCount++;
-          this.#sent.send(this.#next, addFields(record));
+          const prepared = this.#placement.prepare(record);
+          if (prepared !== undefined) await prepared;
+          if (sizeBytes === 0) this.#emptyCount++;
+          this.#sent.send(line, addFields(record, this.#placement.partitionOf(record, line)));
           const room = this.#sent.room();
           if (room !== undefined) await room;
         }
-        readBytes += line.byteLength + 1;
-        if (this.#next % PROGRESS_LINES === 0) {
-          output.progress(progressOf(this.#next, readBytes, totalBytes));
-        }
-        this.#next++;
+        readBytes += sizeBytes + 1;
+        if (line % PROGRESS_LINES === 0) output.progress(progressOf(line, readBytes, totalBytes));
+        this.#next = line + lineCount;
       }
     }
   }
@@ -153,11 +163,11 @@ class ProduceRun {
    * Returns a function that adds the fields that all records share. It copies fields one by one,
    * because spreading an object costs more than a send.
    */
-  #addSharedFields(): (record: JsonRecord | LineRecord) => ProducerRecord {
+  #addSharedFields(): (record: InputRecord, partition: number | undefined) => ProducerRecord {
     const { topic, options } = this.#request;
-    const { partition, header = [] } = options;
+    const { header = [] } = options;
     const common = header.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
-    return ({ key, value, headers = [], timestamp }) => {
+    return ({ key, value, headers = [], timestamp }, partition) => {
       const all = common.length === 0 ? headers : [...common, ...headers];
       const record: Writable<ProducerRecord> = { topic, key, value, headers: all };
       if (partition !== undefined) record.partition = partition;
@@ -179,24 +189,4 @@ async function sizeOf(path: string): Promise<number | undefined> {
 function progressOf(count: number, readBytes: number, totalBytes: number | undefined): string {
   if (totalBytes === undefined) return `${formatCount(count)} lines read`;
   return `${progressBar(readBytes, totalBytes)} bytes`;
-}
-
-/** The bytes of the input. Errors: INVALID_REQUEST when the file cannot be read. */
-async function* input(path: string | undefined, context: CliContext): AsyncIterable<Uint8Array> {
-  if (path === undefined && process.stdin.isTTY) {
-    context.output.note("Reading lines from the terminal; Ctrl-D ends them.");
-  }
-  const stream = path === undefined ? process.stdin : createReadStream(path);
-  // Ends a read that waits for the keyboard at Ctrl-C.
-  const forget = whenAborted(context.signal, () => void stream.destroy());
-  try {
-    // Without an encoding, both streams emit bytes.
-    for await (const chunk of stream as AsyncIterable<Uint8Array>) yield chunk;
-  } catch (error) {
-    if (context.signal.aborted) return;
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new CodedError("INVALID_REQUEST", `cannot read the input: ${reason}`, { cause: error });
-  } finally {
-    forget();
-  }
 }

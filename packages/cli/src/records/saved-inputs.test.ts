@@ -1,5 +1,6 @@
 // The same text as people and their programs save it.
 import { describe, expect, it } from "vitest";
+import { warningOnce } from "./input-record.ts";
 import { utf8Of } from "./input-text.ts";
 import { splitLines } from "./line-splitter.ts";
 import { type RecordFormat, recordReader } from "./record-reader.ts";
@@ -38,7 +39,10 @@ const WAYS: readonly {
 async function read(saved: Uint8Array, format: RecordFormat) {
   const notes: string[] = [];
   const records: unknown[] = [];
-  const toRecord = recordReader(format, (note) => notes.push(note));
+  const toRecord = recordReader(
+    format,
+    warningOnce((note) => notes.push(note)),
+  );
   // Cut where it hurts: within marks and characters.
   async function* chunks() {
     for (let start = 0; start < saved.length; start += 3) yield saved.subarray(start, start + 3);

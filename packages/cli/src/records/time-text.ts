@@ -105,7 +105,7 @@ function zoneMinutesOf({ zone, sign, zoneHour, zoneMinute = "0" }: Parts): numbe
   return zone === undefined ? undefined : (ZONE_HOURS[zone] ?? 0) * 60;
 }
 
-/** A time in the local zone that nobody can misread: 12 January 2024 at 09:30:00 GMT+01:00. */
+/** A local time with the name of its month: 12 January 2024 at 09:30:00 GMT+01:00. */
 export function timeInWords(timestampMs: number): string {
   const date = new Date(timestampMs);
   if (Number.isNaN(date.getTime())) return `${timestampMs} ms after 1970`;

@@ -1,0 +1,146 @@
+import { CodedError, decodeUtf8Strict, encodeUtf8, nearestName } from "@stratalog/base";
+import { formatCounted } from "../output/figures.ts";
+import { badLine } from "./bad-line.ts";
+import { type CsvLayout, type CsvRow, splitRows } from "./csv-rows.ts";
+import type { InputEntry, InputRecord, WarnOnce } from "./input-record.ts";
+
+const NAMES_SHOWN_LENGTH = 200;
+const TITLE_HINT = "--heading-line skips a title, and --separator names what is between cells";
+
+/** How the rows of a table become records. */
+export interface CsvFormat extends CsvLayout {
+  /** Names with commas between. They replace a heading only where `headingLine` names one. */
+  readonly columns?: string | undefined;
+  /** The column that is the key. */
+  readonly keyField?: string | undefined;
+  /** Text that stands for a null cell. */
+  readonly nullMarker?: string | undefined;
+}
+
+/**
+ * Reads UTF-8 as CSV or TSV. A row's value is a JSON object of its cells. All cells stay texts:
+ * 007, 1,5 and 01/02/2024 have no certain type. Errors: INVALID_REQUEST.
+ */
+export async function* readCsv(
+  chunks: AsyncIterable<Uint8Array>,
+  format: CsvFormat,
+  warn: WarnOnce,
+): AsyncIterable<readonly InputEntry[]> {
+  const given = format.columns?.split(",");
+  const hasHeading = given === undefined || format.headingLine !== undefined;
+  let columns = hasHeading ? undefined : new Columns(given, format, warn);
+  const entryOf = (row: CsvRow): InputEntry => {
+    const { line, lineCount, cells } = row;
+    const sizeBytes = cells.reduce((sum, cell) => sum + cell.length + 1, -1);
+    const entry = (toRecord: InputEntry["toRecord"]): InputEntry => ({
+      line,
+      lineCount,
+      sizeBytes,
+      toRecord,
+    });
+    if (cells.every(isBlankCell)) return entry(() => undefined);
+    const known = columns;
+    if (known !== undefined) return entry(() => known.recordOf(row));
+    const found = new Columns(given ?? textsOf(row), format, warn);
+    // A file without a heading would lose its first row unseen.
+    warn("heading", () => `line ${line} is the heading; the columns are ${found.list}`);
+    columns = found;
+    return entry(() => undefined);
+  };
+  for await (const rows of splitRows(chunks, format)) yield rows.map(entryOf);
+}
+
+/** The names of a table's columns, which turn its rows into records. */
+class Columns {
+  readonly #names: readonly string[];
+  /** Each name as JSON, with its colon. */
+  readonly #labels: readonly string[];
+  readonly #keyIndex: number | undefined;
+  readonly #nullMarker: string | undefined;
+  readonly #warn: WarnOnce;
+
+  constructor(written: readonly string[], { keyField, nullMarker }: CsvFormat, warn: WarnOnce) {
+    const all = written.map((name) => name.trim());
+    // Spreadsheets save empty columns at the right when those were ever formatted.
+    const names = all.slice(0, all.findLastIndex((name) => name !== "") + 1);
+    this.#names = names;
+    this.#labels = names.map((name) => `${JSON.stringify(name)}:`);
+    this.#nullMarker = nullMarker;
+    this.#warn = warn;
+    const twice = names.find((name, index) => name !== "" && names.indexOf(name) < index);
+    if (twice !== undefined) {
+      const hint = "--columns gives other names, with --heading-line in place of a heading";
+      throw new CodedError("INVALID_REQUEST", `two columns are named "${twice}"; ${hint}`);
+    }
+    this.#keyIndex = keyField === undefined ? undefined : this.#indexOf(keyField.trim());
+  }
+
+  /** The names for a message. */
+  get list(): string {
+    const text = this.#names.map((name) => JSON.stringify(name)).join(", ");
+    return text.length > NAMES_SHOWN_LENGTH ? `${text.slice(0, NAMES_SHOWN_LENGTH)}...` : text;
+  }
+
+  /** Undefined for a heading that is repeated, as in files that were joined. */
+  recordOf(row: CsvRow): InputRecord | undefined {
+    const { line } = row;
+    const names = this.#names;
+    const cells = textsOf(row);
+    if (cells.length < names.length || !cells.slice(names.length).every(isBlankCell)) {
+      const counts = `has ${formatCounted(cells.length, "cell")} where the heading has ${names.length}`;
+      throw badLine(line, `${counts}; ${TITLE_HINT}`);
+    }
+    if (names.length > 1 && names.every((name, index) => cells[index]?.trim() === name)) {
+      this.#warn("heading again", () => `line ${line} repeats the heading and is skipped`);
+      return undefined;
+    }
+    const members: string[] = [];
+    for (const [index, name] of names.entries()) {
+      const cell = cells[index] ?? "";
+      if (name === "" && isBlankCell(cell)) continue;
+      // Pandas and R leave the first column, that of their row numbers, without a name.
+      if (name === "" && index > 0) {
+        throw badLine(line, `has a cell in column ${index + 1}, which has no name; ${TITLE_HINT}`);
+      }
+      members.push(
+        `${this.#labels[index]}${cell === this.#nullMarker ? "null" : JSON.stringify(cell)}`,
+      );
+    }
+    return { key: this.#keyOf(cells, line), value: Buffer.from(`{${members.join(",")}}`) };
+  }
+
+  #keyOf(cells: readonly string[], line: number): Uint8Array | null {
+    if (this.#keyIndex === undefined) return null;
+    const cell = cells[this.#keyIndex] ?? "";
+    if (cell === this.#nullMarker) return null;
+    if (!isBlankCell(cell)) return encodeUtf8(cell);
+    // In a compacted topic all such rows would replace each other.
+    throw badLine(
+      line,
+      `has an empty "${this.#names[this.#keyIndex]}"; --null-marker '' stores such rows without a key`,
+    );
+  }
+
+  #indexOf(name: string): number {
+    const index = this.#names.indexOf(name);
+    if (index !== -1) return index;
+    const meant = nearestName(name, this.#names);
+    const hint = meant === undefined ? TITLE_HINT : `did you mean "${meant}"?`;
+    throw new CodedError(
+      "INVALID_REQUEST",
+      `there is no column "${name}" among ${this.list}; ${hint}`,
+    );
+  }
+}
+
+function isBlankCell(cell: string): boolean {
+  return /^[ \t]*$/.test(cell);
+}
+
+function textsOf({ line, cells }: CsvRow): readonly string[] {
+  return cells.map((cell) => {
+    const text = /[\x80-\xff]/.test(cell) ? decodeUtf8Strict(Buffer.from(cell, "latin1")) : cell;
+    if (text !== undefined) return text;
+    throw badLine(line, "is not UTF-8; name its encoding, such as --encoding windows-1252");
+  });
+}

@@ -1,0 +1,111 @@
+import { CsvError, Parser } from "csv-parse";
+import { badLine } from "./bad-line.ts";
+import { LINE_END, namedSeparator, rowsOf, SAMPLE_ROWS, separatorOf } from "./csv-separator.ts";
+
+const ROW_BYTES_MAX = 64 * 1024 * 1024;
+const SAMPLE_BYTES_MAX = 1024 * 1024;
+const QUOTES = 'a cell with a quote in it stands in quotes and doubles it: "5"" nail"';
+const CAUSES: Readonly<Record<string, string>> = {
+  CSV_QUOTE_NOT_CLOSED: "has a quote that is never closed",
+  CSV_INVALID_CLOSING_QUOTE: `has text after a closing quote; ${QUOTES}`,
+  INVALID_OPENING_QUOTE: `has a quote within a cell; ${QUOTES}`,
+  CSV_MAX_RECORD_SIZE: "begins a row of more than 64 MiB; is a quote not closed?",
+};
+
+/** How a file is laid out, where its start does not tell. */
+export interface CsvLayout {
+  readonly separator?: string | undefined;
+  /** The lines above this one are no part of the table. */
+  readonly headingLine?: number | undefined;
+}
+
+/** A row of a table. */
+export interface CsvRow {
+  /** The line in which it begins, counted from 1. */
+  readonly line: number;
+  readonly lineCount: number;
+  /** One character for each byte, so that a check still finds bytes which are no UTF-8. */
+  readonly cells: readonly string[];
+}
+
+/**
+ * Splits a stream into rows, and yields those of a chunk together. Errors: INVALID_REQUEST with the
+ * line's number, after the rows before it.
+ */
+export async function* splitRows(
+  chunks: AsyncIterable<Uint8Array>,
+  layout: CsvLayout,
+): AsyncIterable<readonly CsvRow[]> {
+  let splitter: RowSplitter | undefined;
+  let start = "";
+  for await (const chunk of chunks) {
+    if (splitter !== undefined) {
+      yield* splitter.take(chunk);
+      continue;
+    }
+    start += Buffer.from(chunk).toString("latin1");
+    const wantedCount =
+      (layout.headingLine ?? 1) + (layout.separator === undefined ? SAMPLE_ROWS : 0);
+    if (start.length < SAMPLE_BYTES_MAX && start.split(LINE_END).length <= wantedCount) continue;
+    splitter = new RowSplitter(start, layout);
+    yield* splitter.take(Buffer.from(start, "latin1"));
+  }
+  if (splitter === undefined) {
+    splitter = new RowSplitter(`${start}\n`, layout);
+    yield* splitter.take(Buffer.from(start, "latin1"));
+  }
+  yield* splitter.take();
+}
+
+/** Drives csv-parse chunk by chunk. Read as a stream, it would drop the rows before an error. */
+class RowSplitter {
+  readonly #parser: Parser;
+  readonly #firstLine: number;
+  #rows: CsvRow[] = [];
+  #nextLine = 1;
+
+  constructor(start: string, layout: CsvLayout) {
+    const named = namedSeparator(start);
+    this.#firstLine = layout.headingLine ?? (named === undefined ? 1 : 2);
+    const table = start
+      .split(LINE_END)
+      .slice(this.#firstLine - 1)
+      .join("\n");
+    const separator = layout.separator ?? named ?? separatorOf(rowsOf(table));
+    this.#parser = new Parser({
+      delimiter: Buffer.from(separator),
+      record_delimiter: ["\r\n", "\n", "\r"],
+      encoding: "latin1",
+      relax_column_count: true,
+      // Most writers of TSV do not quote, so a quote within a cell is a character like others.
+      relax_quotes: separator === "\t",
+      max_record_size: ROW_BYTES_MAX,
+      on_record: (cells) => this.#add(cells),
+    });
+    // `take` gets the same error from its callback.
+    this.#parser.on("error", () => {});
+  }
+
+  /** The rows that a chunk completes; a call without a chunk ends the input. */
+  async *take(chunk?: Uint8Array): AsyncIterable<readonly CsvRow[]> {
+    const error = await new Promise<unknown>((resolve) => {
+      if (chunk === undefined) this.#parser.end(resolve);
+      else this.#parser.write(chunk, resolve);
+    });
+    const rows = this.#rows;
+    this.#rows = [];
+    yield rows;
+    if (error instanceof CsvError)
+      throw badLine(this.#nextLine, CAUSES[error.code] ?? error.message);
+    if (error instanceof Error) throw error;
+  }
+
+  /** Counts lines itself, because csv-parse counts a CR LF within quotes as two. */
+  #add(cells: readonly string[]): null {
+    const line = this.#nextLine;
+    const lineCount = cells.reduce((sum, cell) => sum + (cell.match(LINE_END)?.length ?? 0), 1);
+    this.#nextLine += lineCount;
+    if (line >= this.#firstLine) this.#rows.push({ line, lineCount, cells });
+    return null;
+  }
+}

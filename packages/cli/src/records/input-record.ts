@@ -1,0 +1,37 @@
+/** A record as an input of `strata produce` describes it. */
+export interface InputRecord {
+  readonly key: Uint8Array | null;
+  readonly value: Uint8Array | null;
+  readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | null }[];
+  /** Default: the current time. */
+  readonly timestamp?: number | undefined;
+  /** Where the record was, if it is a copy. */
+  readonly origin?: { readonly topic: string | undefined; readonly partition: number } | undefined;
+}
+
+/** A line of an input, or a row of CSV. */
+export interface InputEntry {
+  /** The line in which it begins, counted from 1. */
+  readonly line: number;
+  readonly lineCount: number;
+  /** Without the line end. */
+  readonly sizeBytes: number;
+  /** Undefined for a heading or a blank line. Only wanted entries are converted, since it may throw. */
+  readonly toRecord: () => InputRecord | undefined;
+}
+
+/** Prints a warning unless one of its kind was printed before. */
+export type WarnOnce = (kind: string, text: () => string) => void;
+
+/** An input may have another unknown field in each line. */
+const KINDS_MAX = 20;
+
+/** A `WarnOnce` that prints by `note`. */
+export function warningOnce(note: (text: string) => void): WarnOnce {
+  const kinds = new Set<string>();
+  return (kind, text) => {
+    if (kinds.has(kind) || kinds.size > KINDS_MAX) return;
+    kinds.add(kind);
+    note(kinds.size > KINDS_MAX ? "further warnings about the input are left out" : text());
+  };
+}

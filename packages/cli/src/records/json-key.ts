@@ -1,0 +1,69 @@
+import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { schemaFrameOf } from "@stratalog/record-batch";
+import { badLine } from "./bad-line.ts";
+import type { WarnOnce } from "./input-record.ts";
+import { parseJsonLine } from "./json-line.ts";
+
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
+/** The value of a field that is a number with a fraction or an exponent. */
+const LONG_FORM = /:\s*(-?\d+[.eE][\d.eE+-]*)/g;
+/** 7.0 and 1e3, but not 1.00000000000000001. */
+const WHOLE = /^-?\d+(?:\.0+)?(?:e\+?\d+)?$/i;
+
+/**
+ * The key in a field of a JSON line, which may follow a schema id. A number is taken as it is
+ * written, so that 1.10 and 1.1 stay two keys; a whole one in its plain form. Errors:
+ * INVALID_REQUEST with the line's number.
+ */
+export function keyOfJson(
+  line: Uint8Array,
+  number: number,
+  field: string,
+  warn: WarnOnce,
+): Uint8Array {
+  const json = schemaFrameOf(line)?.payload ?? line;
+  const names = field.includes("\\.")
+    ? field.split(/(?<!\\)\./).map((name) => name.replaceAll("\\.", "."))
+    : field.split(".");
+  const value = fieldAt(parseJsonLine(json, number), names);
+  if (value === undefined) throw badLine(number, `has no field "${field}"`);
+  if (typeof value === "string" || typeof value === "boolean") return encodeUtf8(String(value));
+  if (typeof value !== "number") {
+    throw badLine(number, `has a "${field}" that is neither text nor number`);
+  }
+  const written = writtenNumber(decodeUtf8(json), names, value);
+  const key = Number.isSafeInteger(value) && WHOLE.test(written) ? String(value) : written;
+  if (written !== String(value) && /[.e]/i.test(written)) {
+    const other = key === written ? String(value) : written;
+    warn(
+      "number",
+      () => `line ${number}: the number ${written} gives the key "${key}", not "${other}"`,
+    );
+  }
+  return encodeUtf8(key);
+}
+
+/** The field at a path. Where nothing is nested under a name, the dot is part of the name. */
+function fieldAt(json: unknown, names: readonly string[]): unknown {
+  if (names.length === 0) return json;
+  if (typeof json !== "object" || json === null) return undefined;
+  for (let count = 1; count <= names.length; count++) {
+    const name = names.slice(0, count).join(".");
+    if (!Object.hasOwn(json, name)) continue;
+    const found = fieldAt(Reflect.get(json, name), names.slice(count));
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** The text of a number. `JSON.parse` of Node 20 drops it, so the line is read again with numbers in quotes. */
+function writtenNumber(json: string, names: readonly string[], value: number): string {
+  const isPlain =
+    Number.isSafeInteger(value) &&
+    ![...json.matchAll(LONG_FORM)].some(([, text]) => Number(text) === value);
+  if (isPlain) return String(value);
+  const quoted = json.replace(STRING_OR_NUMBER, (all, digits) =>
+    digits === undefined ? all : `"${all}"`,
+  );
+  return String(fieldAt(JSON.parse(quoted), names));
+}
