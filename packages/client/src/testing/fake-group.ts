@@ -40,6 +40,10 @@ export class FakeGroup {
   /** Whether the group has no coordinator. */
   isGone = false;
   pings = 0;
+  /** While this is a list, joins wait in it. Each function answers one. */
+  heldJoins: (() => void)[] | undefined;
+  /** Messages that came before their stream's join was answered. */
+  earlyCount = 0;
 
   constructor(cluster: FakeCluster) {
     this.#cluster = cluster;
@@ -85,7 +89,14 @@ export class FakeGroup {
     session.on("cancelled", onLost);
     session.on("end", () => session.end());
     session.on("data", (message: GroupSessionRequest) => {
-      if (message.join !== undefined) member = this.#join(session, message.join);
+      const { join } = message;
+      if (join !== undefined) {
+        const answer = (): void => {
+          member = this.#join(session, join);
+        };
+        if (this.heldJoins === undefined) answer();
+        else this.heldJoins.push(answer);
+      } else if (member === undefined) this.earlyCount++;
       // Messages of a broken stream are dropped.
       if (member === undefined || member.session !== session) return;
       if (message.state !== undefined) this.#onState(member, message.state);

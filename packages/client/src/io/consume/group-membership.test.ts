@@ -210,6 +210,34 @@ describe("a member of a group", () => {
     expect(orders.storedCount).toBe(400);
   });
 
+  test("holds a report back until its new stream is welcomed", async () => {
+    const { group } = orders;
+    const [first, second] = [orders.member(), orders.member()];
+    let finishRevoking: (() => void) | undefined;
+    first.on("revoked", (_partitions, reason) => {
+      if (reason === "lost" || finishRevoking !== undefined) return undefined;
+      return new Promise<void>((resolve) => {
+        finishRevoking = resolve;
+      });
+    });
+    const runs = [first.run({ handler: () => {} })];
+    await until(() => first.assignment.length === 4);
+    runs.push(second.run({ handler: () => {} }));
+    await until(() => finishRevoking !== undefined);
+    const held: (() => void)[] = [];
+    group.heldJoins = held;
+    group.breakStreams();
+    await until(() => held.length === 2);
+    finishRevoking?.();
+    await until(() => first.assignment.length === 2);
+    // A call on the same connection arrives after whatever the member has written.
+    await orders.fillEvenly(4);
+    for (const answer of held) answer();
+    await until(() => second.assignment.length === 2);
+    expect(group.earlyCount).toBe(0);
+    await Promise.all([first.close(), second.close(), ...runs]);
+  });
+
   test("loses its partitions when it is fenced, reports that, and joins again", async () => {
     await orders.fillEvenly(40);
     const consumer = orders.member();

@@ -41,7 +41,9 @@ const SILENT_MS = 6_000;
 const PING_MS_MAX = 2_000;
 /** Longer than any pause between two answers of a healthy coordinator. */
 const QUIET_MS = 3_000;
-/** A timer that is this late means that the event loop was blocked, so that answers may be unread. */
+/**
+ * A timer that is this late means that the event loop was blocked, so that answers may be unread.
+ */
 const BLOCKED_MS = 1_000;
 const COMMITS_MAX = 64;
 /** Largest value of the wire field: 49 days. */
@@ -68,6 +70,8 @@ export class GroupSession {
   #owned: readonly TopicPartition[] = [];
   #stream: OutgoingStream<Input<GroupSessionRequest>> | undefined;
   #isJoined = false;
+  /** Whether an assignment was applied after the join on the current stream was sent. */
+  #owesReport = false;
   /**
    * Whether the coordinator may have the member in the group: a join was sent, and neither a leave
    * nor a removal is confirmed.
@@ -129,16 +133,23 @@ export class GroupSession {
     await this.#scope.waitFor(answered.promise, SILENT_MS);
   }
 
-  /** Reports the partitions that the member owns after it has applied an assignment. */
+  /**
+   * Reports the partitions that the member owns after it has applied an assignment. The report
+   * waits for the welcome: coordinators of earlier releases end a member that sends anything before
+   * it.
+   */
   acknowledge(revision: number, owned: readonly TopicPartition[]): void {
     this.#revision = revision;
     this.#owned = owned;
-    this.#write({
-      state: { memberEpoch: this.#epoch, revision, owned: groupByTopic(owned) },
-    });
+    this.#owesReport = !this.#isJoined;
+    if (this.#isJoined) {
+      this.#write({ state: { memberEpoch: this.#epoch, revision, owned: groupByTopic(owned) } });
+    }
   }
 
-  /** Commits through the session. Rejects with the coordinator's error, or when the stream breaks. */
+  /**
+   * Commits through the session. Rejects with the coordinator's error, or when the stream breaks.
+   */
   async commit(offsets: readonly Input<PartitionOffset>[]): Promise<void> {
     if (!this.#isJoined) {
       throw new CodedError("COORDINATOR_NOT_AVAILABLE", "the member is not in its group right now");
@@ -245,6 +256,7 @@ export class GroupSession {
     const { topics, topicPrefixes, instanceId, assignor } = this.#settings;
     const { sessionTimeoutMs, rebalanceTimeoutMs, maxPollIntervalMs } = this.#settings;
     this.#mayBeMember = true;
+    this.#owesReport = false;
     this.#write({
       join: {
         groupId: this.#groupId,
@@ -272,6 +284,7 @@ export class GroupSession {
       this.#isJoined = true;
       this.#schedulePing(Math.min(PING_MS_MAX, Math.max(100, welcome.pingIntervalMs)));
       if (this.#isLeaving) this.#sendLeave();
+      else if (this.#owesReport) this.acknowledge(this.#revision, this.#owned);
     }
     if (assign !== undefined && !this.#isLeaving) this.#onAssign(assign);
     if (committed !== undefined) {
