@@ -54,6 +54,23 @@ const offset = (partition: number, value: number, metadata = "") => {
 };
 
 describe("classic members", () => {
+  it("do not time out while their answers wait for a slow commit", async () => {
+    cluster = new CoordinatorCluster(3, 7_000);
+    cluster.allowKafkaClients();
+    const found = cluster.broker(1).coordinators.findCoordinator(GROUP, { timeoutMs: 500 });
+    await cluster.run(100);
+    await cluster.host();
+    await cluster.run(8_000);
+    await found;
+    const members = start({ sessionTimeoutMs: 6_000 }, { sessionTimeoutMs: 6_000 });
+    await cluster.run(60_000);
+    expect(members.flatMap(({ refusals }) => refusals)).not.toContain("UNKNOWN_MEMBER");
+    expect(owned(members)).toEqual([
+      [0, 2],
+      [1, 3],
+    ]);
+  });
+
   it("share the partitions as their leader says, and again when one leaves or is killed", async () => {
     const [one, two, three] = start({}, {}, {});
     await cluster.run(FIRST_WAITS_MS);
@@ -238,7 +255,7 @@ describe("offsets", () => {
     expect(await refusalOf(old)).toBe("ILLEGAL_GENERATION");
   });
 
-  it("are forgotten by a commit of a negative one, as kafkajs resets a group", async () => {
+  it("are forgotten by a commit of a negative one until the feature level can store that", async () => {
     const { polled } = leader().coordinators;
     const commit = async (...offsets: ReturnType<typeof offset>[]) => {
       const outcomes = soon(polled.commitEach({ groupId: GROUP, committer: BY_HAND, offsets }));

@@ -38,6 +38,11 @@ interface LiveGroup {
   readonly tickets: Map<Ticket, Deferred<Answer>>;
   /** Resolves when all records so far are committed; undefined when they are. */
   stored: Promise<void> | undefined;
+  /**
+   * Session timeouts that begin when `stored` resolves. Their members wait for an answer until
+   * then, so a slow commit would use up the time that they have for their next request.
+   */
+  readonly heldSessions: Map<MemberKey, number>;
 }
 
 /**
@@ -128,7 +133,7 @@ export class ClassicGroups {
    * when `signal` aborts.
    */
   async join(groupId: GroupId, request: JoinClassic, signal: AbortSignal): Promise<JoinAnswer> {
-    await this.#whenReady(groupId);
+    await this.whenReady(groupId);
     const group = this.#replica.state.groups.get(groupId);
     // `members` are those of the other protocol, in which the coordinator assigns the partitions.
     if ((group?.members.size ?? 0) > 0) return refuseClassic("INCONSISTENT_GROUP_PROTOCOL");
@@ -139,7 +144,7 @@ export class ClassicGroups {
 
   /** Holds a SyncGroup until the group answers it. Rejects like `join`. */
   async sync(groupId: GroupId, request: SyncClassic, signal: AbortSignal): Promise<SyncAnswer> {
-    await this.#whenReady(groupId);
+    await this.whenReady(groupId);
     const answer = await this.#park(groupId, signal, (core, ticket) => core.sync(request, ticket));
     // The answer's type follows from the request's.
     return answer as SyncAnswer;
@@ -149,14 +154,15 @@ export class ClassicGroups {
    * Runs `event` on a group, and resolves with its result once the group's records are committed.
    */
   async act<T>(groupId: GroupId, event: (core: ClassicGroup) => T): Promise<T> {
-    await this.#whenReady(groupId);
+    await this.whenReady(groupId);
     const answer = this.#onEvent(groupId, event);
     const stored = this.#groups.get(groupId)?.stored;
     if (stored !== undefined) await stored;
     return answer;
   }
 
-  async #whenReady(groupId: GroupId): Promise<void> {
+  /** Resolves once this leader has applied all that its predecessors committed. */
+  async whenReady(groupId: GroupId): Promise<void> {
     if (this.#isReady) return;
     if (this.#ready === undefined) throw notCoordinator(groupId, undefined);
     await this.#ready.promise;
@@ -220,7 +226,12 @@ export class ClassicGroups {
       sessionMs: this.#sessionMs,
       stored,
     });
-    const live: LiveGroup = { core, tickets: new Map(), stored: undefined };
+    const live: LiveGroup = {
+      core,
+      tickets: new Map(),
+      stored: undefined,
+      heldSessions: new Map(),
+    };
     this.#groups.set(groupId, live);
     return live;
   }
@@ -243,11 +254,18 @@ export class ClassicGroups {
         this.#answer(live, effect);
         return;
       case "session":
-        schedule(this.#sessions, memberKey(groupId, effect.memberId), effect.timeoutMs);
+        this.#setSession(live, memberKey(groupId, effect.memberId), effect.timeoutMs);
         return;
       case "wait":
         schedule(this.#waits, groupId, effect.timeoutMs);
     }
+  }
+
+  #setSession(live: LiveGroup, key: MemberKey, timeoutMs: number | undefined): void {
+    const isHeld = live.stored !== undefined && timeoutMs !== undefined;
+    if (isHeld) live.heldSessions.set(key, timeoutMs);
+    else live.heldSessions.delete(key);
+    schedule(this.#sessions, key, isHeld ? undefined : timeoutMs);
   }
 
   #store(
@@ -263,6 +281,7 @@ export class ClassicGroups {
       () => {
         if (live.stored !== stored) return;
         live.stored = undefined;
+        for (const [key, timeoutMs] of live.heldSessions) this.#setSession(live, key, timeoutMs);
         this.#forgetIdle(groupId, live);
       },
       (error: unknown) => {
@@ -310,6 +329,7 @@ export class ClassicGroups {
     if (live === undefined) return;
     this.#groups.delete(groupId);
     this.#waits.delete(groupId);
+    live.heldSessions.clear();
     for (const { memberId } of live.core.members) {
       this.#sessions.delete(memberKey(groupId, memberId));
     }

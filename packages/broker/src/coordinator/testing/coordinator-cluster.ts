@@ -46,7 +46,7 @@ export interface CoordinatorBroker {
 
 /**
  * Brokers that host the groups' topic, over Raft groups whose elections the test decides (commits
- * take two milliseconds) and a metadata image that all of them see at once.
+ * take `commitMs`) and a metadata image that all of them see at once.
  */
 export class CoordinatorCluster {
   readonly time = new ManualTime();
@@ -58,10 +58,12 @@ export class CoordinatorCluster {
   readonly #random = new SeededRandom(5);
   readonly #rafts = new Map<GroupNumber, FakeRaftCluster>();
   readonly #leaders = new Map<GroupNumber, FakeRaftGroup>();
+  readonly #commitMs: number;
   #topicNumber = 0;
   #metadataIndex = 0;
 
-  constructor(brokerCount: number) {
+  constructor(brokerCount: number, commitMs = 2) {
+    this.#commitMs = commitMs;
     this.view.replace(emptyImage(), 0);
     this.change({ type: "form-cluster", clusterId: CLUSTER_ID, voters: [] });
     for (let id = 1; id <= brokerCount; id++) {
@@ -206,7 +208,7 @@ export class CoordinatorCluster {
   #raft(group: GroupNumber): FakeRaftCluster {
     const known = this.#rafts.get(group);
     if (known !== undefined) return known;
-    const raft = new FakeRaftCluster(this.time, { commitMs: 2 });
+    const raft = new FakeRaftCluster(this.time, { commitMs: this.#commitMs });
     this.#rafts.set(group, raft);
     return raft;
   }

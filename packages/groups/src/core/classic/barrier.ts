@@ -83,8 +83,13 @@ export class Barrier {
     if (owesSync) this.#wait(this.roster.rebalanceTimeoutMs);
   }
 
-  /** Starts or restarts the timer that removes a silent member. */
+  /**
+   * Starts or restarts the timer that removes a silent member. A member with a parked request
+   * cannot send heartbeats and has no timer, also when another request of it is answered.
+   */
   startSession({ memberId, sessionTimeoutMs: timeoutMs }: ClassicMember): void {
+    const member = this.roster.members.get(memberId);
+    if (member?.join !== undefined || member?.sync !== undefined) return;
     this.add({ type: "session", memberId, timeoutMs });
   }
 

@@ -320,3 +320,18 @@ describe("a commit", () => {
     });
   });
 });
+
+it("a member whose JoinGroup waits does not time out when its earlier SyncGroup is refused", () => {
+  const [leader, follower] = stableGroup({}, {});
+  const tickets = [leader!, follower!].map(({ memberId }) => join({ memberId }));
+  const [next, waiting] = tickets.map((ticket) => joined(ticket));
+  const sync = desk.sync({ ...identityOf(waiting!), assignments: [] });
+  const again = join({ memberId: waiting!.memberId, protocols: OTHER });
+  expect(codeOf(sync)).toBe("REBALANCE_IN_PROGRESS");
+  for (let beat = 0; beat < 5; beat++) {
+    desk.advance(3_000);
+    heartbeat(next!);
+  }
+  join({ memberId: next!.memberId });
+  expect(joined(again).memberId).toBe(waiting!.memberId);
+});

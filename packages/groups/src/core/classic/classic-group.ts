@@ -102,7 +102,7 @@ export class ClassicGroup {
   heartbeat(committer: ClassicCommitter): PlainAnswer {
     const member = this.#findInGeneration(committer);
     if ("code" in member) return member;
-    this.#touch(member);
+    this.#barrier.startSession(member.profile);
     return this.phase === "preparing" ? refuseClassic("REBALANCE_IN_PROGRESS") : DONE;
   }
 
@@ -114,7 +114,7 @@ export class ClassicGroup {
     const member = this.#findInGeneration(committer);
     if ("code" in member) return member;
     if (this.phase === "completing") return refuseClassic("REBALANCE_IN_PROGRESS");
-    this.#touch(member);
+    this.#barrier.startSession(member.profile);
     return DONE;
   }
 
@@ -312,11 +312,6 @@ export class ClassicGroup {
     if ("code" in member) return member;
     if (committer.generation === this.#barrier.generation) return member;
     return refuseClassic("ILLEGAL_GENERATION");
-  }
-
-  /** Extends a member's session. A member with a parked request has no deadline. */
-  #touch({ profile, join, sync }: LiveMember): void {
-    if (join === undefined && sync === undefined) this.#barrier.startSession(profile);
   }
 }
 
