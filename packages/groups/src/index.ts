@@ -6,10 +6,12 @@ export {
 } from "./core/classic/classic-group.ts";
 export type { ClassicPhase } from "./core/classic/barrier.ts";
 export * from "./core/classic/classic-requests.ts";
+export type { GroupContext } from "./core/commands/command-result.ts";
 export type { OffsetsDeleted } from "./core/commands/delete-offsets.ts";
 export type { GroupsExpired } from "./core/commands/expire-groups.ts";
 export { isGroupId } from "./core/commands/find-member.ts";
 export { refuseClassicGroup } from "./core/commands/join.ts";
+export { isIdlePoll, type Poll, type Polled } from "./core/commands/poll.ts";
 export type { TopicsFollowed } from "./core/commands/topics-changed.ts";
 export { coordinatorPartition, GROUPS_TOPIC } from "./core/coordinator-partition.ts";
 export * from "./core/describe.ts";

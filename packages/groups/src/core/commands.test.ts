@@ -190,7 +190,7 @@ describe("joining", () => {
     [{ groupId: "g".repeat(250) as GroupId }, "INVALID_GROUP_ID"],
     [{ memberId: "me too" as MemberId }, "INVALID_REQUEST"],
     [{ sessionTimeoutMs: 999 }, "INVALID_REQUEST"],
-    [{ rebalanceTimeoutMs: 1_800_001 }, "INVALID_REQUEST"],
+    [{ rebalanceTimeoutMs: 2 ** 31 }, "INVALID_REQUEST"],
     [{ clientId: "c".repeat(256) }, "INVALID_REQUEST"],
   ])("refuses %j with %s", (rest, code) => {
     expect(codeOf(join(A, rest))).toBe(code);

@@ -19,6 +19,7 @@ import {
   handleLeave,
   type Leave,
 } from "./commands/leave.ts";
+import { handlePoll, type Poll, type Polled } from "./commands/poll.ts";
 import { handleReport, type Report } from "./commands/report.ts";
 import { handleStoreClassic, type StoreClassic } from "./commands/store-classic.ts";
 import {
@@ -32,6 +33,7 @@ import type { GroupsState } from "./group.ts";
 export type GroupCommand =
   | ({ readonly type: "join" } & Join)
   | ({ readonly type: "report" } & Report)
+  | ({ readonly type: "poll" } & Poll)
   | ({ readonly type: "leave" } & Leave)
   | ({ readonly type: "expire-member" } & ExpireMember)
   | ({ readonly type: "commit-offsets" } & CommitOffsets)
@@ -45,6 +47,7 @@ export type GroupCommand =
 export interface GroupResponses {
   readonly join: Joined;
   readonly report: Done;
+  readonly poll: Polled;
   readonly leave: Done;
   readonly "expire-member": Done;
   readonly "commit-offsets": Done;
@@ -71,7 +74,9 @@ export function handleGroupCommand(
     case "join":
       return handleJoin(state, command, context);
     case "report":
-      return handleReport(state, command);
+      return handleReport(state, command, context);
+    case "poll":
+      return handlePoll(state, command, context);
     case "leave":
       return handleLeave(state, command, context);
     case "expire-member":

@@ -36,6 +36,8 @@ export interface Subscription {
   readonly prefixes?: readonly string[];
   /** Also subscribes to every topic whose whole name matches this regular expression. */
   readonly pattern?: string;
+  /** The assignor that the member asks for. Absent below the feature level `groupPreferences`. */
+  readonly preference?: AssignorName | "any";
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
 }
@@ -65,7 +67,10 @@ export interface SubscribedTopic {
   readonly partitionCount: number;
 }
 
-/** A committed offset: that of the next record to read. */
+/**
+ * A committed offset: that of the next record to read. Kafka's clients may also store a negative
+ * number, which is no place in the partition.
+ */
 export interface StoredOffset {
   readonly topic: string;
   readonly offset: number;

@@ -17,8 +17,11 @@ export const TOPICS_PER_MEMBER_MAX = 1_000;
 export const NAME_LENGTH_MAX = 255;
 /** Time without a heartbeat after which a member is removed, in milliseconds: range and default. */
 export const SESSION_TIMEOUT_MS = { min: 1_000, max: 1_800_000, default: 45_000 } as const;
-/** Time that a member has to give up partitions, in milliseconds: range and default. */
-export const REBALANCE_TIMEOUT_MS = { min: 1_000, max: 1_800_000, default: 300_000 } as const;
+/**
+ * Time that a member has to give up partitions, in milliseconds: range and default. Kafka's clients
+ * send their `max.poll.interval.ms`, which may be any 32-bit number.
+ */
+export const REBALANCE_TIMEOUT_MS = { min: 1_000, max: 0x7fff_ffff, default: 300_000 } as const;
 /** Maximum partitions per commit. */
 export const OFFSETS_PER_COMMIT_MAX = 10_000;
 /** Maximum UTF-8 bytes of one offset's metadata. */

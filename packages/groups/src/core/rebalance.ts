@@ -1,5 +1,7 @@
 import { type GroupId, PersistentMap, type TopicId } from "@stratalog/base";
 import { assign, type AssignorMember } from "./assignors/assignor.ts";
+import { preferredAssignor } from "./assignors/preferred-assignor.ts";
+import type { GroupContext } from "./commands/command-result.ts";
 import type { Draft } from "./draft.ts";
 import { type Group, type Member, membersById, type SubscribedTopic, wantsTopic } from "./group.ts";
 import { ownersOf, ownedList } from "./owned-partitions.ts";
@@ -12,13 +14,12 @@ const PARTITIONS_PER_GROUP_MAX = 50_000;
 const NOBODY: Pick<Group, "members"> = { members: PersistentMap.empty() };
 
 /** The reason for a rebalance and the current topics. */
-export interface RebalanceCause {
+export interface RebalanceCause extends GroupContext {
   /**
    * members: a member joined, left or changed its subscription. topics: the cluster's topics
    * changed, which may or may not affect this group.
    */
   readonly reason: "members" | "topics";
-  readonly topics: TopicsView;
   /** Only for a join: the group before it, or an explicit undefined if the join created it. */
   readonly before?: Group | undefined;
 }
@@ -35,8 +36,10 @@ export function rebalance(draft: Draft, groupId: GroupId, change: RebalanceCause
   beginTopics(draft, group, topics, change);
   const epoch = group.groupEpoch + 1;
   draft.add({ type: "group-changed", groupId, epoch, topics });
+  const assignor = preferredAssignor(group);
+  if (assignor !== group.assignor) draft.add({ type: "assignor-changed", groupId, assignor });
   retarget(draft, groupId, { epoch, view: change.topics });
-  reconcile(draft, groupId);
+  reconcile(draft, groupId, change.canTell);
 }
 
 /**
@@ -63,13 +66,14 @@ function beginTopics(
 }
 
 /**
- * Moves every member as far towards its target as is possible now. A member gains only free
- * partitions; the others must first be reported as given up by their owners.
+ * Moves every member that `canTell` allows as far towards its target as is possible now. A member
+ * gains only free partitions; the others must first be reported as given up by their owners.
  */
-export function reconcile(draft: Draft, groupId: GroupId): void {
+export function reconcile(draft: Draft, groupId: GroupId, canTell: GroupContext["canTell"]): void {
   const group = draft.group(groupId);
   const holders = ownersOf(group);
   for (const member of membersById(group)) {
+    if (canTell?.(groupId, member.memberId) === false) continue;
     const partitions = group.targets.get(member.memberId) ?? new Set<PartitionKey>();
     const target = { epoch: group.assignmentEpoch, partitions };
     const next = reconcileMember(member, target, (key) => !holders.has(key));

@@ -31,6 +31,6 @@ it("a record of a later release is refused, so that no snapshot loses its new fi
   expect(isLater({ ...committed, type: "offsets-moved" })).toBe(true);
   expect(isLater({ ...committed, expiresMs: 1 })).toBe(true);
   expect(isLater({ ...committed, offsets: [{ ...offset, expiresMs: 1 }] })).toBe(true);
-  expect(isLater({ ...committed, offsets: [{ ...offset, offset: -1 }] })).toBe(false);
+  expect(isLater({ ...committed, offsets: [{ ...offset, offset: 0.5 }] })).toBe(false);
   expect(decodeSnapshot(encodeJson({ version: 2 }))).toMatchObject({ ok: false, isLater: true });
 });

@@ -14,6 +14,7 @@ const partition = shape.integer(0, 0x7fff_ffff);
 const groupId = shape.converted(shape.text, (value) => value as GroupId, "a group id");
 const memberId = shape.converted(shape.text, (value) => value as MemberId, "a member id");
 const topicId = shape.converted(shape.text, (value) => value as TopicId, "a topic id");
+const assignor = shape.oneOf(["uniform", "range"]);
 
 const partitionsShape = shape.list(shape.exact({ topicId, partitions: shape.list(partition) }));
 
@@ -26,7 +27,8 @@ const offsetShape = shape.exact({
   topicId,
   topic: shape.text,
   partition,
-  offset: shape.integer(0),
+  /** A negative one needs the feature level `negativeOffsets`. */
+  offset: shape.integer(),
   leaderEpoch: shape.optional(epoch),
   metadata: shape.text,
   committedMs: shape.integer(0),
@@ -34,11 +36,9 @@ const offsetShape = shape.exact({
 
 /** Every type of record, as validated when the log is read. */
 export const groupRecordShape = shape.tagged({
-  "group-created": shape.exact({
-    groupId,
-    assignor: shape.oneOf(["uniform", "range"]),
-    atMs: shape.integer(0),
-  }),
+  "group-created": shape.exact({ groupId, assignor, atMs: shape.integer(0) }),
+  /** Follows only from members with a `preference`, and so from its feature level. */
+  "assignor-changed": shape.exact({ groupId, assignor }),
   /** A rebalance begins: the group's new epoch, and the topics whose partitions it assigns. */
   "group-changed": shape.exact({
     groupId,
@@ -58,6 +58,8 @@ export const groupRecordShape = shape.tagged({
     prefixes: shape.optional(shape.list(shape.text)),
     /** Needs the feature level `kafkaClients`. */
     pattern: shape.optional(shape.text),
+    /** Needs the feature level `groupPreferences`. */
+    preference: shape.optional(shape.oneOf(["uniform", "range", "any"])),
     sessionTimeoutMs: shape.integer(1),
     rebalanceTimeoutMs: shape.integer(1),
   }),

@@ -46,6 +46,8 @@ function replayOnGroup(
   record: Exclude<GroupRecord, { readonly type: "group-created" | "group-deleted" }>,
 ): Group {
   switch (record.type) {
+    case "assignor-changed":
+      return { ...group, assignor: record.assignor };
     case "group-changed": {
       assert(record.epoch >= group.groupEpoch, "a group's epoch only grows");
       const topics = new Map(record.topics.map((topic) => [topic.topicId, topic]));

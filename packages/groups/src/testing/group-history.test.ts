@@ -3,32 +3,46 @@
 //
 // Method: a model of members with their own view of what they own, messages in both directions that
 // may be late or lost, coordinators that fail over, and topics that are created, grow and are
-// deleted. `npm run lab -- group-histories` runs many more histories.
+// deleted. Members have assignments pushed to them, or poll for the latest one.
+// `npm run lab -- group-histories` runs many more histories.
 import { SeededRandom } from "@stratalog/base";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { drawHappening, type Happening, HAPPENINGS, runHistory } from "./group-history.ts";
+import {
+  CLUSTER_HAPPENINGS,
+  drawHappening,
+  type Happening,
+  HAPPENINGS,
+  POLLER_HAPPENINGS,
+  runHistory,
+} from "./group-history.ts";
 import { leastLost } from "./sticky-oracle.ts";
 
-const HISTORIES = 400;
+const HISTORIES = 300;
 
-const happening: fc.Arbitrary<Happening> = fc.record({
-  what: fc.oneof(
-    ...Object.entries(HAPPENINGS).map(([name, weight]) => ({
-      weight: Math.ceil(weight * 2),
-      arbitrary: fc.constant(name as Happening["what"]),
-    })),
-  ),
-  member: fc.nat(3),
-  choice: fc.nat(59),
-  count: fc.integer({ min: 1, max: 9 }),
-});
+function historyOf(weights: Readonly<Record<string, number>>): fc.Arbitrary<Happening[]> {
+  const happening = fc.record({
+    what: fc.oneof(
+      ...Object.entries(weights).map(([name, weight]) => ({
+        weight: Math.ceil(weight * 2),
+        arbitrary: fc.constant(name as Happening["what"]),
+      })),
+    ),
+    member: fc.nat(3),
+    choice: fc.nat(59),
+    count: fc.integer({ min: 1, max: 9 }),
+  });
+  return fc.array(happening, { minLength: 10, maxLength: 120, size: "max" });
+}
 
 describe.each(["uniform", "range"] as const)("a group with the %s assignor", (assignor) => {
-  it("never has two readers of a partition, and has one of each once it settles", () => {
+  it.each([
+    ["both kinds of members", HAPPENINGS],
+    ["members that poll", { ...POLLER_HAPPENINGS, ...CLUSTER_HAPPENINGS }],
+  ])("and %s never has two readers of a partition, and ends with one of each", (_, weights) => {
     let settledMembers = 0;
     fc.assert(
-      fc.property(fc.array(happening, { minLength: 10, maxLength: 80, size: "max" }), (history) => {
+      fc.property(historyOf(weights), (history) => {
         settledMembers += runHistory(assignor, history).settledMembers;
       }),
       { numRuns: HISTORIES },

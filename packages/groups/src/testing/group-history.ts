@@ -14,6 +14,20 @@ const WISHES = [
 ] as const;
 const TOPICS = ["a", "b", "bc"] as const;
 
+/** Events of members that poll, with their relative frequencies. */
+export const POLLER_HAPPENINGS = {
+  "restart-poller": 3,
+  poll: 12,
+  "lose-answer": 3,
+  "follow-answer": 6,
+  resubscribe: 2,
+  "stop-poller": 1,
+  "expire-poller": 0.5,
+} as const;
+
+/** Events of the cluster, with their relative frequencies. */
+export const CLUSTER_HAPPENINGS = { "fail-over": 1, "set-topic": 1, "delete-topic": 0.5 } as const;
+
 /** All events, with their relative frequencies. */
 export const HAPPENINGS = {
   join: 3,
@@ -27,9 +41,8 @@ export const HAPPENINGS = {
   expire: 1,
   "expire-unheard": 1,
   commit: 3,
-  "fail-over": 1,
-  "set-topic": 1,
-  "delete-topic": 0.5,
+  ...POLLER_HAPPENINGS,
+  ...CLUSTER_HAPPENINGS,
 } as const;
 
 /** One event. */
@@ -80,9 +93,11 @@ export function runHistory(
 
 function perform(world: GroupWorld, { what, member: number, choice, count }: Happening): void {
   const member = world.members[number];
+  const poller = world.pollers[number];
   const name = TOPICS[choice % TOPICS.length];
   const wish = WISHES[choice % WISHES.length];
-  if (member === undefined || name === undefined || wish === undefined) return;
+  if (member === undefined || poller === undefined || name === undefined || wish === undefined)
+    return;
   switch (what) {
     case "join":
     case "lose-join":
@@ -109,6 +124,23 @@ function perform(world: GroupWorld, { what, member: number, choice, count }: Hap
       return world.expire(member);
     case "commit":
       return world.commit(member);
+    case "restart-poller":
+      world.stop(poller, choice < 50 ? "leave" : "crash");
+      poller.start();
+      return world.poll(poller, "heard");
+    case "poll":
+      return world.poll(poller, "heard");
+    case "lose-answer":
+      return world.poll(poller, "lost");
+    case "follow-answer":
+      return poller.carryOut();
+    case "resubscribe":
+      poller.wish = wish;
+      return;
+    case "stop-poller":
+      return world.stop(poller, choice < 50 ? "leave" : "crash");
+    case "expire-poller":
+      return world.expirePoller(poller);
     case "fail-over":
       return world.failOver();
     case "set-topic":
@@ -125,10 +157,11 @@ function checkSettled(world: GroupWorld): void {
   const { group } = world;
   if (group === undefined || group.members.size === 0) return;
   assert(groupStateName(group) === "stable", `the group is ${groupStateName(group)}`);
-  const owned = world.members.flatMap((member) => [...member.owned]).toSorted();
+  const members = [...world.members, ...world.pollers];
+  const owned = members.flatMap((member) => [...member.owned]).toSorted();
   const wanted = [...world.wanted()].toSorted();
   assert(owned.join() === wanted.join(), `owned are ${owned.join()}, wanted ${wanted.join()}`);
-  for (const member of world.members) {
+  for (const member of members) {
     const known = group.members.get(member.memberId);
     const held = known === undefined ? [] : [...ownedPartitionsOf(known).keys()];
     const isSame = held.toSorted().join() === [...member.owned].toSorted().join();

@@ -1,13 +1,19 @@
-import { assert, type GroupId, type TopicId } from "@stratalog/base";
+import { assert, type GroupId, type MemberId, type TopicId } from "@stratalog/base";
 import type { CommitOffsets } from "../core/commands/commit-offsets.ts";
+import { isIdlePoll, type Polled } from "../core/commands/poll.ts";
 import { emptyGroups, type Group, type GroupsState, wantsTopic } from "../core/group.ts";
-import { type GroupCommand, handleGroupCommand } from "../core/group-command.ts";
+import {
+  type GroupCommand,
+  type GroupResponse,
+  handleGroupCommand,
+} from "../core/group-command.ts";
 import { ownersOf } from "../core/owned-partitions.ts";
 import { type PartitionKey, parsePartitionKey, toPartitionKey } from "../core/partition-key.ts";
 import { replayGroups } from "../core/replay.ts";
 import { groupsFormat } from "../core/snapshot.ts";
 import type { AssignorName } from "../core/group.ts";
 import { ModelMember } from "./model-member.ts";
+import { ModelPoller } from "./model-poller.ts";
 import { checkMoves } from "./sticky-oracle.ts";
 
 const { decodeSnapshot, encodeSnapshot, recordFromJson, recordToJson } = groupsFormat;
@@ -16,16 +22,22 @@ const GROUP = "billing" as GroupId;
 /** No member has a regular expression. */
 const noPatterns = { matches: () => false };
 const SETTLE_ROUNDS_MAX = 60;
+/** Rounds without a change after which every member has acted on all that it heard. */
+const QUIET_ROUNDS = 3;
+const SETTINGS = { clientId: "model", sessionTimeoutMs: 45_000, rebalanceTimeoutMs: 60_000 };
 
 /** One group, its coordinator, its members and all messages between them. */
 export class GroupWorld {
   state: GroupsState = emptyGroups();
   nowMs = 1_000;
   readonly members: readonly ModelMember[] = [1, 2, 3, 4].map((number) => new ModelMember(number));
+  readonly pollers: readonly ModelPoller[] = [1, 2, 3, 4].map((number) => new ModelPoller(number));
   readonly topics = new Map<string, { topicId: TopicId; partitionCount: number }>();
   /** The member that could commit for a partition in an epoch; never two in a whole history. */
   readonly #ownersAtEpochs = new Map<string, string>();
   readonly #assignor: AssignorName;
+  /** Members that have opened a stream to the present coordinator. */
+  readonly #streamed = new Set<MemberId>();
   #topicNumber = 0;
 
   constructor(assignor: AssignorName) {
@@ -56,6 +68,11 @@ export class GroupWorld {
 
   /** Handles a command like the leader; returns the code of a refusal. */
   run(command: GroupCommand): string | undefined {
+    const outcome = this.#handle(command);
+    return typeof outcome === "string" ? outcome : undefined;
+  }
+
+  #handle(command: GroupCommand): GroupResponse | string {
     this.nowMs += 1_000;
     const before = this.state;
     const topics = {
@@ -65,14 +82,51 @@ export class GroupWorld {
         return [...this.topics.keys()].filter((name) => name.startsWith(prefix)).toSorted();
       },
     };
-    const result = handleGroupCommand(this.state, command, { nowMs: this.nowMs, topics });
+    const canTell = (_: GroupId, memberId: MemberId): boolean => this.#streamed.has(memberId);
+    const result = handleGroupCommand(this.state, command, { nowMs: this.nowMs, topics, canTell });
     if (!result.ok) return result.code;
     const records = result.records.map((record) => recordFromJson(throughText(record)));
     this.state = records.reduce(replayGroups, this.state);
     checkMoves(before.groups.get(GROUP), this.group);
     this.#noteOwners();
     for (const member of this.members) this.#push(member, before);
-    return undefined;
+    return result.response;
+  }
+
+  /** One heartbeat. With `answer` "lost" the group acts on it, but the member gets no response. */
+  poll(poller: ModelPoller, answer: "heard" | "lost"): void {
+    if (!poller.isIn) return;
+    const { wish, ...sent } = poller.nextPoll();
+    const subscription = wish && { ...wish, ...SETTINGS, assignor: this.#assignor };
+    const poll = { groupId: GROUP, ...sent, subscription };
+    const { group, state } = this;
+    const known = group?.members.get(poller.memberId);
+    const outcome = this.#handle({ type: "poll", ...poll });
+    if (group !== undefined && known !== undefined && isIdlePoll(group, known, poll)) {
+      assert(this.state === state, "an idle heartbeat changes nothing");
+    }
+    const isRefused = typeof outcome === "string";
+    assert(
+      isRefused === poller.isFenced,
+      `${poller.memberId} was answered ${JSON.stringify(outcome)}`,
+    );
+    // The answer's type follows from the command's.
+    if (answer === "lost" || !isRefused)
+      poller.hear(answer === "lost" ? undefined : (outcome as Polled));
+    else poller.drop();
+  }
+
+  /** Ends a poller's process. `how` "crash" leaves its member in the group. */
+  stop(poller: ModelPoller, how: "leave" | "crash"): void {
+    poller.drop();
+    poller.isIn = false;
+    if (how === "leave") this.run({ type: "leave", groupId: GROUP, memberId: poller.memberId });
+  }
+
+  /** The group removes a poller without its knowledge. */
+  expirePoller(poller: ModelPoller): void {
+    this.#remove(poller.memberId);
+    poller.isFenced = poller.epoch > 0;
   }
 
   /** Joins. With `answer` "lost" the group has the member, but the member gets no response. */
@@ -80,6 +134,7 @@ export class GroupWorld {
     if (how.isNew) member.drop();
     member.breakStream();
     const { memberId, epoch: memberEpoch, revision, owned, topics, prefixes } = member;
+    this.#streamed.add(memberId);
     const refusal = this.run({
       type: "join",
       groupId: GROUP,
@@ -87,11 +142,9 @@ export class GroupWorld {
       memberEpoch,
       revision,
       owned,
-      clientId: "model",
       topics,
       ...(prefixes.length === 0 ? {} : { prefixes }),
-      sessionTimeoutMs: 45_000,
-      rebalanceTimeoutMs: 60_000,
+      ...SETTINGS,
       assignor: this.#assignor,
     });
     if (refusal === undefined) member.isFenced = false;
@@ -102,13 +155,17 @@ export class GroupWorld {
     this.#pushLatest(member);
   }
 
-  /** The next leader has the state. Messages in flight are lost, and members reconnect. */
+  /**
+   * The next leader has the state. Messages in flight are lost, and members with a stream
+   * reconnect. Pollers may find it without a failed heartbeat, so they notice nothing.
+   */
   failOver(): void {
     const bytes = encodeSnapshot(this.state);
     const loaded = decodeSnapshot(bytes);
     assert(loaded.ok, "a snapshot can be read");
     this.state = loaded.value;
     assert(isSameBytes(encodeSnapshot(this.state), bytes), "a snapshot makes the same state");
+    this.#streamed.clear();
     for (const member of this.members) {
       if (member.isIn) this.join(member, { isNew: false, answer: "heard" });
     }
@@ -116,9 +173,7 @@ export class GroupWorld {
 
   /** The group removes a member without the member's knowledge. */
   expire(member: ModelMember): void {
-    const { memberId } = member;
-    const expiry = { reason: "session-timeout" as const, revision: 0 };
-    this.run({ type: "expire-member", groupId: GROUP, memberId, ...expiry });
+    this.#remove(member.memberId);
     member.breakStream();
     member.isFenced = member.isIn;
   }
@@ -171,12 +226,25 @@ export class GroupWorld {
       if (!member.isIn) this.expire(member);
       else if (!member.isConnected) this.join(member, { isNew: false, answer: "heard" });
     }
-    for (let round = 0; round < SETTLE_ROUNDS_MAX; round++) {
+    const running = new Set(
+      [...this.members, ...this.pollers].flatMap((one) => (one.isIn ? [one.memberId] : [])),
+    );
+    for (const memberId of this.group?.members.keys() ?? []) {
+      if (!running.has(memberId)) this.#remove(memberId);
+    }
+    // No rebalance timeout passes here, so a group that waits for one does not end stable.
+    for (let round = 0, quietRounds = 0; round < SETTLE_ROUNDS_MAX; round++) {
+      const { state } = this;
+      for (const poller of this.pollers) {
+        poller.carryOut();
+        this.poll(poller, "heard");
+      }
       for (const member of this.members) {
         while (member.pushes.length > 0) member.carryOut();
         while (member.reports.length > 0) this.deliverReport(member);
       }
-      if (this.members.every(({ pushes }) => pushes.length === 0)) return;
+      quietRounds = this.state === state ? quietRounds + 1 : 0;
+      if (quietRounds === QUIET_ROUNDS) return;
     }
     throw new Error("the group does not settle");
   }
@@ -185,7 +253,7 @@ export class GroupWorld {
   check(): void {
     if (this.group !== undefined) ownersOf(this.group);
     const workers = new Set<PartitionKey>();
-    for (const member of this.members) {
+    for (const member of [...this.members, ...this.pollers]) {
       if (member.isFenced) continue;
       for (const key of member.owned) {
         assert(!workers.has(key), `${key} is worked on twice`);
@@ -203,6 +271,11 @@ export class GroupWorld {
       for (let i = 0; i < partitionCount; i++) wanted.add(toPartitionKey(topicId, i));
     }
     return wanted;
+  }
+
+  #remove(memberId: MemberId): void {
+    const expiry = { reason: "session-timeout" as const, revision: 0 };
+    this.run({ type: "expire-member", groupId: GROUP, memberId, ...expiry });
   }
 
   #noteOwners(): void {

@@ -22,6 +22,10 @@ export const LEVEL = {
   storedSettings: 3,
   /** The call that asks a leader to hand partitions to their preferred leaders. */
   preferredElections: 3,
+  /** The assignor that each member of a group asks for, and a group that changes its assignor. */
+  groupPreferences: 3,
+  /** Committed offsets below 0, which Kafka's clients use as marks. */
+  negativeOffsets: 3,
   /** Settings of topics that the second release refused. */
   kafkaTopicSettings: 3,
   /** Topics and partitions whose replicas the client names. */

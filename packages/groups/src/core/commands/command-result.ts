@@ -1,4 +1,4 @@
-import type { Decision } from "@stratalog/base";
+import type { Decision, GroupId, MemberId } from "@stratalog/base";
 import type { GroupRecord } from "../records.ts";
 import type { TopicsView } from "../topics-view.ts";
 
@@ -7,6 +7,11 @@ export interface GroupContext {
   /** The leader's wall clock, milliseconds since 1970. */
   readonly nowMs: number;
   readonly topics: TopicsView;
+  /**
+   * Whether the member gets every new assignment pushed. Any other member keeps its assignment
+   * until it asks, because it must not be made to give up what it never heard of. Default: all.
+   */
+  readonly canTell?: (groupId: GroupId, memberId: MemberId) => boolean;
 }
 
 /** The result of a command: records of groups, or a refusal. */

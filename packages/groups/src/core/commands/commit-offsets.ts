@@ -36,6 +36,10 @@ export interface CommitOffsets {
   readonly member?: { readonly memberId: MemberId; readonly memberEpoch: number };
   /** The committer joined by Kafka's JoinGroup, and `ClassicGroup` has checked it already. */
   readonly isClassic?: boolean;
+  /** Kafka's rule: a member in its current epoch may also commit for partitions of others. */
+  readonly allowsUnowned?: boolean;
+  /** Negative offsets are stored like any other. Needs the feature level `negativeOffsets`. */
+  readonly keepsNegative?: boolean;
   readonly offsets: readonly OffsetToCommit[];
 }
 
@@ -54,12 +58,12 @@ export function handleCommitOffsets(
   command: CommitOffsets,
   context: GroupContext,
 ): GroupResult<Done> {
-  const { groupId, offsets } = command;
-  const wrong = refuseGroupId(groupId) ?? refuseOffsets(offsets);
+  const { groupId, offsets, keepsNegative = false } = command;
+  const wrong = refuseGroupId(groupId) ?? refuseOffsets(offsets, keepsNegative);
   if (wrong !== undefined) return wrong;
   const group = state.groups.get(groupId);
   const ownTopic = ownTopicFinder(group, command);
-  const mayBeDeleted = deletedPartitionMatcher(group, command);
+  let mayBeDeleted: ReturnType<typeof deletedPartitionMatcher> | undefined;
   const resolved: OffsetFields[] = [];
   for (const { partition, ...one } of offsets) {
     const named = context.topics.byName(one.topic);
@@ -67,7 +71,10 @@ export function handleCommitOffsets(
     const isNamed = owns(group, command, named, partition);
     const topic = isNamed ? named : (ownTopic(one.topic) ?? named);
     const isOwned = isNamed || owns(group, command, topic, partition);
-    if (!isOwned && mayBeDeleted(topic, partition)) continue;
+    if (!isOwned) {
+      mayBeDeleted ??= deletedPartitionMatcher(group, command);
+      if (mayBeDeleted(topic, partition)) continue;
+    }
     if (topic === undefined || partition >= topic.partitionCount) {
       const message = `there is no partition ${partition} of topic ${one.topic}`;
       const place = { topic: one.topic, partition };
@@ -77,9 +84,9 @@ export function handleCommitOffsets(
   }
   const refusal = refuseCommitter(state, command, resolved);
   if (refusal !== undefined) return refusal;
-  const committed = resolved.filter(({ offset }) => offset >= 0);
-  const forgotten = resolved.filter((one) => {
-    return one.offset < 0 && group?.offsets.has(toPartitionKey(one.topicId, one.partition));
+  const committed = resolved.filter(({ offset }) => keepsNegative || offset >= 0);
+  const forgotten = resolved.filter(({ topicId, partition, offset }) => {
+    return !keepsNegative && offset < 0 && group?.offsets.has(toPartitionKey(topicId, partition));
   });
   const records: GroupRecord[] = [];
   if (committed.length > 0) {
@@ -135,12 +142,12 @@ function deletedPartitionMatcher(
   { member }: CommitOffsets,
 ): (topic: TopicShape | undefined, partition: number) => boolean {
   const known = member && group?.members.get(member.memberId);
-  if (group === undefined || known === undefined || known.revoking.size === 0) return () => false;
+  if (group === undefined || known === undefined) return () => false;
   const held = [...known.assigned.keys(), ...known.revoking.keys()].map(parsePartitionKey);
   const heldTopics = new Set(held.map(({ topicId }) => topicId));
   const deleted = held.filter(({ topicId }) => !group.topics.has(topicId));
   const numbers = new Set<number>(deleted.map(({ partition }) => partition));
-  // A member gains nothing while it gives partitions up, so it has none of a successor. A successor
+  // A member gains nothing before it has given partitions up, so it has none of a successor. That
   // had a subscriber before it existed, so the group begins it with 0 partitions.
   const mayBeSuccessor = ({ topicId }: TopicShape): boolean =>
     !heldTopics.has(topicId) && (group.begun.get(topicId) ?? 0) === 0;
@@ -148,7 +155,10 @@ function deletedPartitionMatcher(
     numbers.has(partition) && (topic === undefined || mayBeSuccessor(topic));
 }
 
-function refuseOffsets(offsets: readonly OffsetToCommit[]): Refusal | undefined {
+function refuseOffsets(
+  offsets: readonly OffsetToCommit[],
+  keepsNegative: boolean,
+): Refusal | undefined {
   if (offsets.length < 1 || offsets.length > OFFSETS_PER_COMMIT_MAX) {
     const message = `a commit has 1 to ${OFFSETS_PER_COMMIT_MAX} offsets, not ${offsets.length}`;
     return refuse("INVALID_REQUEST", message);
@@ -156,7 +166,7 @@ function refuseOffsets(offsets: readonly OffsetToCommit[]): Refusal | undefined 
   const seen = new Set<string>();
   let metadataBytes = 0;
   for (const { topic, partition, offset, metadata } of offsets) {
-    if (!Number.isSafeInteger(offset) || offset < -1) {
+    if (!Number.isSafeInteger(offset) || (offset < -1 && !keepsNegative)) {
       return refuse("INVALID_REQUEST", `${offset} is not an offset`);
     }
     if (!Number.isInteger(partition) || partition < 0) {
@@ -188,6 +198,8 @@ function refuseCommitter(
   if (member !== undefined) {
     const found = findMember(state, groupId, member.memberId);
     if ("code" in found) return found;
+    const isCurrent = member.memberEpoch === found.member.memberEpoch;
+    if (isCurrent && command.allowsUnowned === true) return undefined;
     return refuseMember(found.member, member.memberEpoch, offsets);
   }
   const group = state.groups.get(groupId);

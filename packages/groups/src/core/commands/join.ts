@@ -4,7 +4,7 @@ import type { AssignorName, Group, GroupsState, Member, Subscription } from "../
 import { GROUPS_MAX, MEMBERS_PER_GROUP_MAX } from "../limits.ts";
 import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
-import { memberAssigned, rebalance } from "../rebalance.ts";
+import { memberAssigned, rebalance, reconcile } from "../rebalance.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
 import { refuseEpoch, refuseFenced, refuseGroupId } from "./find-member.ts";
 import { acknowledge, refuseReport } from "./report.ts";
@@ -17,7 +17,7 @@ export interface Join extends Subscription {
   readonly memberEpoch: number;
   /** Revision of the last assignment that the member has carried out; 0 when unknown. */
   readonly revision: number;
-  /** Counts only when this join creates the group. */
+  /** The assignor of a group that this join creates. Later only `preference` counts. */
   readonly assignor: AssignorName;
   readonly owned: ReadonlySet<PartitionKey>;
 }
@@ -66,10 +66,10 @@ export function handleJoin(
   const isChanged = known === undefined || !isSameSubscription(known, command);
   if (isChanged) draft.add({ type: "member-joined", groupId, ...subscriptionOf(command) });
   const isNew = known === undefined || command.memberEpoch === 0;
+  // Freed partitions are handed out only now, by the targets of the new subscription.
   if (isChanged || isNew || replaced !== undefined) {
-    const { topics } = context;
-    rebalance(draft, groupId, { reason: "members", topics, before: group });
-  }
+    rebalance(draft, groupId, { ...context, reason: "members", before: group });
+  } else reconcile(draft, groupId, context.canTell);
   const memberEpoch = draft.group(groupId).members.get(memberId)?.memberEpoch ?? 0;
   const { sessionTimeoutMs } = command;
   return accept(draft.records, { memberId, memberEpoch, sessionTimeoutMs });
@@ -150,6 +150,7 @@ function subscriptionOf(command: Join): Subscription {
     topics: [...new Set(command.topics)].toSorted(),
     ...(prefixes.length === 0 ? {} : { prefixes }),
     ...(command.pattern === undefined ? {} : { pattern: command.pattern }),
+    ...(command.preference === undefined ? {} : { preference: command.preference }),
     sessionTimeoutMs,
     rebalanceTimeoutMs,
   };
@@ -162,6 +163,7 @@ function isSameSubscription(member: Member, command: Join): boolean {
     next.clientId === member.clientId &&
     next.rack === member.rack &&
     next.pattern === member.pattern &&
+    next.preference === member.preference &&
     next.sessionTimeoutMs === member.sessionTimeoutMs &&
     next.rebalanceTimeoutMs === member.rebalanceTimeoutMs &&
     isSameList(next.topics, member.topics) &&

@@ -60,7 +60,7 @@ function removeMember(
   const { groupId, memberId, reason } = removal;
   const draft = new Draft(state);
   draft.add({ type: "member-left", groupId, memberId, reason });
-  rebalance(draft, groupId, { reason: "members", topics: context.topics });
+  rebalance(draft, groupId, { ...context, reason: "members" });
   if (draft.group(groupId).members.size === 0) {
     draft.add({ type: "group-emptied", groupId, atMs: context.nowMs });
   }

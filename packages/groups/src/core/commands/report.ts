@@ -4,7 +4,7 @@ import type { GroupsState, Member } from "../group.ts";
 import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
 import { memberAssigned, reconcile } from "../rebalance.ts";
-import type { GroupResult } from "./command-result.ts";
+import type { GroupContext, GroupResult } from "./command-result.ts";
 import { findMember, refuseEpoch, refuseFenced } from "./find-member.ts";
 
 /** A member reports the partitions that it owns after an assignment. */
@@ -25,14 +25,18 @@ export interface Report {
  * sent before the member received that assignment: a partition that the report lacks may be one
  * that the member is about to start. Called by `handleGroupCommand`.
  */
-export function handleReport(state: GroupsState, command: Report): GroupResult<Done> {
+export function handleReport(
+  state: GroupsState,
+  command: Report,
+  context: GroupContext,
+): GroupResult<Done> {
   const { groupId, memberId } = command;
   const found = findMember(state, groupId, memberId);
   if ("code" in found) return found;
   const wrong = refuseReport(found.member, command);
   if (wrong !== undefined) return wrong;
   const draft = new Draft(state);
-  acknowledge(draft, found.member, command);
+  if (acknowledge(draft, found.member, command)) reconcile(draft, groupId, context.canTell);
   return accept(draft.records, {});
 }
 
@@ -55,20 +59,29 @@ export function refuseReport(
 }
 
 /**
- * Applies a valid report. `member.revoking` has the partitions that the member must give up; those
- * that the report no longer lists become free for other members.
+ * Applies a valid report, unless it is on an older assignment. Returns whether it freed anything.
  */
 export function acknowledge(
   draft: Draft,
   member: Member,
-  report: Pick<Report, "groupId" | "revision" | "owned">,
-): void {
-  const { groupId, revision, owned } = report;
-  if (revision < member.revision || member.revoking.size === 0) return;
+  { groupId, revision, owned }: Pick<Report, "groupId" | "revision" | "owned">,
+): boolean {
+  return revision >= member.revision && release(draft, groupId, member, owned);
+}
+
+/**
+ * Frees the partitions that the member must give up and that `owned` lacks. Returns whether there
+ * were any: then `reconcile` must follow, which hands them on and computes the member's next state.
+ */
+export function release(
+  draft: Draft,
+  groupId: GroupId,
+  member: Member,
+  owned: ReadonlySet<PartitionKey>,
+): boolean {
   const revoking = new Map([...member.revoking].filter(([key]) => owned.has(key)));
-  if (revoking.size === member.revoking.size) return;
+  if (revoking.size === member.revoking.size) return false;
   const state = revoking.size > 0 ? "revoking" : "stable";
   draft.add(memberAssigned(groupId, { ...member, state, revoking }));
-  // Hands the freed partitions to their next owners, and computes the next state of each member.
-  reconcile(draft, groupId);
+  return true;
 }

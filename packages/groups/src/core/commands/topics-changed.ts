@@ -47,7 +47,7 @@ export function handleTopicsChanged(
     if (command.from !== undefined && groupId < command.from) continue;
     if (changedCount >= CHANGED_PER_RUN_MAX) return accept(draft.records, { next: groupId });
     if (group.members.size > 0) {
-      rebalance(draft, groupId, { reason: "topics", topics: context.topics });
+      rebalance(draft, groupId, { ...context, reason: "topics" });
       const { topics } = draft.group(groupId);
       // Lost partitions cost as much as gained ones, since members are notified of both.
       if (topics !== group.topics) {
