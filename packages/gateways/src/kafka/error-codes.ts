@@ -111,6 +111,7 @@ const GROUP_ERRORS: Readonly<
   GROUP_NOT_FOUND: "GROUP_ID_NOT_FOUND",
   UNKNOWN_TOPIC_OR_PARTITION: "UNKNOWN_TOPIC_OR_PARTITION",
   OFFSET_METADATA_TOO_LARGE: "OFFSET_METADATA_TOO_LARGE",
+  OFFSET_OUT_OF_RANGE: "OFFSET_OUT_OF_RANGE",
   GROUP_SUBSCRIBED_TO_TOPIC: "GROUP_SUBSCRIBED_TO_TOPIC",
 };
 
@@ -119,15 +120,32 @@ export function groupErrorOf(code: keyof typeof GROUP_ERRORS): number {
   return KAFKA_ERRORS[GROUP_ERRORS[code]];
 }
 
+/** Transient errors of a broker that is still the coordinator. */
+const BUSY_COORDINATOR: ReadonlySet<ErrorCode> = new Set([
+  "REQUEST_TIMED_OUT",
+  "THROTTLED",
+  "STORAGE_FULL",
+]);
+
 /**
- * Kafka's error code for a failed call to a coordinator. Clients of groups handle few errors, so
- * every transient error but NOT_COORDINATOR becomes COORDINATOR_NOT_AVAILABLE. After either, they
- * look for the coordinator again.
+ * Kafka's error code for a failed call to a group's coordinator. A broker that starts, hands over
+ * or has handed over answers NOT_COORDINATOR, whether it knows the coordinator or not: kafkajs
+ * looks for the coordinator again after that, but crashes after COORDINATOR_NOT_AVAILABLE.
  */
 export function coordinatorErrorOf(error: unknown, call: { readonly logger: Logger }): number {
-  if (!CodedError.is(error)) return kafkaErrorOf(error, call);
-  const isTransient = error.retriable || error.code === "ABORTED";
-  const name =
-    isTransient && error.code !== "NOT_COORDINATOR" ? "COORDINATOR_NOT_AVAILABLE" : undefined;
-  return name === undefined ? kafkaErrorOf(error, call) : KAFKA_ERRORS[name];
+  if (!isTransient(error)) return kafkaErrorOf(error, call);
+  const isStillHere = BUSY_COORDINATOR.has(error.code) || "neededLevel" in error.details;
+  return KAFKA_ERRORS[isStillHere ? "COORDINATOR_NOT_AVAILABLE" : "NOT_COORDINATOR"];
+}
+
+/**
+ * Kafka's error code for a failed FindCoordinator or ListGroups. Any broker answers these, so
+ * clients do not retry them after NOT_COORDINATOR.
+ */
+export function groupSearchErrorOf(error: unknown, call: { readonly logger: Logger }): number {
+  return isTransient(error) ? KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE : kafkaErrorOf(error, call);
+}
+
+function isTransient(error: unknown): error is CodedError {
+  return CodedError.is(error) && (error.retriable || error.code === "ABORTED");
 }

@@ -18,7 +18,9 @@ import type {
 } from "../ports/group-coordinator.ts";
 import { GuardedSession } from "./guarded-session.ts";
 
-/** Throws INVALID_GROUP_ID for an invalid name. Called by `GroupService` and `PolledGroupService`. */
+/**
+ * Throws INVALID_GROUP_ID for an invalid name. Called by `GroupService` and `PolledGroupService`.
+ */
 export function checkGroupId(groupId: string): void {
   if (isGroupId(groupId)) return;
   const shown = JSON.stringify(groupId.slice(0, 60));
@@ -91,7 +93,12 @@ export class GroupService {
     for (const { topic } of partitions === "all" ? [] : partitions) {
       this.#access.demand(principal, "describeTopic", topic);
     }
-    const offsets = await this.#coordinator.fetchOffsets(groupId, partitions);
+    const stored = await this.#coordinator.fetchOffsets(groupId, partitions);
+    // Kafka's clients can store any negative number. Here each of them means "no offset".
+    const offsets =
+      partitions === "all"
+        ? stored.filter(({ offset }) => offset >= 0)
+        : stored.map((one) => ({ ...one, offset: Math.max(one.offset, -1) }));
     return offsets.filter(({ topic }) => this.#access.allows(principal, "describeTopic", topic));
   }
 

@@ -102,11 +102,12 @@ export class PolledGroupService {
   async fetchOffsets(query: OffsetQuery, call: Caller): Promise<OffsetsRead> {
     const { groupId, partitions, member } = query;
     const polled = this.#for(groupId, "fetchOffsets", call);
-    const code = member && polled.refuseReader(groupId, member);
-    if (code !== undefined) return { ok: false, code };
     const named =
       partitions === "all" ? undefined : this.#byRight(partitions, "describeTopic", call);
     const offsets = await this.#coordinator.fetchOffsets(groupId, named?.allowed ?? "all");
+    // Only after that read is a new coordinator sure to know the member.
+    const code = member && polled.refuseReader(groupId, member);
+    if (code !== undefined) return { ok: false, code };
     return {
       ok: true,
       offsets: offsets.filter(({ topic }) => this.#sees(topic, call)),
@@ -139,7 +140,9 @@ export class PolledGroupService {
     return visibleConsumers(group, decoded, (topic) => this.#sees(topic, call));
   }
 
-  /** Runs a request that waits for other members, and refuses it when the caller loses the group. */
+  /**
+   * Runs a request that waits for other members, and refuses it when the caller loses the group.
+   */
   async #whileAllowed<Answer>(
     groupId: string,
     call: Call,

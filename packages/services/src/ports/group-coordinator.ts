@@ -45,7 +45,7 @@ export interface MemberJoin {
   readonly clientId: string;
   /** Address of the member's client. */
   readonly clientAddress: string;
-  /** Undefined: the group's assignor, or uniform for a new group. */
+  /** Undefined: what the other members ask for, or else uniform. */
   readonly assignor?: "uniform" | "range";
 }
 

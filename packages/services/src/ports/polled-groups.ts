@@ -86,6 +86,7 @@ export type OffsetRefusalCode =
   | "TOPIC_ACCESS_DENIED"
   | "UNKNOWN_TOPIC_OR_PARTITION"
   | "OFFSET_METADATA_TOO_LARGE"
+  | "OFFSET_OUT_OF_RANGE"
   | "GROUP_SUBSCRIBED_TO_TOPIC";
 
 /** What became of one partition's offset. */
@@ -99,7 +100,7 @@ export interface OffsetOutcome {
 /** Offsets to commit; each one succeeds or is refused independently. */
 export interface CommitEach {
   readonly groupId: string;
-  /** Generation −1 without an id: partitions assigned manually. */
+  /** A negative generation: partitions assigned manually. */
   readonly committer: ClassicCommitter;
   readonly offsets: readonly GroupOffset[];
 }

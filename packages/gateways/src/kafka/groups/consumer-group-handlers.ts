@@ -79,8 +79,9 @@ function pollFromWire(
   const { groupId, memberId, memberEpoch, rebalanceTimeoutMs } = request;
   // A heartbeat has null for each field that has not changed. Those fields are left out.
   const changed = {
-    instanceId: request.instanceId,
-    rack: request.rackId,
+    // An empty name is none: members that all send it would otherwise displace each other.
+    instanceId: request.instanceId || null,
+    rack: request.rackId || null,
     rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? null : rebalanceTimeoutMs,
     topics: request.subscribedTopicNames,
     topicPattern: request.subscribedTopicRegex,

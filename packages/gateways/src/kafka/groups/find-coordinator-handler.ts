@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { findCoordinatorApi, KAFKA_ERRORS, type KafkaError } from "@stratalog/kafka-protocol";
 import { addressOn } from "../../leader-address.ts";
-import { coordinatorErrorOf } from "../error-codes.ts";
+import { groupSearchErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const;
@@ -50,7 +50,7 @@ async function find(groupId: string, keyType: number, call: KafkaCall): Promise<
     const { host, port } = address;
     return { errorCode: KAFKA_ERRORS.NONE, errorMessage: null, nodeId, host, port };
   } catch (error) {
-    return failed(coordinatorErrorOf(error, call), CodedError.from(error).message);
+    return failed(groupSearchErrorOf(error, call), CodedError.from(error).message);
   }
 }
 

@@ -8,7 +8,7 @@ import {
 import type { ClassicDetails, GroupListing } from "@stratalog/services";
 import { withGroupOperations } from "../access/authorized-operations.ts";
 import { distinct } from "../distinct.ts";
-import { coordinatorErrorOf } from "../error-codes.ts";
+import { coordinatorErrorOf, groupSearchErrorOf } from "../error-codes.ts";
 import { kafkaHandler } from "../handler.ts";
 import { fromBase64, hostToWire } from "./member-fields.ts";
 
@@ -40,7 +40,7 @@ export const listGroupsHandler = kafkaHandler(
       });
       return { errorCode: KAFKA_ERRORS.NONE, groups };
     } catch (error) {
-      return { errorCode: coordinatorErrorOf(error, call), groups: [] };
+      return { errorCode: groupSearchErrorOf(error, call), groups: [] };
     }
   },
 );

@@ -4,6 +4,7 @@ import {
   deleteGroupsApi,
   describeGroupsApi,
   findCoordinatorApi,
+  heartbeatApi,
   joinGroupApi,
   KAFKA_ERRORS,
   leaveGroupApi,
@@ -163,6 +164,19 @@ describe("offsets", () => {
     expect(eight.groups).toEqual([{ groupId, errorCode, topics: [] }]);
   });
 
+  it("are all asked for by null, and none by an empty list", async () => {
+    await using port = await startKafkaPort();
+    const stored = [{ topic: "orders", partition: 0, offset: -2, metadata: "" }];
+    port.coordinator.fetchOffsets = (_, wanted) => Promise.resolve(wanted === "all" ? stored : []);
+    const client = await port.connect();
+    const all = await client.call(offsetFetchApi, 7, { groupId, topics: null });
+    expect(all.topics).toMatchObject([{ partitions: [{ committedOffset: -2 }] }]);
+    expect((await client.call(offsetFetchApi, 7, { groupId, topics: [] })).topics).toEqual([]);
+    const topics = [{ name: "orders", partitionIndexes: [] }];
+    const bare = await client.call(offsetFetchApi, 7, { groupId, topics });
+    expect(bare.topics).toEqual([{ name: "orders", partitions: [] }]);
+  });
+
   it("that are not committed are −1 without an error", async () => {
     await using port = await startKafkaPort();
     const client = await port.connect();
@@ -172,6 +186,44 @@ describe("offsets", () => {
     expect(answer.topics).toEqual([
       { name: "orders", partitions: [{ ...partition, metadata: "", errorCode: 0 }] },
     ]);
+  });
+});
+
+describe("a broker that cannot serve a group", () => {
+  const details = { neededLevel: 2 };
+  it.each([
+    [new CodedError("COORDINATOR_NOT_AVAILABLE", "no successor yet"), "NOT_COORDINATOR"],
+    [new CodedError("OUTCOME_UNKNOWN", "handed over meanwhile"), "NOT_COORDINATOR"],
+    [new CodedError("REQUEST_TIMED_OUT", "slow"), "COORDINATOR_NOT_AVAILABLE"],
+    [new CodedError("COORDINATOR_NOT_AVAILABLE", "old", { details }), "COORDINATOR_NOT_AVAILABLE"],
+  ] as const)("tells members after %s: %s", async (error, name) => {
+    const fail = () => Promise.reject(error);
+    await using port = await connect({ join: fail, sync: fail, heartbeat: fail, commitEach: fail });
+    const { client } = port;
+    const member = { groupId, memberId: "one", generationId: 1 };
+    const topics = [
+      {
+        name: "orders",
+        partitions: [{ partitionIndex: 0, committedOffset: 7, committedMetadata: "" }],
+      },
+    ];
+    const answers = [
+      await client.call(joinGroupApi, 5, joinRequest),
+      await client.call(syncGroupApi, 3, { ...member, assignments: [] }),
+      await client.call(heartbeatApi, 3, member),
+      (await client.call(offsetCommitApi, 8, { ...member, topics })).topics[0]?.partitions[0],
+    ];
+    expect(answers.map((one) => one?.errorCode)).toEqual(answers.map(() => KAFKA_ERRORS[name]));
+  });
+
+  it("never answers FindCoordinator or ListGroups with NOT_COORDINATOR", async () => {
+    await using port = await startKafkaPort();
+    port.coordinator.findCoordinator = () => Promise.reject(moved);
+    port.coordinator.listGroups = () => Promise.reject(moved);
+    const client = await port.connect();
+    const errorCode = KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE;
+    expect(await client.call(findCoordinatorApi, 3, { key: groupId })).toMatchObject({ errorCode });
+    expect(await client.call(listGroupsApi, 5, {})).toMatchObject({ errorCode });
   });
 });
 
@@ -237,6 +289,8 @@ describe("ConsumerGroupHeartbeat", () => {
       memberEpoch: 0,
       subscribedTopicNames: ["orders"],
       topicPartitions: [],
+      instanceId: "",
+      rackId: "",
     };
     const empty = await port.client.call(consumerGroupHeartbeatApi, 1, first);
     expect(empty.assignment).toEqual({ topicPartitions: [] });

@@ -64,7 +64,16 @@ async function fetchGroup(
     if (!answer.ok) return { topics: [], errorCode: groupErrorOf(answer.code) };
     const denied = (topics ?? []).filter(({ name }) => answer.deniedTopics.has(name));
     const refused = failedTopics(denied, KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED);
-    return { topics: [...topicsToWire(answer.offsets), ...refused], errorCode: KAFKA_ERRORS.NONE };
+    // A topic that is named without partitions is answered without any.
+    const bare =
+      partitions === "all" ? [] : partitions.filter((one) => one.partitions.length === 0);
+    const empty = bare
+      .filter(({ topic }) => !answer.deniedTopics.has(topic))
+      .map(({ topic }) => ({ name: topic, partitions: [] }));
+    return {
+      topics: [...topicsToWire(answer.offsets), ...empty, ...refused],
+      errorCode: KAFKA_ERRORS.NONE,
+    };
   } catch (error) {
     return { topics: [], errorCode: coordinatorErrorOf(error, call) };
   }
