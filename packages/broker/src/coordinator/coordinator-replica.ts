@@ -13,13 +13,14 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import type {
+  AssignorName,
   GroupRecord,
   GroupsExpired,
   SessionRange,
   TopicsFollowed,
   TopicsView,
 } from "@stratalog/groups";
-import type { MetadataImage } from "@stratalog/metadata";
+import { LEVEL, type MetadataImage } from "@stratalog/metadata";
 import type { Replication } from "@stratalog/raft-host";
 import { ReplicatedStateMachine, StateSnapshotStore } from "@stratalog/state-machine";
 import type { ClusterView } from "../controller/metadata-view.ts";
@@ -30,6 +31,7 @@ import { type MemberKey, memberKey } from "./member-key.ts";
 import { MemberPolls } from "./member-polls.ts";
 import { MemberWatch } from "./member-watch.ts";
 import type { PollTiming } from "./poll-timing.ts";
+import { StreamingMembers } from "./streaming-members.ts";
 
 /** Changes of topics are collected for this long before the groups are updated. */
 const TOPICS_BATCH_MS = 200;
@@ -97,6 +99,7 @@ export class CoordinatorReplica {
   readonly topics: TopicsView;
   readonly classic: ClassicGroups;
   readonly polls: MemberPolls;
+  readonly streaming: StreamingMembers;
   readonly #context: CoordinatorReplicaContext;
   readonly #watch: MemberWatch;
   readonly #sessions = new Map<MemberKey, AttachedSession>();
@@ -111,11 +114,13 @@ export class CoordinatorReplica {
     context: CoordinatorReplicaContext,
     place: CoordinatorPlace,
     machine: GroupsReplica,
+    streaming: StreamingMembers,
   ) {
     const { clock, timers, logger, view, reconnectMs } = context;
     this.#context = context;
     this.partition = place.partition;
     this.machine = machine;
+    this.streaming = streaming;
     this.topics = topicsView(view);
     this.#watch = new MemberWatch({ replica: machine, clock, timers, logger, reconnectMs });
     const initialDelayMs = context.initialRebalanceDelayMs;
@@ -133,8 +138,13 @@ export class CoordinatorReplica {
     place: CoordinatorPlace,
   ): Promise<CoordinatorReplica> {
     const { view, store, clock, timers, random, logger } = context;
+    const streaming = new StreamingMembers();
     const machine = await ReplicatedStateMachine.open({
-      definition: groupsMachine(`coordinator ${place.partition}`, topicsView(view)),
+      definition: groupsMachine(
+        `coordinator ${place.partition}`,
+        topicsView(view),
+        (groupId, memberId) => streaming.has(memberKey(groupId, memberId)),
+      ),
       store,
       keyPrefix: snapshotPrefix(place.group),
       clock,
@@ -144,7 +154,7 @@ export class CoordinatorReplica {
       dropLogPrefix: (index) => place.log.dropPrefix(index),
       onFatal: (error) => context.onFatal(error),
     });
-    return new CoordinatorReplica(context, place, machine);
+    return new CoordinatorReplica(context, place, machine, streaming);
   }
 
   /** The listener for the Raft group. */
@@ -158,6 +168,10 @@ export class CoordinatorReplica {
 
   get isLeading(): boolean {
     return this.#isLeading;
+  }
+
+  get featureLevel(): number {
+    return this.#context.view.image.featureLevel;
   }
 
   /** The leader as far as this replica knows. */
@@ -212,6 +226,17 @@ export class CoordinatorReplica {
     if (this.#isLeading) this.#watch.touch(groupId, memberId);
   }
 
+  /** Logs that a member has joined with an assignor which the feature level keeps from counting. */
+  checkAssignor(groupId: GroupId, wanted: AssignorName | undefined): void {
+    const assignor = this.machine.state.groups.get(groupId)?.assignor;
+    if (wanted === undefined || wanted === assignor) return;
+    if (this.featureLevel >= LEVEL.groupPreferences) return;
+    this.#context.logger.warn(
+      { groupId, wanted, assignor },
+      "a group keeps the assignor of its creation until the feature level is 3",
+    );
+  }
+
   #onRole(isLeading: boolean, leader: number | undefined): void {
     if (isLeading === this.#isLeading) return;
     this.#isLeading = isLeading;
@@ -231,6 +256,7 @@ export class CoordinatorReplica {
     const next = leader === undefined ? undefined : replicaIdentity(leader).brokerId;
     this.classic.stop(next);
     this.polls.clear();
+    this.streaming.clear();
     for (const session of sessions) session.onCoordinatorMoved(next);
   }
 
@@ -255,6 +281,7 @@ export class CoordinatorReplica {
     const session = this.#sessions.get(key);
     this.#sessions.delete(key);
     this.polls.forget(key);
+    this.streaming.forget(key);
     if (reason === "replaced") session?.onReplaced();
     else session?.onRemoved();
   }

@@ -61,6 +61,8 @@ interface OpenedPlace {
 
 const REQUEST_TIMEOUT_MS = 10_000;
 const LEADER_POLL_MS = 25;
+/** The offset that Kafka's clients commit to reset a group to the first record. */
+const EARLIEST_MARK = -2;
 
 /**
  * The consumer groups that this broker coordinates. Each group belongs to one partition of an
@@ -185,7 +187,8 @@ export class GroupCoordinators implements GroupCoordinator {
     const replica = this.#find(id);
     const state = await this.#withTimeout(id, replica, replica.machine.read());
     const group = state.groups.get(id);
-    const offsets = allOffsets(state, id, this.#options.view.image);
+    const stored = allOffsets(state, id, this.#options.view.image);
+    const offsets = stored.filter(({ offset }) => offset >= 0);
     const live = replica.classic.find(id);
     const classic = classicDetails({ groupId, stored: group, live });
     if (classic !== undefined && live !== undefined && classic.members.length > 0) {
@@ -330,10 +333,12 @@ function offsetOf(
     return { ...nothing, fromFirst: isLaterPartition(group, topicId, partition) };
   }
   const { offset, leaderEpoch, metadata } = committed;
+  const fromFirst = offset === EARLIEST_MARK || isLaterPartition(group, topicId, partition);
   return {
     topic,
     partition,
     offset,
+    ...(offset < 0 ? { fromFirst } : {}),
     ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
     metadata,
   };

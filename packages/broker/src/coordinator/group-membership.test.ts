@@ -39,6 +39,19 @@ describe("GroupCoordinators, as members come and go,", () => {
     expect(first!.heard).toHaveLength(told);
   });
 
+  it("put off a report that comes before the welcome", async () => {
+    const [first] = await members(1);
+    first!.isObedient = false;
+    const second = new FakeMember(cluster, "billing", 2);
+    await second.join();
+    first!.cut();
+    first!.joinAt(await coordinatorOf("billing"));
+    first!.reportOnLast([0, 1]);
+    await cluster.run(20);
+    expect(first!.heard.map(({ type }) => type)).not.toContain("fenced");
+    expect(second.owned).toEqual([2, 3]);
+  });
+
   it("remove a member that does not return soon after its connection was closed", async () => {
     const [first, second] = await members(2);
     second!.cut();

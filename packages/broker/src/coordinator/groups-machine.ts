@@ -1,6 +1,7 @@
 import {
   emptyGroups,
   type GroupCommand,
+  type GroupContext,
   type GroupRecord,
   type GroupResponse,
   groupsFormat,
@@ -33,11 +34,16 @@ export type GroupsReplica = ReplicatedStateMachine<
  * The state machine of one partition of the groups' topic. `topics` is the leader's view when it
  * handles a command. Called by `CoordinatorReplica`.
  */
-export function groupsMachine(name: string, topics: TopicsView): GroupsDefinition {
+export function groupsMachine(
+  name: string,
+  topics: TopicsView,
+  canTell: NonNullable<GroupContext["canTell"]> = () => true,
+): GroupsDefinition {
   return {
     name,
     initialState: emptyGroups,
-    handle: (state, command, { nowMs }) => handleGroupCommand(state, command, { nowMs, topics }),
+    handle: (state, command, { nowMs }) =>
+      handleGroupCommand(state, command, { nowMs, topics, canTell }),
     replay: replayGroups,
     ...groupsFormat,
   };

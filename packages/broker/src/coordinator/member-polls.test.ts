@@ -1,4 +1,5 @@
-import { beforeEach, expect, it } from "vitest";
+import { LEVEL } from "@stratalog/metadata";
+import { beforeEach, describe, expect, it } from "vitest";
 import { CoordinatorCluster } from "./testing/coordinator-cluster.ts";
 import { FakeMember } from "./testing/fake-member.ts";
 import { PollingMember } from "./testing/polling-member.ts";
@@ -78,6 +79,113 @@ it("a new coordinator goes on with what members have, also in the middle of a ch
   await heartbeats([one, two]);
   expect([one.owned.length, two.owned.length]).toEqual([2, 2]);
   expect([...one.refusals, ...two.refusals]).toEqual([]);
+});
+
+describe("a member that is restarted gets its partitions back", () => {
+  it.each([
+    ["between two heartbeats of the other", () => Promise.resolve()],
+    [
+      "when the answer that gave them to the other is lost",
+      (other: PollingMember) => other.poll("unheard"),
+    ],
+  ])("%s, also from a new coordinator", async (_, meanwhile) => {
+    const stays = new PollingMember(cluster, GROUP, 1);
+    let restarted = new PollingMember(cluster, GROUP, 2);
+    await heartbeats([stays, restarted]);
+    for (const isMoved of [false, true]) {
+      await restarted.poll("leave");
+      await meanwhile(stays);
+      restarted = new PollingMember(cluster, GROUP, isMoved ? 4 : 3);
+      await restarted.poll();
+      if (isMoved) cluster.failOver(leader().id);
+      await cluster.run(50);
+      await heartbeats([stays, restarted], 2);
+      expect([stays.owned.length, restarted.owned.length]).toEqual([2, 2]);
+    }
+    expect(stays.refusals).toEqual([]);
+  });
+});
+
+it("a member that changes its subscription twice in a row gets the last one", async () => {
+  cluster.createTopic("second", 1);
+  cluster.createTopic("third", 3);
+  const member = new PollingMember(cluster, GROUP, 1);
+  await heartbeats([member]);
+  for (const topic of ["second", "third"]) {
+    member.change({ topics: [topic] });
+    await member.poll();
+  }
+  expect(member.owned).toEqual([0, 1, 2]);
+});
+
+it("a member may take as long to give partitions up as it has asked for", async () => {
+  const slow = new PollingMember(cluster, GROUP, 1, { rebalanceTimeoutMs: 3_600_000 });
+  await slow.poll();
+  const known = leader().coordinators.polled.subscriptionOf(GROUP, slow.memberId);
+  expect(known?.rebalanceTimeoutMs).toBe(3_600_000);
+});
+
+it("an empty list of topics or an empty expression subscribes to nothing", async () => {
+  const member = new PollingMember(cluster, GROUP, 1, { topics: undefined, topicPattern: "" });
+  for (const topics of [[], ["orders"], []]) {
+    await heartbeats([member], 1);
+    member.change({ topics });
+    await heartbeats([member], 2);
+    expect(member.owned).toHaveLength(4 * topics.length);
+  }
+  expect(member.refusals).toEqual([]);
+});
+
+describe("the assignor of a group", () => {
+  async function assignor(): Promise<string> {
+    const described = leader().coordinators.describeGroup(GROUP);
+    await cluster.run(20);
+    return (await described).assignor;
+  }
+
+  it("is the one that most of its present members ask for", async () => {
+    cluster.allowKafkaClients(LEVEL.groupPreferences);
+    const memberOf = (number: number, wanted?: string) => {
+      return new PollingMember(cluster, GROUP, number, { assignor: wanted });
+    };
+    const [any, range] = [memberOf(1), memberOf(2, "range")];
+    const uniform = [memberOf(3, "uniform"), memberOf(4, "uniform")];
+    const seen: string[] = [];
+    for (const member of [any, range, ...uniform]) {
+      await member.poll();
+      seen.push(await assignor());
+    }
+    for (const member of [...uniform, range]) {
+      await member.poll("leave");
+      seen.push(await assignor());
+    }
+    expect(seen.join()).toBe("uniform,range,range,uniform,uniform,range,uniform");
+  });
+
+  it("follows a member of the SDK too, and outlasts a change of its subscription", async () => {
+    cluster.allowKafkaClients(LEVEL.groupPreferences);
+    const polling = new PollingMember(cluster, GROUP, 1, { assignor: "range" });
+    await polling.poll();
+    polling.change({ topics: [] });
+    await polling.poll();
+    expect(await assignor()).toBe("range");
+    await polling.poll("leave");
+    await new FakeMember(cluster, GROUP, 2).join();
+    expect(await assignor()).toBe("uniform");
+  });
+
+  it("stays that of its creation below the feature level, and for the members of that time", async () => {
+    cluster.allowKafkaClients();
+    await new PollingMember(cluster, GROUP, 1, { assignor: "range" }).poll();
+    for (const number of [2, 3]) {
+      await new PollingMember(cluster, GROUP, number, { assignor: "uniform" }).poll();
+    }
+    const [group] = leader().coordinators.ledGroups();
+    expect([...group!.members.values()].filter((member) => "preference" in member)).toEqual([]);
+    cluster.allowKafkaClients(LEVEL.groupPreferences);
+    await new PollingMember(cluster, GROUP, 4).poll();
+    expect(await assignor()).toBe("range");
+  });
 });
 
 it("members leave at once, time out, and are told to join again", async () => {

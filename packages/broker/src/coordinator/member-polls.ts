@@ -1,15 +1,20 @@
 import { CodedError, type GroupId, type MemberId } from "@stratalog/base";
 import {
+  type AssignorName,
   type Group,
+  isIdlePoll,
   type Member,
-  type PartitionKey,
   keysOf,
   partitionsByTopic,
+  type Poll,
+  type Polled,
   REBALANCE_TIMEOUT_MS,
 } from "@stratalog/groups";
 import { LEVEL } from "@stratalog/metadata";
 import type { MemberPoll, PollAnswer, PollRefusalCode } from "@stratalog/services";
 import type { ClusterView } from "../controller/metadata-view.ts";
+import { assignorChoice } from "./assignor-choice.ts";
+import { levelTooLow } from "./coordinator-errors.ts";
 import type { CoordinatorReplica } from "./coordinator-replica.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";
 import { type PollTiming, pollTimingOf } from "./poll-timing.ts";
@@ -17,8 +22,6 @@ import { checkTopicPattern } from "./topic-pattern.ts";
 
 /** What the leader remembers of a member that polls. */
 interface PollingMember {
-  /** Revision of the last assignment that it was sent. */
-  readonly sentRevision: number;
   /** It said that it will return under its static name. */
   readonly isPaused: boolean;
   readonly clientAddress: string;
@@ -76,15 +79,16 @@ export class MemberPolls {
       return refused("UNSUPPORTED_ASSIGNOR", `${assignor} is not uniform or range`);
     }
     const isPattern = topicPattern !== "";
-    if (poll.step === "join" && poll.topics === undefined && !isPattern) {
+    if (poll.step === "join" && poll.topics === undefined && poll.topicPattern === undefined) {
       return refused("INVALID_REQUEST", "a member that joins names its topics");
+    }
+    if (typeof poll.step === "number" && poll.step < 0) {
+      return refused("INVALID_REQUEST", `${poll.step} is no member epoch`);
     }
     const problem = isPattern ? checkTopicPattern(topicPattern) : undefined;
     if (problem !== undefined) return refused("INVALID_REGULAR_EXPRESSION", problem);
     if (isPattern && this.#view.image.featureLevel < LEVEL.kafkaClients) {
-      const message =
-        "a broker of the cluster runs a release without patterns of topics; upgrade it";
-      throw new CodedError("COORDINATOR_NOT_AVAILABLE", message);
+      throw levelTooLow("patterns of topics", LEVEL.kafkaClients);
     }
     try {
       return await this.#answer(poll, groupId, memberId);
@@ -103,10 +107,13 @@ export class MemberPolls {
       await machine.submit({ type: "leave", groupId, memberId });
       return farewell(memberId, LEFT_EPOCH);
     }
+    const isFirstContact = !this.#members.has(memberKey(groupId, memberId));
+    // A new leader may not have applied the member's latest records yet.
+    if (isFirstContact && step !== "join") await machine.read();
     const known = this.#find(groupId, memberId);
     if (step === "pause") {
       if (known === undefined) return unknownMember(groupId, memberId);
-      this.#remember(poll, known.member.revision, true);
+      this.#remember(poll, true);
       return farewell(memberId, PAUSED_EPOCH);
     }
     const refusal = step === "join" ? this.#refuseTakenName(poll, groupId) : undefined;
@@ -115,18 +122,22 @@ export class MemberPolls {
     this.#replica.touch(groupId, memberId);
     const timing = pollTimingOf(this.#view.image, groupId, this.#defaultTiming);
     const { sessionTimeoutMs, heartbeatIntervalMs } = timing;
-    await this.#submit(poll, known, sessionTimeoutMs);
+    const command = commandOf(poll, known?.member, sessionTimeoutMs, this.#replica.featureLevel);
+    // The first answer has the assignment, which a leader of an earlier release may not have sent.
+    if (!isFirstContact && known !== undefined && isIdlePoll(known.group, known.member, command)) {
+      this.#remember(poll, false);
+      const { memberEpoch } = known.member;
+      return { ok: true, memberId, memberEpoch, heartbeatIntervalMs, assigned: undefined };
+    }
+    // The answer's type follows from the command's.
+    const polled = (await machine.submit({ type: "poll", ...command })) as Polled;
+    if (this.#find(groupId, memberId) === undefined) return unknownMember(groupId, memberId);
     // The member's next heartbeat comes at the new interval, which the old session may not cover.
-    if (known?.member.sessionTimeoutMs !== sessionTimeoutMs) this.#replica.touch(groupId, memberId);
-    const next = this.#find(groupId, memberId);
-    if (next === undefined) return unknownMember(groupId, memberId);
-    const { memberEpoch, revision, assigned } = next.member;
-    // The assignment is sent when it has changed, and when the member sends its full state, as it
-    // does after a lost answer.
-    const isFull = step === "join" || (poll.topics !== undefined && poll.owned !== undefined);
-    const isUnsent = this.#members.get(memberKey(groupId, memberId))?.sentRevision !== revision;
-    this.#remember(poll, revision, false);
-    const partitions = isFull || isUnsent ? partitionsByTopic(assigned.keys()) : undefined;
+    this.#replica.touch(groupId, memberId);
+    this.#remember(poll, false);
+    if (step === "join") this.#replica.checkAssignor(groupId, assignorOf(poll));
+    const { memberEpoch, assigned, mustSend } = polled;
+    const partitions = mustSend || isFirstContact ? partitionsByTopic(assigned) : undefined;
     return { ok: true, memberId, memberEpoch, heartbeatIntervalMs, assigned: partitions };
   }
 
@@ -146,58 +157,15 @@ export class MemberPolls {
     return undefined;
   }
 
-  /** Submits what a heartbeat changes: "join" for a subscription, "report" for owned partitions. */
-  async #submit(
-    poll: MemberPoll,
-    known: Known | undefined,
-    sessionTimeoutMs: number,
-  ): Promise<void> {
-    const { machine } = this.#replica;
-    const { topics, topicPattern, step } = poll;
-    const groupId = poll.groupId as GroupId;
-    const memberId = poll.memberId as MemberId;
-    const owned = keysOf(poll.owned ?? []);
-    const revision = poll.owned === undefined ? 0 : this.#doneRevision(groupId, known, owned);
-    // In an ordinary heartbeat `step` is the member's epoch.
-    const memberEpoch = step === "join" ? 0 : Number(step);
-    const isRetimed = known?.member.sessionTimeoutMs !== sessionTimeoutMs;
-    if (step === "join" || topics !== undefined || topicPattern !== undefined || isRetimed) {
-      const place = { groupId, memberId, memberEpoch, revision, owned, sessionTimeoutMs };
-      await machine.submit({ type: "join", ...place, ...subscriptionOf(poll, known?.member) });
-      return;
-    }
-    // An epoch that is ahead of the stored one is reported too, so that the command refuses it.
-    const isAhead = memberEpoch > (known?.member.memberEpoch ?? 0);
-    if (poll.owned === undefined && !isAhead) return;
-    await machine.submit({ type: "report", groupId, memberId, memberEpoch, revision, owned });
-  }
-
-  /**
-   * Revision of the assignment that the member has acted on: the last one sent to it. A new leader
-   * has sent none. It takes the current revision if the member owns exactly its assignment, else 0.
-   */
-  #doneRevision(
-    groupId: GroupId,
-    known: Known | undefined,
-    owned: ReadonlySet<PartitionKey>,
-  ): number {
-    if (known === undefined) return 0;
-    const { memberId, assigned, revision } = known.member;
-    const sent = this.#members.get(memberKey(groupId, memberId))?.sentRevision;
-    if (sent !== undefined) return sent;
-    const isSame = owned.size === assigned.size && [...owned].every((key) => assigned.has(key));
-    return isSame ? revision : 0;
-  }
-
   #find(groupId: GroupId, memberId: MemberId): Known | undefined {
     const group = this.#replica.machine.state.groups.get(groupId);
     const member = group?.members.get(memberId);
     return group === undefined || member === undefined ? undefined : { group, member };
   }
 
-  #remember(poll: MemberPoll, sentRevision: number, isPaused: boolean): void {
+  #remember(poll: MemberPoll, isPaused: boolean): void {
     const key = memberKey(poll.groupId as GroupId, poll.memberId as MemberId);
-    this.#members.set(key, { sentRevision, isPaused, clientAddress: poll.clientAddress });
+    this.#members.set(key, { isPaused, clientAddress: poll.clientAddress });
   }
 }
 
@@ -224,6 +192,43 @@ function unknownMember(groupId: GroupId, memberId: MemberId): Refused {
   return refused("UNKNOWN_MEMBER", `group ${groupId} has no member ${memberId}; join again`);
 }
 
+function commandOf(
+  poll: MemberPoll,
+  known: Member | undefined,
+  sessionTimeoutMs: number,
+  featureLevel: number,
+): Poll {
+  const { step, owned } = poll;
+  const namesTopics = poll.topics !== undefined || poll.topicPattern !== undefined;
+  const isChanging =
+    namesTopics ||
+    (poll.rack ?? poll.rebalanceTimeoutMs ?? poll.assignor) !== undefined ||
+    known?.sessionTimeoutMs !== sessionTimeoutMs;
+  // Only a join says that a member asks for no assignor. Later that field is absent when unchanged.
+  const choice =
+    step === "join" || poll.assignor !== undefined
+      ? assignorChoice(assignorOf(poll), featureLevel)
+      : {
+          assignor: "uniform" as const,
+          ...(known?.preference && { preference: known.preference }),
+        };
+  return {
+    groupId: poll.groupId as GroupId,
+    memberId: poll.memberId as MemberId,
+    // In an ordinary heartbeat `step` is the member's epoch.
+    memberEpoch: step === "join" ? 0 : Number(step),
+    subscription: isChanging
+      ? { ...subscriptionOf(poll, known), ...choice, sessionTimeoutMs }
+      : undefined,
+    owned: owned && keysOf(owned),
+    isFull: namesTopics && owned !== undefined,
+  };
+}
+
+function assignorOf({ assignor }: MemberPoll): AssignorName | undefined {
+  return assignor === "uniform" || assignor === "range" ? assignor : undefined;
+}
+
 /**
  * The member's subscription. Fields that a heartbeat omits are unchanged, and come from `known`.
  */
@@ -231,7 +236,7 @@ function subscriptionOf(poll: MemberPoll, known: Member | undefined) {
   const instanceId = poll.instanceId ?? known?.instanceId;
   const rack = poll.rack ?? known?.rack;
   const pattern = poll.topicPattern ?? known?.pattern ?? "";
-  const { min, max, default: defaultMs } = REBALANCE_TIMEOUT_MS;
+  const { min, default: defaultMs } = REBALANCE_TIMEOUT_MS;
   const wantedMs = poll.rebalanceTimeoutMs ?? known?.rebalanceTimeoutMs ?? defaultMs;
   return {
     ...(instanceId === undefined ? {} : { instanceId }),
@@ -239,7 +244,6 @@ function subscriptionOf(poll: MemberPoll, known: Member | undefined) {
     clientId: poll.clientId,
     topics: poll.topics ?? known?.topics ?? [],
     ...(pattern === "" ? {} : { pattern }),
-    rebalanceTimeoutMs: Math.min(Math.max(wantedMs, min), max),
-    assignor: poll.assignor === "range" ? ("range" as const) : ("uniform" as const),
+    rebalanceTimeoutMs: Math.max(wantedMs, min),
   };
 }

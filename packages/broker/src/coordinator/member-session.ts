@@ -13,8 +13,10 @@ import type {
   MemberMessage,
   MemberSession,
 } from "@stratalog/services";
+import { assignorChoice } from "./assignor-choice.ts";
 import { asCoordinatorError, notCoordinator } from "./coordinator-errors.ts";
 import type { AttachedSession, CoordinatorReplica } from "./coordinator-replica.ts";
+import { memberKey } from "./member-key.ts";
 import { keysByName } from "./named-keys.ts";
 
 type MessageOf<T extends MemberMessage["type"]> = Extract<MemberMessage, { readonly type: T }>;
@@ -30,6 +32,8 @@ interface Membership {
 }
 
 const COMMITS_IN_FLIGHT_MAX = 64;
+/** Messages that may wait for the welcome. */
+const EARLY_MESSAGES_MAX = 64;
 /** Longest default interval between pings, which is a third of the session timeout. */
 const PING_MS_MAX = 3_000;
 
@@ -51,6 +55,8 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
   #membership: Membership | undefined;
   /** Revision of the last assignment that was sent to the member. */
   #pushedRevision = -1;
+  /** Messages that followed the join before it was answered. */
+  readonly #early: MemberMessage[] = [];
   #commitsInFlight = 0;
   #maxPollIntervalMs = Number.POSITIVE_INFINITY;
 
@@ -70,9 +76,13 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
       this.#handleJoin(message);
       return;
     }
+    if (this.#state === "joining") {
+      this.#putOff(message);
+      return;
+    }
     const membership = this.#membership;
-    if (this.#state !== "in" || membership === undefined) {
-      this.#end({ type: "fenced", error: invalid(`${message.type} before the welcome`) });
+    if (membership === undefined) {
+      this.#end({ type: "fenced", error: invalid(`${message.type} before the join`) });
       return;
     }
     const { replica, groupId, memberId } = membership;
@@ -118,6 +128,16 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     this.#end({ type: "moved", error: notCoordinator(groupId, leader) });
   }
 
+  /** A member that reconnects may finish an assignment, and report it, before it is welcomed. */
+  #putOff(message: MemberMessage): void {
+    if (this.#early.length < EARLY_MESSAGES_MAX) {
+      this.#early.push(message);
+      return;
+    }
+    const text = `more than ${EARLY_MESSAGES_MAX} messages before the welcome`;
+    this.#end({ type: "moved", error: new CodedError("THROTTLED", text) });
+  }
+
   #handleJoin(join: MemberJoin): void {
     if (this.#state !== "new") {
       this.#end({ type: "fenced", error: invalid("one join per stream") });
@@ -146,7 +166,8 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     const membership = { replica, groupId, memberId };
     // Extends a returning member's session now, since committing the join may take long.
     replica.touch(groupId, memberId);
-    replica.machine.submit(joinCommand(membership, join)).then(
+    const submit = () => replica.machine.submit(joinCommand(membership, join));
+    replica.streaming.join(memberKey(groupId, memberId), submit).then(
       () => this.#becomeIn(membership, join),
       (error: unknown) => this.#fail(membership, error),
     );
@@ -173,7 +194,9 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
       coordinatorEpoch: replica.machine.role.term,
     });
     replica.connect(groupId, memberId, this);
+    replica.checkAssignor(groupId, join.assignor);
     this.#maybePush();
+    for (const message of this.#early.splice(0)) this.handle(message);
   }
 
   /** Removes a member that takes too long for one record, so that others get its partitions. */
@@ -288,7 +311,7 @@ function joinCommand({ replica, groupId, memberId }: Membership, join: MemberJoi
     ...(join.topicPrefixes === undefined ? {} : { prefixes: join.topicPrefixes }),
     sessionTimeoutMs: join.sessionTimeoutMs,
     rebalanceTimeoutMs: join.rebalanceTimeoutMs,
-    assignor: join.assignor ?? "uniform",
+    ...assignorChoice(join.assignor, replica.featureLevel),
     owned,
   };
 }

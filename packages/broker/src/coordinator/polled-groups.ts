@@ -24,6 +24,7 @@ import type {
 import type { ClusterView } from "../controller/metadata-view.ts";
 import { classicDetails, CONSUMERS } from "./classic-view.ts";
 import { topicsOfSubscription } from "./consumer-protocol.ts";
+import { levelTooLow } from "./coordinator-errors.ts";
 import type { CoordinatorReplica } from "./coordinator-replica.ts";
 import type { ReplicaFinder } from "./member-session.ts";
 import { commitEach, refuseMissing } from "./offset-commits.ts";
@@ -65,8 +66,7 @@ export class RequestedGroups implements PolledGroups {
     const groupId = id as GroupId;
     const { classic } = this.#find(groupId);
     if (this.#view.image.featureLevel < LEVEL.kafkaClients) {
-      const message = "a broker of the cluster runs a release without classic groups; upgrade it";
-      throw new CodedError("COORDINATOR_NOT_AVAILABLE", message);
+      throw levelTooLow("classic groups", LEVEL.kafkaClients);
     }
     const name = request.instanceId ?? request.clientId;
     const newMemberId = `${name}-${randomUuid(this.#random)}` as MemberId;
@@ -119,7 +119,7 @@ export class RequestedGroups implements PolledGroups {
     if (members === undefined || members.size === 0) return undefined;
     const known = members.get(member.memberId);
     if (known === undefined) return "UNKNOWN_MEMBER";
-    // The coordinator may have raised the member's epoch since its last heartbeat.
+    // The answer with the member's latest epoch may still be on its way.
     return member.generation <= known.memberEpoch ? undefined : "STALE_MEMBER_EPOCH";
   }
 

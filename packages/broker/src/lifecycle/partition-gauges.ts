@@ -66,7 +66,7 @@ export function groupLags({ groups, replicas }: GroupLagParts): readonly GroupLa
     const byTopic = new Map<string, number>();
     for (const [key, { topic, offset }] of offsets) {
       const place = replicas.lookup(topic, parsePartitionKey(key).partition);
-      if (place.kind !== "local") continue;
+      if (place.kind !== "local" || offset < 0) continue;
       const records = Math.max(0, place.replica.highWatermark - offset);
       byTopic.set(topic, (byTopic.get(topic) ?? 0) + records);
     }
