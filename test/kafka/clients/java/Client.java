@@ -22,7 +22,7 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Kafka's Java client as ../README.md asks: create, produce, read and consume. */
+/** Kafka's Java client as ../README.md asks: create, produce, read, consume, join and assign. */
 public final class Client {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final PrintStream OUTPUT = new PrintStream(System.out, true, StandardCharsets.UTF_8);
@@ -35,6 +35,8 @@ public final class Client {
       case "produce" -> produce(settings, topic, arguments[3]);
       case "read" -> read(settings, topic, Long.parseLong(arguments[3]));
       case "consume" -> consume(settings, topic, arguments[3], Integer.parseInt(arguments[4]));
+      case "join" -> join(settings, topic, arguments[3], arguments[4]);
+      case "assign" -> assign(settings, topic, arguments[3], arguments[4]);
       default -> throw new IllegalArgumentException(arguments[0]);
     }
   }
@@ -109,6 +111,31 @@ public final class Client {
     KafkaConsumer<String, String> consumer = consumer(settings);
     consumer.subscribe(List.of(topic));
     showUntilStopped(consumer);
+  }
+
+  private static void join(
+      Map<String, Object> settings, String topic, String group, String protocol) {
+    KafkaConsumer<String, String> consumer = consumer(settings, group, protocol);
+    consumer.subscribe(List.of(topic));
+    showUntilStopped(consumer);
+  }
+
+  private static void assign(
+      Map<String, Object> settings, String topic, String group, String protocol) {
+    KafkaConsumer<String, String> consumer = consumer(settings, group, protocol);
+    consumer.assign(
+        consumer.partitionsFor(topic).stream()
+            .map(each -> new TopicPartition(topic, each.partition()))
+            .toList());
+    showUntilStopped(consumer);
+  }
+
+  private static KafkaConsumer<String, String> consumer(
+      Map<String, Object> settings, String group, String protocol) {
+    settings.put("group.id", group);
+    settings.put("group.protocol", protocol);
+    settings.put("auto.offset.reset", "earliest");
+    return consumer(settings);
   }
 
   private static KafkaConsumer<String, String> consumer(Map<String, Object> settings) {

@@ -1,4 +1,4 @@
-"""confluent-kafka as ../README.md asks: create, produce, read and consume."""
+"""confluent-kafka as ../README.md asks: create, produce, read, consume, join and assign."""
 
 import json
 import os
@@ -64,6 +64,19 @@ def consumer_of(group, **settings):
 def consume(group, session_timeout_ms):
     consumer = consumer_of(group, **{"session.timeout.ms": int(session_timeout_ms)})
     consumer.subscribe([topic])
+    show_until_stopped(consumer)
+
+
+def join(group, protocol):
+    consumer = consumer_of(group, **{"group.protocol": protocol})
+    consumer.subscribe([topic])
+    show_until_stopped(consumer)
+
+
+def assign(group, protocol):
+    consumer = consumer_of(group, **{"group.protocol": protocol})
+    partitions = consumer.list_topics(topic).topics[topic].partitions
+    consumer.assign([TopicPartition(topic, partition) for partition in partitions])
     show_until_stopped(consumer)
 
 
