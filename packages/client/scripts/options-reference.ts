@@ -38,7 +38,8 @@ export function optionsPage(): string {
   return `# Options of the SDK
 
 Made from the types by \`npm run docs:options\`. A value of another kind, and a misspelt name, end the call with INVALID_CONFIG or
-INVALID_REQUEST; a name that means nothing here is one warning. Null counts as left out.
+INVALID_REQUEST. A value with one evident meaning, such as \`"5"\` for a number, is converted with one warning; a name that means
+nothing here is ignored with one. Null counts as left out.
 
 ${chapters.join("\n\n")}
 `;

@@ -3,26 +3,49 @@ import { CodedError } from "@stratalog/base";
 /** A host name, an IPv4 address, or an IPv6 address in brackets; then the port. */
 const ADDRESS = /^(?:[^\s:/?#@,[\]]+|\[[\da-f:.]+(?:%[^\s\]]+)?\]):(\d{1,5})$/i;
 const PORT_MAX = 65_535;
+/** gRPC's names of resolvers, as in `dns:///host:9095`. The address after them says all. */
+const RESOLVER = /^(?:dns|ipv4|ipv6):(?:\/\/\/)?(?!\d+$)/;
+/** The port that gRPC dials when an address has none. */
+const TLS_PORT = 443;
+
+/** Addresses to dial first, each once, and a warning for each one that was changed or left out. */
+export interface BrokerAddresses {
+  readonly addresses: readonly string[];
+  readonly warnings: readonly string[];
+}
 
 /**
- * The addresses of some brokers, each once. One text may hold several, separated by commas, as on
- * the command line. Throws INVALID_CONFIG for a malformed address, which would otherwise look like
- * a cluster that is down.
+ * Reads the addresses of some brokers. One text may hold several, separated by commas, as on the
+ * command line. Throws INVALID_CONFIG when all are malformed, which would otherwise look like a
+ * cluster that is down.
  */
-export function brokerAddresses(brokers: readonly string[]): readonly string[] {
-  const addresses = brokers
+export function brokerAddresses(
+  brokers: readonly string[],
+  { hasTls = false } = {},
+): BrokerAddresses {
+  const given = brokers
     .flatMap((text) => text.split(","))
     .map((address) => address.trim())
     .filter((address) => address !== "");
-  if (addresses.length === 0) {
-    throw new CodedError("INVALID_CONFIG", 'brokers is empty: name at least one, "host:port"');
+  const addresses = new Set<string>();
+  const warnings: string[] = [];
+  for (const text of given) {
+    const bare = text.replace(RESOLVER, "");
+    const address = [bare, ...(hasTls ? [`${bare}:${TLS_PORT}`] : [])].find(isAddress);
+    if (address === undefined) warnings.push(`broker ${text}: ${adviceFor(text)}`);
+    else addresses.add(address);
+    if (address !== undefined && address !== text) {
+      warnings.push(`broker ${text}: write "${address}"`);
+    }
   }
-  for (const address of addresses) {
-    const port = Number(ADDRESS.exec(address)?.[1]);
-    if (port >= 1 && port <= PORT_MAX) continue;
-    throw new CodedError("INVALID_CONFIG", `broker ${address}: ${adviceFor(address)}`);
-  }
-  return [...new Set(addresses)];
+  if (addresses.size > 0) return { addresses: [...addresses], warnings };
+  const [problem = 'brokers is empty: name at least one, "host:port"'] = warnings;
+  throw new CodedError("INVALID_CONFIG", problem);
+}
+
+function isAddress(text: string): boolean {
+  const port = Number(ADDRESS.exec(text)?.[1]);
+  return port >= 1 && port <= PORT_MAX;
 }
 
 function adviceFor(address: string): string {

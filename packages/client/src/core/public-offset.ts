@@ -18,7 +18,7 @@ export function toPublicOffset(offset: number): bigint {
  */
 export function fromPublicOffset(offset: bigint | number, what = "offset"): number {
   // `Number` converts null, false and "" to 0.
-  const isGiven = /^\d+$/.test(String(offset)) && typeof offset !== "object";
+  const isGiven = /^\s*\d+\s*$/.test(String(offset)) && typeof offset !== "object";
   const value = isGiven ? Number(offset) : Number.NaN;
   if (Number.isSafeInteger(value)) return value;
   throw new CodedError(

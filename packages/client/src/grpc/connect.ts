@@ -10,6 +10,7 @@ import { brokerAddresses } from "../core/broker-addresses.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
   aFunction,
+  aName,
   either,
   flag,
   listOf,
@@ -22,6 +23,7 @@ import { AUTH_OPTIONS, checkAuth, type ClientAuth } from "../io/auth/client-auth
 import { logInBy } from "../io/auth/log-in.ts";
 import { type ClientOptions, Stratalog } from "../io/stratalog.ts";
 import { takeOptions } from "../io/take-options.ts";
+import { warnOnce } from "../io/warn-once.ts";
 import type { TokenTransport } from "../ports/token-connection.ts";
 import type { Transport } from "../ports/transport.ts";
 import { channelSecurity, type ClientTls, hostOf } from "./client-tls.ts";
@@ -58,10 +60,10 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
       isRequired: true,
       otherWords: ["bootstrapServers", "servers", "hosts"],
     },
-    clientId: { kind: aText },
+    clientId: { kind: aName },
     requestTimeoutMs: { kind: numberFrom(1, 300_000) },
     logger: {
-      kind: objectWith("a logger, as pino's", "debug", "info", "warn"),
+      kind: objectWith("a logger, as pino's", "warn"),
       otherWords: ["logCreator"],
     },
     now: { kind: aFunction },
@@ -76,6 +78,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
       parts: AUTH_OPTIONS,
     },
   },
+  harmless: { ssl: false, logCreator: "any" },
 };
 
 /**
@@ -83,9 +86,12 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
  * BROKER_NOT_AVAILABLE and the addresses when no broker answers. Throws INVALID_CONFIG.
  */
 export function connect(options: ConnectOptions): Stratalog {
-  const logger = (options as Partial<ConnectOptions> | undefined)?.logger ?? stderrLogger;
-  const taken = takeOptions(CONNECT_OPTIONS, options, logger);
-  const { tls, now, auth } = taken;
+  const logger = wholeLogger((options as Partial<ConnectOptions> | undefined)?.logger);
+  const checked = takeOptions(CONNECT_OPTIONS, options, logger);
+  const { tls, now, auth } = checked;
+  const { addresses, warnings } = brokerAddresses(checked.brokers, { hasTls: Boolean(tls) });
+  for (const text of warnings) warnOnce(logger, { option: "brokers" }, text);
+  const taken = { ...checked, brokers: addresses };
   const security = tls === undefined || tls === false ? undefined : channelSecurity(tls);
   const transport = grpcTransport({
     clock: machineClock,
@@ -106,6 +112,24 @@ export function connect(options: ConnectOptions): Stratalog {
   );
 }
 
+/** A logger may lack the levels that its program does not want to see. */
+function wholeLogger(logger: Logger | undefined): Logger {
+  if (typeof logger?.warn !== "function") return stderrLogger;
+  if (typeof logger.debug === "function" && typeof logger.info === "function") return logger;
+  const log =
+    (level: "debug" | "info" | "warn" | "error"): Logger["warn"] =>
+    (fields, message) =>
+      (logger as Partial<Logger>)[level]?.(fields, message);
+  const whole: Logger = {
+    debug: log("debug"),
+    info: log("info"),
+    warn: log("warn"),
+    error: log("error"),
+    child: () => whole,
+  };
+  return whole;
+}
+
 /** Checks the given addresses at once. Those that the cluster names are checked before each call. */
 function withAuth(
   transport: TokenTransport,
@@ -118,7 +142,7 @@ function withAuth(
     allowsAnyHost || LOOPBACK.test(hostOf(address))
       ? undefined
       : `a log-in at ${address} would send its token unencrypted: set tls, or auth.insecure`;
-  const objection = brokerAddresses(brokers).map(objectionTo).find(Boolean);
+  const objection = brokers.map(objectionTo).find(Boolean);
   if (objection !== undefined) throw new CodedError("INVALID_CONFIG", objection);
   const logIn = logInBy(auth, machineClock);
   return authTransport({

@@ -1,7 +1,13 @@
 // Options as plain JavaScript programs pass them, without a broker.
 import { CodedError, silentLogger } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
-import { connect } from "../grpc/connect.ts";
+import { checkOptions, type OptionSet } from "../core/options/option-check.ts";
+import { CONNECT_OPTIONS, connect } from "../grpc/connect.ts";
+import { NEW_TOPIC_OPTIONS } from "./admin/new-topic-options.ts";
+import { CONSUMER_OPTIONS } from "./consume/consumer-options.ts";
+import { RUN_OPTIONS } from "./consume/run-options.ts";
+import { PRODUCER_OPTIONS } from "./producer/producer-options.ts";
+import { REPLAY_OPTIONS } from "./replay/replay-options.ts";
 import type { Stratalog } from "./stratalog.ts";
 
 const brokers = ["127.0.0.1:1"];
@@ -48,6 +54,7 @@ describe("an option that does not exist", () => {
     ["consumer", { groupId: "billing", topics: ["orders"] }, "group"],
     ["consumer", { ...group, fromBegining: true }, "fromBeginning"],
     ["consumer", { group: "billing", topic: "orders" }, "topics"],
+    ["consumer", { ...group, autoCommit: false }, "commit"],
     ["run", { eachMessage: handler }, "handler"],
     ["run", { eachBatch: handler }, "consumer.batches()"],
     ["run", { handler, orderby: "key" }, "orderBy"],
@@ -85,10 +92,12 @@ describe("an option of the wrong kind", () => {
   test.each<[keyof Calls, unknown, string]>([
     ["connect", undefined, "give an object with options"],
     ["connect", { brokers: "127.0.0.1:1" }, 'it may be a list of "host:port"'],
-    ["connect", { brokers, requestTimeoutMs: "30000" }, "it may be 1 to 300000"],
+    ["connect", { brokers, requestTimeoutMs: "30 s" }, "it may be 1 to 300000"],
+    ["producer", { maxInFlight: "6" }, 'maxInFlight is "6"; it may be 1 to 5'],
+    ["consumer", { ...group, commit: false }, 'it may be "before"'],
     ["producer", { acks: -1 }, 'it may be "all" or "leader" or "none"'],
     ["producer", { maxInFlight: 6 }, "it may be 1 to 5"],
-    ["consumer", { ...group, fromBeginning: "true" }, "it may be true or false"],
+    ["consumer", { ...group, fromBeginning: "yes" }, "it may be true or false"],
     ["consumer", { group: "billing", topics: "orders" }, "it may be a list of names"],
     ["consumer", { topics: ["orders"] }, "a consumer needs group and topics, or assign"],
     ["run", {}, "handler is missing"],
@@ -104,5 +113,53 @@ describe("an option of the wrong kind", () => {
 
   test("counts as left out when it is null", async () => {
     expect(await refusalOf("producer", { lingerMs: null, key: null })).toBe("is taken");
+  });
+});
+
+describe("an option in another form with one meaning", () => {
+  const orders = { name: "orders" };
+  test.each<[OptionSet, object, object]>([
+    [CONNECT_OPTIONS, { brokers: new Set(brokers) }, { brokers }],
+    [PRODUCER_OPTIONS, { lingerMs: "5" }, { lingerMs: 5 }],
+    [PRODUCER_OPTIONS, { lingerMs: 5n }, { lingerMs: 5 }],
+    [PRODUCER_OPTIONS, { lingerMs: "" }, {}],
+    [PRODUCER_OPTIONS, { idempotent: "false" }, { idempotent: false }],
+    [CONSUMER_OPTIONS, { instanceId: 3 }, { instanceId: "3" }],
+    [CONSUMER_OPTIONS, { commit: true }, { commit: "after" }],
+    [RUN_OPTIONS, { handler, retry: { attempts: "3" } }, { handler, retry: { attempts: 3 } }],
+    [RUN_OPTIONS, { handler, retry: false }, { handler, retry: { attempts: 1 } }],
+    [RUN_OPTIONS, { handler, deadLetter: 1 }, { handler, deadLetter: true }],
+    [REPLAY_OPTIONS, { topic: "a", partitions: [0, "1"] }, { topic: "a", partitions: [0, 1] }],
+    [NEW_TOPIC_OPTIONS, { ...orders, partitions: "3" }, { ...orders, partitions: 3 }],
+    [NEW_TOPIC_OPTIONS, { ...orders, partitions: Number.NaN }, orders],
+  ])("is converted, with a warning: %$", (set, given, meant) => {
+    const { options, warnings } = checkOptions(set, given);
+    expect(options).toStrictEqual(meant);
+    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/taken as/)]);
+  });
+
+  test.each<[OptionSet, object]>([
+    [CONNECT_OPTIONS, { brokers, ssl: false }],
+    [PRODUCER_OPTIONS, { clientId: "shop" }],
+    [CONSUMER_OPTIONS, { ...group, autoCommit: true }],
+    [REPLAY_OPTIONS, { topic: "orders", fromBeginning: true }],
+    [NEW_TOPIC_OPTIONS, { ...orders, topic: "orders" }],
+  ])("is ignored with a warning when it asks for what happens anyway: %$", (set, given) => {
+    const { warnings } = checkOptions(set, given);
+    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/it is ignored/)]);
+  });
+
+  test("may be a function with methods for a serde", async () => {
+    const value = Object.assign(() => {}, { serialize: String });
+    expect(await refusalOf("producer", { value })).toBe("is taken");
+  });
+
+  test("may be a logger that only warns", async () => {
+    const said: string[] = [];
+    const logger = { warn: (_: object, text: string) => void said.push(text) };
+    const options = { brokers: ["ipv4:127.0.0.1:1"], requestTimeoutMs: 50, logger };
+    await using log = connect(options as never);
+    await expect(log.admin().listTopics()).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
+    expect(said[0]).toBe('broker ipv4:127.0.0.1:1: write "127.0.0.1:1"');
   });
 });

@@ -52,7 +52,7 @@ export class Stratalog implements AsyncDisposable {
     this.#cluster = new Cluster(
       environment,
       {
-        brokers: brokerAddresses(options.brokers),
+        brokers: brokerAddresses(options.brokers).addresses,
         clientId: options.clientId ?? "stratalog-client",
         requestTimeoutMs: options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS,
       },

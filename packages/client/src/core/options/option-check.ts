@@ -21,6 +21,11 @@ export interface OptionSet {
   readonly rules: Readonly<Record<string, OptionRule>>;
   /** Options that other clients take in this call but this client does not: advice, by name. */
   readonly elsewhere?: Readonly<Record<string, string>>;
+  /**
+   * Options of other clients that get a warning and no refusal, because ignoring them changes no
+   * result: with any value, or with the one that asks for what happens anyway.
+   */
+  readonly harmless?: Readonly<Record<string, "any" | boolean | number>>;
 }
 
 /** The options of a call; the compiler checks that every option of the type has a rule. */
@@ -32,43 +37,82 @@ export type OptionSetOf<Options> = OptionSet & {
 const EDITS_MAX = { short: 1, long: 2 };
 const SHORT_LENGTH = 5;
 
+/** Options that passed their check. */
+export interface CheckedOptions<Options> {
+  /** Without null values, and with each value in its accepted form. */
+  readonly options: Options;
+  /** One for each option that is ignored or was converted. */
+  readonly warnings: readonly OptionWarning[];
+}
+
+export interface OptionWarning {
+  readonly option: string;
+  readonly text: string;
+}
+
 /**
  * Checks options against their rules, because JavaScript programs have no types. Throws for a
- * missing option, for a value of the wrong kind, and for an unknown name that resembles a known
- * one. Returns the other unknown names, which are ignored. Null counts as left out. Called by
- * `encodeRecord` and `takeOptions`.
+ * missing option, for a value without an evident meaning, and for an unknown name that resembles a
+ * known one. Other unknown names are ignored. Null counts as left out.
  */
-export function checkOptions(set: OptionSet, options: unknown): readonly string[] {
-  const { owner, code, rules } = set;
-  const refuse = (problem: string): never => {
-    throw new CodedError(code, `${owner}: ${problem}`);
-  };
+export function checkOptions<Options>(set: OptionSet, options: Options): CheckedOptions<Options> {
+  const { owner, rules } = set;
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
-    return refuse(`give an object with options, not ${shown(options)}`);
+    throw refusal(set, `give an object with options, not ${shown(options)}`);
   }
-  const unknown: string[] = [];
-  for (const [name, value] of Object.entries(options) as [string, unknown][]) {
-    if (value === undefined) continue;
+  const warnings: OptionWarning[] = [];
+  const given: [string, unknown][] = Object.entries(options);
+  const taken = given.map(([name, value]): [string, unknown] => {
+    if (value === undefined) return [name, value];
     const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
-    if (rule === undefined) {
-      const advice = adviceFor(set, name, options);
-      if (advice !== undefined) refuse(`there is no option "${name}": ${advice}`);
-      unknown.push(name);
-    } else if (value !== null) {
-      if (!rule.kind.accepts(value)) {
-        const given = rule.isSecret === true ? `of type ${typeof value}` : shown(value);
-        refuse(`${name} is ${given}; it may be ${rule.kind.allowed}`);
-      }
-      if (rule.parts !== undefined && typeof value === "object") {
-        unknown.push(...checkOptions(rule.parts, value).map((part) => `${name}.${part}`));
-      }
-    }
-  }
+    if (rule !== undefined) return [name, takeValue(set, { name, rule, value }, warnings)];
+    const advice = isHarmless(set, name, value) ? undefined : adviceFor(set, name, options);
+    if (advice !== undefined) throw refusal(set, `there is no option "${name}": ${advice}`);
+    warnings.push({ option: name, text: `${owner} has no option "${name}": it is ignored` });
+    return [name, value];
+  });
   for (const [name, { isRequired, kind }] of Object.entries(rules)) {
-    if (isRequired === true && !isGiven(options, name))
-      refuse(`${name} is missing; it may be ${kind.allowed}`);
+    if (isRequired !== true || isGiven(options, name)) continue;
+    throw refusal(set, `${name} is missing; it may be ${kind.allowed}`);
   }
-  return unknown;
+  // The given object is kept where possible: a copy would lack the methods of its class.
+  const isSame = taken.every(([, value], at) => value !== null && Object.is(value, given[at]?.[1]));
+  if (isSame) return { options, warnings };
+  // The type stays the same, because only programs without types give other forms.
+  const usable = Object.fromEntries(taken.filter(([, value]) => value !== null)) as Options;
+  return { options: usable, warnings };
+}
+
+/** The accepted form of one option's value; null when it counts as left out. */
+function takeValue(
+  set: OptionSet,
+  { name, rule, value }: { name: string; rule: OptionRule; value: unknown },
+  warnings: OptionWarning[],
+): unknown {
+  const { kind, parts } = rule;
+  let taken = value;
+  if (value !== null && !kind.accepts(value)) {
+    const given = rule.isSecret === true ? `of type ${typeof value}` : shown(value);
+    const problem = `${name} is ${given}; it may be ${kind.allowed}`;
+    taken = rule.isSecret === true ? undefined : kind.convert?.(value);
+    if (taken === undefined || (taken !== null && !kind.accepts(taken))) {
+      throw refusal(set, problem);
+    }
+    const outcome = taken === null ? "left out" : shown(taken);
+    warnings.push({ option: name, text: `${set.owner}: ${problem}, and is taken as ${outcome}` });
+  }
+  if (parts === undefined || typeof taken !== "object" || taken === null) return taken;
+  const inner = checkOptions(parts, taken);
+  warnings.push(...inner.warnings);
+  return inner.options;
+}
+
+function refusal({ code, owner }: OptionSet, problem: string): CodedError {
+  return new CodedError(code, `${owner}: ${problem}`);
+}
+
+function isHarmless({ harmless = {} }: OptionSet, name: string, value: unknown): boolean {
+  return Object.hasOwn(harmless, name) && (harmless[name] === "any" || harmless[name] === value);
 }
 
 /** What to write instead of an unknown name; undefined when it resembles no known name. */
@@ -76,7 +120,10 @@ function adviceFor(set: OptionSet, name: string, options: object): string | unde
   const adviceByName = new Map<string, string>();
   for (const [known, { otherWords = [] }] of Object.entries(set.rules)) {
     // An option that is given already is not suggested: the unknown name must mean something else.
-    if (isGiven(options, known)) continue;
+    if (isGiven(options, known)) {
+      if (otherWords.includes(name)) return undefined;
+      continue;
+    }
     for (const word of [known, ...otherWords]) adviceByName.set(word, `write "${known}"`);
   }
   for (const [word, advice] of Object.entries(set.elsewhere ?? {})) adviceByName.set(word, advice);

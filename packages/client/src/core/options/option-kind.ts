@@ -3,6 +3,11 @@ export interface OptionKind {
   /** Description for messages, after "it may be", and for docs/client-options.md. */
   readonly allowed: string;
   readonly accepts: (value: unknown) => boolean;
+  /**
+   * The accepted form of a value that has one evident meaning, such as a number in a text; null
+   * when the value means "left out". Undefined when it has no evident meaning.
+   */
+  readonly convert?: (value: unknown) => unknown;
 }
 
 export const aText: OptionKind = {
@@ -10,24 +15,47 @@ export const aText: OptionKind = {
   accepts: (value) => typeof value === "string",
 };
 
-export const flag: OptionKind = {
-  allowed: "true or false",
-  accepts: (value) => typeof value === "boolean",
+/** The name of a group, an instance or a client, which programs also take from a counter. */
+export const aName: OptionKind = {
+  ...aText,
+  convert: (value) => (Number.isSafeInteger(value) ? String(value) : undefined),
 };
+
+export const flag: OptionKind = orForms(
+  { allowed: "true or false", accepts: (value) => typeof value === "boolean" },
+  ["true", true],
+  [1, true],
+  ["false", false],
+  [0, false],
+  ["", null],
+);
 
 export const aFunction: OptionKind = {
   allowed: "a function",
   accepts: (value) => typeof value === "function",
 };
 
-/**
- * A number in a range, both ends included. Called by `CONNECT_OPTIONS`, `NEW_TOPIC_OPTIONS` and
- * others.
- */
+/** A number in a range, both ends included. */
 export function numberFrom(min: number, max = Number.POSITIVE_INFINITY): OptionKind {
   return {
     allowed: Number.isFinite(max) ? `${min} to ${max} (a number)` : `${min} or more (a number)`,
     accepts: (value) => typeof value === "number" && value >= min && value <= max,
+    convert(value) {
+      if (value === false || (typeof value === "string" && value.trim() === "")) return null;
+      return typeof value === "string" || typeof value === "bigint" ? Number(value) : undefined;
+    },
+  };
+}
+
+/** A kind with further values that stand for accepted ones. */
+export function orForms(
+  kind: OptionKind,
+  ...forms: readonly (readonly [given: unknown, meant: unknown])[]
+): OptionKind {
+  const meanings = new Map(forms);
+  return {
+    ...kind,
+    convert: (value) => (meanings.has(value) ? meanings.get(value) : kind.convert?.(value)),
   };
 }
 
@@ -40,17 +68,24 @@ export function oneOf(...words: readonly string[]): OptionKind {
 }
 
 export function listOf(kind: OptionKind, allowed: string): OptionKind {
-  return { allowed, accepts: (value) => Array.isArray(value) && value.every(kind.accepts) };
+  const convertItem = (item: unknown): unknown =>
+    kind.accepts(item) ? item : kind.convert?.(item);
+  return {
+    allowed,
+    accepts: (value) => Array.isArray(value) && value.every(kind.accepts),
+    convert: (value) =>
+      Array.isArray(value) || value instanceof Set ? Array.from(value, convertItem) : undefined,
+  };
 }
 
-/** An object with the given methods; its other fields are not checked. */
+/** An object with the given methods, or a class with static ones; other fields are not checked. */
 export function objectWith(allowed: string, ...methods: readonly string[]): OptionKind {
   return {
     allowed,
     accepts: (value) =>
-      typeof value === "object" &&
+      (typeof value === "function" ? methods.length > 0 : typeof value === "object") &&
       value !== null &&
-      methods.every((name) => typeof Reflect.get(value, name) === "function"),
+      methods.every((name) => typeof Reflect.get(value as object, name) === "function"),
   };
 }
 
@@ -66,6 +101,8 @@ export function either(...kinds: readonly OptionKind[]): OptionKind {
   return {
     allowed: kinds.map(({ allowed }) => allowed).join(", or "),
     accepts: (value) => kinds.some((kind) => kind.accepts(value)),
+    convert: (value) =>
+      kinds.map((kind) => kind.convert?.(value)).find((meant) => meant !== undefined),
   };
 }
 

@@ -1,6 +1,9 @@
 import type { OptionSetOf } from "../../core/options/option-check.ts";
-import { flag, numberFrom, objectWith, aText } from "../../core/options/option-kind.ts";
+import { flag, numberFrom, objectWith, orForms, aText } from "../../core/options/option-kind.ts";
 import type { NewTopic } from "./admin-types.ts";
+
+/** NaN is what `Number` makes of an environment variable that is not set. */
+const COUNT = orForms(numberFrom(0), [Number.NaN, null]);
 
 /** Options of `createTopic`, with the names that other clients use for them. */
 export const NEW_TOPIC_OPTIONS: OptionSetOf<NewTopic> = {
@@ -9,8 +12,8 @@ export const NEW_TOPIC_OPTIONS: OptionSetOf<NewTopic> = {
   rules: {
     name: { kind: aText, isRequired: true, otherWords: ["topic"] },
     // The broker checks the upper limit.
-    partitions: { kind: numberFrom(0), otherWords: ["numPartitions", "partitionCount"] },
-    replicationFactor: { kind: numberFrom(0), otherWords: ["replicas"] },
+    partitions: { kind: COUNT, otherWords: ["numPartitions", "partitionCount"] },
+    replicationFactor: { kind: COUNT, otherWords: ["replicas"] },
     config: { kind: objectWith("an object"), otherWords: ["configs", "configEntries", "settings"] },
     validateOnly: { kind: flag },
     ifNotExists: { kind: flag },

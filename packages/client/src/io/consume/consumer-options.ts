@@ -6,7 +6,9 @@ import {
   numberFrom,
   objectWith,
   oneOf,
+  orForms,
   signal,
+  aName,
   aText,
 } from "../../core/options/option-kind.ts";
 import type { Serde } from "../../core/serde.ts";
@@ -125,14 +127,14 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
   owner: "consumer",
   code: "INVALID_CONFIG",
   rules: {
-    group: { kind: aText, otherWords: ["groupId", "consumerGroup"] },
+    group: { kind: aName, otherWords: ["groupId", "consumerGroup"] },
     topics: { kind: listOf(aText, "a list of names"), otherWords: ["topic", "subscribe"] },
     topicPrefixes: { kind: listOf(aText, "a list of texts") },
     assign: {
       kind: listOf(objectWith("a partition"), "a list of { topic, partition, offset }"),
       otherWords: ["assignments"],
     },
-    instanceId: { kind: aText, otherWords: ["groupInstanceId"] },
+    instanceId: { kind: aName, otherWords: ["groupInstanceId"] },
     sessionTimeoutMs: { kind: numberFrom(1_000, 1_800_000) },
     rebalanceTimeoutMs: { kind: numberFrom(1_000, 1_800_000) },
     maxPollIntervalMs: { kind: numberFrom(100, 86_400_000) },
@@ -147,12 +149,13 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
     autoOffsetReset: { kind: oneOf("earliest", "latest", "none") },
     fromBeginning: { kind: flag },
     commit: {
-      kind: oneOf("before", "after", "manual"),
+      kind: orForms(oneOf("before", "after", "manual"), [true, "after"]),
       otherWords: ["autoCommit", "enableAutoCommit"],
     },
     commitIntervalMs: { kind: numberFrom(10, 3_600_000), otherWords: ["autoCommitInterval"] },
   },
-  elsewhere: { clientId: "give it to connect", eachMessage: 'give "handler" to consumer.run' },
+  elsewhere: { eachMessage: 'give "handler" to consumer.run' },
+  harmless: { autoCommit: true, enableAutoCommit: true, clientId: "any" },
 };
 
 /** The options with defaults filled in. */

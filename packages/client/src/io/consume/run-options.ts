@@ -7,6 +7,7 @@ import {
   numberFrom,
   objectWith,
   oneOf,
+  orForms,
   signal,
   aText,
 } from "../../core/options/option-kind.ts";
@@ -123,7 +124,10 @@ export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
     },
     orderBy: { kind: oneOf("partition", "key", "none") },
     readAhead: { kind: numberFrom(1, 100_000) },
-    retry: { kind: objectWith("an object"), parts: RETRY_OPTIONS },
+    retry: {
+      kind: orForms(objectWith("an object"), [true, null], [false, { attempts: 1 }]),
+      parts: RETRY_OPTIONS,
+    },
     deadLetter: {
       kind: either(flag, objectWith("an object")),
       otherWords: ["dlq", "deadLetterQueue"],
@@ -137,6 +141,7 @@ export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
     autoCommit: 'give "commit" to the consumer',
     autoCommitInterval: 'give "commitIntervalMs" to the consumer',
   },
+  harmless: { autoCommit: true },
 };
 
 /** The options with defaults filled in. */

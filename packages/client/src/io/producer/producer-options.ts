@@ -77,7 +77,7 @@ export const PRODUCER_OPTIONS: OptionSetOf<ProducerOptions> = {
     key: { kind: objectWith("a serde", "serialize"), otherWords: ["keySerializer"] },
     value: { kind: objectWith("a serde", "serialize"), otherWords: ["valueSerializer"] },
   },
-  elsewhere: { clientId: "give it to connect" },
+  harmless: { enableIdempotence: true, clientId: "any" },
 };
 
 /** The options with defaults filled in, and internal settings. */

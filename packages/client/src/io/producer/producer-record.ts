@@ -24,9 +24,9 @@ export type HeadersInput =
 /** A record without its topic and partition. */
 export interface RecordContent<Key = unknown, Value = unknown> {
   /** Records with the same key go to the same partition, in order. Default: none. */
-  readonly key?: Key | null;
-  /** Null stands for a deletion; undefined is refused. */
-  readonly value: Value | null;
+  readonly key?: Key | null | undefined;
+  /** Null stands for a deletion, as does a missing value, with a warning. Undefined is refused. */
+  readonly value?: Value | null;
   /** Delivered unchanged, for example trace headers. Default: none. */
   readonly headers?: HeadersInput;
   /** Milliseconds since 1970, or a Date. Default: now. */
@@ -72,6 +72,8 @@ export interface RecordEncoding<Key, Value> {
   readonly key: Serde<Key> | undefined;
   readonly value: Serde<Value> | undefined;
   readonly text: (text: string) => Uint8Array;
+  /** Logs a text once, however often it is called with it. */
+  readonly warn: (text: string) => void;
   /** Gives the timestamp of a record that has none. */
   readonly time: { readonly wallMs: number };
 }
@@ -104,11 +106,7 @@ export function encodeRecord<Key, Value>(
   input: ReusedInput,
 ): void {
   const { timestamp } = record;
-  if (encoding.checksLeft > 0 || record.value === undefined) {
-    encoding.checksLeft -= 1;
-    checkOptions(RECORD_FIELDS, record);
-  }
-  checkPresence(record);
+  if (encoding.checksLeft > 0 || record.value === undefined) checkFields(record, encoding);
   const key = encodeField(record.key, encoding.key, encoding.text);
   const value = encodeField(record.value, encoding.value, encoding.text);
   const timestampMs = timestamp === undefined ? encoding.time.wallMs : timestampOf(timestamp);
@@ -119,7 +117,7 @@ export function encodeRecord<Key, Value>(
       `a record of ${sizeBytes} bytes; no batch is larger than ${BATCH_BYTES_MAX}`,
     );
   }
-  const headers = record.headers === undefined ? NO_HEADERS : encodeHeaders(record.headers);
+  const headers = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
   // The input is written last: a serde or a getter may have sent another record through it.
   input.key = key;
   input.value = value;
@@ -168,19 +166,25 @@ function copyBytes(bytes: Uint8Array | null): Uint8Array | null {
 }
 
 /**
- * Refuses an undefined value or key, which is likely a mistake. Taken as null, the value would mean
- * a deletion, and the key would lose the record its order.
+ * Refuses what would be stored as a deletion by mistake: a value that is undefined, or missing
+ * beside a field that may be meant as it.
  */
-function checkPresence(record: RecordContent): void {
-  if (record.value === undefined) {
-    throw new CodedError("INVALID_REQUEST", "the record has no value: null stands for a deletion");
-  }
+function checkFields(
+  record: RecordContent,
+  encoding: Pick<RecordEncoding<unknown, unknown>, "checksLeft" | "warn">,
+): void {
+  encoding.checksLeft -= 1;
+  const [unknown] = checkOptions(RECORD_FIELDS, record).warnings;
   if (record.key === undefined && "key" in record) {
-    throw new CodedError(
-      "INVALID_REQUEST",
-      "the record's key is undefined: leave it out, or give null, for a record without a key",
-    );
+    encoding.warn("a record's key is undefined, so it has none: leave it out, or give null");
   }
+  if (record.value !== undefined) return;
+  if ("value" in record || unknown !== undefined) {
+    const beside = unknown === undefined ? "" : `, only "${unknown.option}"`;
+    const message = `the record has no value${beside}: null stands for a deletion`;
+    throw new CodedError("INVALID_REQUEST", message);
+  }
+  encoding.warn("a record has no value, so it is a deletion: write value: null");
 }
 
 function timestampOf(timestamp: number | Date): number {
@@ -217,7 +221,7 @@ function serialize<T>(field: T, serde: Serde<T>): Uint8Array | string | null {
 }
 
 function encodeHeaders(headers: HeadersInput): readonly RecordHeader[] {
-  if (typeof headers !== "object" || headers === null || hidesHeaders(headers)) {
+  if (typeof headers !== "object" || hidesHeaders(headers)) {
     throw new CodedError("INVALID_REQUEST", "headers: give an object, or a list of { key, value }");
   }
   if (isHeaderList(headers)) return headers.map(({ key, value }) => encodeHeader(key, value));

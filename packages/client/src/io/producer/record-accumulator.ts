@@ -4,6 +4,7 @@ import { hasPartition, type KnownTopic } from "../../core/metadata-cache.ts";
 import { PartitionQueue } from "../../core/partition-queue.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
+import { warnOnce } from "../warn-once.ts";
 import type { AbortableWait } from "./abortable-wait.ts";
 import { AdmissionQueue } from "./admission-queue.ts";
 import type { BatchResults } from "./batch-results.ts";
@@ -76,7 +77,8 @@ export class RecordAccumulator<Key, Value> {
     const { key, value } = options.serdes;
     this.#time = new TurnClock(options.cluster.environment.clock);
     const text = (each: string): Uint8Array => this.#scratch.encode(each);
-    this.#encoding = { checksLeft: RECORDS_CHECKED, key, value, text, time: this.#time };
+    const warn = (each: string): void => warnOnce(options.cluster.environment.logger, {}, each);
+    this.#encoding = { checksLeft: RECORDS_CHECKED, key, value, text, warn, time: this.#time };
   }
 
   /** Adds a record to its batch. Returns a promise if the record has to wait for that. */

@@ -1,6 +1,8 @@
 // Records that cannot be encoded, among others that can.
+import { silentLogger } from "@stratalog/base";
 import { decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { connect } from "../../grpc/connect.ts";
 import { delay, FakeOrders } from "../../testing/index.ts";
 import type { SendBatch } from "./producer-requests.ts";
 import type { HeadersInput } from "./producer-record.ts";
@@ -33,8 +35,7 @@ describe("a record that cannot be encoded", () => {
     ["header", { headers }],
     ["header that is a number", { headers: number }],
     ["headers without fields", { headers: request }],
-    ["missing value", { value: undefined as unknown as string }],
-    ["missing key", { key: undefined as unknown as string }],
+    ["undefined value", { value: undefined as unknown as string }],
     ["missing time", { timestamp: null as unknown as number }],
   ])("for its %s is refused, and others go on", async (_what, flaw) => {
     const producer = orders.log.producer();
@@ -85,5 +86,30 @@ describe("a record that cannot be encoded", () => {
     await producer.append({ ...place, records: [{ value: "c" }], expectedOffset: 0 });
     expect(stored()).toEqual(["c"]);
     expect(producer.bufferedBytes).toBe(0);
+  });
+});
+
+describe("a record that leaves something out", () => {
+  test("is a deletion without its value, and keyless with an undefined key: one warning each", async () => {
+    const said: string[] = [];
+    const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
+    await using log = connect({ brokers: orders.cluster.addresses, logger });
+    const records = [{ key: "o-1" }, { key: undefined, value: "a" }];
+    for (const record of [...records, ...records]) {
+      await log.producer().send({ ...place, ...record });
+    }
+    const [deletion, keyless] = orders.cluster
+      .partition("orders", 0)
+      .batches.flatMap((batch) => [...decodeBatch(batch)]);
+    expect([deletion?.key?.length, deletion?.value, keyless?.key]).toEqual([3, null, null]);
+    expect(said).toEqual([
+      expect.stringContaining("write value: null"),
+      expect.stringContaining("key is undefined"),
+    ]);
+  });
+
+  test("is refused when an unknown field may be meant as its value", async () => {
+    const record = { ...place, key: "o-1", body: "12" };
+    await expect(orders.log.producer().send(record)).rejects.toThrow('no value, only "body"');
   });
 });

@@ -76,4 +76,5 @@ export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
     key: { kind: objectWith("a serde", "deserialize"), otherWords: ["keyDeserializer"] },
     value: { kind: objectWith("a serde", "deserialize"), otherWords: ["valueDeserializer"] },
   },
+  harmless: { fromBeginning: true, offset: 0, fromOffset: 0 },
 };
