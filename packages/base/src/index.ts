@@ -46,6 +46,6 @@ export { RefusalLog } from "./refusal-log.ts";
 export { SeededRandom } from "./seeded-random.ts";
 export { laterRelease, unreadable } from "./stored-format.ts";
 export { type Startable } from "./startable.ts";
-export { decodeUtf8, decodeUtf8Strict, encodeUtf8 } from "./text.ts";
+export { decodeUtf8, decodeUtf8Strict, encodeBase64, encodeUtf8 } from "./text.ts";
 export { decodeTextFile, textStart, utf8OfFile } from "./text-file.ts";
 export { holdsToken, withoutTokens } from "./token-text.ts";

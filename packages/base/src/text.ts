@@ -5,6 +5,7 @@ declare const TextDecoder: new (
   label: string,
   options: { fatal: boolean; ignoreBOM: boolean },
 ) => { decode(bytes: Uint8Array): string };
+declare const btoa: (binary: string) => string;
 
 const encoder = new TextEncoder();
 // `ignoreBOM: true` keeps a leading byte order mark in the text; the default would strip it.
@@ -34,4 +35,11 @@ export function decodeUtf8Strict(bytes: Uint8Array): string | undefined {
     // A fatal decoder throws only for malformed bytes.
     return undefined;
   }
+}
+
+/** Encodes bytes as base64, also where there is no Buffer. */
+export function encodeBase64(bytes: Uint8Array): string {
+  let binary = "";
+  for (const byte of bytes) binary += String.fromCharCode(byte);
+  return btoa(binary);
 }

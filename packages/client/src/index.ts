@@ -14,7 +14,15 @@ export { murmur2 } from "./core/murmur2.ts";
 export { type ResetRule, resetTarget } from "./core/offset-reset.ts";
 export { partitionOfKey } from "./core/partitioner.ts";
 export type { TopicPartition } from "./core/topic-partition.ts";
-export { bytes, json, type Serde, type StandardSchema, string } from "./core/serde.ts";
+export {
+  bytes,
+  type Deserializer,
+  json,
+  type Serde,
+  type Serializer,
+  type StandardSchema,
+  string,
+} from "./core/serde.ts";
 export type { ClientTls } from "./grpc/client-tls.ts";
 export { type ConnectOptions, connect } from "./grpc/connect.ts";
 export { AccessAdmin } from "./io/access/access-admin.ts";

@@ -1,13 +1,14 @@
-import { CodedError, decodeUtf8, decodeUtf8Strict } from "@stratalog/base";
+import { CodedError, decodeUtf8, decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
 import type { RecordCursor, RecordHeader } from "@stratalog/record-batch";
 import { showAs } from "./inspect.ts";
+import { isPromiseLike } from "./json-form.ts";
 import { toPublicOffset } from "./public-offset.ts";
-import { parseJson, type Serde } from "./serde.ts";
+import { parseJson, type Deserializer, withoutSchemaId } from "./serde.ts";
 
 /** How a consumer turns bytes into keys and values; without a serde they are bytes. */
 export interface ConsumerSerdes<Key, Value> {
-  readonly key: Serde<Key> | undefined;
-  readonly value: Serde<Value> | undefined;
+  readonly key: Deserializer<Key> | undefined;
+  readonly value: Deserializer<Value> | undefined;
 }
 
 /** Where the records of a batch come from, and how they are read. Shared by all of them. */
@@ -92,19 +93,20 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
     return bytes === null ? null : decodeUtf8(bytes);
   }
 
-  /** The value as UTF-8 text; null for a null value. */
+  /** The value as UTF-8 text, with U+FFFD for bytes that are none; null for a null value. */
   text(): string | null {
     const bytes = this.valueBytes;
     return bytes === null ? null : decodeUtf8(bytes);
   }
 
   /**
-   * The value parsed as JSON; null for a null value. Throws SERDE_FAILED. The type is not checked.
+   * The value parsed as JSON, also behind a schema registry's id; null for a null value. Throws
+   * SERDE_FAILED. The type is not checked.
    */
   json<T = unknown>(): T {
-    const text = this.text();
+    const bytes = this.valueBytes;
     // The caller names the type; a serde with a validator is the way to have it checked.
-    return (text === null ? null : parseJson(text)) as T;
+    return (bytes === null ? null : parseJson(decodeUtf8(withoutSchemaId(bytes)))) as T;
   }
 
   /** The last header of a name as text; undefined when there is none. */
@@ -113,11 +115,15 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
     return found === undefined || found === null ? undefined : decodeUtf8(found);
   }
 
-  /** For logs: place, time, key and value as text. */
+  /** For logs: place, time, key and value; the last two as text, or else as `{ base64 }`. */
   toJSON(): object {
     const { topic, partition, timestamp } = this;
     const offset = this.offset.toString();
-    return { topic, partition, offset, timestamp, key: this.keyText(), value: this.text() };
+    const [key, value] = [this.keyBytes, this.valueBytes].map((bytes) => {
+      const shown = readable(bytes);
+      return shown === null || typeof shown === "string" ? shown : { base64: encodeBase64(shown) };
+    });
+    return { topic, partition, offset, timestamp, key, value };
   }
 
   static {
@@ -133,19 +139,29 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
     }));
   }
 
-  #decode<T>(what: string, bytes: Uint8Array | null, serde: Serde<T> | undefined): T | null {
+  #decode<T>(what: string, bytes: Uint8Array | null, serde: Deserializer<T> | undefined): T | null {
     if (bytes === null) return null;
     // Without a serde the type parameter is its default, bytes.
     if (serde === undefined) return bytes as T;
     try {
-      return serde.deserialize(bytes);
+      const decoded = serde.deserialize(bytes);
+      if (!isPromiseLike(decoded)) return decoded;
+      // The serde's promise, with a failure that names the record.
+      return decoded.then(undefined, (error: unknown) => {
+        throw this.#failure(what, error);
+      }) as T;
     } catch (error) {
-      const where = `${this.topic}/${this.partition} at ${this.position}`;
-      throw new CodedError("SERDE_FAILED", `${what} of ${where}: ${String(error)}`, {
-        cause: error,
-        details: { topic: this.topic, partition: this.partition, offset: this.position },
-      });
+      throw this.#failure(what, error);
     }
+  }
+
+  #failure(what: string, cause: unknown): CodedError {
+    const { topic, partition, position: offset } = this;
+    const message = `${what} of ${topic}/${partition} at ${offset}: ${String(cause)}`;
+    return new CodedError("SERDE_FAILED", message, {
+      cause,
+      details: { topic, partition, offset },
+    });
   }
 }
 

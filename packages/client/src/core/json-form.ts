@@ -40,7 +40,13 @@ function bigintAsText(_key: string, value: unknown): unknown {
 /** Promises and streams are refused even when they have fields: the fields are not the data. */
 function isPromiseOrStream(value: unknown): boolean {
   if (typeof value !== "object" || value === null) return false;
-  return ("then" in value && typeof value.then === "function") || Symbol.asyncIterator in value;
+  return isPromiseLike(value) || Symbol.asyncIterator in value;
+}
+
+/** Whether `await` would wait for a value. `instanceof` knows the promises of one realm only. */
+export function isPromiseLike(value: unknown): value is PromiseLike<unknown> {
+  if (typeof value !== "object" || value === null) return false;
+  return "then" in value && typeof value.then === "function";
 }
 
 /**

@@ -1,4 +1,5 @@
 import { CodedError, decodeUtf8Strict } from "@stratalog/base";
+import { schemaFrameOf } from "@stratalog/record-batch";
 import { bufferBytes } from "./buffer-source.ts";
 import { jsonForm } from "./json-form.ts";
 
@@ -11,6 +12,21 @@ export interface Serde<T> {
   serialize(value: T): Uint8Array | string | null;
   /** The bytes are a view of a batch: copy what must outlive the record. */
   deserialize(bytes: Uint8Array): T;
+}
+
+type Serialized = Uint8Array | string | null;
+
+/** What a producer needs of a serde. It may answer with a promise, as a schema registry's does. */
+export interface Serializer<T> {
+  /** Records keep the order of their calls, whichever promise resolves first. */
+  serialize(value: T): Serialized | PromiseLike<Serialized>;
+  deserialize?(bytes: Uint8Array): T | PromiseLike<T>;
+}
+
+/** What a reader needs of a serde. Where it answers with a promise, so does `record.value`. */
+export interface Deserializer<T> {
+  deserialize(bytes: Uint8Array): T;
+  serialize?(value: T | Awaited<T>): Serialized | PromiseLike<Serialized>;
 }
 
 /** The part of a Standard Schema validator that is used here; it must answer synchronously. */
@@ -46,7 +62,7 @@ export function json<T = unknown>(schema?: StandardSchema<T>): Serde<T> {
       return jsonForm(schema === undefined ? value : validated(schema, value), "refused");
     },
     deserialize(value) {
-      const parsed = parseJson(string.deserialize(value));
+      const parsed = parseJson(string.deserialize(withoutSchemaId(value)));
       // Without a validator the type is not checked.
       return schema === undefined ? (parsed as T) : validated(schema, parsed);
     },
@@ -57,6 +73,11 @@ export function json<T = unknown>(schema?: StandardSchema<T>): Serde<T> {
 export function serializePlain(value: unknown): Uint8Array | string | null {
   if (value === null || typeof value === "string" || value instanceof Uint8Array) return value;
   return bufferBytes(value) ?? jsonForm(value, "as text");
+}
+
+/** The JSON behind a schema registry's id, or the bytes themselves: no JSON begins like an id. */
+export function withoutSchemaId(value: Uint8Array): Uint8Array {
+  return schemaFrameOf(value)?.payload ?? value;
 }
 
 /** Parses JSON. Throws SERDE_FAILED. */

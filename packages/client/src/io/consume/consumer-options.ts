@@ -11,7 +11,7 @@ import {
   aName,
   aText,
 } from "../../core/options/option-kind.ts";
-import type { Serde } from "../../core/serde.ts";
+import type { Deserializer } from "../../core/serde.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { BUFFER_BYTES, BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
 
@@ -58,9 +58,9 @@ interface CommonOptions<Key, Value> {
   /** Bytes buffered or in flight per broker. Default 8 MiB. */
   readonly bufferBytes?: number;
   /** How keys are read. Default: as bytes. */
-  readonly key?: Serde<Key>;
+  readonly key?: Deserializer<Key>;
   /** How values are read. Default: as bytes. */
-  readonly value?: Serde<Value>;
+  readonly value?: Deserializer<Value>;
   /** Ends the loop with ABORTED. */
   readonly signal?: AbortSignal;
   /**

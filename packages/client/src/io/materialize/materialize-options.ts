@@ -1,7 +1,7 @@
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { aFunction, numberFrom, objectWith, aText } from "../../core/options/option-kind.ts";
-import type { Serde } from "../../core/serde.ts";
+import type { Deserializer, Serde } from "../../core/serde.ts";
 import {
   REPLAY_END,
   REPLAY_OPTIONS,
@@ -40,9 +40,9 @@ export interface MaterializeOptions<State, Key = Uint8Array, Value = Uint8Array>
   /** Records between two snapshots; one more is taken at the end. Default 10,000. */
   readonly snapshotEvery?: number;
   /** How keys are read. Default: as bytes. */
-  readonly key?: Serde<Key>;
+  readonly key?: Deserializer<Key>;
   /** How values are read. Default: as bytes. */
-  readonly value?: Serde<Value>;
+  readonly value?: Deserializer<Value>;
   /** Ends the fold with ABORTED; the view keeps what was folded. */
   readonly signal?: AbortSignal;
 }

@@ -11,7 +11,7 @@ import {
 } from "../../core/options/option-kind.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
-import type { Serde } from "../../core/serde.ts";
+import type { Serializer } from "../../core/serde.ts";
 
 /** How a producer sends. */
 export interface ProducerOptions<Key = unknown, Value = unknown> {
@@ -42,9 +42,9 @@ export interface ProducerOptions<Key = unknown, Value = unknown> {
   /** Batches of one partition in flight at once, 1 to 5. Default 5. */
   readonly maxInFlight?: number;
   /** Turns keys into bytes. Default: bytes and text as they are, all else JSON. */
-  readonly key?: Serde<Key>;
+  readonly key?: Serializer<Key>;
   /** Turns values into bytes. Default as for keys. */
-  readonly value?: Serde<Value>;
+  readonly value?: Serializer<Value>;
 }
 
 const MIB = 1024 * 1024;

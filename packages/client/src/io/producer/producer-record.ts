@@ -5,12 +5,12 @@ import {
   type RecordHeader,
   type RecordInput,
 } from "@stratalog/record-batch";
-import { bufferBytes } from "../../core/buffer-source.ts";
 import { hidesContent } from "../../core/json-form.ts";
 import { checkOptions, type OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater, aText } from "../../core/options/option-kind.ts";
 import { fromPublicTime } from "../../core/public-time.ts";
-import { type Serde, serializePlain } from "../../core/serde.ts";
+import type { Serializer } from "../../core/serde.ts";
+import { bytesOrNull, type EncodedField, encodeField, handled } from "./field-encoding.ts";
 import { BATCH_BYTES_MAX } from "./producer-options.ts";
 
 /** Text is sent as UTF-8. */
@@ -69,8 +69,8 @@ export const RECORDS_CHECKED = 100;
 export interface RecordEncoding<Key, Value> {
   /** Records whose field names are still to be checked; the check costs as much as the encoding. */
   checksLeft: number;
-  readonly key: Serde<Key> | undefined;
-  readonly value: Serde<Value> | undefined;
+  readonly key: Serializer<Key> | undefined;
+  readonly value: Serializer<Value> | undefined;
   readonly text: (text: string) => Uint8Array;
   /** Logs a text once, however often it is called with it. */
   readonly warn: (text: string) => void;
@@ -94,35 +94,56 @@ const OVERHEAD_BYTES = 4_096;
 const RECORD_OVERHEAD_BYTES = 64;
 
 /**
- * Encodes a record into `input`. Throws SERDE_FAILED, INVALID_REQUEST for an invalid timestamp or
- * header, or MESSAGE_TOO_LARGE.
+ * Encodes a record into `input`. Where a serde answers with a promise, returns the promise of the
+ * record in memory of its own instead. Throws SERDE_FAILED, INVALID_REQUEST for an invalid
+ * timestamp or header, or MESSAGE_TOO_LARGE.
  *
  * A record that passes must not fail later, when it is partly written into a batch with others.
- * Called by `RecordAccumulator`.
  */
 export function encodeRecord<Key, Value>(
   record: RecordContent<Key, Value>,
   encoding: RecordEncoding<Key, Value>,
   input: ReusedInput,
-): void {
+): Promise<RecordInput> | undefined {
   const { timestamp } = record;
   if (encoding.checksLeft > 0 || record.value === undefined) checkFields(record, encoding);
   const key = encodeField(record.key, encoding.key, encoding.text);
   const value = encodeField(record.value, encoding.value, encoding.text);
   const timestampMs = timestamp === undefined ? encoding.time.wallMs : timestampOf(timestamp);
-  const sizeBytes = (key?.length ?? 0) + (value?.length ?? 0);
-  if (sizeBytes > BATCH_BYTES_MAX - OVERHEAD_BYTES) {
-    throw new CodedError(
-      "MESSAGE_TOO_LARGE",
-      `a record of ${sizeBytes} bytes; no batch is larger than ${BATCH_BYTES_MAX}`,
-    );
-  }
   const headers = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
+  if (key instanceof Promise || value instanceof Promise) {
+    return handled(whenSerialized([key, value], timestampMs, headers));
+  }
+  checkSize(key, value);
   // The input is written last: a serde or a getter may have sent another record through it.
   input.key = key;
   input.value = value;
   input.timestampMs = timestampMs;
   input.headers = headers;
+  return undefined;
+}
+
+/** Copies what is there already before it waits, because the caller may change its buffers. */
+async function whenSerialized(
+  fields: readonly [key: EncodedField, value: EncodedField],
+  timestampMs: number,
+  headers: readonly RecordHeader[],
+): Promise<RecordInput> {
+  const rest = copyRecord({ key: null, value: null, timestampMs, headers });
+  const [key = null, value = null] = await Promise.all(
+    fields.map(async (field) => (field instanceof Promise ? await field : copyBytes(field))),
+  );
+  checkSize(key, value);
+  return { ...rest, key, value };
+}
+
+function checkSize(key: Uint8Array | null, value: Uint8Array | null): void {
+  const sizeBytes = (key?.length ?? 0) + (value?.length ?? 0);
+  if (sizeBytes <= BATCH_BYTES_MAX - OVERHEAD_BYTES) return;
+  throw new CodedError(
+    "MESSAGE_TOO_LARGE",
+    `a record of ${sizeBytes} bytes; no batch is larger than ${BATCH_BYTES_MAX}`,
+  );
 }
 
 /** Throws INVALID_REQUEST unless `records` is a list; a caller may have named it `messages`. */
@@ -196,30 +217,6 @@ function timestampOf(timestamp: number | Date): number {
   );
 }
 
-function encodeField<T>(
-  field: T | null | undefined,
-  serde: Serde<T> | undefined,
-  text: (text: string) => Uint8Array,
-): Uint8Array | null {
-  if (field === null || field === undefined) return null;
-  const serialized = serde === undefined ? serializePlain(field) : serialize(field, serde);
-  if (typeof serialized === "string") return text(serialized);
-  const bytes = bytesOrNull(serialized);
-  if (bytes !== undefined) return bytes;
-  throw new CodedError("SERDE_FAILED", "the serializer gave neither bytes, nor text, nor null");
-}
-
-function serialize<T>(field: T, serde: Serde<T>): Uint8Array | string | null {
-  try {
-    return serde.serialize(field);
-  } catch (error) {
-    if (CodedError.is(error)) throw error;
-    throw new CodedError("SERDE_FAILED", `the serializer threw: ${String(error)}`, {
-      cause: error,
-    });
-  }
-}
-
 function encodeHeaders(headers: HeadersInput): readonly RecordHeader[] {
   if (typeof headers !== "object" || hidesHeaders(headers)) {
     throw new CodedError("INVALID_REQUEST", "headers: give an object, or a list of { key, value }");
@@ -246,14 +243,4 @@ function isHeaderList(
 /** Whether an object keeps its headers outside its fields, as a Map or a `Headers` does. */
 function hidesHeaders(headers: object): boolean {
   return Object.keys(headers).length === 0 && hidesContent(headers);
-}
-
-/**
- * The value as bytes or null; undefined for other values, which JavaScript programs and casts
- * allow.
- */
-function bytesOrNull(value: unknown): Uint8Array | null | undefined {
-  // The common cases first, because `bufferBytes` costs more than the rest of the encoding.
-  if (value === null || (value instanceof Uint8Array && value.length > 0)) return value;
-  return bufferBytes(value);
 }

@@ -9,6 +9,7 @@ import type { AbortableWait } from "./abortable-wait.ts";
 import { AdmissionQueue } from "./admission-queue.ts";
 import type { BatchResults } from "./batch-results.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
+import { handled } from "./field-encoding.ts";
 import {
   BATCH_BYTES_MAX,
   type ProducerOptions,
@@ -47,9 +48,14 @@ interface Place {
   readonly wait: AbortableWait | undefined;
 }
 
+type Finding = KnownTopic | Promise<KnownTopic>;
+
+/** A record that waits, in memory of its own; a promise while its serde has not answered. */
+type Kept = RecordInput | Promise<RecordInput>;
+
 /**
  * Encodes records into the open batches of their partitions, in the order of the calls. Records
- * wait while their topic is unknown or the buffer is full. Created by `Producer`.
+ * wait while their topic is unknown, the buffer is full or their serde has not answered.
  */
 export class RecordAccumulator<Key, Value> {
   readonly #cluster: Cluster;
@@ -88,15 +94,17 @@ export class RecordAccumulator<Key, Value> {
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
     const { topic, partition } = record;
+    const input = this.#encode(record);
     const known = this.#cached(topic, partition);
-    if (known !== undefined && this.#memory.hasRoom && !this.#admission.hasWaiting(topic)) {
-      this.#append(known, this.#encode(record), partition, waiter);
+    const mayEnter = this.#memory.hasRoom && !this.#admission.hasWaiting(topic);
+    if (known !== undefined && mayEnter && !(input instanceof Promise)) {
+      this.#append(known, input, partition, waiter);
       wait?.markTaken();
       return;
     }
-    const input = this.#encodeToKeep(record);
-    const admitted = this.#admit(topic, { topic, partition, wait }, (found) => {
-      this.#append(found, input, partition, waiter);
+    const place = { topic, partition, wait };
+    const admitted = this.#admit(topic, place, this.#keep(input), (found, kept) => {
+      this.#append(found, kept, partition, waiter);
     });
     return wait === undefined ? admitted : wait.race(admitted);
   }
@@ -111,28 +119,31 @@ export class RecordAccumulator<Key, Value> {
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
     const known = this.#cached(topic, undefined);
-    if (known !== undefined && !this.#admission.hasWaiting(topic)) {
-      this.#appendWhilePossible(known, given, results, wait);
-    }
+    const promised =
+      known !== undefined && !this.#admission.hasWaiting(topic)
+        ? this.#appendWhilePossible(known, given, results, wait)
+        : undefined;
     if (results.tag === given.length) return;
     // The caller may use its list again.
     const records = [...given];
     const nextPlace = (): Place => ({ topic, partition: records[results.tag]?.partition, wait });
-    const first = this.#encodeToKeep(records[results.tag] as RecordContent<Key, Value>);
-    const { partition } = nextPlace();
-    const takeRest = (found: KnownTopic): void => {
-      this.#appendWhilePossible(found, records, results, wait);
-      this.#listsDueMs = this.#memory.dueMs();
-    };
-    const admitted = this.#inTurn(topic, nextPlace(), async (finding, dueMs) => {
-      await this.#whenReady(nextPlace(), finding, dueMs, (found) => {
-        this.#append(found, first, partition, results);
-        results.tag++;
-        takeRest(found);
-      });
+    /** The record at `results.tag`, if its encoding has begun. */
+    let next: Kept | undefined =
+      promised ?? this.#keep(this.#encode(records[results.tag] as RecordContent<Key, Value>));
+    const admitted = this.#inTurn(topic, nextPlace(), async (firstFinding, dueMs) => {
+      let finding: Finding | undefined = firstFinding;
       while (results.tag < records.length) {
         const place = nextPlace();
-        await this.#whenReady(place, this.#find(place), dueMs, takeRest);
+        const input = next instanceof Promise ? await this.#scope.race(next, wait?.signal) : next;
+        await this.#whenReady(place, finding ?? this.#find(place), dueMs, (found) => {
+          if (input !== undefined) {
+            this.#append(found, input, place.partition, results);
+            results.tag++;
+          }
+          next = this.#appendWhilePossible(found, records, results, wait);
+          this.#listsDueMs = this.#memory.dueMs();
+        });
+        finding = undefined;
       }
     });
     return wait === undefined ? admitted : wait.race(admitted);
@@ -145,10 +156,10 @@ export class RecordAccumulator<Key, Value> {
     wait: AbortableWait | undefined,
   ): Promise<void> {
     const { topic, partition, records, expectedOffset } = request;
-    const inputs = records.map((record) => this.#encodeToKeep(record));
-    checkFitsOneBatch(inputs);
+    const kept = allKept(records.map((record) => this.#keep(this.#encode(record))));
+    const place = { topic, partition, wait };
     // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
-    return this.#admit(`${topic}/${partition}`, { topic, partition, wait }, (known) => {
+    return this.#admit(`${topic}/${partition}`, place, kept, (known, inputs) => {
       this.#topic(known).queueFor(known, null, partition);
       const queue = this.#conditionalQueue(topic, partition);
       const nowMs = this.#cluster.environment.clock.monotonicMs();
@@ -177,33 +188,43 @@ export class RecordAccumulator<Key, Value> {
     this.#input = emptyInput();
   }
 
-  /** Appends the records from `results.tag` on, until one needs memory or newer metadata. */
+  /**
+   * Appends the records from `results.tag` on, until one needs memory, newer metadata or its serde.
+   * In the last case returns that record's promise.
+   */
   #appendWhilePossible(
     known: KnownTopic,
     records: SendBatch<Key, Value>["records"],
     results: BatchResults,
     wait: AbortableWait | undefined,
-  ): void {
+  ): Promise<RecordInput> | undefined {
     const topic = this.#topic(known);
+    let promised: Promise<RecordInput> | undefined;
     while (results.tag < records.length && this.#memory.hasRoom) {
       const record = records[results.tag] as (typeof records)[number];
       const { partition } = record;
       if (!hasPartition(known, partition ?? 0)) break;
       const input = this.#encode(record);
+      if (input instanceof Promise) {
+        promised = input;
+        break;
+      }
       this.#appendTo(topic.queueFor(known, input.key, partition), known, input, results);
       results.tag++;
     }
     if (results.tag > 0) wait?.markTaken();
+    return promised;
   }
 
-  /** Encodes a record into scratch memory, which the next record overwrites. */
-  #encode(record: RecordContent<Key, Value>): ReusedInput {
+  /** Encodes a record into scratch memory, which the next record overwrites, or promises it. */
+  #encode(record: RecordContent<Key, Value>): ReusedInput | Promise<RecordInput> {
     const input = this.#input;
     this.#time.update();
     this.#scratch.reset();
     try {
-      encodeRecord(record, this.#encoding, input);
-      return input;
+      const promised = encodeRecord(record, this.#encoding, input);
+      if (promised !== undefined) this.#time.expire();
+      return promised ?? input;
     } catch (error) {
       // Without a buffered record no turn ends with `onTurn`, so the time must expire here.
       this.#time.expire();
@@ -211,20 +232,24 @@ export class RecordAccumulator<Key, Value> {
     }
   }
 
-  /**
-   * Encodes a record into its own memory, because the caller may change its buffers while it waits.
-   */
-  #encodeToKeep(record: RecordContent<Key, Value>): RecordInput {
-    const input = copyRecord(this.#encode(record));
+  /** Gives a record its own memory, because the caller may change its buffers while it waits. */
+  #keep(input: ReusedInput | Promise<RecordInput>): Kept {
     this.#time.expire();
-    return input;
+    return input instanceof Promise ? input : copyRecord(input);
   }
 
-  /** Calls `take` in its turn, once the topic is found and there is room. */
-  #admit(queueName: string, place: Place, take: (known: KnownTopic) => void): Promise<void> {
-    return this.#inTurn(queueName, place, (finding, dueMs) =>
-      this.#whenReady(place, finding, dueMs, take),
-    );
+  /** Calls `take` in its turn, once the content is there, the topic is found and there is room. */
+  #admit<Content>(
+    queueName: string,
+    place: Place,
+    content: Content | Promise<Content>,
+    take: (known: KnownTopic, content: Content) => void,
+  ): Promise<void> {
+    return this.#inTurn(queueName, place, async (finding, dueMs) => {
+      const ready =
+        content instanceof Promise ? await this.#scope.race(content, place.wait?.signal) : content;
+      await this.#whenReady(place, finding, dueMs, (known) => take(known, ready));
+    });
   }
 
   /**
@@ -234,7 +259,7 @@ export class RecordAccumulator<Key, Value> {
   #inTurn(
     queueName: string,
     place: Place,
-    task: (finding: KnownTopic | Promise<KnownTopic>, dueMs: number) => Promise<void>,
+    task: (finding: Finding, dueMs: number) => Promise<void>,
   ): Promise<void> {
     // Checked first, so that a refused record starts no metadata request.
     this.#admission.check();
@@ -246,7 +271,7 @@ export class RecordAccumulator<Key, Value> {
   /** Calls `take` once the topic is found and there is room. */
   async #whenReady(
     { topic, partition, wait }: Place,
-    finding: KnownTopic | Promise<KnownTopic>,
+    finding: Finding,
     dueMs: number,
     take: (known: KnownTopic) => void,
   ): Promise<void> {
@@ -268,7 +293,7 @@ export class RecordAccumulator<Key, Value> {
   }
 
   /** A topic's metadata. A wait for it rejects at once when the producer closes. */
-  #find({ topic, partition, wait }: Place): KnownTopic | Promise<KnownTopic> {
+  #find({ topic, partition, wait }: Place): Finding {
     // Without promises for a known topic: they would cost as much as the encoding.
     const cached = this.#cached(topic, partition);
     if (cached !== undefined) return cached;
@@ -348,4 +373,14 @@ export class RecordAccumulator<Key, Value> {
     }
     return queue;
   }
+}
+
+/** The records of a conditional append, checked at once unless a serde makes them wait. */
+function allKept(kept: readonly Kept[]): readonly RecordInput[] | Promise<readonly RecordInput[]> {
+  const checked = (inputs: readonly RecordInput[]): readonly RecordInput[] => {
+    checkFitsOneBatch(inputs);
+    return inputs;
+  };
+  if (kept.every((each): each is RecordInput => !(each instanceof Promise))) return checked(kept);
+  return handled(Promise.all(kept.map(async (each) => await each)).then(checked));
 }

@@ -9,7 +9,7 @@ import {
   signal,
   aText,
 } from "../../core/options/option-kind.ts";
-import type { Serde } from "../../core/serde.ts";
+import type { Deserializer } from "../../core/serde.ts";
 import { BUFFER_BYTES } from "../fetch/buffer-bytes.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
 
@@ -46,9 +46,9 @@ export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
   /** Milliseconds between two calls of `onProgress`. Default 1,000. */
   readonly progressIntervalMs?: number;
   /** How keys are read. Default: as bytes. */
-  readonly key?: Serde<Key>;
+  readonly key?: Deserializer<Key>;
   /** How values are read. Default: as bytes. */
-  readonly value?: Serde<Value>;
+  readonly value?: Deserializer<Value>;
 }
 
 const PLACE_FIELDS = ["offset", "offsets", "timestamp"];

@@ -1,0 +1,66 @@
+import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { bufferBytes } from "../../core/buffer-source.ts";
+import { isPromiseLike } from "../../core/json-form.ts";
+import { type Serializer, serializePlain } from "../../core/serde.ts";
+
+/** The bytes of a key or value, or their promise. Promised bytes are in memory of their own. */
+export type EncodedField = Uint8Array | null | Promise<Uint8Array | null>;
+
+/** Turns a key or value into bytes; `text` encodes a text. Fails with SERDE_FAILED. */
+export function encodeField<T>(
+  field: T | null | undefined,
+  serde: Serializer<T> | undefined,
+  text: (text: string) => Uint8Array,
+): EncodedField {
+  if (field === null || field === undefined) return null;
+  const serialized = serde === undefined ? serializePlain(field) : serialize(field, serde);
+  if (typeof serialized === "string") return text(serialized);
+  const bytes = bytesOrNull(serialized);
+  if (bytes !== undefined) return bytes;
+  if (isPromiseLike(serialized)) return handled(awaitBytes(serialized));
+  throw noBytes();
+}
+
+/**
+ * The value as bytes or null; undefined for other values, which JavaScript programs and casts
+ * allow.
+ */
+export function bytesOrNull(value: unknown): Uint8Array | null | undefined {
+  // The common cases first, because `bufferBytes` costs more than the rest of the encoding.
+  if (value === null || (value instanceof Uint8Array && value.length > 0)) return value;
+  return bufferBytes(value);
+}
+
+/** A promise that is awaited later, or never: its rejection must not end the process meanwhile. */
+export function handled<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => {});
+  return promise;
+}
+
+function serialize<T>(field: T, serde: Serializer<T>): ReturnType<Serializer<T>["serialize"]> {
+  try {
+    return serde.serialize(field);
+  } catch (error) {
+    throw serdeFailure(error);
+  }
+}
+
+async function awaitBytes(promised: PromiseLike<unknown>): Promise<Uint8Array | null> {
+  const serialized = await Promise.resolve(promised).catch((error: unknown) => {
+    throw serdeFailure(error);
+  });
+  if (typeof serialized === "string") return encodeUtf8(serialized);
+  const bytes = bytesOrNull(serialized);
+  if (bytes === undefined) throw noBytes();
+  // The serde may use its buffer again while the record waits for its turn.
+  return bytes === null ? null : new Uint8Array(bytes);
+}
+
+function serdeFailure(error: unknown): CodedError {
+  if (CodedError.is(error)) return error;
+  return new CodedError("SERDE_FAILED", `the serializer threw: ${String(error)}`, { cause: error });
+}
+
+function noBytes(): CodedError {
+  return new CodedError("SERDE_FAILED", "the serializer gave neither bytes, nor text, nor null");
+}
