@@ -7,6 +7,7 @@ import {
 
 const OLD: FeatureLevels = { min: 1, max: 1 };
 const NEW: FeatureLevels = { min: 1, max: 2 };
+const NEWER: FeatureLevels = { min: 1, max: 3 };
 /** Several checks of the voters, and of calls that get no answer. */
 const SOON_MS = 8_000;
 const HOUR_MS = 3_600_000;
@@ -178,5 +179,35 @@ describe("an operator", () => {
     const hold = done(cluster, follower.upgrade?.change("hold", timeout));
     await expect(hold).rejects.toThrow(/brokers 1, 2, 3.* start the new release on one/);
     expect(level(brokers[0]!)).toBe(1);
+  });
+});
+
+describe("an upgrade over two levels", () => {
+  it("takes one day", async () => {
+    const { cluster, brokers } = await clusterOf(NEWER, NEWER, NEWER);
+    await pass(cluster, 23 * HOUR_MS);
+    expect(brokers.map(level)).toEqual([1, 1, 1]);
+    await pass(cluster, LAST_HOUR_MS);
+    expect(brokers.map(level)).toEqual([3, 3, 3]);
+  });
+
+  it("leaves a whole day for the way back to the release in between", async () => {
+    const { cluster, brokers } = await clusterOf(NEWER, NEWER, NEW);
+    await pass(cluster, 23 * HOUR_MS);
+    brokers[2] = await cluster.restart(brokers[2]!, NEWER, 2);
+    await pass(cluster, 23 * HOUR_MS);
+    expect(brokers.map(level)).toEqual([1, 1, 1]);
+    await pass(cluster, LAST_HOUR_MS);
+    expect(brokers.map(level)).toEqual([3, 3, 3]);
+  });
+
+  it("takes one finish, which raises nothing while a broker lacks the last level", async () => {
+    const { cluster, brokers } = await clusterOf(NEWER, NEWER, NEW);
+    const finish = () => done(cluster, brokers[0]!.upgrade?.change("finish", timeout));
+    await expect(finish()).rejects.toThrow("broker 3 runs a release that knows level 2");
+    expect(brokers.map(level)).toEqual([1, 1, 1]);
+    brokers[2] = await cluster.restart(brokers[2]!, NEWER, 2);
+    await cluster.time.advanceAsync(SOON_MS);
+    expect(await finish()).toMatchObject({ featureLevel: 3 });
   });
 });

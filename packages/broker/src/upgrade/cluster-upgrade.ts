@@ -63,6 +63,9 @@ export class BrokerUpgrade implements ClusterUpgrade {
 
   async change(action: UpgradeCommand, options: UpgradeChange): Promise<UpgradeView> {
     if (action === "finish") {
+      const readiness = this.#options.builds.readiness();
+      // Checked before the first step, so that a refusal leaves the way back open.
+      if (!isLatest(readiness)) this.#checkSupport(highestLevel(readiness), options);
       while (!isLatest(this.#options.builds.readiness())) await this.raise(options);
       return this.describe();
     }
@@ -90,17 +93,12 @@ export class BrokerUpgrade implements ClusterUpgrade {
    * Raises the level by one, and waits until this broker sees it. Rejects with UNSUPPORTED_VERSION
    * while a broker does not support it.
    */
-  async raise({ timeoutMs, without = [] }: UpgradeChange): Promise<void> {
+  async raise(change: UpgradeChange): Promise<void> {
+    const { timeoutMs, without = [] } = change;
     const { client, view, timers } = this.#options;
     const { nextLevel: level, brokers, incarnations } = this.#options.builds.readiness();
     const ready = [...incarnations, ...without.flatMap((id) => this.#lostStart(id, brokers))];
-    const reasons = brokers
-      .filter(({ brokerId }) => !without.includes(brokerId))
-      .flatMap((broker) => whyNot(broker, level, view.image) ?? []);
-    if (reasons.length > 0) {
-      const message = `the feature level cannot rise to ${level}: ${reasons.join("; ")}`;
-      throw new CodedError("UNSUPPORTED_VERSION", message);
-    }
+    this.#checkSupport(level, change);
     await client.submit({ type: "raise-feature-level", level, ready }, { timeoutMs });
     for (let waitedMs = 0; view.image.featureLevel < level; waitedMs += VIEW_MS) {
       if (waitedMs >= timeoutMs) {
@@ -109,6 +107,18 @@ export class BrokerUpgrade implements ClusterUpgrade {
       }
       await sleep(timers, VIEW_MS);
     }
+  }
+
+  /** Throws UNSUPPORTED_VERSION unless every broker supports a level or is declared lost. */
+  #checkSupport(level: number, { without = [] }: UpgradeChange): void {
+    const { builds, view } = this.#options;
+    const { brokers } = builds.readiness();
+    const reasons = brokers
+      .filter(({ brokerId }) => !without.includes(brokerId))
+      .flatMap((broker) => whyNot(broker, level, view.image) ?? []);
+    if (reasons.length === 0) return;
+    const message = `the feature level cannot rise to ${level}: ${reasons.join("; ")}`;
+    throw new CodedError("UNSUPPORTED_VERSION", message);
   }
 
   /**
@@ -144,8 +154,13 @@ export class BrokerUpgrade implements ClusterUpgrade {
 }
 
 /** Whether no broker supports a higher level. */
-function isLatest({ brokers, nextLevel }: UpgradeReadiness): boolean {
-  return !brokers.some(({ featureLevels }) => (featureLevels?.max ?? 0) >= nextLevel);
+function isLatest(readiness: UpgradeReadiness): boolean {
+  return highestLevel(readiness) < readiness.nextLevel;
+}
+
+/** The highest level that any broker supports. */
+function highestLevel({ brokers }: UpgradeReadiness): number {
+  return Math.max(0, ...brokers.map(({ featureLevels }) => featureLevels?.max ?? 0));
 }
 
 /** Why a broker keeps the cluster from a level; undefined when it does not. */

@@ -55,6 +55,11 @@ export class UpgradeNote {
     return this.#content.hold;
   }
 
+  /** The level that every broker was last known to support. */
+  get readyLevel(): number | undefined {
+    return this.#content.ready?.level;
+  }
+
   /** Since when every broker is known to support a level, in milliseconds since 1970. */
   readySinceMs(level: number): number | undefined {
     const { ready } = this.#content;

@@ -16,8 +16,8 @@ export interface UpgradeWatchOptions {
 /**
  * Notes on a controller voter since when every broker supports the next level. The level rises a
  * day later (`WAY_BACK_MS`). Each voter keeps the time by itself, so that the day survives any
- * change of the controller, and one voter that was away does not shorten it. Created by
- * `openUpgrade`.
+ * change of the controller, and one voter that was away does not shorten it. The note names the
+ * level that the upgrade ends at, so one day serves all levels on the way to it.
  */
 export class UpgradeWatch {
   readonly #options: UpgradeWatchOptions;
@@ -29,10 +29,10 @@ export class UpgradeWatch {
   /** Compares the note with the brokers' builds. Called after each change and once a second. */
   check(): void {
     const { note, clock, logger, builds } = this.#options;
-    const { state, nextLevel: level } = builds.readiness();
+    const { state, nextLevel, targetLevel: level } = builds.readiness();
     const sinceMs = note.readySinceMs(level);
     const nowMs = clock.wallMs();
-    if (state === "blocked" && sinceMs !== undefined) {
+    if (state === "blocked" && (note.readyLevel ?? 0) >= nextLevel) {
       logger.info({ level }, "a broker runs the release before again: the feature level stays");
       this.#set(undefined);
     }
@@ -50,7 +50,7 @@ export class UpgradeWatch {
   /** Time left of the day, 0 once it is over; undefined when it has not begun. */
   leftMs(): number | undefined {
     const { note, clock, builds } = this.#options;
-    const sinceMs = note.readySinceMs(builds.readiness().nextLevel);
+    const sinceMs = note.readySinceMs(builds.readiness().targetLevel);
     if (sinceMs === undefined) return undefined;
     return Math.max(0, sinceMs + WAY_BACK_MS - clock.wallMs());
   }

@@ -25,6 +25,11 @@ describe("strata cluster upgrade", () => {
     expect(text({})).toContain("can still be started");
   });
 
+  it("names the level that the wait ends at", () => {
+    expect(text({ brokers: [broker(1, 3), broker(2, 3)] })).toContain("level 3 begins by itself");
+    expect(text({ brokers: [broker(1, 3), broker(2, 2)] })).toContain("level 2 begins by itself");
+  });
+
   it("names the brokers that the next level waits for", () => {
     const brokers = [broker(1, 2), broker(2, 1), broker(3)];
     expect(text({ brokers, risesAtMs: undefined })).toContain("waits for broker 2, 3 to run");

@@ -37,7 +37,9 @@ function rangeOf(featureLevels: BrokerFeatureLevels["featureLevels"]): string {
  */
 export function upgradeText(upgrade: UpgradeDescription, nowMs: number): readonly string[] {
   const { featureLevel, brokers, isHeld, risesAtMs, silentVoters } = upgrade;
-  const next = featureLevel + 1;
+  const highest = brokers.map(({ featureLevels }) => featureLevels?.max ?? 0);
+  // One wait takes the cluster to the highest level that all brokers support.
+  const next = Math.max(featureLevel + 1, Math.min(...highest));
   const unready = brokers.filter(({ featureLevels }) => !isReady(upgrade, featureLevels));
   const finish = "`strata cluster upgrade finish`";
   const level = `feature level ${featureLevel}`;

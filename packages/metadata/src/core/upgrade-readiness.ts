@@ -19,6 +19,8 @@ export interface BrokerSupport {
 /** Whether all brokers support the level after the cluster's. */
 export interface UpgradeReadiness {
   readonly nextLevel: number;
+  /** The level that an upgrade ends at: the highest that all reported builds support. */
+  readonly targetLevel: number;
   /** Every registered broker and controller voter, by id. */
   readonly brokers: readonly BrokerSupport[];
   /**
@@ -55,5 +57,7 @@ export function upgradeReadiness(
       incarnations.push(claim.incarnation);
     } else state = "blocked";
   }
-  return { nextLevel, brokers, state, incarnations };
+  const highest = brokers.flatMap(({ featureLevels }) => featureLevels?.max ?? []);
+  const targetLevel = highest.length === 0 ? nextLevel : Math.max(nextLevel, Math.min(...highest));
+  return { nextLevel, targetLevel, brokers, state, incarnations };
 }
