@@ -39,6 +39,8 @@ const TEST_SETTINGS: Readonly<Record<string, string | number>> = {
   "raft.election.ms": 6_000,
   "broker.session.timeout.ms": 30_000,
 };
+/** The listeners for clients, each on a free port unless the settings name one. */
+const LISTENERS = ["client", "kafka", "http"] as const;
 /** Another program may take a port between the search and the start. */
 const START_ATTEMPTS = 3;
 
@@ -80,6 +82,11 @@ export class TestCluster implements AsyncDisposable {
   /** Client addresses of the running brokers, "host:port". */
   get addresses(): string[] {
     return this.brokerIds.map((id) => `${LOOPBACK}:${this.#ports.get(id)?.client}`);
+  }
+
+  /** Addresses of the running brokers for Kafka's clients, "host:port". */
+  get kafkaAddresses(): string[] {
+    return this.brokerIds.map((id) => `${LOOPBACK}:${this.#ports.get(id)?.kafka}`);
   }
 
   /** Addresses of the web consoles of the running brokers. */
@@ -184,10 +191,9 @@ export class TestCluster implements AsyncDisposable {
     await this.#stopping.get(id);
     const usual = this.#ports.get(id);
     // A broker keeps its ports, which clients and browsers know.
-    const ports =
-      usual === undefined
-        ? []
-        : [`listeners.client.port=${usual.client}`, `listeners.http.port=${usual.http}`];
+    const ports = LISTENERS.flatMap((name) =>
+      usual?.[name] === undefined ? [] : [`listeners.${name}.port=${usual[name]}`],
+    );
     const config = loadBrokerConfig({ flags: [...flags, ...ports] });
     const real = nodeEnvironment(config, {
       logger: silentLogger,
@@ -257,8 +263,7 @@ async function flagsOf(
   return ports.map((port, index) => {
     const values = {
       ...TEST_SETTINGS,
-      "listeners.client.port": 0,
-      "listeners.http.port": 0,
+      ...Object.fromEntries(LISTENERS.map((name) => [`listeners.${name}.port`, 0])),
       ...settings,
       "node.id": index + 1,
       "data.dir": join(directory, `broker-${index + 1}`),
