@@ -4,12 +4,12 @@ import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { repositoryRoot } from "../skips.ts";
 import { RunningProgram } from "../tour/strata-process.ts";
-import { lastRelease } from "../upgrade/last-release.ts";
+import { releasedProgram } from "../upgrade/releases.ts";
 import { eventually } from "./eventually.ts";
 import { ProcessCluster } from "./process-cluster.ts";
 
 const NEW = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
-const OLD = lastRelease("old readers of a compacted topic");
+const OLD = releasedProgram("0.1.0", "old readers of a compacted topic");
 const COMPACT = { "cleanup.policy": "compact", "max.compaction.lag.ms": "1" };
 const topic = "prices";
 const LEFT = "a\t3\nb\t5\nx\t9\n";
@@ -57,7 +57,7 @@ describe("a compacted topic", () => {
     expect(await strata(NEW, "topic", "describe", topic)).toMatch(/compacted to\D+0\D+10\D/i);
   });
 
-  it.skipIf(OLD === undefined)("is read by the last release", async () => {
+  it.skipIf(OLD === undefined)("is read by the first release", async () => {
     expect(await strata(OLD ?? "", "replay", topic)).toBe(LEFT);
   });
 

@@ -1,4 +1,4 @@
-// From the last release to mode enforce, while producers and consumers run.
+// From the first release to mode enforce, while producers and consumers run.
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { silentLogger } from "@stratalog/base";
@@ -11,12 +11,12 @@ import { AcknowledgedLoad, doubled, missing, replayAll } from "../integration/ac
 import { freePorts } from "../integration/free-ports.ts";
 import { ProcessCluster } from "../integration/process-cluster.ts";
 import { canRun, isRequired } from "../skips.ts";
-import { lastRelease } from "./last-release.ts";
+import { releasedProgram } from "./releases.ts";
 
 const name = "the upgrade to mode enforce";
 const reason = "takes three minutes: STRATALOG_REQUIRE=slow";
 const OLD = canRun({ need: "slow", isMet: isRequired("slow"), name, reason })
-  ? lastRelease(name)
+  ? releasedProgram("0.1.0", name)
   : undefined;
 const topic = "orders";
 const password = "correct horse";

@@ -6,12 +6,12 @@ import { describe, expect, it } from "vitest";
 import { ProcessCluster } from "../integration/process-cluster.ts";
 import { repositoryRoot } from "../skips.ts";
 import { RunningProgram } from "../tour/strata-process.ts";
-import { lastRelease } from "./last-release.ts";
+import { releasedProgram } from "./releases.ts";
 
 // Batches in snappy and lz4 and the clients of both releases. The last one does not know the codecs.
 
 const NEW = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
-const OLD = lastRelease("readers of snappy and lz4");
+const OLD = releasedProgram("0.1.0", "readers of snappy and lz4");
 const TOPIC = "orders";
 
 /** Stores a batch as a producer of another make does. */

@@ -7,16 +7,16 @@ import { Operator } from "../integration/operator.ts";
 import { ProcessCluster } from "../integration/process-cluster.ts";
 import { repositoryRoot } from "../skips.ts";
 import { strata } from "../tour/strata-process.ts";
-import { lastRelease } from "./last-release.ts";
+import { releasedProgram } from "./releases.ts";
 
-// Data directories that the last release wrote are repaired and recovered by this build.
+// Data directories that the first release wrote are repaired and recovered by this build.
 
 const TOPIC = "orders";
 const NEW = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
-const OLD = lastRelease("repairs of released data");
+const OLD = releasedProgram("0.1.0", "repairs of released data");
 
 /**
- * Fills a topic on the last release and ends its brokers. Gives a check that all is still there.
+ * Fills a topic on the first release and ends its brokers. Gives a check that all is still there.
  */
 async function writeAndEnd(cluster: ProcessCluster): Promise<() => Promise<void>> {
   for (const broker of cluster.brokers) broker.program = OLD ?? "";
@@ -44,7 +44,7 @@ function dataOf(cluster: ProcessCluster, id: number): string {
   return join(cluster.broker(id).plan.directory, "data");
 }
 
-describe.skipIf(OLD === undefined)("a cluster of the last release", () => {
+describe.skipIf(OLD === undefined)("a cluster of the first release", () => {
   it("that has lost a disk finishes its upgrade without that broker, and replaces it", async () => {
     await using cluster = await ProcessCluster.create({ brokers: 3 });
     const verify = await writeAndEnd(cluster);

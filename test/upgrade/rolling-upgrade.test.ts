@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { connect, type Stratalog } from "@stratalog/client";
+import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
 import {
   type Acknowledged,
@@ -15,13 +16,16 @@ import { settled } from "../integration/settled.ts";
 import { storedRecords } from "../integration/stored-records.ts";
 import { repositoryRoot } from "../skips.ts";
 import { RunningProgram } from "../tour/strata-process.ts";
-import { lastRelease } from "./last-release.ts";
+import { RELEASES, releasedProgram } from "./releases.ts";
 
-// Brokers of the last release and of this build in one cluster, as during an upgrade.
+// Brokers of a release and of this build in one cluster, as during an upgrade.
 
 const TOPIC = "orders";
 const NEW = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
-const OLD = lastRelease("rolling upgrades");
+const OLD = RELEASES.map((release) => ({
+  ...release,
+  old: releasedProgram(release.version, `rolling upgrades from ${release.version}`) ?? "",
+}));
 /** More than any answer takes; a command that hangs is ended by it. */
 const COMMAND_MS_MAX = 60_000;
 
@@ -95,13 +99,13 @@ async function finishUnderLoad(client: Stratalog): Promise<readonly Acknowledged
   const load = new AcknowledgedLoad(client, TOPIC, "finish");
   await load.more(100);
   const finished = await client.admin().changeUpgrade("finish");
-  expect(finished.featureLevel).toBe(2);
+  expect(finished.featureLevel).toBe(BUILD_FEATURE_LEVELS.max);
   await load.more(300);
   await load.stop();
   return load.acknowledged;
 }
 
-/** Whether large batches bypass the write-ahead log, which the last release cannot recover. */
+/** Whether large batches bypass the write-ahead log, which the first release cannot recover. */
 async function writesOnce(cluster: ProcessCluster, client: Stratalog, topic: string) {
   await client.admin().createTopic({ name: topic, partitions: 1 });
   await using producer = client.producer();
@@ -111,82 +115,91 @@ async function writesOnce(cluster: ProcessCluster, client: Stratalog, topic: str
   return (await Promise.all(figures)).some((bytes = 0) => bytes > 0);
 }
 
-/** Starts the last release on a directory that a newer one has written to. */
+/** Starts a release on a directory that a newer one has written to. */
 async function refuseOld(broker: BrokerProcess, old: string): Promise<void> {
   await broker.stop();
   const { program } = broker;
   broker.program = old;
   await broker.spawn();
   expect(await broker.ended()).not.toBe(0);
-  expect(await broker.logTail()).toMatch(/UNSUPPORTED_VERSION.*start the version that wrote it/s);
+  expect(await broker.logTail()).toMatch(
+    /UNSUPPORTED_VERSION.*start (?:the version that wrote it|that release)/s,
+  );
   broker.program = program;
   await broker.start();
 }
 
-describe.skipIf(OLD === undefined)("an upgrade, broker by broker, and the way back", () => {
-  const old = OLD ?? "";
+describe.each(OLD)(
+  "an upgrade from $version, broker by broker, and the way back",
+  ({ old, level }) => {
+    it.skipIf(old === "")(
+      "lose no acknowledged record, whichever release the controller runs",
+      async () => {
+        await using cluster = await ProcessCluster.create({ brokers: 3 });
+        for (const broker of cluster.brokers) broker.program = old;
+        await cluster.startAll();
+        const client = connect({ brokers: cluster.addresses });
+        await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
+        const acknowledged: Acknowledged[] = [];
+        const controllers = new Set<string>();
+        for (const [tag, program] of [
+          ["forth", NEW],
+          ["back", old],
+          ["again", NEW],
+        ] as const) {
+          if (tag !== "again") await answers(program, cluster.addresses, tag);
+          const onMixed = async (controller: string): Promise<void> => {
+            controllers.add(controller);
+            const early = client.admin().changeUpgrade("finish");
+            await expect(early).rejects.toThrow(
+              `runs a release that knows level ${level}: start the new`,
+            );
+          };
+          acknowledged.push(...(await roll(cluster, client, { tag, program, onMixed })));
+        }
+        expect(controllers).toEqual(new Set([old, NEW]));
+        const upgraded = await client.admin().describeUpgrade();
+        expect(upgraded).toMatchObject({ featureLevel: level, isHeld: false });
+        expect(await writesOnce(cluster, client, "before")).toBe(level > 1);
+        acknowledged.push(...(await finishUnderLoad(client)));
+        expect(await writesOnce(cluster, client, "after")).toBe(true);
+        await refuseOld(cluster.broker(2), old);
+        await settled(cluster);
+        const records = await replayAll(client, TOPIC);
+        await client.close();
+        expect(missing(acknowledged, records)).toEqual([]);
+        expect(doubled(records)).toEqual([]);
+        await Promise.all(cluster.brokers.map((broker) => broker.kill()));
+        for (const { plan } of cluster.brokers) {
+          expect(await storedRecords(plan, TOPIC)).toEqual(records);
+        }
+      },
+    );
 
-  it("lose no acknowledged record, whichever release the controller runs", async () => {
-    await using cluster = await ProcessCluster.create({ brokers: 3 });
-    for (const broker of cluster.brokers) broker.program = old;
-    await cluster.startAll();
-    const client = connect({ brokers: cluster.addresses });
-    await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
-    const acknowledged: Acknowledged[] = [];
-    const controllers = new Set<string>();
-    for (const [tag, program] of [
-      ["forth", NEW],
-      ["back", old],
-      ["again", NEW],
-    ] as const) {
-      if (tag !== "again") await answers(program, cluster.addresses, tag);
-      const onMixed = async (controller: string): Promise<void> => {
-        controllers.add(controller);
-        const early = client.admin().changeUpgrade("finish");
-        await expect(early).rejects.toThrow(
-          /broker \d runs a release that knows level 1: start the new/,
-        );
-      };
-      acknowledged.push(...(await roll(cluster, client, { tag, program, onMixed })));
-    }
-    expect(controllers).toEqual(new Set([old, NEW]));
-    const upgraded = await client.admin().describeUpgrade();
-    expect(upgraded).toMatchObject({ featureLevel: 1, isHeld: false });
-    expect(await writesOnce(cluster, client, "before")).toBe(false);
-    acknowledged.push(...(await finishUnderLoad(client)));
-    expect(await writesOnce(cluster, client, "after")).toBe(true);
-    await refuseOld(cluster.broker(2), old);
-    await settled(cluster);
-    const records = await replayAll(client, TOPIC);
-    await client.close();
-    expect(missing(acknowledged, records)).toEqual([]);
-    expect(doubled(records)).toEqual([]);
-    await Promise.all(cluster.brokers.map((broker) => broker.kill()));
-    for (const { plan } of cluster.brokers) {
-      expect(await storedRecords(plan, TOPIC)).toEqual(records);
-    }
-  });
-
-  it("keep the data of a single broker, and its way back until the upgrade is finished", async () => {
-    await using cluster = await ProcessCluster.create({ brokers: 1 });
-    const broker = cluster.broker(1);
-    const client = connect({ brokers: cluster.addresses });
-    const values: string[] = [];
-    for (const program of [old, NEW, old, NEW]) {
-      broker.program = program;
-      await broker.start();
-      if (program === NEW) {
-        expect(await client.admin().describeUpgrade()).toMatchObject({ featureLevel: 1 });
-      }
-      await client.admin().createTopic({ name: TOPIC, ifNotExists: true });
-      const value = `${values.length}`;
-      await client.producer().send({ topic: TOPIC, value });
-      values.push(value);
-      if (values.length < 4) await broker.stop();
-    }
-    await client.admin().changeUpgrade("finish");
-    await refuseOld(broker, old);
-    expect([...(await replayAll(client, TOPIC)).values()]).toEqual(values);
-    await client.close();
-  });
-});
+    it.skipIf(old === "")(
+      "keep the data of a single broker, and its way back until the upgrade is finished",
+      async () => {
+        await using cluster = await ProcessCluster.create({ brokers: 1 });
+        const broker = cluster.broker(1);
+        const client = connect({ brokers: cluster.addresses });
+        const values: string[] = [];
+        for (const program of [old, NEW, old, NEW]) {
+          broker.program = program;
+          await broker.start();
+          if (program === NEW) {
+            expect(await client.admin().describeUpgrade()).toMatchObject({ featureLevel: level });
+          }
+          await client.admin().createTopic({ name: TOPIC, ifNotExists: true });
+          const value = `${values.length}`;
+          await client.producer().send({ topic: TOPIC, value });
+          values.push(value);
+          if (values.length < 4) await broker.stop();
+        }
+        await client.admin().changeUpgrade("finish");
+        await refuseOld(broker, old);
+        expect([...(await replayAll(client, TOPIC)).values()]).toEqual(values);
+        await client.close();
+      },
+    );
+  },
+);
