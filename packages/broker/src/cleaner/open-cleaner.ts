@@ -60,6 +60,11 @@ function addMetrics(metrics: BrokerMetrics, cleaner: Cleaner, pace: CleanerPace)
     read: () => sum(({ dirtyBytes }) => dirtyBytes),
   });
   metrics.addGauge({
+    name: "compaction_failing_logs",
+    help: "Logs here whose compaction has failed at least twice in a row.",
+    read: () => cleaner.failingCount,
+  });
+  metrics.addGauge({
     name: "compaction_progress_ratio",
     help: "Share of its segments that the running round of compaction has read; 0 between rounds.",
     read: () => sum(({ progress }) => progress ?? 0),

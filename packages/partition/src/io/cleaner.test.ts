@@ -35,3 +35,37 @@ test.each([
   await nextTurn();
   expect(cleaner.counts).toMatchObject({ rounds, failures: 0 });
 });
+
+test("a log counts as failing from its second failure in a row until a sweep passes", async () => {
+  const fixture = await StoreFixture.open();
+  const group = await fixture.group(1);
+  await fixture.appendData(group, 2);
+  await fixture.store.checkpoint();
+  let isBroken = true;
+  const cleaner = new Cleaner({
+    sieve: sieveOn(fixture.fileSystem, { keyBytes: 1_024, seed: 0 }),
+    pace: {
+      sizes: () => ({ blockBytes: 500, stepBytes: 500, syncBytes: 500 }),
+      admit: () => (isBroken ? Promise.reject(new Error("no room")) : Promise.resolve()),
+    },
+    time: { clock: fixture.time, timers: fixture.time },
+    logger: silentLogger,
+    backoffMs: 10,
+    hasCurrentPolicies: () => true,
+    ask: () => Promise.resolve([]),
+  });
+  const replica = { highWatermark: 4, producerOffsets: () => [] };
+  const log = fixture.store.openCleaner(group);
+  cleaner.set(group, { self: 1, placed: () => [1], log, replica, policy: EAGER_POLICY });
+  const afterSweeps = async (count: number): Promise<readonly number[]> => {
+    for (let sweep = 0; sweep < count; sweep++) {
+      fixture.time.advance(10);
+      await nextTurn();
+    }
+    return [cleaner.counts.failures, cleaner.failingCount];
+  };
+  expect(await afterSweeps(1)).toEqual([1, 0]);
+  expect(await afterSweeps(3)).toEqual([2, 1]);
+  isBroken = false;
+  expect(await afterSweeps(6)).toEqual([2, 0]);
+});

@@ -59,6 +59,13 @@ export class Cleaner {
     return this.#replicas;
   }
 
+  /** Logs whose last two or more sweeps have failed. */
+  get failingCount(): number {
+    const isFailing = ({ log }: CleanedReplica): boolean =>
+      (this.#failed.get(log)?.pauses ?? 0) > FAILURE_PAUSES.first;
+    return [...this.#replicas.values()].filter(isFailing).length;
+  }
+
   /** Adds a replica, or changes its policy. */
   set(group: number, replica: CleanedReplica): void {
     this.#replicas.set(group, replica);
@@ -96,13 +103,18 @@ export class Cleaner {
   }
 
   async #sweep(): Promise<void> {
+    const startMs = this.#options.time.clock.monotonicMs();
     // Each step runs for all logs before the next, so that they share their checkpoints.
     await this.#forEach(({ log, policy }) => log.sealOverdue(policy));
     let isUnfinished = false;
     await this.#forEach(async (cleaned, group) => {
       if ((await this.#clean(cleaned, group)) && cleaned.log.isInPass) isUnfinished = true;
     });
-    await this.#forEach(({ log }) => log.persist());
+    await this.#forEach(async ({ log }) => {
+      await log.persist();
+      // A log whose pause ended during this sweep has skipped the earlier steps.
+      if ((this.#failed.get(log)?.retryMs ?? 0) <= startMs) this.#failed.delete(log);
+    });
     // A silent broker must not hold up the next sweep.
     if (!this.#isAsking) void this.#agree();
     this.#timer = undefined;
@@ -156,7 +168,6 @@ export class Cleaner {
       onRemoved: (sizeBytes) => (this.counts.removedBytes += sizeBytes),
     });
     if (!isCleaned) return false;
-    this.#failed.delete(log);
     this.counts.rounds++;
     logger.debug({ group, ...log.status() }, "compacted a log");
     return true;
