@@ -22,6 +22,8 @@ export type * from "./ports/cluster-upgrade.ts";
 export type * from "./ports/drains.ts";
 export type { ClusterMetadata, Controller, GroupLeader, Leaders } from "./ports/cluster.ts";
 export type * from "./ports/group-coordinator.ts";
+export type * from "./ports/health.ts";
+export type { Availability } from "./cluster/availability.ts";
 export type * from "./ports/polled-groups.ts";
 export type * from "./ports/repairs.ts";
 export type * from "./ports/replica-lookup.ts";

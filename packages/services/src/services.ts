@@ -17,6 +17,7 @@ import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
 import type { ClusterUpgrade } from "./ports/cluster-upgrade.ts";
 import type { Drains } from "./ports/drains.ts";
 import type { GroupCoordinator } from "./ports/group-coordinator.ts";
+import type { Health } from "./ports/health.ts";
 import type { Repairs } from "./ports/repairs.ts";
 import type { ReplicaLookup } from "./ports/replica-lookup.ts";
 import type { ServiceMetrics } from "./ports/service-metrics.ts";
@@ -37,6 +38,7 @@ export interface ServicesOptions {
   readonly replicas: ReplicaLookup;
   readonly metadata: ClusterMetadata;
   readonly leaders: Leaders;
+  readonly health: Health;
   readonly controller: Controller;
   readonly coordinator: GroupCoordinator;
   readonly brokerFacts: BrokerFacts;

@@ -155,6 +155,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     replicas,
     metadata,
     leaders,
+    health: cluster.health,
     controller,
     coordinator,
     accessHost: parts.access.host,

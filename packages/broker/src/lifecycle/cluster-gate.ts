@@ -7,6 +7,7 @@ import type {
   Controller,
   Drains,
   GroupCoordinator,
+  Health,
   MemberSession,
   CommitRequest,
   Repairs,
@@ -24,6 +25,7 @@ export interface ClusterServices {
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
   readonly repairs: Repairs;
+  readonly health: Health;
 }
 
 /** What holds for clients until the broker has caught up with the controller. */
@@ -53,6 +55,7 @@ export class ClusterGate {
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
   readonly repairs: Repairs;
+  readonly health: Health;
 
   constructor() {
     const empty = emptyImage();
@@ -113,6 +116,7 @@ export class ClusterGate {
       untilMs: (broker) => services()?.drains.untilMs(broker),
     };
     this.repairs = { request: async (...request) => formed().repairs.request(...request) };
+    this.health = healthGate(() => services()?.health);
     this.coordinator = new CoordinatorGate(() => services()?.coordinator);
   }
 
@@ -139,6 +143,18 @@ export class ClusterGate {
   #notify(): void {
     for (const callback of this.#callbacks) callback();
   }
+}
+
+/** Knows of no trouble and no connection until the broker has entered its cluster. */
+function healthGate(current: () => Health | undefined): Health {
+  const none = { isDiskFull: false, failingCompactionCount: 0, underReplicatedInternal: [] };
+  return {
+    laggingBrokers: (group) => current()?.laggingBrokers(group) ?? [],
+    damagedBrokers: (group) => current()?.damagedBrokers(group) ?? [],
+    isConnected: (broker) => current()?.isConnected(broker) ?? false,
+    mayHaveController: () => current()?.mayHaveController() ?? false,
+    ownTroubles: () => current()?.ownTroubles() ?? none,
+  };
 }
 
 function notFormed(): CodedError {

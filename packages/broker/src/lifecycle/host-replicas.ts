@@ -20,6 +20,7 @@ import type { OpenController } from "./controller-group.ts";
 import { moveLeaderships } from "./move-leaderships.ts";
 import { openRepairs } from "./open-repairs.ts";
 import { addPartitionGauges } from "./partition-gauges.ts";
+import { ReplicaHealth } from "./replica-health.ts";
 
 /** The replicas of this broker and the coordinator that runs on them. */
 export interface HostedReplicas {
@@ -27,6 +28,7 @@ export interface HostedReplicas {
   readonly coordinator: GroupCoordinators;
   readonly drains: Drains;
   readonly repairs: Repairs;
+  readonly health: ReplicaHealth;
 }
 
 /**
@@ -80,7 +82,8 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   stops.add("replicas", () => replicas.stop());
   const drains = moveLeaderships(parts, { replicas, fullDisks });
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
-  return { replicas, coordinator, drains, repairs };
+  const health = new ReplicaHealth(parts, replicas, cleaner);
+  return { replicas, coordinator, drains, repairs, health };
 }
 
 function createCoordinators(parts: JoinedParts): GroupCoordinators {
@@ -177,7 +180,7 @@ function addGauges(
   const replication = { brokerId, metadata: controller.node.view, replicas };
   metrics.addGauge({
     name: "under_replicated_partitions",
-    help: "Partitions led from here with a replica that is unreachable or behind.",
+    help: "Partitions led from here with a replica that is not in sync.",
     read: () => underReplicatedCount(replication),
   });
 }

@@ -6,7 +6,7 @@ import {
 } from "@stratalog/base";
 import type { RaftGroup } from "@stratalog/raft-host";
 import type { BrokerReport } from "../repair/broker-report.ts";
-import { isFed } from "../replicas/follower-progress.ts";
+import { isInSync } from "../replicas/follower-progress.ts";
 import { isJoining } from "../replicas/replica-plan.ts";
 import type { ReplicaRegistry } from "../replicas/replica-registry.ts";
 import type { JoinedParts } from "./broker-parts.ts";
@@ -92,11 +92,15 @@ function followerTroubles({ controller, peers }: JoinedParts, led: RaftGroup): r
   // Followers on fenced brokers are left out: the controller knows that those brokers are gone.
   const isIn = (id: BrokerId): boolean =>
     controller.node.view.image.brokers.get(id)?.isFenced === false;
-  const { commit, progress } = led.status();
-  return progress.flatMap((follower) => {
+  const isUp = (id: BrokerId): boolean => peers.isUp(id);
+  const status = led.status();
+  return status.progress.flatMap((follower) => {
     const replica = replicaIdentity(follower.id);
     if (follower.id === led.self || !isIn(replica.brokerId)) return [];
-    const keepsUp = isFed(follower, commit) && peers.isUp(replica.brokerId);
+    // A learner is expected to lag. It is in trouble only when it gets no records.
+    const isLearning =
+      follower.isLearner && follower.state === "replicate" && isUp(replica.brokerId);
+    const keepsUp = isLearning || isInSync(status, follower, isUp);
     return keepsUp ? [] : { group: led.group, replica, kind: "behind" };
   });
 }

@@ -11,7 +11,7 @@ const reportShape = shape.object({
   isFull: shape.flag,
   /** Logs in its data directory, the controller's included. */
   logCount: count,
-  /** damaged: a replica here cannot run. behind: a follower of a group led here gets no records. */
+  /** damaged: a replica here cannot run. behind: a follower of a group led here is out of sync. */
   troubles: shape.list(
     shape.object({
       group: groupShape,

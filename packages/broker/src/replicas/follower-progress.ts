@@ -1,5 +1,5 @@
 import { type BrokerId, replicaIdentity } from "@stratalog/base";
-import type { RaftGroup } from "@stratalog/raft-host";
+import type { GroupStatus, RaftGroup } from "@stratalog/raft-host";
 import type { FollowerProgress } from "@stratalog/services";
 
 /** The part of a group that tells its progress. */
@@ -12,14 +12,17 @@ type LedGroupStatus = Pick<RaftGroup, "self" | "status">;
 const LAG_ENTRIES_MAX = 100;
 
 /**
- * Whether the leader streams to a follower, or the follower has every committed entry. In an idle
- * group this stays true for a follower that is gone, so callers must check its connection too.
+ * The broker's one meaning of "in sync": the replica runs, and has what its leader had committed an
+ * election timeout ago. `isUp` tells whether a broker is connected: in an idle group even a replica
+ * that is gone has everything.
  */
-export function isFed(
-  { match, state }: { readonly match: number; readonly state: string },
-  commit: number,
+export function isInSync(
+  { recentCommitIndex, stoppedReplicas }: GroupStatus,
+  { id, match }: GroupStatus["progress"][number],
+  isUp: (broker: BrokerId) => boolean,
 ): boolean {
-  return state === "replicate" || match >= commit;
+  const isRunning = isUp(replicaIdentity(id).brokerId) && !stoppedReplicas.includes(id);
+  return isRunning && match >= recentCommitIndex;
 }
 
 /** Progress of the other voters of a group led here. `isUp` tells whether a broker is connected. */
@@ -27,15 +30,25 @@ export function followerProgress(
   group: LedGroupStatus,
   isUp: (broker: BrokerId) => boolean,
 ): readonly FollowerProgress[] {
-  const { commit, progress, stoppedReplicas } = group.status();
-  return progress
+  const status = group.status();
+  return status.progress
     .filter(({ id, isLearner }) => id !== group.self && !isLearner)
-    .map((follower) => {
-      const { brokerId } = replicaIdentity(follower.id);
-      const isRunning = isUp(brokerId) && !stoppedReplicas.includes(follower.id);
-      const lagEntries = Math.max(0, commit - follower.match);
-      return { brokerId, lagEntries, isReplicating: isRunning && isFed(follower, commit) };
-    });
+    .map((follower) => ({
+      brokerId: replicaIdentity(follower.id).brokerId,
+      lagEntries: Math.max(0, status.commit - follower.match),
+      isInSync: isInSync(status, follower, isUp),
+    }));
+}
+
+/** Brokers whose voter of a group led here is not in sync. Costs nothing for an idle group. */
+export function laggingFollowers(
+  group: LedGroupStatus & Pick<RaftGroup, "hibernation">,
+  isUp: (broker: BrokerId) => boolean,
+): readonly BrokerId[] {
+  if (group.hibernation.isUnanimous) return [];
+  return followerProgress(group, isUp)
+    .filter((follower) => !follower.isInSync)
+    .map(({ brokerId }) => brokerId);
 }
 
 /** Brokers whose replica of a group led here could lead it after a moment. */
@@ -44,7 +57,7 @@ export function caughtUpFollowers(
   isUp: (broker: BrokerId) => boolean,
 ): ReadonlySet<BrokerId> {
   const caughtUp = followerProgress(group, isUp).filter(
-    ({ lagEntries, isReplicating }) => isReplicating && lagEntries <= LAG_ENTRIES_MAX,
+    (follower) => follower.isInSync && follower.lagEntries <= LAG_ENTRIES_MAX,
   );
   return new Set(caughtUp.map(({ brokerId }) => brokerId));
 }

@@ -26,13 +26,13 @@ function leading(followers: readonly { id: number; match: number; state: string 
       role: "leader",
       term: 4,
       self: replicaNumber({ brokerId: brokerId(1), replicaEpoch: EPOCH }),
-      status: () => ({ stoppedReplicas: [], commit: 10, progress }),
+      status: () => ({ stoppedReplicas: [], commit: 10, recentCommitIndex: 8, progress }),
     },
   } as unknown as RunningReplica;
 }
 
-function replicatingTo(replica: RunningReplica, isUp: (broker: BrokerId) => boolean) {
-  return ledPartition(replica, isUp)?.followers.map((one) => [one.brokerId, one.isReplicating]);
+function inSync(replica: RunningReplica, isUp: (broker: BrokerId) => boolean) {
+  return ledPartition(replica, isUp)?.followers.map((one) => [one.brokerId, one.isInSync]);
 }
 
 describe("ledPartition", () => {
@@ -42,8 +42,8 @@ describe("ledPartition", () => {
     { id: 3, match: 10, state: "probe" },
   ]);
 
-  it("counts a follower that lacks nothing as taking entries while its broker is there", () => {
-    const followers = replicatingTo(idle, () => true);
+  it("counts a follower that lacks nothing as in sync while its broker is there", () => {
+    const followers = inSync(idle, () => true);
     expect(followers).toEqual([
       [2, true],
       [3, true],
@@ -51,15 +51,21 @@ describe("ledPartition", () => {
   });
 
   it("counts a follower out as soon as its broker is out of reach, also without records", () => {
-    const followers = replicatingTo(idle, (broker) => broker !== 2);
+    const followers = inSync(idle, (broker) => broker !== 2);
     expect(followers).toEqual([
       [2, false],
       [3, true],
     ]);
   });
 
-  it("counts a follower out that is behind and probed", () => {
-    const behind = leading([{ id: 2, match: 4, state: "probe" }]);
-    expect(replicatingTo(behind, () => true)).toEqual([[2, false]]);
+  it("goes by what a follower has, not by whether the leader streams to it", () => {
+    const busy = leading([
+      { id: 2, match: 7, state: "replicate" },
+      { id: 3, match: 8, state: "probe" },
+    ]);
+    expect(inSync(busy, () => true)).toEqual([
+      [2, false],
+      [3, true],
+    ]);
   });
 });

@@ -84,6 +84,7 @@ export async function fakeServices(
     replicas: cluster,
     metadata: cluster,
     leaders: cluster,
+    health: cluster,
     controller: cluster,
     coordinator,
     accessHost: fakeAccessHost,

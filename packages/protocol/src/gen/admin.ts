@@ -430,6 +430,15 @@ export interface DescribeReplicationResponse {
   readonly partitions: readonly LedPartition[];
   /** Number of replicas on this broker that stay closed because their files are damaged. */
   readonly damagedReplicaCount: number;
+  /** True while its disk refuses producers. This field and the next two are empty before 0.3.0. */
+  readonly diskFull: boolean;
+  /** Number of logs on this broker whose compaction has failed at least twice in a row. */
+  readonly failingCompactionCount: number;
+  /**
+   * Names of the cluster's own groups that it leads and that have a replica out of sync:
+   * "controller", and partitions of internal topics.
+   */
+  readonly underReplicatedInternal: readonly string[];
 }
 
 /** A partition as its leader sees it. */
@@ -464,10 +473,7 @@ export interface ReplicaProgress {
   readonly brokerId: number;
   /** Committed batches that are not on its disk yet. */
   readonly lagBatches: number;
-  /**
-   * True while it stores new batches as the leader sends them. False while it is unreachable or
-   * must catch up.
-   */
+  /** True while it is reachable and has what was committed an election timeout ago. */
   readonly inSync: boolean;
 }
 

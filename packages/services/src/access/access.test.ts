@@ -36,6 +36,7 @@ async function enforcing(...rights: string[]) {
     replicas: cluster,
     metadata: cluster,
     leaders: cluster,
+    health: cluster,
     controller: cluster,
     coordinator,
     brokerFacts: fakeBrokerFacts,

@@ -20,10 +20,12 @@ import { ANSWER_SHARE, type Call } from "../call.ts";
 import type { ClusterMetadata, Leaders } from "../ports/cluster.ts";
 import type { ClusterUpgrade, UpgradeCommand, UpgradeView } from "../ports/cluster-upgrade.ts";
 import type { Drains } from "../ports/drains.ts";
+import type { Health, OwnTroubles } from "../ports/health.ts";
 import type { ReplicaLookup } from "../ports/replica-lookup.ts";
 import type { ProducerIds } from "../produce/producer-ids.ts";
 import { unknownTopic } from "../topics/partition-finder.ts";
 import { holdersOf, isInternal } from "../topics/topic-view.ts";
+import { Availability } from "./availability.ts";
 import type { ConnectedClient, ConnectedClients } from "./connected-clients.ts";
 import { ElectionWatch } from "./election-watch.ts";
 import { checkFormed } from "./metadata-wait.ts";
@@ -78,6 +80,7 @@ export interface ClusterServiceOptions {
   readonly access: Access;
   readonly metadata: ClusterMetadata;
   readonly leaders: Leaders;
+  readonly health: Health;
   readonly replicas: ReplicaLookup;
   readonly producerIds: ProducerIds;
   readonly clients: ConnectedClients;
@@ -159,6 +162,11 @@ export class ClusterService {
     };
   }
 
+  /** Which brokers serve and which replicas are in sync. It names nothing, so it needs no right. */
+  availability(): Availability {
+    return new Availability(this.#options);
+  }
+
   /** Waits for an election after the one that `mark` stands for, and resolves with the new mark. */
   async awaitElection(mark: number, maxWaitMs: number, call: Call): Promise<number> {
     this.#options.access.demand(call.principal, "findBrokers");
@@ -166,11 +174,11 @@ export class ClusterService {
     return await this.#elections.after(mark, { timeoutMs, signal: call.signal });
   }
 
-  /** Progress of the followers of all partitions that this broker leads. */
-  replication({ principal }: Pick<Call, "principal">): ReplicationView {
+  /** Progress of the followers of all partitions that this broker leads, and its own troubles. */
+  replication({ principal }: Pick<Call, "principal">): ReplicationView & OwnTroubles {
     this.#options.access.demand(principal, "describeCluster");
     checkFormed(this.#options.metadata);
-    return replicationView(this.#options);
+    return { ...replicationView(this.#options), ...this.#options.health.ownTroubles() };
   }
 
   /** The cluster's feature level, and what prevents raising it. */
@@ -228,9 +236,12 @@ export class ClusterService {
   }
 
   #identity(): Pick<RoutingView, "clusterId" | "controllerId"> {
-    const { metadata, leaders } = this.#options;
-    const controllerId = leaders.currentLeaderOf(CONTROLLER_GROUP)?.leader;
-    return { clusterId: metadata.image.clusterId, controllerId };
+    const { metadata, leaders, health } = this.#options;
+    // A report stays current for some seconds after its controller is gone or has lost its majority.
+    const reported = leaders.currentLeaderOf(CONTROLLER_GROUP)?.leader;
+    const isInOffice =
+      reported !== undefined && health.isConnected(reported) && health.mayHaveController();
+    return { clusterId: metadata.image.clusterId, controllerId: isInOffice ? reported : undefined };
   }
 
   #brokers(): readonly BrokerRegistration[] {

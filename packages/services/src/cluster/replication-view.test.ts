@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { replicationView, underReplicatedCount } from "./replication-view.ts";
 import { FakeCluster } from "../testing/fake-cluster.ts";
 
-function sources(followers: readonly { lagEntries: number; isReplicating: boolean }[]) {
+function sources(followers: readonly { lagEntries: number; isInSync: boolean }[]) {
   const cluster = new FakeCluster();
   const led = followers.map((follower, index) => ({ brokerId: brokerId(index + 2), ...follower }));
   cluster.led = [
@@ -14,7 +14,7 @@ function sources(followers: readonly { lagEntries: number; isReplicating: boolea
 
 describe("the view of replication", () => {
   it("reports the progress of each follower", () => {
-    const answer = replicationView(sources([{ lagEntries: 3, isReplicating: true }]));
+    const answer = replicationView(sources([{ lagEntries: 3, isInSync: true }]));
     expect(answer).toMatchObject({
       damagedReplicaCount: 0,
       partitions: [{ topic: "orders", partition: 4, leaderEpoch: 9, commitIndex: 7, lastIndex: 8 }],
@@ -23,7 +23,7 @@ describe("the view of replication", () => {
   });
 
   it("counts a partition once however many of its replicas are away", () => {
-    const away = { lagEntries: 8, isReplicating: false };
+    const away = { lagEntries: 8, isInSync: false };
     expect(underReplicatedCount(sources([away, away]))).toBe(1);
   });
 });

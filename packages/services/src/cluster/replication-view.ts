@@ -68,7 +68,7 @@ function extentOf({ replicas }: ReplicationSources, { topic, partition }: LedPar
   return { logStartOffset, highWatermark, sizeBytes, compaction };
 }
 
-/** Number of partitions led here with a replica that is unreachable or behind. */
+/** Number of partitions led here with a replica that is not in sync. */
 export function underReplicatedCount(sources: ReplicationSources): number {
   const isShort = ({ followers }: LedPartition): boolean =>
     followers.some((follower) => !isInSync(sources, follower));
@@ -76,10 +76,10 @@ export function underReplicatedCount(sources: ReplicationSources): number {
 }
 
 /**
- * Whether a follower gets new records directly. A follower on a fenced broker (one that the
- * controller takes for down) is out of sync even if it has every record so far.
+ * A follower on a fenced broker (one that the controller takes for down) is out of sync even if it
+ * has every record so far.
  */
 function isInSync({ metadata }: ReplicationSources, follower: FollowerProgress): boolean {
   const isFenced = metadata.image.brokers.get(follower.brokerId)?.isFenced ?? true;
-  return follower.isReplicating && !isFenced;
+  return follower.isInSync && !isFenced;
 }

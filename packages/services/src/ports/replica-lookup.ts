@@ -31,11 +31,8 @@ export interface FollowerProgress {
   readonly brokerId: BrokerId;
   /** Committed entries not known to be durable there. */
   readonly lagEntries: number;
-  /**
-   * Whether the follower receives new entries directly. False while its broker is unreachable, and
-   * while it is probed or needs a snapshot.
-   */
-  readonly isReplicating: boolean;
+  /** Whether it runs, is connected, and has what was committed an election timeout ago. */
+  readonly isInSync: boolean;
 }
 
 /** Finds partitions for services; never throws. Missing topics are `unknown`. */

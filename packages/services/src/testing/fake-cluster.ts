@@ -1,4 +1,5 @@
 import {
+  type BrokerId,
   brokerId,
   type ClusterId,
   CodedError,
@@ -22,6 +23,7 @@ import type { PartitionService } from "@stratalog/partition";
 import { FakeReplication, openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
 import type { ClusterMetadata, Controller, GroupLeader, Leaders } from "../ports/cluster.ts";
+import type { Health, OwnTroubles } from "../ports/health.ts";
 
 const UUID = "00000000-0000-4000-8000-00000000000";
 
@@ -29,7 +31,7 @@ const UUID = "00000000-0000-4000-8000-00000000000";
  * Metadata, controller and replica lookup in one fake, with replicas on fake Raft groups. Broker 1
  * is local; 2 and 3 are remote.
  */
-export class FakeCluster implements ClusterMetadata, Controller, Leaders, ReplicaLookup {
+export class FakeCluster implements ClusterMetadata, Controller, Health, Leaders, ReplicaLookup {
   image: MetadataImage = emptyImage();
   appliedIndex = 0;
   isCurrent = true;
@@ -138,6 +140,31 @@ export class FakeCluster implements ClusterMetadata, Controller, Leaders, Replic
 
   ledPartitions(): readonly LedPartition[] {
     return this.led;
+  }
+
+  /** Brokers whose replicas, of every group, are out of sync or damaged, and those out of reach. */
+  lagging: readonly number[] = [];
+  damaged: readonly number[] = [];
+  disconnected: readonly number[] = [];
+
+  laggingBrokers(): readonly BrokerId[] {
+    return this.lagging.map(brokerId);
+  }
+
+  damagedBrokers(): readonly BrokerId[] {
+    return this.damaged.map(brokerId);
+  }
+
+  isConnected(broker: BrokerId): boolean {
+    return !this.disconnected.includes(broker);
+  }
+
+  mayHaveController(): boolean {
+    return true;
+  }
+
+  ownTroubles(): OwnTroubles {
+    return { isDiskFull: false, failingCompactionCount: 0, underReplicatedInternal: [] };
   }
 
   currentLeaderOf(group: GroupNumber): GroupLeader | undefined {

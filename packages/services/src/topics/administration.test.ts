@@ -44,6 +44,7 @@ async function ordersCluster(
     replicas: cluster,
     metadata: cluster,
     leaders: cluster,
+    health: cluster,
     controller: cluster,
     coordinator: new FakeCoordinator(),
     repairs: new FakeRepairs(cluster),

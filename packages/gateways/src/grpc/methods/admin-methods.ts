@@ -70,8 +70,13 @@ export function adminMethods(
     describeCluster: clusterDescription(environment),
     describeBroker: unary((request, call) => services.broker.describe(request, call)),
     describeReplication: unary((_request, call) => {
-      const { partitions, damagedReplicaCount } = cluster.replication(call);
-      return { answeringBrokerId, damagedReplicaCount, partitions: partitions.map(progressToWire) };
+      const { partitions, isDiskFull: diskFull, ...troubles } = cluster.replication(call);
+      return {
+        answeringBrokerId,
+        diskFull,
+        ...troubles,
+        partitions: partitions.map(progressToWire),
+      };
     }),
     ...upgradeMethods(cluster),
     ...drainMethods(services.drains),

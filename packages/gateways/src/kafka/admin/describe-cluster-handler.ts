@@ -21,6 +21,7 @@ export const describeClusterHandler = kafkaHandler(
     }
     try {
       const { clusterId = "", brokers } = call.services.cluster.describe(call);
+      const availability = call.services.cluster.availability();
       return {
         errorCode: KAFKA_ERRORS.NONE,
         endpointType,
@@ -29,7 +30,7 @@ export const describeClusterHandler = kafkaHandler(
         controllerId: call.services.brokerId,
         brokers: brokers.flatMap(({ registration }) => {
           const address = addressOn(registration, call.listener);
-          if (address === undefined || registration.isFenced) return [];
+          if (address === undefined || !availability.isServing(registration.brokerId)) return [];
           const { host, port } = address;
           return [{ brokerId: registration.brokerId, host, port, rack: registration.rack ?? null }];
         }),

@@ -1,4 +1,11 @@
-import { KAFKA_ERRORS, metadataApi, NO_UUID, type RequestOf } from "@stratalog/kafka-protocol";
+import { brokerId } from "@stratalog/base";
+import {
+  describeClusterApi,
+  KAFKA_ERRORS,
+  metadataApi,
+  NO_UUID,
+  type RequestOf,
+} from "@stratalog/kafka-protocol";
 import { topicByName } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
 import { type RunningKafkaPort, startKafkaPort } from "../../testing/running-kafka-port.ts";
@@ -55,5 +62,50 @@ describe("the topics of a request", () => {
     expect((await ask(port, null)).topics).toMatchObject([{ name: "orders" }]);
     expect((await ask(port, [])).topics).toEqual([]);
     expect((await ask(port, [], 0)).topics).toMatchObject([{ name: "orders" }]);
+  });
+});
+
+describe("the replicas of a partition", () => {
+  it("are in sync unless they lag, and offline when they are damaged", async () => {
+    await using port = await startKafkaPort();
+    const described = async () => {
+      const { isrNodes, offlineReplicas } = (await ask(port, null)).topics[0]!.partitions[0]!;
+      return [isrNodes.toSorted((a, b) => a - b), offlineReplicas];
+    };
+    expect(await described()).toEqual([[1, 2, 3], []]);
+    port.cluster.lagging = [3];
+    expect(await described()).toEqual([[1, 2], []]);
+    port.cluster.damaged = [2];
+    expect(await described()).toEqual([[1], [2]]);
+  });
+});
+
+describe("a fenced broker", () => {
+  async function withFenced(id: number) {
+    const port = await startKafkaPort();
+    port.cluster.apply({ type: "broker-fenced", brokerId: brokerId(id), brokerEpoch: id });
+    return port;
+  }
+
+  async function listed(port: RunningKafkaPort) {
+    const { brokers, topics } = await ask(port, null);
+    const client = await port.connect();
+    const request = { includeClusterAuthorizedOperations: false };
+    const described = await client.call(describeClusterApi, 0, request);
+    const ids = brokers.map(({ nodeId }) => nodeId);
+    expect(described.brokers.map((each) => each.brokerId)).toEqual(ids);
+    return { ids, leaderId: topics[0]?.partitions[0]?.leaderId };
+  }
+
+  it("is left out when it leads nothing", async () => {
+    await using port = await withFenced(3);
+    expect(await listed(port)).toMatchObject({ ids: [1, 2], leaderId: 1 });
+  });
+
+  it("is listed while it leads, and neither leads nor coordinates once it is gone", async () => {
+    await using port = await withFenced(1);
+    expect(await listed(port)).toEqual({ ids: [1, 2, 3], leaderId: 1 });
+    port.cluster.disconnected = [1];
+    expect(await listed(port)).toEqual({ ids: [2, 3], leaderId: -1 });
   });
 });

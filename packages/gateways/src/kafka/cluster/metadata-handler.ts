@@ -7,7 +7,7 @@ import {
   type ResponseTo,
 } from "@stratalog/kafka-protocol";
 import type { BrokerRegistration, PartitionImage, TopicImage } from "@stratalog/metadata";
-import { isInternal, partitionView } from "@stratalog/services";
+import { type Availability, isInternal } from "@stratalog/services";
 import { addressOn } from "../../leader-address.ts";
 import { authorizedOperations } from "../access/authorized-operations.ts";
 import { distinct } from "../distinct.ts";
@@ -19,6 +19,11 @@ import { visibleTopicName } from "../visible-topic.ts";
 type Response = ResponseTo<typeof metadataApi>;
 type Topic = Response["topics"][number];
 type Partition = Topic["partitions"][number];
+
+/** A call with one view of the brokers for its whole answer. */
+interface MetadataCall extends KafkaCall {
+  readonly availability: Availability;
+}
 
 /** A requested topic: by name, or by id alone. */
 interface Wanted {
@@ -36,10 +41,12 @@ export function metadataHandler({ autoCreateTopics }: KafkaSettings): KafkaHandl
   return kafkaHandler(
     metadataApi,
     "describeTopic",
-    async (request, call): Promise<Response | undefined> => {
-      const { services } = call;
+    async (request, kafkaCall): Promise<Response | undefined> => {
+      const { services } = kafkaCall;
+      const call = { ...kafkaCall, availability: services.cluster.availability() };
       if (services.metadata.image.clusterId === undefined) {
-        // An answer cannot say that this broker is starting. A closed connection sends clients on.
+        // An answer cannot say that this broker is starting. Only a port that the system chose
+        // listens so early.
         call.disconnect();
         return undefined;
       }
@@ -61,7 +68,7 @@ export function metadataHandler({ autoCreateTopics }: KafkaSettings): KafkaHandl
               }),
             );
       return {
-        brokers: brokers.flatMap((broker) => brokerToWire(broker, call.listener)),
+        brokers: brokers.flatMap((broker) => brokerToWire(broker, call)),
         clusterId: services.metadata.image.clusterId ?? null,
         // This broker names itself, since every broker forwards requests to the real controller.
         controllerId: services.brokerId,
@@ -93,7 +100,7 @@ function wantedTopics(
 async function answerTopic(
   { name, topicId }: Wanted,
   mayCreate: boolean,
-  call: KafkaCall,
+  call: MetadataCall,
 ): Promise<Topic> {
   const wantedName = name ?? visibleTopicName(topicId, call);
   if (wantedName === undefined) {
@@ -121,7 +128,7 @@ function findTopic(name: string, call: KafkaCall): TopicImage | { readonly error
 }
 
 /** Creates a topic with the broker's defaults, and answers as if it had existed. */
-async function createTopic(name: string, call: KafkaCall): Promise<Topic> {
+async function createTopic(name: string, call: MetadataCall): Promise<Topic> {
   const timeoutMs = Math.min(call.timeoutMs, CREATION_MS_MAX);
   try {
     await call.services.topics.create(
@@ -148,7 +155,7 @@ function failedTopic(topic: Pick<Topic, "name" | "topicId" | "errorCode">): Topi
   return { ...topic, partitions: [] };
 }
 
-function topicToWire(topic: TopicImage, call: KafkaCall): Topic {
+function topicToWire(topic: TopicImage, call: MetadataCall): Topic {
   return {
     errorCode: KAFKA_ERRORS.NONE,
     name: topic.name,
@@ -158,40 +165,35 @@ function topicToWire(topic: TopicImage, call: KafkaCall): Topic {
   };
 }
 
-function partitionToWire(partition: PartitionImage, { services, listener }: KafkaCall): Partition {
-  const { brokers } = services.metadata.image;
+function partitionToWire(partition: PartitionImage, call: MetadataCall): Partition {
+  const { services, listener, availability } = call;
   const leader = services.leaders.leaderOf(partition.group);
-  const { replicaIds: replicaNodes, move } = partitionView(partition, leader);
-  // Only the leader knows a new replica's progress. A new replica is therefore reported as out of
-  // sync until it leads or the move is complete.
-  const caughtUp =
-    move === undefined
-      ? replicaNodes
-      : replicaNodes.filter((id) => move.beforeIds.includes(id) || id === leader?.leader);
-  // A broker of an earlier release has no port for Kafka's clients.
+  const { replicaIds, inSyncIds, offlineIds } = availability.replicasOf(partition);
+  // Clients fail on a leader that is not among the answer's brokers. A broker of an earlier release
+  // has no port for Kafka's clients.
   const isReachable =
-    leader !== undefined && addressOn(brokers.get(leader.leader), listener) !== undefined;
-  const isLive = (id: (typeof replicaNodes)[number]): boolean => {
-    return brokers.get(id)?.isFenced === false;
-  };
+    leader !== undefined &&
+    !offlineIds.includes(leader.leader) &&
+    availability.isServing(leader.leader) &&
+    addressOn(services.metadata.image.brokers.get(leader.leader), listener) !== undefined;
   return {
     errorCode: isReachable ? KAFKA_ERRORS.NONE : KAFKA_ERRORS.LEADER_NOT_AVAILABLE,
     partitionIndex: partition.partition,
     leaderId: isReachable ? leader.leader : -1,
     leaderEpoch: leader?.term ?? -1,
-    replicaNodes,
-    isrNodes: caughtUp.filter(isLive),
-    offlineReplicas: replicaNodes.filter((id) => !isLive(id)),
+    replicaNodes: replicaIds,
+    isrNodes: inSyncIds,
+    offlineReplicas: offlineIds,
   };
 }
 
-/** The broker with its address on the client's listener; [] without one, or when fenced. */
+/** The broker with its address on the client's listener; [] without one, or unless it serves. */
 function brokerToWire(
   broker: BrokerRegistration,
-  listener: string,
+  { listener, availability }: MetadataCall,
 ): readonly Response["brokers"][number][] {
   const address = addressOn(broker, listener);
-  if (address === undefined || broker.isFenced) return [];
+  if (address === undefined || !availability.isServing(broker.brokerId)) return [];
   const { host, port } = address;
   return [{ nodeId: broker.brokerId, host, port, rack: broker.rack ?? null }];
 }

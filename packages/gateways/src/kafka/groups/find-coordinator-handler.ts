@@ -42,6 +42,9 @@ async function find(groupId: string, keyType: number, call: KafkaCall): Promise<
   try {
     const timeoutMs = Math.min(call.timeoutMs, SEARCH_MS_MAX);
     const nodeId = await services.groups.findCoordinator(groupId, { ...call, timeoutMs });
+    if (!services.cluster.availability().isServing(nodeId)) {
+      return failed(KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE, `broker ${nodeId} is fenced`);
+    }
     const address = addressOn(services.metadata.image.brokers.get(nodeId), listener);
     if (address === undefined) {
       const message = `broker ${nodeId} has no listener ${listener}`;

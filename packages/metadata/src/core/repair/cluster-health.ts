@@ -3,7 +3,7 @@ import type { BrokerId, GroupNumber, ReplicaIdentity } from "@stratalog/base";
 /** Why a replica does not keep up with its group. */
 export interface ReplicaTrouble {
   /**
-   * away: its broker does not answer. behind: its broker answers, and it gets no records. damaged:
+   * away: its broker does not answer. behind: its broker answers, and it is out of sync. damaged:
    * its files cannot be trusted. retired: its data directory has been replaced.
    */
   readonly kind: "away" | "behind" | "damaged" | "retired";
@@ -30,7 +30,7 @@ export interface BrokerCondition {
 /** What the controller knows besides the metadata. Nothing of it is stored. */
 export interface ClusterHealth {
   brokerOf(broker: BrokerId): BrokerCondition;
-  /** Undefined for a replica that keeps up, or is catching up. */
+  /** Undefined for a replica that is in sync, or is new and catching up. */
   troubleOf(group: GroupNumber, replica: ReplicaIdentity): ReplicaTrouble | undefined;
   /** Size of the group's largest replica; 0 when unknown. */
   sizeBytesOf(group: GroupNumber): number;

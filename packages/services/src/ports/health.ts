@@ -1,0 +1,27 @@
+import type { BrokerId, GroupNumber } from "@stratalog/base";
+
+/** What is wrong on this broker, besides the partitions of clients. */
+export interface OwnTroubles {
+  /** Whether its disk refuses producers. */
+  readonly isDiskFull: boolean;
+  /** Logs whose compaction fails round after round. */
+  readonly failingCompactionCount: number;
+  /** Names of the cluster's own groups that are led here and have a replica out of sync. */
+  readonly underReplicatedInternal: readonly string[];
+}
+
+/** The condition of replicas and brokers as this broker sees it now. Nothing of it is stored. */
+export interface Health {
+  /**
+   * Brokers whose replica of a group is not in sync. Exact on the group's leader; other brokers
+   * have its report, which is about a second old.
+   */
+  laggingBrokers(group: GroupNumber): readonly BrokerId[];
+  /** Brokers that keep their replica of a group closed because it is damaged. */
+  damagedBrokers(group: GroupNumber): readonly BrokerId[];
+  /** True for this broker too. */
+  isConnected(broker: BrokerId): boolean;
+  /** False when this broker sees that no controller can be in office, whatever was last reported. */
+  mayHaveController(): boolean;
+  ownTroubles(): OwnTroubles;
+}
