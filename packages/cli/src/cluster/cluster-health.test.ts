@@ -33,6 +33,24 @@ describe("problemsOf", () => {
     expect(problemsOf({ controller: 1, brokers: [broker(1), broker(2)] }, well)).toEqual([]);
   });
 
+  it("names full disks, failing compaction and lag in the cluster's own state", () => {
+    const problems = problemsOf(
+      { controller: 1, brokers: [broker(1), { ...broker(2), isFull: true }, broker(3)] },
+      {
+        ...well,
+        fullBrokers: [3],
+        failingCompactions: [{ brokerId: 1, logCount: 2 }],
+        underReplicatedInternal: ["controller"],
+      },
+    );
+    expect(problems).toEqual([
+      "the cluster's own state is under-replicated: controller",
+      "the disk of broker 2 is full",
+      "the disk of broker 3 is full",
+      "broker 1 fails to compact 2 logs; its log says why",
+    ]);
+  });
+
   it("names every problem, and a fenced broker that does not answer only once", () => {
     const problems = problemsOf(
       { controller: undefined, brokers: [broker(1), broker(2), broker(3, true)] },

@@ -4,6 +4,8 @@ import { useClient } from "../commands/client-command.ts";
 import type { ClusterHealthOptions } from "../commands/cluster-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
+import { formatCounted } from "../output/figures.ts";
+import { hasFullDisk } from "./full-disk.ts";
 import { optionalAnswer } from "./optional-answer.ts";
 
 const POLL_MS = 500;
@@ -64,7 +66,9 @@ export function problemsOf(
   const lagging = replication.partitions
     .filter(({ followers }) => followers.some(({ isInSync }) => !isInSync))
     .map(({ topic, partition }) => ({ name: `${topic}/${partition}` }));
+  const internal = (replication.underReplicatedInternal ?? []).map((name) => ({ name }));
   const { leaderlessCount, damagedReplicaCount, silentBrokers } = replication;
+  const { failingCompactions = [] } = replication;
   return [
     ...(controller === undefined ? ["there is no controller"] : []),
     ...fenced.map((brokerId) => `broker ${brokerId} is fenced: it sends no heartbeats`),
@@ -75,7 +79,17 @@ export function problemsOf(
     ...(lagging.length > 0
       ? [`${lagging.length} partitions are under-replicated: ${namesOf(lagging)}`]
       : []),
+    ...(internal.length > 0
+      ? [`the cluster's own state is under-replicated: ${namesOf(internal)}`]
+      : []),
     ...(damagedReplicaCount > 0 ? [`${damagedReplicaCount} replicas are damaged`] : []),
+    ...brokers
+      .filter((broker) => hasFullDisk(broker, replication))
+      .map(({ brokerId }) => `the disk of broker ${brokerId} is full`),
+    ...failingCompactions.map(
+      ({ brokerId, logCount }) =>
+        `broker ${brokerId} fails to compact ${formatCounted(logCount, "log")}; its log says why`,
+    ),
   ];
 }
 

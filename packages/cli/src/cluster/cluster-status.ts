@@ -7,6 +7,7 @@ import type {
 import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
+import { hasFullDisk } from "./full-disk.ts";
 import { optionalAnswer } from "./optional-answer.ts";
 import { repairsSummary } from "./repairs-text.ts";
 
@@ -54,7 +55,7 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
         broker.brokerId,
         broker.address,
         broker.rack === "" ? "-" : broker.rack,
-        stateOf(broker, health, replication.silentBrokers.some(isThisBroker)),
+        stateOf(broker, health, replication),
         controllerRole(broker.brokerId === status.controller, broker.isControllerVoter),
         broker.leaderCount,
         broker.replicaCount,
@@ -87,14 +88,22 @@ async function gather(admin: Admin, signal: AbortSignal) {
 function stateOf(
   broker: BrokerDescription,
   health: BrokerRepairState | undefined,
-  isSilent: boolean,
+  replication: ReplicationDescription,
 ): string {
+  const isThis = (each: { readonly brokerId: number }): boolean =>
+    each.brokerId === broker.brokerId;
+  const isSilent = replication.silentBrokers.some(isThis);
+  const isLagging = replication.partitions.some(({ followers }) =>
+    followers.some((follower) => isThis(follower) && !follower.isInSync),
+  );
   const states = [
     ...(broker.isLeaving === true ? ["leaving"] : []),
     ...presenceOf(broker, health),
     // Only the controller fences a silent broker (declares it dead), and there may be none.
     ...(isSilent && !broker.isFenced ? ["no answer"] : []),
-    ...(broker.isFull === true ? ["disk full"] : []),
+    ...(isLagging && !isSilent && !broker.isFenced ? ["out of sync"] : []),
+    ...(hasFullDisk(broker, replication) ? ["disk full"] : []),
+    ...(replication.failingCompactions?.some(isThis) === true ? ["compaction fails"] : []),
   ];
   return states.join(", ") || "in";
 }

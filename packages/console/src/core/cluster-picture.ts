@@ -29,6 +29,10 @@ export interface ClusterPicture {
     readonly isUp: boolean;
     readonly leaderCount: number;
     readonly damagedCount: number;
+    readonly isDiskFull: boolean;
+    readonly failingCompactionCount: number;
+    /** The cluster's own groups that it leads and that have a replica out of sync. */
+    readonly laggingInternalCount: number;
   }[];
   readonly topics: readonly TopicPicture[];
   /** By `partitionLabel`. */
@@ -80,6 +84,9 @@ export function clusterPicture(
     isUp: reportOf.has(brokerId),
     leaderCount: all.filter(({ led }) => led?.brokerId === brokerId).length,
     damagedCount: reportOf.get(brokerId)?.damagedReplicaCount ?? 0,
+    isDiskFull: reportOf.get(brokerId)?.diskFull ?? false,
+    failingCompactionCount: reportOf.get(brokerId)?.failingCompactionCount ?? 0,
+    laggingInternalCount: reportOf.get(brokerId)?.underReplicatedInternal.length ?? 0,
   }));
   const partitions = new Map(all.map((each) => [partitionLabel(each), each]));
   return { atMs, controllerId: metadata.controllerId, brokers, topics, partitions };

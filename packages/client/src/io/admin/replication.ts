@@ -8,7 +8,7 @@ export interface FollowerDescription {
   readonly brokerId: number;
   /** Committed batches that it has not confirmed as stored on disk. */
   readonly lagBatches: number;
-  /** False when it is unreachable or must catch up first. */
+  /** Whether it is reachable and has what was committed an election timeout ago. */
   readonly isInSync: boolean;
 }
 
@@ -31,6 +31,12 @@ export interface ReplicationDescription {
   readonly leaderlessCount: number;
   /** Replicas that their brokers keep closed because their files are damaged. */
   readonly damagedReplicaCount: number;
+  /** Brokers whose disk refuses producers. Brokers before 0.3.0 report none of these three. */
+  readonly fullBrokers?: readonly number[];
+  /** Brokers with logs whose compaction fails round after round. */
+  readonly failingCompactions?: readonly { readonly brokerId: number; readonly logCount: number }[];
+  /** The cluster's own groups with a replica out of sync: "controller", or internal partitions. */
+  readonly underReplicatedInternal?: readonly string[];
   /** Brokers that gave no answer, with the reason. */
   readonly silentBrokers: readonly { readonly brokerId: number; readonly reason: string }[];
 }
@@ -39,6 +45,9 @@ interface Answer {
   readonly brokerId: number;
   readonly partitions: readonly PartitionReplication[];
   readonly damagedReplicaCount: number;
+  readonly diskFull?: boolean;
+  readonly failingCompactionCount?: number;
+  readonly underReplicatedInternal?: readonly string[];
   readonly failure: CodedError | undefined;
 }
 
@@ -69,6 +78,15 @@ export async function replicationOf(
     underReplicatedCount: partitions.filter(isShort).length,
     leaderlessCount: Math.max(0, partitionCount - partitions.length),
     damagedReplicaCount: answers.reduce((sum, each) => sum + each.damagedReplicaCount, 0),
+    fullBrokers: answers
+      .filter(({ diskFull }) => diskFull === true)
+      .map(({ brokerId }) => brokerId),
+    failingCompactions: answers.flatMap(({ brokerId, failingCompactionCount: logCount = 0 }) =>
+      logCount === 0 ? [] : [{ brokerId, logCount }],
+    ),
+    underReplicatedInternal: [
+      ...new Set(answers.flatMap((each) => each.underReplicatedInternal ?? [])),
+    ],
     silentBrokers: answers.flatMap(({ brokerId, failure }) =>
       failure === undefined ? [] : [{ brokerId, reason: failure.message }],
     ),
@@ -87,8 +105,8 @@ async function ask(
     const limits = { timeoutMs, signal };
     const answer = await connection.call("AdminService", "describeReplication", {}, limits);
     return {
+      ...answer,
       brokerId,
-      damagedReplicaCount: answer.damagedReplicaCount,
       failure: undefined,
       partitions: answer.partitions.map(({ topic, partition, leaderEpoch, followers }) => ({
         topic,

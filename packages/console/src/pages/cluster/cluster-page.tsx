@@ -65,6 +65,19 @@ function Health({ picture }: { picture: ClusterPicture }) {
     ["bad", picture.brokers.filter(({ isUp }) => !isUp).length, "broker", "down"],
     ["bad", partitions.filter(({ led }) => !led).length, "partition", "without a leader"],
     ["bad", totalOf(picture.brokers, (broker) => broker.damagedCount), "replica", "damaged"],
+    ["bad", picture.brokers.filter(({ isDiskFull }) => isDiskFull).length, "disk", "full"],
+    [
+      "warn",
+      totalOf(picture.brokers, (each) => each.failingCompactionCount),
+      "log",
+      "failing to compact",
+    ],
+    [
+      "warn",
+      totalOf(picture.brokers, (each) => each.laggingInternalCount),
+      "internal log",
+      "out of sync",
+    ],
     [
       "warn",
       partitions.filter((each) => each.led && !isFullyReplicated(each)).length,
