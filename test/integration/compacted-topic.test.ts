@@ -89,6 +89,46 @@ describe("a compacted topic", () => {
     },
   );
 
+  it("refuses only the records whose time is out of bounds, or that lack a key", async () => {
+    const name = "timely";
+    const config = { ...COMPACT, "message.timestamp.after.max.ms": "3600000" };
+    await client.admin().createTopic({ name, partitions: 1, config });
+    const producer = client.producer();
+    const tomorrow = Date.now() + 86_400_000;
+    const sends = [{}, { timestamp: tomorrow }, { timestamp: 1 }, { key: null }, {}].map((own) => {
+      return producer.send({ topic: name, key: "a", value: "v", ...own }).then(
+        ({ offset }) => offset,
+        (error: Error) => error.message,
+      );
+    });
+    expect(await Promise.all(sends)).toEqual([
+      0n,
+      expect.stringContaining("message.timestamp.after.max.ms"),
+      1n,
+      expect.stringContaining("each record needs a key"),
+      2n,
+    ]);
+  });
+
+  it("keeps the broker's time in what is left of a batch", async () => {
+    const name = "stamped";
+    const config = { ...COMPACT, "message.timestamp.type": "LogAppendTime" };
+    await client.admin().createTopic({ name, partitions: 1, config });
+    const records = ["a", "a", "b"].map((key) => ({ key, value: "v", timestamp: 1 }));
+    await client.producer().append({ topic: name, partition: 0, records, expectedOffset: 0 });
+    await eventually("the topic is compacted", async () => {
+      return (await client.admin().describeCompaction(name))[0]?.cleanOffset === 3n;
+    });
+    const left: (readonly [bigint, boolean])[] = [];
+    for await (const record of client.replay({ topic: name, from: { timestamp: 2 } })) {
+      left.push([record.offset, record.timestamp > 1]);
+    }
+    expect(left).toEqual([
+      [1n, true],
+      [2n, true],
+    ]);
+  });
+
   it("loses a tombstone after its retention, and an older view still loses the key", async () => {
     const name = "sessions";
     const config = { ...COMPACT, "delete.retention.ms": "0" };

@@ -5,6 +5,7 @@ import type { RecordWaiter } from "./batch-waiters.ts";
 import { OpenBatch } from "./open-batch.ts";
 import type { ProduceBatch } from "./produce-batch.ts";
 import { type LaneOptions, ProduceLane } from "./produce-lane.ts";
+import { isRefusedRecord } from "./refused-records.ts";
 import { splitBatch } from "./split-batch.ts";
 
 /** The partition, and the limits of its batches. */
@@ -128,14 +129,18 @@ export class PartitionQueue {
   /**
    * Replaces a batch that is too large for its topic by smaller ones. Later batches are limited to
    * half of the refused size, because only the brokers know the topic's limit. A batch that
-   * was refused for missing keys is cut between records with and without one.
+   * was refused for some of its records is cut between those and the others.
    */
   split(batch: ProduceBatch): readonly ProduceBatch[] {
-    const separatesKeyless = batch.lastError?.code === "INVALID_REQUEST";
-    if (!separatesKeyless) {
+    const error = batch.lastError;
+    const isRefused =
+      error?.code === "INVALID_REQUEST"
+        ? (record: RecordInput) => isRefusedRecord(error.details, record)
+        : undefined;
+    if (isRefused === undefined) {
       this.#maxBatchBytes = Math.min(this.#maxBatchBytes, Math.ceil(batch.bufferedBytes / 2));
     }
-    const options = { maxBytes: this.#maxBatchBytes, buffers: this.#buffers, separatesKeyless };
+    const options = { maxBytes: this.#maxBatchBytes, buffers: this.#buffers, isRefused };
     const parts = splitBatch(batch, decodeBatch(batch.bytes), options);
     this.lane.replace(batch, parts);
     return parts;

@@ -1,6 +1,7 @@
 import { sequenceAfter } from "@stratalog/record-batch";
 import { assert, type CodedError, type ErrorCode } from "@stratalog/base";
 import type { ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
+import { refusedRecordCount } from "./refused-records.ts";
 
 /**
  * What happens to a batch that its broker refused. "follow": it was refused only because an earlier
@@ -196,10 +197,10 @@ export class ProduceLane {
     if (error.outcomeUnknown) batch.mayBeStored = true;
     if (error.retriable) return "retry";
     const isDivisible = batch.recordCount > 1 && batch.expectedOffset === undefined;
-    // A compacted topic refuses records without a key. The others must not fail with them.
-    const { keylessCount } = error.details;
-    const isPartlyKeyless = typeof keylessCount === "number" && keylessCount < batch.recordCount;
-    if ((error.code === "MESSAGE_TOO_LARGE" || isPartlyKeyless) && isDivisible) return "split";
+    // A topic may refuse single records. The others must not fail with them.
+    const refusedCount = refusedRecordCount(error.details);
+    const isPartlyRefused = refusedCount > 0 && refusedCount < batch.recordCount;
+    if ((error.code === "MESSAGE_TOO_LARGE" || isPartlyRefused) && isDivisible) return "split";
     this.giveUp(batch);
     return "give-up";
   }

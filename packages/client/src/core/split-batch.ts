@@ -9,8 +9,8 @@ export interface SplitOptions {
   /** Largest part; a single larger record gets its own part. */
   readonly maxBytes: number;
   readonly buffers: BatchBuffers;
-  /** Whether records with and without a key go into different parts. */
-  readonly separatesKeyless?: boolean;
+  /** When set, the records for which it holds share no part with the others. */
+  readonly isRefused?: ((record: RecordInput) => boolean) | undefined;
 }
 
 /**
@@ -21,20 +21,20 @@ export interface SplitOptions {
 export function splitBatch(
   batch: ProduceBatch,
   records: Iterable<RecordInput>,
-  { maxBytes, buffers, separatesKeyless = false }: SplitOptions,
+  { maxBytes, buffers, isRefused }: SplitOptions,
 ): readonly ProduceBatch[] {
-  const expectedBytes = separatesKeyless ? 0 : maxBytes;
+  const expectedBytes = isRefused === undefined ? maxBytes : 0;
   const open = (): OpenBatch =>
     new OpenBatch({ maxBytes, expectedBytes, nowMs: batch.createdMs, buffers });
   let part = open();
   const opened = [part];
   let recordIndex = 0;
   const waiters = batch.waiters[Symbol.iterator]();
-  let hadKey: boolean | undefined;
+  let wasApart: boolean | undefined;
   for (const record of records) {
-    const hasKey = record.key !== null;
-    const isBoundary = separatesKeyless && hasKey !== (hadKey ?? hasKey);
-    hadKey = hasKey;
+    const isApart = isRefused?.(record) === true;
+    const isBoundary = isApart !== (wasApart ?? isApart);
+    wasApart = isApart;
     const { waiter, tag } = waiters.next().value ?? {};
     if (isBoundary || !part.tryAppend(record, waiter, tag)) {
       part = open();
