@@ -23,6 +23,7 @@ export {
   endOffsetOf,
   isControl,
   isSparse,
+  isTransactional,
   lastOffsetDeltaOf,
   leaderEpochOf,
   magicOf,

@@ -72,11 +72,20 @@ export function kafkaErrorOf(error: unknown, { logger }: { readonly logger: Logg
 }
 
 /**
+ * Kafka's error code for a partition that a request names. Kafka only looks the name up, so an
+ * empty or illegal one is unknown.
+ */
+export function lookupErrorOf(error: unknown, call: { readonly logger: Logger }): number {
+  const code = kafkaErrorOf(error, call);
+  return code === KAFKA_ERRORS.INVALID_TOPIC ? KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION : code;
+}
+
+/**
  * Kafka's error code for a partition in Produce or Fetch. Kafka never answers these with
  * LEADER_NOT_AVAILABLE, and its Java consumer throws when it gets that.
  */
 export function partitionErrorOf(error: unknown, call: { readonly logger: Logger }): number {
-  const code = kafkaErrorOf(error, call);
+  const code = lookupErrorOf(error, call);
   return code === KAFKA_ERRORS.LEADER_NOT_AVAILABLE ? KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER : code;
 }
 

@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { deleteRecordsApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
-import { kafkaErrorOf } from "../error-codes.ts";
+import { lookupErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 import { limitedBy } from "./resource-calls.ts";
 
@@ -13,7 +13,8 @@ export const deleteRecordsHandler = kafkaHandler(
   "deleteRecords",
   async (request, call) => {
     const limited = limitedBy(call, request.timeoutMs);
-    const topics = request.topics.map(async ({ name, partitions }) => {
+    const named = request.topics.filter(({ partitions }) => partitions.length > 0);
+    const topics = named.map(async ({ name, partitions }) => {
       const deletions = partitions.map(({ partitionIndex, offset }) => ({
         topic: name,
         partition: partitionIndex,
@@ -35,5 +36,5 @@ export const deleteRecordsHandler = kafkaHandler(
 
 function errorCodeOf(error: unknown, call: KafkaCall): number {
   const isAgainstPolicy = CodedError.is(error) && "cleanupPolicy" in error.details;
-  return isAgainstPolicy ? KAFKA_ERRORS.POLICY_VIOLATION : kafkaErrorOf(error, call);
+  return isAgainstPolicy ? KAFKA_ERRORS.POLICY_VIOLATION : lookupErrorOf(error, call);
 }

@@ -1,5 +1,5 @@
 import { KAFKA_ERRORS, offsetForLeaderEpochApi } from "@stratalog/kafka-protocol";
-import { kafkaErrorOf } from "../error-codes.ts";
+import { lookupErrorOf } from "../error-codes.ts";
 import { kafkaHandler } from "../handler.ts";
 
 /** Finds where leader epochs end. Used by `adminHandlers`. */
@@ -19,7 +19,7 @@ export const offsetForLeaderEpochHandler = kafkaHandler(
         topic,
         partitions: answers.map((answer, at) => {
           const partition = partitions[at]?.partition ?? -1;
-          if (!answer.ok) return { partition, errorCode: kafkaErrorOf(answer.error, call) };
+          if (!answer.ok) return { partition, errorCode: lookupErrorOf(answer.error, call) };
           const errorCode = KAFKA_ERRORS.NONE;
           if (answer.result === undefined) return { partition, errorCode };
           const { epoch, endOffset } = answer.result;

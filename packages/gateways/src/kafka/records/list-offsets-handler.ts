@@ -1,7 +1,7 @@
 import { KAFKA_ERRORS, listOffsetsApi, type ResponseTo } from "@stratalog/kafka-protocol";
 import type { OffsetTarget } from "@stratalog/partition";
 import type { OffsetAnswer } from "@stratalog/services";
-import { kafkaErrorOf } from "../error-codes.ts";
+import { lookupErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 
 type Partition = ResponseTo<typeof listOffsetsApi>["topics"][number]["partitions"][number];
@@ -22,7 +22,8 @@ export const listOffsetsHandler = kafkaHandler(
   listOffsetsApi,
   "describeTopic",
   async (request, call) => {
-    const topics = request.topics.map(async ({ name, partitions }) => {
+    const named = request.topics.filter(({ partitions }) => partitions.length > 0);
+    const topics = named.map(async ({ name, partitions }) => {
       const answers = partitions.map(async (asked): Promise<Partition> => {
         const { partitionIndex, timestamp, currentLeaderEpoch: leaderEpoch } = asked;
         const at = timestamp >= 0 ? { timestampMs: timestamp } : TARGETS[timestamp];
@@ -55,7 +56,7 @@ function answerToWire(
 }
 
 function errorOf(error: unknown, call: KafkaCall): number {
-  const code = kafkaErrorOf(error, call);
+  const code = lookupErrorOf(error, call);
   const isUnknown =
     code === KAFKA_ERRORS.OFFSET_NOT_AVAILABLE && call.version < NOT_AVAILABLE_SINCE;
   return isUnknown ? KAFKA_ERRORS.LEADER_NOT_AVAILABLE : code;

@@ -9,6 +9,7 @@ import {
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
   compressionTypeOf,
+  isTransactional,
   magicOf,
   totalBytesOf,
 } from "@stratalog/record-batch";
@@ -36,7 +37,8 @@ export const produceHandler = kafkaHandler(
   produceApi,
   "produce",
   async (request, call) => {
-    const topics = request.topicData.map(async ({ name, partitionData }) => {
+    const named = request.topicData.filter(({ partitionData }) => partitionData.length > 0);
+    const topics = named.map(async ({ name, partitionData }) => {
       noteTopic(call, "produce", name);
       const partitions = partitionData.map(({ index, records }) => {
         return append({ request, topic: name, partition: index, records }, call);
@@ -121,13 +123,16 @@ function refuse(
   version: number,
 ): number | undefined {
   if (ACKS[acks] === undefined) return KAFKA_ERRORS.INVALID_REQUIRED_ACKS;
-  // Transactions are not supported. A producer normally learns that before its first batch.
-  if (transactionalId !== null) return KAFKA_ERRORS.UNSUPPORTED_VERSION;
   if (records === null || records.length < BATCH_HEADER_BYTES) return KAFKA_ERRORS.INVALID_RECORD;
   // A batch that claims more bytes than were sent passes here; the partition refuses it.
   const isOneBatch =
     magicOf(records, 0) === BATCH_MAGIC && totalBytesOf(records, 0) >= records.length;
   if (!isOneBatch) return KAFKA_ERRORS.INVALID_RECORD;
+  // Transactions are not supported. A producer normally learns that before its first batch. As in
+  // Kafka, the id means nothing to any other batch: some clients send an empty one for none.
+  if (transactionalId !== null && isTransactional(records, 0)) {
+    return KAFKA_ERRORS.UNSUPPORTED_VERSION;
+  }
   if (version < ZSTD_SINCE && compressionTypeOf(records, 0) === "zstd") {
     return KAFKA_ERRORS.UNSUPPORTED_COMPRESSION_TYPE;
   }
