@@ -142,7 +142,8 @@ export class CopyAttempt {
         const sink = copy.receive(extent);
         for (let { position } = extent; position < extent.endPosition; ) {
           while (window.length >= pacer.windowPieces) await window.shift();
-          const sizeBytes = await pacer.nextPiece(extent.endPosition - position, signal);
+          const maxBytes = Math.min(extent.endPosition - position, this.#client.pieceLimit.bytes);
+          const sizeBytes = await pacer.nextPiece(maxBytes, signal);
           const range = {
             baseIndex: extent.baseIndex,
             ...(extent.generation && { generation: extent.generation }),

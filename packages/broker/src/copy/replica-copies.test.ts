@@ -169,3 +169,25 @@ test("a copy yields to the producers of its source, and still outruns its partit
   expect(rig.target.copies.throttledMs.producers).toBeGreaterThan(2_000);
   expect(rig.leader.log.sizeBytes - rig.target.log.sizeBytes).toBeLessThan(1.2 * MIB);
 });
+
+test("an idle copy over a link of 1 Mbit/s has no read that times out", async () => {
+  const rig = await rigWith(5, 1024 * MIB);
+  // After a second without records the budget allows its largest pieces.
+  await rig.time.advanceAsync(5_000);
+  let freeMs = 0;
+  for (const id of [1, 2]) {
+    const link = present(rig.network.node(brokerId(id)), "link");
+    const send = link.send.bind(link);
+    link.send = (to, lane, kind, parts) => {
+      if (lane !== "copy") return send(to, lane, kind, parts);
+      const bytes = Buffer.concat(parts);
+      const nowMs = rig.time.monotonicMs();
+      freeMs = Math.max(freeMs, nowMs) + Math.ceil(bytes.length / 125);
+      rig.time.after(freeMs - nowMs, () => void send(to, lane, kind, [bytes]));
+      return "sent";
+    };
+  }
+  await rig.copy();
+  await expectSameLog(rig);
+  expect(rig.follower.copies.bytes.out + rig.leader.copies.bytes.out).toBe(rig.progress.totalBytes);
+});

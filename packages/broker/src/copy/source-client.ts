@@ -4,10 +4,11 @@ import type { PeerHub } from "@stratalog/raft-host";
 import { type AskingReplica, type CopyCall, decodeBody, LOAD, READ } from "./copy-calls.ts";
 import type { SourceLoad } from "./copy-pacer.ts";
 import type { Load } from "./load-watch.ts";
+import { PieceLimit } from "./piece-limit.ts";
 
 /** Generous, because a source may have to read a segment's index before it answers. */
 const ASK_TIMEOUT_MS = 5_000;
-/** Enough for all reads that are in flight together to arrive at 10 Mbit/s. */
+/** For a read and those in flight before it. `PieceLimit` keeps them well within that time. */
 const READ_TIMEOUT_MS = 30_000;
 /** `growthBytesPerSecond` is a moving average over about this long. */
 const GROWTH_MS = 1_000;
@@ -25,6 +26,7 @@ export interface SourceClientOptions extends AskingReplica {
 export class SourceClient implements SourceLoad {
   load: Load = "busy";
   growthBytesPerSecond = 0;
+  readonly pieceLimit = new PieceLimit();
   readonly #options: SourceClientOptions;
   #current: BrokerId | undefined;
   #isRefreshing = false;
@@ -55,16 +57,15 @@ export class SourceClient implements SourceLoad {
 
   /** Rejects with a CodedError. */
   async read(source: BrokerId, range: SegmentRange): Promise<Uint8Array> {
-    const { calls, group, replicaEpoch, signal } = this.#options;
+    const { calls, clock, group, replicaEpoch, signal } = this.#options;
     this.#current = source;
+    const sizeBytes = range.endPosition - range.position;
+    const startMs = clock.monotonicMs();
     const options = { timeoutMs: READ_TIMEOUT_MS, signal };
-    const piece = await calls.call(
-      source,
-      READ.method,
-      encodeJson({ group, replicaEpoch, ...range }),
-      options,
-    );
-    if (piece.length === range.endPosition - range.position) return piece;
+    const piece = await calls
+      .call(source, READ.method, encodeJson({ group, replicaEpoch, ...range }), options)
+      .finally(() => this.pieceLimit.ended(sizeBytes, clock.monotonicMs() - startMs));
+    if (piece.length === sizeBytes) return piece;
     throw new CodedError("CORRUPT_BATCH", `broker ${source} sent a piece of another size`);
   }
 
