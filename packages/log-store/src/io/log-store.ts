@@ -162,7 +162,7 @@ export class LogStore {
   openCleaner(group: GroupNumber): LogCleaner {
     const entry = this.#groups.get(group);
     assert(entry !== undefined, () => `no log of group ${group}`);
-    return new LogCleaner(entry, this.#parts, this.#checkpointer);
+    return new LogCleaner(entry, this.#parts, this.#checkpointer, () => this.#isDiskFull);
   }
 
   /**

@@ -15,10 +15,11 @@ const CLEANED_BYTES_MAX = 32 * 1024 * 1024;
 /** Replaced files are removed by a checkpoint. A round asks for one after this many bytes. */
 const REPLACED_BYTES_MAX = 1024 * 1024 * 1024;
 /**
- * The share of the disk's reserve that stays free. One file may reach into it, so that a full disk
- * can be cleaned. The further parts of a large segment must not make the broker refuse producers.
+ * The share of the disk's reserve that stays free. A segment's first file may reach into the
+ * reserve. Its further files must not make the broker refuse producers, so they may do that only
+ * while producers are refused anyway: a full disk must get cleaned.
  */
-const RESERVE_SHARES = { firstFile: 1 / 4, furtherFiles: 5 / 4 };
+const RESERVE_SHARES = { reaching: 1 / 4, sparing: 5 / 4 };
 
 export interface RoundParts {
   readonly entry: GroupEntry;
@@ -28,6 +29,8 @@ export interface RoundParts {
   readonly pace: CleaningPace;
   readonly mergeSpanMs: number;
   readonly diskReserveBytes: number;
+  /** Whether producers are refused for lack of space. */
+  isDiskFull(): boolean;
   checkpoint(): Promise<void>;
   onRemoved(sizeBytes: number): void;
 }
@@ -226,7 +229,8 @@ export class CleaningRound {
     replacement.blocks = [];
     replacement.blockBytes = 0;
     if (replacement.hasNoRoom) return;
-    const share = RESERVE_SHARES[written.length === 0 ? "firstFile" : "furtherFiles"];
+    const mayReach = written.length === 0 || this.#parts.isDiskFull();
+    const share = RESERVE_SHARES[mayReach ? "reaching" : "sparing"];
     try {
       if (await this.#makeRoom(blockBytes + share * this.#parts.diskReserveBytes)) {
         const { context } = entry.segments;

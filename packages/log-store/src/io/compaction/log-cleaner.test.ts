@@ -154,6 +154,16 @@ describe("Compaction", () => {
     expect(log.segments().slice(0, -1)).toEqual(before);
   });
 
+  it("uses the reserve for all parts of a segment while producers are refused", async () => {
+    const { fixture, log, clean, offsets } = await logOf(cycle(60));
+    log.segmentBytes = 600;
+    fixture.fileSystem.capacityBytes = fixture.fileSystem.usedBytes() + 200 * 1024 * 1024;
+    await fixture.time.advanceAsync(1_000);
+    expect(await clean()).toBe(true);
+    expect(await offsets()).toHaveLength(60);
+    expect(Math.max(...log.segments().map(({ sizeBytes }) => sizeBytes))).toBeLessThan(1_000);
+  });
+
   it("keeps the header of a pinned batch for Raft, and hides it from readers", async () => {
     const { log, clean } = await logOf(cycle(1));
     await clean({ pinnedOffsets: () => [1] });

@@ -56,14 +56,21 @@ export class LogCleaner {
   readonly #entry: GroupEntry;
   readonly #store: OpenStoreParts;
   readonly #checkpointer: Checkpointer;
+  readonly #isDiskFull: () => boolean;
   /** Wall clock minus monotonic clock at the start. A jump of the wall clock expires no tombstone. */
   readonly #steadyStartMs: number;
   #round: CleaningRound | undefined;
 
-  constructor(entry: GroupEntry, store: OpenStoreParts, checkpointer: Checkpointer) {
+  constructor(
+    entry: GroupEntry,
+    store: OpenStoreParts,
+    checkpointer: Checkpointer,
+    isDiskFull: () => boolean,
+  ) {
     this.#entry = entry;
     this.#store = store;
     this.#checkpointer = checkpointer;
+    this.#isDiskFull = isDiskFull;
     const { clock } = store.settings;
     this.#steadyStartMs = clock.wallMs() - clock.monotonicMs();
   }
@@ -180,6 +187,7 @@ export class LogCleaner {
       pace,
       mergeSpanMs: policy.mergeSpanMs,
       diskReserveBytes: this.#store.settings.diskReserveBytes,
+      isDiskFull: this.#isDiskFull,
       checkpoint: () => this.#checkpoint(),
       onRemoved: (sizeBytes) => request.onRemoved?.(sizeBytes),
     });
