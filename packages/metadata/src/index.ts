@@ -34,6 +34,7 @@ export {
   type UpgradeReadiness,
   upgradeReadiness,
 } from "./core/upgrade-readiness.ts";
+export { PRODUCER_ID_BLOCK } from "./core/commands/allocate-producer-ids.ts";
 export { refuseEarlyPlacement } from "./core/commands/named-replicas.ts";
 export { refuseBeforeUpgrade } from "./core/commands/change-replicas.ts";
 export { brokerIdShape, groupShape, reasonShape, replicaShape } from "./core/fields.ts";

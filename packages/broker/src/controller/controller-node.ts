@@ -16,7 +16,7 @@ import { serveController } from "./controller-server.ts";
 import { FeatureLevelGate, type FeatureLevelMark } from "./feature-level-gate.ts";
 import { MetadataFeed } from "./metadata-feed.ts";
 import { MetadataFollower } from "./metadata-follower.ts";
-import { type ControllerReplica, metadataMachine } from "./metadata-machine.ts";
+import { type ControllerReplica, leadingMetadataMachine } from "./metadata-machine.ts";
 import { type ClusterView, MetadataView } from "./metadata-view.ts";
 import type { Calls } from "./peer-calls.ts";
 import type { StateLog } from "./state-log.ts";
@@ -107,7 +107,7 @@ export class ControllerNode {
     const shared = { clock, timers, logger };
     const machine = await ReplicatedStateMachine.open({
       ...shared,
-      definition: metadataMachine,
+      definition: leadingMetadataMachine({ clock, random }),
       store,
       keyPrefix: CONTROLLER_PREFIX,
       random,

@@ -1,3 +1,4 @@
+import type { Clock, Random } from "@stratalog/base";
 import {
   type ControllerCommand,
   type ControllerResponse,
@@ -9,6 +10,7 @@ import {
   replayMetadata,
 } from "@stratalog/metadata";
 import type { ReplicatedStateMachine, StateMachineDefinition } from "@stratalog/state-machine";
+import { ProducerIdSkips } from "./producer-id-skips.ts";
 
 /** The controller's state machine: the cluster's metadata. */
 export const metadataMachine: StateMachineDefinition<
@@ -23,6 +25,20 @@ export const metadataMachine: StateMachineDefinition<
   replay: replayMetadata,
   ...metadataFormat,
 };
+
+/** The machine of a replica that may lead: it gives no producer id twice, even after a restore. */
+export function leadingMetadataMachine(options: {
+  readonly clock: Clock;
+  readonly random: Random;
+}): typeof metadataMachine {
+  const skips = new ProducerIdSkips(options);
+  const firstProducerId = (counter: number): number => skips.firstId(counter);
+  return {
+    ...metadataMachine,
+    handle: (image, command, context) =>
+      handleControllerCommand(image, command, { ...context, firstProducerId }),
+  };
+}
 
 /** One replica of the controller's state machine. */
 export type ControllerReplica = ReplicatedStateMachine<

@@ -182,7 +182,7 @@ export function handleControllerCommand(
     case "alter-settings":
       return handleAlterSettings(image, command);
     case "allocate-producer-ids":
-      return handleAllocateProducerIds(image, command);
+      return handleAllocateProducerIds(image, context);
     case "raise-feature-level":
       return handleRaiseFeatureLevel(image, command);
     case "want-replicas":

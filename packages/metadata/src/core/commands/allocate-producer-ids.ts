@@ -1,11 +1,10 @@
-import { accept, shape, type Shaped } from "@stratalog/base";
+import { accept, shape } from "@stratalog/base";
 import { brokerIdShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
-import type { CommandResult } from "./command-result.ts";
+import type { CommandResult, ControllerContext } from "./command-result.ts";
 
 /** Requests a block of producer ids, which the broker assigns to its producers. */
 export const allocateProducerIdsShape = shape.object({ brokerId: brokerIdShape });
-export type AllocateProducerIds = Shaped<typeof allocateProducerIdsShape>;
 
 /** Ids [firstProducerId, firstProducerId + count), never used before. */
 export interface ProducerIdBlock {
@@ -13,15 +12,15 @@ export interface ProducerIdBlock {
   readonly count: number;
 }
 
-/** Ids per block. A broker that stops wastes the rest of its block; there are 2^53 ids. */
+/** Ids per block. A broker that stops wastes the rest of its block. */
 export const PRODUCER_ID_BLOCK = 1_000;
 
 /** Gives a broker the next block of producer ids. */
 export function handleAllocateProducerIds(
   image: MetadataImage,
-  _command: AllocateProducerIds,
+  context: ControllerContext,
 ): CommandResult<ProducerIdBlock> {
-  const firstProducerId = image.nextProducerId;
+  const firstProducerId = context.firstProducerId?.(image.nextProducerId) ?? image.nextProducerId;
   const nextProducerId = firstProducerId + PRODUCER_ID_BLOCK;
   return accept([{ type: "producer-ids-allocated", nextProducerId }], {
     firstProducerId,

@@ -4,6 +4,8 @@ import type { MetadataRecord } from "../records.ts";
 /** Inputs of a handler besides the image. */
 export interface ControllerContext {
   readonly random: Random;
+  /** Where the next block of producer ids begins, at or above the counter. Default: at it. */
+  readonly firstProducerId?: (counter: number) => number;
 }
 
 /** The result of a command: metadata records, or a refusal. */
