@@ -1,5 +1,6 @@
 import { brokerId } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
+import { CALL } from "./changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 
 // The controller's voters, seeds and data directories change under whole brokers in simulated time.
@@ -138,12 +139,15 @@ describe("a data directory", () => {
       await cluster.start(id);
       await cluster.pass(500);
     }
+    const producerId = () => cluster.settled(cluster.services.cluster.nextProducerId(CALL));
+    const forgotten = await producerId();
     for (const [at, copy] of copies.entries()) {
       cluster.crash(at + 1);
       cluster.putDisk(at + 1, copy);
     }
     await cluster.start(1, 2, 3, 4);
     expect(await cluster.read(0)).toEqual(["first"]);
+    expect(await producerId()).toBeGreaterThan(forgotten);
   });
 
   it("that a broker without seeds has lost forms no second cluster, and harms nobody", async () => {
@@ -165,14 +169,19 @@ describe("a data directory", () => {
     await cluster.healed();
   });
 
-  it("of a broker that was decommissioned while it was down is refused", async () => {
+  it("of a broker that was decommissioned while it was down leaves without a failure", async () => {
     using cluster = await OperatedCluster.found(3, 1);
     await cluster.start(4);
     cluster.crash(3);
     await cluster.decommission(3);
     await cluster.healed();
-    expect(await cluster.tryStart(3)).toContain("broker 3 was decommissioned");
+    expect(await cluster.tryStart(3)).toBe("waits");
+    expect(cluster.lines.join()).toMatch(/3: this broker was decommissioned and stops.*3: stopped/);
+    expect(await cluster.tryStart(3)).toMatch(/^broker 3 was decommissioned/);
+    // A new directory under that number fails, and must ask the cluster at each start.
     cluster.wipe(3);
     expect(await cluster.tryStart(3)).toContain("broker 3 was decommissioned");
+    for (const id of [1, 2, 4]) cluster.crash(id);
+    expect(await cluster.tryStart(3)).toBe("waits");
   });
 });

@@ -78,6 +78,8 @@ export async function startBroker(environment: Environment, config: BrokerConfig
 /** Share of the stop timeout for open calls to end. */
 const CALL_GRACE_SHARE = 0.2;
 const ADMISSION_POLL_MS = 10;
+/** How long a broker whose registration is refused waits for the metadata that says why. */
+const REFUSAL_WAIT_MS = 2_000;
 
 /**
  * One broker from start to stop, and the map of its parts: `start`, `#enterCluster` and `#register`
@@ -231,11 +233,24 @@ class RunningBroker implements Broker {
     this.#refuseAfterStop();
     await countStart(parts.storage.directory.keyValue);
     this.#refuseAfterStop();
-    await node.register(registrationOf(parts, clusterId, this.#ports));
+    try {
+      await node.register(registrationOf(parts, clusterId, this.#ports));
+    } catch (error) {
+      if (CodedError.from(error).code === "INVALID_CONFIG") await this.#awaitRemoval();
+      throw error;
+    }
     await parts.access.admitClients(node);
     this.#refuseAfterStop();
     this.#status.enter("running");
     this.#environment.logger.info({ clusterId }, "ready");
+  }
+
+  /** The metadata may show that this broker was decommissioned, which stops it without a failure. */
+  async #awaitRemoval(): Promise<void> {
+    for (let waitedMs = 0; waitedMs < REFUSAL_WAIT_MS; waitedMs += ADMISSION_POLL_MS) {
+      if (this.#stopping !== undefined) return;
+      await sleep(this.#environment.steadyTime.timers, ADMISSION_POLL_MS);
+    }
   }
 
   stop(): Promise<void> {

@@ -1,6 +1,8 @@
 import {
   brokerId,
   type Clock,
+  CodedError,
+  type ErrorCode,
   type FeatureLevels,
   type KeyValueStore,
   type Logger,
@@ -139,7 +141,7 @@ const SERVER: readonly CertificatePurpose[] = ["serverAuth"];
 export function nodeEnvironment(
   config: BrokerConfig,
   options: {
-    /** Default: logs the reason and ends the process with code 70 immediately. */
+    /** Default: logs the reason and ends the process immediately. */
     readonly onFatal?: (reason: string, error: unknown) => void;
     readonly logger?: Logger;
   } = {},
@@ -157,6 +159,10 @@ export function nodeEnvironment(
       ? undefined
       : new TlsFiles({ config, purposes, ...machineTime, logger: logger.child({ part: "tls" }) });
   const endProcess = (reason: string, error: unknown): void => {
+    if (CodedError.is(error) && REFUSALS.has(error.code)) {
+      logger.error({ code: error.code, reason }, `the broker ends: ${error.message}`);
+      process.exit(EXIT_REFUSED);
+    }
     logger.error({ error, reason }, "fatal error: the broker ends its process");
     process.exit(EXIT_FATAL);
   };
@@ -206,3 +212,12 @@ export function nodeEnvironment(
 
 /** Exit code after an error that the broker must not continue from (EX_SOFTWARE). */
 export const EXIT_FATAL = 70;
+/** Exit code when the cluster does not take the broker, as when its start is refused. */
+const EXIT_REFUSED = 1;
+/** Errors that say what the operator must change. Neither the disk nor the broker has failed. */
+const REFUSALS: ReadonlySet<ErrorCode> = new Set([
+  "DIRECTORY_UNUSABLE",
+  "INVALID_CONFIG",
+  "CLUSTER_ID_MISMATCH",
+  "UNSUPPORTED_VERSION",
+]);

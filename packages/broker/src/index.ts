@@ -19,3 +19,4 @@ export {
 } from "./recover/recover-cluster.ts";
 export type { RecoveredLog, RecoveryReport } from "./recover/recovery-report.ts";
 export { readAdminFile } from "./access/admin-file.ts";
+export { isDecommissioned } from "./lifecycle/own-directory.ts";

@@ -98,6 +98,12 @@ export class StoredMetadata {
     return this.#writing;
   }
 
+  /** Stops following, and removes what is stored. */
+  async discard(): Promise<void> {
+    await this.stop();
+    await this.#snapshots.clear();
+  }
+
   /** Writes the last image, unless the disk is full. */
   async stop(): Promise<void> {
     this.#stopFollowing?.();

@@ -7,7 +7,7 @@ import { refuseForGood } from "../formation/directory-check.ts";
 
 /**
  * Throws DIRECTORY_UNUSABLE if the metadata says that this data directory was replaced or its
- * broker removed. Ends the broker if later metadata says so. Called by `startBroker`.
+ * broker removed. Ends the broker if later metadata says so.
  */
 export function watchOwnDirectory(
   stored: StoredMetadata,
@@ -18,18 +18,29 @@ export function watchOwnDirectory(
   const self = brokerId(identity.brokerId);
   const refusalOf = (image: MetadataImage): CodedError | undefined => {
     const why = refuseForGood(image, { ...identity, brokerId: self });
-    return why === undefined ? undefined : new CodedError("DIRECTORY_UNUSABLE", why);
+    if (why === undefined) return undefined;
+    const details = { isRemoved: brokerStateOf(image, self).status === "removed" };
+    return new CodedError("DIRECTORY_UNUSABLE", why, { details });
   };
+  const registers = ({ brokers }: MetadataImage): boolean =>
+    brokers.get(self)?.directoryId === identity.directoryId;
   const known = refusalOf(stored.image);
   if (known !== undefined) throw known;
-  let wasRegistered = false;
+  let wasMember = registers(stored.image);
   stored.onChange((image) => {
-    wasRegistered ||= stored.isCurrent;
+    wasMember ||= registers(image);
     const refusal = refusalOf(image);
     if (refusal === undefined) return;
     const end = (): void => environment.onFatal(refusal.message, refusal);
-    // A decommissioned broker stops gracefully. Any other refusal is stored and then fatal.
-    if (wasRegistered && brokerStateOf(image, self).status === "removed") onDecommissioned();
-    else stored.flush().then(end, end);
+    if (!isDecommissioned(refusal)) stored.flush().then(end, end);
+    else if (wasMember) onDecommissioned();
+    // A new directory under a removed number is a mistake in the settings. It keeps no metadata, so
+    // that its next start does not pass for that of the broker which has left.
+    else stored.discard().then(end, end);
   });
+}
+
+/** Whether a start was refused because the broker has left its cluster, which is no failure. */
+export function isDecommissioned(error: unknown): boolean {
+  return CodedError.is(error) && error.details["isRemoved"] === true;
 }

@@ -1,9 +1,10 @@
-import { machineTime, machineTimers, sleep } from "@stratalog/base";
+import { CodedError, machineTime, machineTimers, sleep } from "@stratalog/base";
 import {
   type Broker,
   type BrokerConfig,
   configReference,
   EXIT_FATAL,
+  isDecommissioned,
   loadBrokerConfig,
   nodeEnvironment,
   readAdminFile,
@@ -49,6 +50,11 @@ export async function runBroker(
   try {
     broker = await Promise.race([starting, stopAsked]);
   } catch (error) {
+    // Supervisors start a broker again after every exit code but 0.
+    if (isDecommissioned(error)) {
+      context.output.note(CodedError.from(error).message);
+      return EXIT.ok;
+    }
     const failure = diskFailure(error);
     if (failure === undefined) throw error;
     context.output.note(errorLine(failure));
