@@ -1,54 +1,17 @@
 import { accessRecordsOf } from "@stratalog/access";
-import { type KeyValueStore, silentLogger } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
 import { recoverCluster, surveyDirectories } from "@stratalog/broker";
-import { BUILD_FEATURE_LEVELS, topicByName } from "@stratalog/metadata";
+import { topicByName } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
 import { enforce } from "./administrator.ts";
 import { CALL } from "./changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
-import { DATA_DIRECTORY } from "./simulated-machine.ts";
+import { directoryOf, recover } from "./stopped-directories.ts";
 
 // Recovery from a lost majority, on the disks of simulated brokers.
 
 const NO_BALANCE = "auto.replica.rebalance.enable=false";
 /** One in so many syncs of a recovery is interrupted. */
 const CUT_STRIDE = Number(process.env["CUT_STRIDE"] ?? 12);
-
-/** The directory of a stopped broker. `beforeSync` is called before each sync of files or keys. */
-function directoryOf(
-  cluster: OperatedCluster,
-  id: number,
-  beforeSync = (): Promise<void> => Promise.resolve(),
-) {
-  const { fileSystem, keyValue } = cluster.diskOf(id);
-  fileSystem.observer = ({ operation }) => (/sync/i.test(operation) ? beforeSync() : undefined);
-  const store: KeyValueStore = {
-    get: (key) => keyValue.get(key),
-    entries: (range) => keyValue.entries(range),
-    write: (...write) => beforeSync().then(() => keyValue.write(...write)),
-    close: () => Promise.resolve(),
-  };
-  const clock = new ManualTime();
-  const environment = {
-    fileSystem,
-    openKeyValueStore: () => Promise.resolve(store),
-    clock,
-    timers: clock,
-    random: cluster.random,
-    logger: silentLogger,
-    featureLevels: BUILD_FEATURE_LEVELS,
-  };
-  return { environment, path: DATA_DIRECTORY };
-}
-
-function recover(cluster: OperatedCluster, ids: readonly number[], isDryRun = false) {
-  return recoverCluster({
-    directories: ids.map((id) => directoryOf(cluster, id)),
-    surveys: [],
-    isDryRun,
-  });
-}
 
 function commit(cluster: OperatedCluster, offset: number): Promise<unknown> {
   const offsets = [{ topic: "orders", partition: 0, offset, metadata: "" }];

@@ -10,6 +10,12 @@ export type { RecoveredGroup } from "./io/group-table.ts";
 export type { LogCopy } from "./io/log-copy.ts";
 export { LogStore } from "./io/log-store.ts";
 export { inspectLogs, type LogReport } from "./io/log-inspector.ts";
+export {
+  listSetAside,
+  readSetAside,
+  restoreSetAside,
+  type SetAsideLog,
+} from "./io/set-aside-logs.ts";
 export { NodeFileSystem } from "./io/node-file-system.ts";
 export { type FileSystem, FileSystemError, isDiskFull } from "./ports/file-system.ts";
 export type { CompactionPolicy, RoundOutcome } from "./core/compaction/round-plan.ts";

@@ -49,6 +49,9 @@ export function openRepairs(
   });
   const oldFiles = new OldFiles({
     ...shared,
+    brokerId: parts.brokerId,
+    isCurrent: () => parts.storedMetadata.isCurrent,
+    wasLed: (group) => leaders.leaderOf(group) !== undefined,
     logs: parts.storage.logs,
     keepMs: config.repair.keepFilesMs,
     needsRoom: () => roomBytes(parts) === 0,

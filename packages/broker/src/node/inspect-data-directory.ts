@@ -1,7 +1,7 @@
 import { access, constants, cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { CodedError } from "@stratalog/base";
+import { CodedError, type KeyValueStore } from "@stratalog/base";
 import {
   type Frame,
   type GroupDescriptor,
@@ -12,6 +12,7 @@ import {
 import { decodeBatch, loadCodec } from "@stratalog/record-batch";
 import { LevelKeyValueStore } from "./level-key-value-store.ts";
 import { hasListedLock } from "./listed-lock.ts";
+import { exportSetAside, type OldFilesReport } from "./export-set-aside.ts";
 
 /** A record as stored in a data directory. */
 export interface StoredRecord {
@@ -31,10 +32,21 @@ export interface StoredRecord {
  * when its checkpoints cannot be read. Called by `run-log.ts` (cli), `runInspect` (cli) and
  * `runVerify` (cli).
  */
-export async function inspectDataDirectory(
+export function inspectDataDirectory(
   path: string,
   onFrame?: (frame: Frame, group: GroupDescriptor) => void,
 ): Promise<LogReport> {
+  return withDirectory(path, (parts) => inspectLogs({ ...parts, ...(onFrame && { onFrame }) }));
+}
+
+async function withDirectory<T>(
+  path: string,
+  use: (parts: {
+    fileSystem: NodeFileSystem;
+    keyValue: KeyValueStore;
+    directory: string;
+  }) => Promise<T>,
+): Promise<T> {
   const directory = resolve(path);
   await refuseOpenDirectory(directory);
   const scratch = await mkdtemp(join(tmpdir(), "strata-log-"));
@@ -44,8 +56,7 @@ export async function inspectDataDirectory(
     await shareLock(directory, copy);
     const keyValue = await openCopy(directory, copy);
     try {
-      const parts = { fileSystem: new NodeFileSystem(), keyValue, directory };
-      return await inspectLogs({ ...parts, ...(onFrame === undefined ? {} : { onFrame }) });
+      return await use({ fileSystem: new NodeFileSystem(), keyValue, directory });
     } finally {
       await keyValue.close();
     }
@@ -54,20 +65,50 @@ export async function inspectDataDirectory(
   }
 }
 
+/** What an export has read. */
+export interface ExportReport extends LogReport {
+  readonly oldFiles: readonly OldFilesReport[];
+}
+
 /**
  * Passes every record of the partitions' segments to `onRecord`, partition by partition in order of
- * offsets. Resolves with the report of the inspection.
+ * offsets. A partition without records here is read from the latest files that were set aside.
  */
 export async function exportDataDirectory(
   path: string,
   onRecord: (record: StoredRecord) => void,
-): Promise<LogReport> {
+  options: {
+    /** Default: all. */
+    readonly topics?: readonly string[] | undefined;
+    /** Reads all files that were set aside, and no others. */
+    readonly isSetAsideOnly?: boolean | undefined;
+  } = {},
+): Promise<ExportReport> {
+  const { topics, isSetAsideOnly = false } = options;
   for (const compression of ["gzip", "zstd"] as const) await loadCodec(compression);
-  return inspectDataDirectory(path, (frame, { topic, partition }) => {
+  const isWanted = (topic: string): boolean => topics?.includes(topic) !== false;
+  const exported = new Set<number>();
+  const onFrame = (
+    frame: Frame,
+    { group, topic, partition }: Omit<GroupDescriptor, "kind">,
+  ): void => {
     if (frame.kind !== "data" || topic === undefined || partition === undefined) return;
+    exported.add(group);
     for (const record of decodeBatch(frame.payload)) {
       onRecord({ ...record, topic, partition, offset: BigInt(record.offset) });
     }
+  };
+  return withDirectory(path, async (parts) => {
+    const report = await inspectLogs({
+      ...parts,
+      onFrame: (frame, log) => {
+        if (!isSetAsideOnly && isWanted(log.topic ?? "")) onFrame(frame, log);
+      },
+    });
+    const shouldRead = (group: number): boolean => isSetAsideOnly || !exported.has(group);
+    const oldFiles = await exportSetAside({ ...parts, isWanted, shouldRead, onFrame });
+    const problems = [...report.problems, ...oldFiles.flatMap((files) => files.problems)];
+    return { ...report, problems, oldFiles };
   });
 }
 

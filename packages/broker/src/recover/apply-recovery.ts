@@ -10,6 +10,7 @@ import { saveFormationRecord } from "../formation/formation-record.ts";
 import { forgetPartition } from "../replicas/open-partition.ts";
 import { rewindCommitted } from "./committed-offsets.ts";
 import type { PlannedGroup, RecoveryPlan } from "./recovery-plan.ts";
+import { copySetAside } from "./set-aside-copies.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
 
 /**
@@ -80,7 +81,10 @@ async function restartGroup(
   const { group, topic } = planned;
   const { index, revision } = plan;
   const { replica, term } = present(planned.restart, "the group's voter");
-  const log = await logs.createGroup(newDescriptor(planned, replica.replicaEpoch));
+  const descriptor = newDescriptor(planned, replica.replicaEpoch);
+  const source = planned.remains.best?.setAside;
+  if (source !== undefined) await copySetAside(stopped, source, descriptor);
+  const log = await logs.createGroup(descriptor);
   const hardState = { term, vote: 0, commit: log.hardState.commit };
   await write(logs, { group, frames: [], hardState });
   // Consumer groups must not stay beyond the ends of partitions that have lost records.

@@ -50,6 +50,18 @@ const logShape = shape.exact({
 });
 export type LogSurvey = Shaped<typeof logShape>;
 
+/** A log that was set aside when its replica moved away or was replaced. */
+const setAsideShape = shape.exact({
+  group: shape.converted(count, groupNumber, "a group number"),
+  topicId: shape.text,
+  replicaEpoch: count,
+  setAsideMs: count,
+  lastTerm: count,
+  lastIndex: count,
+  nextOffset: count,
+});
+export type SetAsideSurvey = Shaped<typeof setAsideShape>;
+
 /**
  * A survey: all that `strata cluster recover` needs to know of one data directory. It contains no
  * records of clients.
@@ -66,6 +78,8 @@ const surveyShape = shape.exact({
   /** Only on a voter of the controller: the metadata with its uncommitted entries applied too. */
   logged: shape.optional(imageShape),
   logs: shape.list(logShape),
+  /** Absent when there are none. */
+  setAside: shape.optional(shape.list(setAsideShape)),
 });
 export type DirectorySurvey = Shaped<typeof surveyShape>;
 
@@ -91,14 +105,14 @@ export function encodeSurveys(surveys: readonly DirectorySurvey[]): Uint8Array {
  * other machines may have carried out already.
  */
 export function stillDescribes(earlier: DirectorySurvey, now: DirectorySurvey): boolean {
-  const essenceOf = ({ clusterId, directoryId, logs }: DirectorySurvey): string => {
+  const essenceOf = ({ clusterId, directoryId, logs, setAside }: DirectorySurvey): string => {
     const ends = logs.map(({ group, replicaEpoch, content }) => [
       group,
       replicaEpoch,
       content?.nextOffset,
       content?.membership?.revision,
     ]);
-    return JSON.stringify([clusterId, directoryId, ends]);
+    return JSON.stringify([clusterId, directoryId, ends, setAside?.map((log) => log.setAsideMs)]);
   };
   return essenceOf(earlier) === essenceOf(now);
 }

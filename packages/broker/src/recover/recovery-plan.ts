@@ -162,6 +162,10 @@ function restartOf(
     const brokerId = present(survivors[group % survivors.length], "a survivor");
     return { replica: { brokerId, replicaEpoch: revision as ReplicaEpoch }, term };
   }
+  // The directory may also have an empty log of the replica that was set aside.
+  if (best.setAside !== undefined) {
+    return { replica: { ...best.replica, replicaEpoch: revision as ReplicaEpoch }, term };
+  }
   // A coordinator must also restart if its consumers have committed offsets of lost records: those
   // offsets can only be set back in the log of a sole voter.
   const mustRewind = best.committed.some(

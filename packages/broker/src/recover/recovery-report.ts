@@ -16,6 +16,8 @@ export interface RecoveredLog {
   readonly left: "majority" | "minority" | "none";
   /** The broker with the most recent copy. */
   readonly brokerId: number | undefined;
+  /** Present when that copy is in the old files of a replica that had moved away. */
+  readonly isSetAside?: true;
   /** The offset after the last record that is left. */
   readonly endOffset: number;
   /** The highest offset that consumers committed, if it is above `endOffset`: proof of a loss. */
@@ -75,6 +77,7 @@ function logOf(
     kind: topic?.kind ?? "controller",
     left: best === undefined ? "none" : share,
     brokerId: best?.replica.brokerId,
+    ...(best?.setAside !== undefined && { isSetAside: true }),
     endOffset,
     committedOffset: !isComplete && highest > endOffset ? highest : undefined,
     damagedCount,

@@ -1,5 +1,5 @@
 import { CodedError, deferred } from "@stratalog/base";
-import { LogStore } from "@stratalog/log-store";
+import { type FileSystem, LogStore } from "@stratalog/log-store";
 import { BrokerDirectory } from "../directory/broker-directory.ts";
 import type { Environment } from "../environment.ts";
 
@@ -12,6 +12,7 @@ export type DiskEnvironment = Pick<
 /** The data directory of a stopped broker, locked while it is open. */
 export interface StoppedDirectory {
   readonly directory: BrokerDirectory;
+  readonly fileSystem: FileSystem;
   readonly logs: LogStore;
   /** Rejects when the log store cannot write. Its pending writes then never end. */
   readonly failure: Promise<never>;
@@ -66,7 +67,7 @@ export async function openStoppedDirectory(
         await directory.close();
       }
     };
-    return { directory, logs, failure: failure.promise, close };
+    return { directory, fileSystem, logs, failure: failure.promise, close };
   } catch (error) {
     await directory.close();
     throw error;

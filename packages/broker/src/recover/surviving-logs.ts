@@ -4,19 +4,24 @@ import {
   type ReplicaIdentity,
   replicaNumber,
 } from "@stratalog/base";
-import { foundersOf, type MetadataImage, type PlacedGroup } from "@stratalog/metadata";
+import { foundersOf, hasReplica, type MetadataImage, type PlacedGroup } from "@stratalog/metadata";
 import { startNumberOf } from "../directory/incarnation.ts";
-import type { DirectorySurvey, LogContent, LogSurvey } from "./directory-survey.ts";
+import type { DirectorySurvey, LogContent, LogSurvey, SetAsideSurvey } from "./directory-survey.ts";
 
 /** An undamaged log in one of the directories. */
 interface SurvivingLog extends LogContent {
   readonly replica: ReplicaIdentity;
   readonly isOlderCopy: boolean;
+  /** Present when the log was set aside, and so belongs to no replica any more. */
+  readonly setAside?: SetAsideSurvey;
 }
 
 /** What is left of one Raft group. */
 export interface GroupRemains {
-  /** The log that would win an election; undefined when none is left. */
+  /**
+   * The log that would win an election or, without a majority, one that was set aside and has more.
+   * Undefined when none is left.
+   */
   readonly best: SurvivingLog | undefined;
   /** The highest term that a survivor has seen. */
   readonly term: number;
@@ -49,6 +54,7 @@ export function isBehindItself(survey: DirectorySurvey, image: MetadataImage): b
 export class SurvivingLogs {
   readonly #image: MetadataImage;
   readonly #logs = new Map<GroupNumber, (LogSurvey & { readonly survey: DirectorySurvey })[]>();
+  readonly #setAside = new Map<GroupNumber, SurvivingLog[]>();
 
   constructor(surveys: readonly DirectorySurvey[], image: MetadataImage) {
     this.#image = image;
@@ -56,15 +62,24 @@ export class SurvivingLogs {
       for (const log of survey.logs) {
         this.#logs.set(log.group, [...(this.#logs.get(log.group) ?? []), { ...log, survey }]);
       }
+      for (const log of survey.setAside ?? []) {
+        const others = this.#setAside.get(log.group) ?? [];
+        this.#setAside.set(log.group, [...others, survivorOf(log, survey)]);
+      }
     }
   }
 
   remainsOf({ group, topic, set }: PlacedGroup): GroupRemains {
     const found = this.#logs.get(group)?.filter(({ topicId }) => topicId === topic?.topicId) ?? [];
+    const setAside = (this.#setAside.get(group) ?? [])
+      .filter((log) => log.setAside?.topicId === topic?.topicId)
+      .toSorted(compareLogs);
+    const oldReplicas = setAside.map((log) => log.replica);
     const logs = found
       .flatMap(({ content, survey, replicaEpoch }): SurvivingLog[] => {
         const replica = { brokerId: survey.brokerId, replicaEpoch: replicaEpoch as ReplicaEpoch };
-        const isOlderCopy = isBehindItself(survey, this.#image);
+        // Metadata from before a move opens a replica again, empty, beside its old files.
+        const isOlderCopy = isBehindItself(survey, this.#image) || hasReplica(oldReplicas, replica);
         return content === undefined ? [] : [{ ...content, replica, isOlderCopy }];
       })
       .toSorted(compareLogs);
@@ -85,11 +100,24 @@ export class SurvivingLogs {
       (log.membership?.revision ?? 0) <= revision &&
       log.replica.replicaEpoch < this.#image.nextEpoch;
     return {
-      best,
-      term: Math.max(0, ...logs.map(({ term }) => term)),
+      best: isComplete ? best : (setAside.find((log) => hasMore(log, best)) ?? best),
+      term: Math.max(0, ...[...logs, ...setAside].map(({ term }) => term)),
       isComplete,
       canContinue: isComplete && set.wanted === undefined && logs.every(isKnown),
       damagedCount: found.length - logs.length,
     };
   }
+}
+
+function survivorOf(setAside: SetAsideSurvey, { brokerId }: DirectorySurvey): SurvivingLog {
+  const { lastTerm, lastIndex, nextOffset, replicaEpoch } = setAside;
+  const content = { lastTerm, lastIndex, nextOffset, term: lastTerm, isChanging: false };
+  const replica = { brokerId, replicaEpoch: replicaEpoch as ReplicaEpoch };
+  return { ...content, committed: [], replica, isOlderCopy: true, setAside };
+}
+
+/** The term of a log without records says nothing: it rises with each start of an empty replica. */
+function hasMore(setAside: LogContent, best: LogContent | undefined): boolean {
+  if (best === undefined || best.nextOffset === 0) return true;
+  return setAside.nextOffset > best.nextOffset && setAside.lastTerm >= best.lastTerm;
 }

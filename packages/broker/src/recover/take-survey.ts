@@ -8,6 +8,7 @@ import { loadImage, STORED_METADATA_PREFIX } from "../controller/stored-metadata
 import { nextStartNumber } from "../directory/start-count.ts";
 import { highestCommitted } from "./committed-offsets.ts";
 import type { DirectorySurvey, LogContent, LogSurvey } from "./directory-survey.ts";
+import { surveySetAside } from "./set-aside-copies.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
 
 /**
@@ -39,6 +40,7 @@ export async function takeSurvey(stopped: StoppedDirectory): Promise<DirectorySu
     });
     logs.push({ ...found.descriptor, ...(content && { content }) });
   }
+  const setAside = await surveySetAside(stopped, image);
   return {
     version: 1,
     clusterId: present(identity.clusterId, "the directory's cluster"),
@@ -48,6 +50,7 @@ export async function takeSurvey(stopped: StoppedDirectory): Promise<DirectorySu
     committed: { index, records: recordsOf(image) },
     ...(logged && { logged }),
     logs,
+    ...(setAside.length > 0 && { setAside }),
   };
 }
 

@@ -1,13 +1,18 @@
-import type { Clock, Logger, Timer, Timers } from "@stratalog/base";
+import type { BrokerId, Clock, GroupNumber, Logger, Timer, Timers } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
-import { allGroups, type PlacedGroup } from "@stratalog/metadata";
+import { allGroups, type PlacedGroup, replicaOn } from "@stratalog/metadata";
 import type { ClusterView } from "../controller/metadata-view.ts";
 
 const INTERVAL_MS = { min: 1_000, max: 10_000 };
 
 interface OldFilesOptions {
   readonly logs: Pick<LogStore, "purgeSetAside">;
+  readonly brokerId: BrokerId;
   readonly view: ClusterView;
+  /** Whether the view has all that was committed before this start. */
+  isCurrent(): boolean;
+  /** Whether a partition has had a leader since this start. */
+  wasLed(group: GroupNumber): boolean;
   readonly keepMs: number;
   /** Whether the disk is too full to keep anything that it can do without. */
   needsRoom(): boolean;
@@ -19,13 +24,15 @@ interface OldFilesOptions {
 
 /**
  * Deletes the files of replicas that were set aside (renamed when the replica was dropped), after
- * `keepMs` or when the disk needs room. They stay while their group's replicas are changing: a
- * damaged replica may hold the last copy of a record. Created by `openRepairs`.
+ * `keepMs` or when the disk needs room. They stay while they may hold the last copy of a record:
+ * while their group's replicas are changing, and when a restore has undone half of a move.
  */
 export class OldFiles {
   readonly #options: OldFilesOptions;
   #timer: Timer | undefined;
   #isStopped = false;
+  /** Groups whose old files have had their warning. */
+  readonly #warned = new Set<GroupNumber>();
   #purging: Promise<void> | undefined;
 
   constructor(options: OldFilesOptions) {
@@ -52,12 +59,13 @@ export class OldFiles {
   async #purge(): Promise<void> {
     const { logs, view, keepMs, wallClock, logger } = this.#options;
     let groups: ReadonlyMap<number, PlacedGroup> | undefined;
-    const purged = await logs.purgeSetAside(({ group, setAsideMs }) => {
-      if (this.#isStopped) return false;
+    const purged = await logs.purgeSetAside(({ group, replicaEpoch, setAsideMs }) => {
+      if (this.#isStopped || !this.#options.isCurrent()) return false;
       groups ??= new Map(allGroups(view.image).map((placed) => [placed.group, placed]));
       const placed = groups.get(group);
       // An unknown group below `nextGroup` was deleted. Any other is newer than this metadata.
       if (placed === undefined) return group < view.image.nextGroup;
+      if (this.#mayBeLastCopy(placed, replicaEpoch)) return false;
       const isOld = wallClock.wallMs() - setAsideMs >= keepMs;
       // `wanted` is present while the group's replicas are changing.
       return placed.set.wanted === undefined && (isOld || this.#options.needsRoom());
@@ -66,5 +74,25 @@ export class OldFiles {
       const name = groups?.get(group)?.name ?? "a deleted topic";
       logger.info({ group, name, step: "deleted" }, `deleted the old files of ${name}`);
     }
+  }
+
+  /**
+   * In a cluster that was restored from copies of different moments, the metadata may place a
+   * partition where no copy has it. It then has no leader, or begins again empty on this broker.
+   */
+  #mayBeLastCopy({ group, name, topic, set }: PlacedGroup, replicaEpoch: number): boolean {
+    const { brokerId, logger } = this.#options;
+    if (topic?.kind !== "clients") return false;
+    if (replicaOn(set, brokerId)?.replicaEpoch !== replicaEpoch)
+      return !this.#options.wasLed(group);
+    if (!this.#warned.has(group)) {
+      this.#warned.add(group);
+      logger.error(
+        { group, name },
+        `the metadata is older than the move of ${name} from this broker, whose old files are kept; ` +
+          "if the partition lacks records, stop all brokers and run `strata cluster recover`",
+      );
+    }
+    return true;
   }
 }

@@ -74,8 +74,12 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
       rebuiltTopics,
     ],
     [
-      "damaged copies, which `strata log export` reads only before the recovery",
+      "damaged copies, which `strata log export` reads as far as they hold",
       damaged.map(({ name }) => name),
+    ],
+    [
+      "taken from the old files of a replica that had moved",
+      logs.filter((log) => log.isSetAside).map(({ name }) => name),
     ],
     [`brokers of the new cluster ${clusterId}`, survivingBrokers],
     ["brokers whose data directories can never take part again", lostBrokers],

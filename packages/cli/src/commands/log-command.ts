@@ -12,6 +12,7 @@ export interface LogReportOptions {
 export interface LogExportOptions {
   /** Default: all. */
   readonly topic?: readonly string[];
+  readonly setAside?: boolean;
 }
 
 /**
@@ -45,6 +46,7 @@ Examples:
     .command("export <directory>")
     .description("Prints the records in the segments, one JSON object a line.")
     .option("--topic <topic>", "only this topic; may be given again", collect)
+    .option("--set-aside", "only the old files of replicas that moved away or were replaced")
     .addHelpText(
       "after",
       `
@@ -52,6 +54,7 @@ Examples:
   strata log export .stratalog/broker-1 > records.jsonl
   strata log export .stratalog/broker-1 --topic orders | strata produce orders-restored --json
 
+A partition that has moved away is read from its old files, as long as the broker keeps them.
 After a kill the newest records may be in the write-ahead log only, which is not printed: start and
 stop the broker first.`,
     )

@@ -1,7 +1,7 @@
 // `strata log` over what a real broker leaves behind.
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError, silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
@@ -123,6 +123,24 @@ async function flip(path: string, position: number): Promise<void> {
 }
 
 describe("strata log", () => {
+  it("export reads the old files of a partition that has no others, and the rest on request", async () => {
+    const all = await strata("log", "export", directory);
+    const folder = dirname(await largestSegment());
+    await cp(folder, `${folder}.aside-1.kept`, { recursive: true });
+    const beside = await strata("log", "export", directory);
+    expect(beside.lines).toEqual(all.lines);
+    expect(beside.notes).toEqual([expect.stringMatching(/^orders\/\d also has old files/)]);
+    const old = await strata("log", "export", directory, "--set-aside");
+    expect(old.lines).toHaveLength(3);
+
+    await rename(folder, `${folder}.aside-2`);
+    const moved = await strata("log", "export", directory, "--topic", "orders");
+    expect(moved.notes.join()).toMatch(/was read from the old files in \S+aside-2/);
+    expect(moved.lines.toSorted()).toEqual(
+      all.lines.filter((line) => line.includes("orders")).toSorted(),
+    );
+  });
+
   it("inspect shows groups, segments and the write-ahead log, for people and for programs", async () => {
     const table = await strata("log", "inspect", directory);
     expect(table.exitCode).toBe(0);

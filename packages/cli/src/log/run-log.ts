@@ -79,15 +79,30 @@ export async function runVerify(
 /** Prints the records of a data directory, or of some topics in it. */
 export async function runExport(
   directory: string,
-  { topic: wanted }: LogExportOptions,
+  { topic: wanted, setAside }: LogExportOptions,
   context: CliContext,
 ): Promise<number> {
-  const report = await exportDataDirectory(directory, (record) => {
-    context.signal.throwIfAborted();
-    if (wanted?.includes(record.topic) !== false) context.output.line(recordAsJson(record));
-  });
+  const report = await exportDataDirectory(
+    directory,
+    (record) => {
+      context.signal.throwIfAborted();
+      context.output.line(recordAsJson(record));
+    },
+    { topics: wanted, isSetAsideOnly: setAside },
+  );
+  for (const { topic, partition, folder, isExported } of report.oldFiles) {
+    context.output.note(
+      isExported
+        ? `${topic}/${partition} was read from the old files in ${folder}`
+        : `${topic}/${partition} also has old files in ${folder}, which --set-aside prints`,
+    );
+  }
   printProblems(report, context);
-  const known = new Set(report.groups.map(({ descriptor }) => descriptor.topic));
+  const known = new Set(
+    [...report.groups.map(({ descriptor }) => descriptor), ...report.oldFiles].map(
+      ({ topic }) => topic,
+    ),
+  );
   const missing = wanted?.find((topic) => !known.has(topic));
   if (missing !== undefined) {
     const message = `${directory} has nothing of topic ${missing}`;

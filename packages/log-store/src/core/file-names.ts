@@ -66,6 +66,9 @@ export function setAsideSuffix(setAsideMs: number): string {
   return `.aside-${Math.floor(setAsideMs)}`;
 }
 
+/** What is appended to that name when the directory must not be purged. */
+export const KEPT_SUFFIX = ".kept";
+
 /** The numbers in the name of a directory that was set aside, or undefined for another name. */
 export function parseSetAsideName(name: string): SetAsideReplica | undefined {
   const match = SET_ASIDE_DIRECTORY.exec(name);

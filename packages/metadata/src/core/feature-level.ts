@@ -26,6 +26,8 @@ export const LEVEL = {
   groupPreferences: 3,
   /** Committed offsets below 0, which Kafka's clients use as marks. */
   negativeOffsets: 3,
+  /** Logs that were set aside, in the surveys of a recovery. */
+  setAsideSurveys: 3,
   /** Settings of topics that the second release refused. */
   kafkaTopicSettings: 3,
   /** Topics and partitions whose replicas the client names. */

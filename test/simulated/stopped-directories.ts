@@ -1,0 +1,42 @@
+import { type KeyValueStore, silentLogger } from "@stratalog/base";
+import { ManualTime } from "@stratalog/base/testing";
+import { recoverCluster } from "@stratalog/broker";
+import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
+import type { OperatedCluster } from "./operated-cluster.ts";
+import { DATA_DIRECTORY } from "./simulated-machine.ts";
+
+/** The directory of a stopped broker. `beforeSync` is called before each sync of files or keys. */
+export function directoryOf(
+  cluster: OperatedCluster,
+  id: number,
+  beforeSync = (): Promise<void> => Promise.resolve(),
+) {
+  const { fileSystem, keyValue } = cluster.diskOf(id);
+  fileSystem.observer = ({ operation }) => (/sync/i.test(operation) ? beforeSync() : undefined);
+  const store: KeyValueStore = {
+    get: (key) => keyValue.get(key),
+    entries: (range) => keyValue.entries(range),
+    write: (...write) => beforeSync().then(() => keyValue.write(...write)),
+    close: () => Promise.resolve(),
+  };
+  const clock = new ManualTime();
+  const environment = {
+    fileSystem,
+    openKeyValueStore: () => Promise.resolve(store),
+    clock,
+    timers: clock,
+    random: cluster.random,
+    logger: silentLogger,
+    featureLevels: BUILD_FEATURE_LEVELS,
+  };
+  return { environment, path: DATA_DIRECTORY };
+}
+
+/** Recovers a cluster from the directories of some stopped brokers. */
+export function recover(cluster: OperatedCluster, ids: readonly number[], isDryRun = false) {
+  return recoverCluster({
+    directories: ids.map((id) => directoryOf(cluster, id)),
+    surveys: [],
+    isDryRun,
+  });
+}
