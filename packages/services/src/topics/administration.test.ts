@@ -244,9 +244,9 @@ describe("refusals of topics", () => {
     for (let n = 0; n < 100; n++) await create("same");
     expect(lines).toHaveLength(1);
     for (let n = 0; n < 100; n++) await create(`other-${n}`);
-    expect(lines).toHaveLength(41);
+    expect(lines).toHaveLength(10);
     time.advance(60_000);
     await create("same");
-    expect(lines.at(-1)).toMatchObject({ topic: "same", omittedCount: 60 });
+    expect(lines.at(-1)).toMatchObject({ topic: "same", others: 99 });
   });
 });
