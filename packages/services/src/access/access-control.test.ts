@@ -337,6 +337,19 @@ describe("a quota", () => {
     await expect(mint()).rejects.toMatchObject({ code: "THROTTLED" });
   });
 
+  it("of credential changes ends with its user, and a new one of that name has no debt", async () => {
+    const { users, logIns, logIn, secured } = await setUp();
+    const mintAll = async (): Promise<void> => {
+      const call = { principal: await logIns.byToken(await logIn(), origin), timeoutMs: 1_000 };
+      const token = { name: "billing", label: "", lifetimeMs: 1 };
+      for (let count = 0; count < 5; count++) await users.createToken(token, call);
+    };
+    await mintAll();
+    await secured.change({ type: "delete-user", name: "billing" });
+    await secured.user("billing", { verifiers });
+    await expect(mintAll()).resolves.toBeUndefined();
+  });
+
   it("counts connections", async () => {
     const { quotas, secured, billing } = await setUp();
     const release = quotas.connect(billing);

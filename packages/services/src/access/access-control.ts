@@ -34,5 +34,6 @@ export function createAccessControl(options: {
   const logIns = new LogIns(parts);
   const sessions = new SessionService(parts, logIns);
   const users = new UserService({ ...parts, access, quotas });
+  access.onChange(() => users.prune());
   return { access, audit, logIns, sessions, quotas, users };
 }

@@ -152,6 +152,12 @@ export class UserService {
       access.deny(principal, "manageAccess");
   }
 
+  /** Forgets how often deleted users have changed their credentials. */
+  prune(): void {
+    const { users } = this.#options.metadata.image.access;
+    for (const name of this.#ownChanges.keys()) if (!users.has(name)) this.#ownChanges.delete(name);
+  }
+
   #chargeOwnChange(user: string): void {
     const nowMs = this.#options.host.time.clock.monotonicMs();
     const bucket = this.#ownChanges.get(user) ?? new RateBucket(OWN_CHANGES_PER_SECOND, nowMs);
