@@ -1,5 +1,5 @@
 // For users: the replica and what goes in and out of it.
-export { LostEntriesError, RaftInvariantError } from "./core/assert.ts";
+export { ContradictionError, LostEntriesError, RaftInvariantError } from "./core/assert.ts";
 export type { InitialState, LogStorage } from "./core/log-storage.ts";
 export { type ChangeOutcome, changeConfiguration } from "./core/membership/changer.ts";
 export { isJoint, isMember, isVoter, memberIds } from "./core/membership/configuration.ts";

@@ -12,6 +12,12 @@ export class RaftInvariantError extends Error {
 export class LostEntriesError extends RaftInvariantError {}
 
 /**
+ * The leader's log differs from entries that this replica has committed, so some replica has lost
+ * what it had stored. This log may be the last copy of those entries. Needs `verifyCommitted`.
+ */
+export class ContradictionError extends RaftInvariantError {}
+
+/**
  * Throws when `condition` is false: a replica that continues with a wrong log does more harm than
  * one that stops. Pass a function when building the message would cost each successful call.
  */

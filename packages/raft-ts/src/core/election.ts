@@ -109,6 +109,12 @@ export function learnCommit(state: ReplicaState, message: VoteRequest | VoteResp
   if (commit === undefined || commitTerm === undefined || state.role.name === "leader") return;
   const { log } = state;
   if (commit <= log.committed || !log.matches(commit, commitTerm)) return;
+  // A deposed leader may lack what a later term has committed. Entering the sender's term keeps that
+  // leader's entries from being taken for a contradiction.
+  const senderTerm = message.type === "pre-vote-request" ? message.term - 1 : message.term;
+  if (state.options.verifyCommitted && senderTerm > state.term) {
+    becomeFollower(state, senderTerm, NO_REPLICA);
+  }
   log.commitTo(commit);
   const knowsVoters = !log.configurationIndexes.mayHaveUnapplied(log.applied, log.committed);
   if (state.role.name !== "follower" && !knowsVoters) {

@@ -3,6 +3,7 @@ import type { AppendMessage, HeartbeatMessage, Message, SnapshotMessage } from "
 import type { ReplicaState } from "./replica-state.ts";
 import { handleSnapshot } from "./snapshotting.ts";
 import { NO_REPLICA } from "./types.ts";
+import { assumedMatch, verifyCommitted } from "./verify-committed.ts";
 
 /** A message from the leader of this term. */
 export type LeaderMessage = AppendMessage | HeartbeatMessage | SnapshotMessage;
@@ -81,9 +82,16 @@ export function handleLeaderMessage(state: ReplicaState, message: LeaderMessage)
 function handleAppend(state: ReplicaState, message: AppendMessage): void {
   const { log } = state;
   const { prevIndex, prevTerm, entries } = message;
-  if (prevIndex < log.committed) {
-    // Committed entries match by definition: the leader continues after them.
-    state.acknowledge(message.from, log.committed);
+  if (state.options.verifyCommitted) {
+    verifyCommitted(log, prevIndex, prevTerm);
+    for (const { index, term } of entries) {
+      verifyCommitted(log, index, term);
+      if (index > log.committed) break;
+    }
+  }
+  const assumedIndex = assumedMatch(state);
+  if (prevIndex < assumedIndex) {
+    state.acknowledge(message.from, assumedIndex);
     return;
   }
   if (log.maybeAppend(prevIndex, prevTerm, entries)) {

@@ -41,6 +41,7 @@ describe("options", () => {
       disableProposalForwarding: true,
       disableConfChangeValidation: false,
       stepDownOnRemoval: true,
+      verifyCommitted: false,
     });
   });
 });

@@ -71,6 +71,11 @@ export interface RaftOptions {
   readonly disableConfChangeValidation?: boolean;
   /** A leader that applies its own removal or demotion becomes a follower. Default true. */
   readonly stepDownOnRemoval?: boolean;
+  /**
+   * A follower compares its committed entries with the leader's instead of assuming that they
+   * match, and throws `ContradictionError` where they differ. Default false.
+   */
+  readonly verifyCommitted?: boolean;
 }
 
 /** Options with every default filled in. */
@@ -104,6 +109,7 @@ export function resolveOptions(options: RaftOptions): ResolvedOptions {
     disableProposalForwarding: options.disableProposalForwarding ?? true,
     disableConfChangeValidation: options.disableConfChangeValidation ?? false,
     stepDownOnRemoval: options.stepDownOnRemoval ?? true,
+    verifyCommitted: options.verifyCommitted ?? false,
   };
   const problem = findProblem(resolved);
   if (problem !== undefined) throw new RangeError(problem);

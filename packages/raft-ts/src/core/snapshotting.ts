@@ -4,11 +4,20 @@ import { switchConfiguration } from "./membership/reconfigure.ts";
 import type { SnapshotMessage } from "./messages.ts";
 import type { ReplicaState } from "./replica-state.ts";
 import type { Snapshot } from "./types.ts";
+import { assumedMatch, verifyCommitted } from "./verify-committed.ts";
 
 /**
  * Installs a leader's snapshot, or responds with the commit index when the snapshot is not newer.
  */
 export function handleSnapshot(state: ReplicaState, message: SnapshotMessage): void {
+  const { index, term } = message.snapshot;
+  if (state.options.verifyCommitted) {
+    verifyCommitted(state.log, index, term);
+    // The leader continues after the snapshot, so the entries from there on are compared too.
+    if (index <= state.log.committed) {
+      return state.acknowledge(message.from, Math.max(index, assumedMatch(state)));
+    }
+  }
   const isRestored = maybeRestore(state, message.snapshot);
   state.acknowledge(message.from, isRestored ? state.log.lastIndex : state.log.committed);
 }

@@ -240,6 +240,8 @@ export class CoreReplica {
     return new RaftNode({
       ...this.#group.shape.raft,
       id: this.id,
+      // Replicas of both kinds share a group. No disk goes back here, so none may see a contradiction.
+      verifyCommitted: this.id % 2 === 0,
       storage: this.#storage,
       applied: this.application.index,
       asyncStorageWrites: !this.#isSynchronous,
