@@ -1,4 +1,5 @@
 export type { SegmentFacts } from "./core/checkpoint-format.ts";
+export { contradictionReason, isContradiction } from "./core/contradiction.ts";
 export type { Extent, SegmentRange } from "./core/copy-offer.ts";
 export { type Frame } from "./core/frame.ts";
 export { frameCodec } from "./core/frame-codec.ts";

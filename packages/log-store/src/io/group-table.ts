@@ -1,5 +1,6 @@
 import { assert, CodedError, type GroupNumber, type KeyValueChange } from "@stratalog/base";
 import type { GroupCheckpoint, SegmentFacts } from "../core/checkpoint-format.ts";
+import { isContradiction } from "../core/contradiction.ts";
 import { type GroupDescriptor, isSameReplica } from "../core/group-descriptor.ts";
 import { INITIAL_HARD_STATE } from "../core/hard-state.ts";
 import { isDiskFull } from "../ports/file-system.ts";
@@ -29,6 +30,11 @@ export interface RecoveredGroup {
 export interface DropOptions {
   /** Keeps the files under another name until `purgeSetAside` removes them. Default false. */
   readonly setAside?: boolean;
+  /**
+   * Keeps the files until an operator deletes them. Those of a log that is damaged by a
+   * contradiction are kept so in any case. Default false.
+   */
+  readonly keep?: boolean;
 }
 
 /**
@@ -168,9 +174,11 @@ export class GroupTable {
     const { fileSystem } = settings;
     const directory = groupDirectory(settings, descriptor);
     if (entry !== undefined) entry.isDropped = true;
-    if (options.setAside === true) this.#toSetAside.add(group);
+    const damage = entry?.state.damage ?? this.#damaged.get(group)?.reason;
+    const isForGood = options.keep === true || isContradiction(damage);
+    if (options.setAside === true || isForGood) this.#toSetAside.add(group);
     const isKept = this.#toSetAside.has(group);
-    if (isKept) await this.#orFail(this.#prepareToSetAside(directory, entry));
+    if (isKept) await this.#orFail(this.#prepareToSetAside(directory, entry, isForGood));
     const batch = this.#wal.currentBatch;
     batch.addDrop(group, descriptor.replicaEpoch);
     entry?.writer.changed(batch.batch);
@@ -202,13 +210,17 @@ export class GroupTable {
    * Flushes the frames that only the WAL has, as far as the disk has room. Then marks the
    * directory, so that recovery keeps it too if a crash interrupts the drop.
    */
-  async #prepareToSetAside(directory: string, entry: GroupEntry | undefined): Promise<void> {
+  async #prepareToSetAside(
+    directory: string,
+    entry: GroupEntry | undefined,
+    isForGood: boolean,
+  ): Promise<void> {
     const { settings } = this.#parts;
     if (!(await settings.fileSystem.exists(directory))) return;
     await this.#wal.synced();
     await entry?.writer.flush();
     await entry?.segments.sync();
-    await markToSetAside(settings, directory);
+    await markToSetAside(settings, directory, isForGood);
   }
 
   /**

@@ -145,6 +145,11 @@ export class LogStore {
     return this.#table.list();
   }
 
+  /** Every batch of the WAL up to this one is synced. The numbers go on across restarts. */
+  get syncedBatch(): number {
+    return this.#wal.durableBatch;
+  }
+
   /** The log of a group; undefined when the group does not exist or is being dropped. */
   group(group: GroupNumber): GroupLog | undefined {
     const entry = this.#groups.get(group);

@@ -6,13 +6,22 @@ import { parseSetAsideName, type SetAsideReplica, setAsideSuffix } from "../core
 import type { LogStoreSettings } from "./store-options.ts";
 
 const MARK_FILE = "set-aside";
+/** A second mark, for files that only an operator deletes. */
+const KEEP_FILE = "keep";
+const KEPT_SUFFIX = ".kept";
 
 type Place = Pick<LogStoreSettings, "fileSystem" | "clock" | "directory">;
 
 /** Marks a group's directory durably. */
-export async function markToSetAside({ fileSystem }: Place, directory: string): Promise<void> {
-  const mark = await fileSystem.open(`${directory}/${MARK_FILE}`, "create");
-  await mark.close();
+export async function markToSetAside(
+  { fileSystem }: Place,
+  directory: string,
+  isForGood: boolean,
+): Promise<void> {
+  for (const name of isForGood ? [KEEP_FILE, MARK_FILE] : [MARK_FILE]) {
+    const mark = await fileSystem.open(`${directory}/${name}`, "create");
+    await mark.close();
+  }
   await fileSystem.syncDirectory(directory);
 }
 
@@ -20,7 +29,8 @@ export async function markToSetAside({ fileSystem }: Place, directory: string): 
 export async function setAsideIfMarked(place: Place, directory: string): Promise<void> {
   const { fileSystem, clock } = place;
   if (!(await fileSystem.exists(`${directory}/${MARK_FILE}`))) return;
-  await fileSystem.rename(directory, `${directory}${setAsideSuffix(clock.wallMs())}`);
+  const kept = (await fileSystem.exists(`${directory}/${KEEP_FILE}`)) ? KEPT_SUFFIX : "";
+  await fileSystem.rename(directory, `${directory}${setAsideSuffix(clock.wallMs())}${kept}`);
 }
 
 /**
@@ -50,7 +60,7 @@ export async function keepSetAside(
   for (const name of await fileSystem.list(groups)) {
     const replica = parseSetAsideName(name);
     if (replica === undefined || !isChosen(replica)) continue;
-    await fileSystem.rename(`${groups}/${name}`, `${groups}/${name}.kept`);
+    await fileSystem.rename(`${groups}/${name}`, `${groups}/${name}${KEPT_SUFFIX}`);
   }
   await fileSystem.syncDirectory(groups);
 }
