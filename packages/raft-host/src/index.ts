@@ -7,6 +7,7 @@ export { TcpPeerLink } from "./node/tcp-peer-link.ts";
 export type * from "./ports/frame.ts";
 export type * from "./ports/log-storage.ts";
 export type * from "./ports/membership.ts";
+export { HELLO_RUNS_MAX } from "./ports/peer-link.ts";
 export type * from "./ports/peer-link.ts";
 export type * from "./ports/raft-group.ts";
 export type { Callers } from "./io/peer-calls.ts";

@@ -10,13 +10,21 @@
  * | n     | JSON: a PeerHello, or { reason, hello } for a refusal |
  *
  * A PeerHello is { protocolVersion, clusterId?, brokerId, directoryId, incarnation, address?,
- * featureLevels?, registeredStarts?, firstEpoch? }. Its address is { host, port }, its
- * featureLevels are { min, max }, its registeredStarts a list of { brokerId, incarnation }. Unknown
- * fields are ignored, so that a later release may add some. A known field of another type or out of
- * range makes the handshake malformed.
+ * featureLevels?, registeredStarts?, firstEpoch?, earlierRuns?, rolledBack? }. Its address is
+ * { host, port }, its featureLevels are { min, max }, its registeredStarts a list of { brokerId,
+ * incarnation }, its earlierRuns one of { incarnation, lastBatch }, and rolledBack one of
+ * incarnations. Unknown fields are ignored, so that a later release may add some. A known field of
+ * another type or out of range makes the handshake malformed.
  */
 import { brokerId, decodeUtf8Strict, encodeUtf8, type FeatureLevels } from "@stratalog/base";
-import type { Lane, PeerAddress, PeerHello, RegisteredStart } from "../ports/peer-link.ts";
+import {
+  type DirectoryRun,
+  HELLO_RUNS_MAX,
+  type Lane,
+  type PeerAddress,
+  type PeerHello,
+  type RegisteredStart,
+} from "../ports/peer-link.ts";
 
 /** Bytes before the text. */
 export const HANDSHAKE_HEADER_BYTES = 7;
@@ -129,7 +137,7 @@ function parseObject(text: string): Readonly<Record<string, unknown>> | undefine
 
 function parseHello(json: Readonly<Record<string, unknown>>): PeerHello | undefined {
   const { protocolVersion, clusterId, brokerId: id, directoryId, incarnation } = json;
-  const { address, featureLevels, registeredStarts, firstEpoch } = json;
+  const { address, featureLevels, registeredStarts, firstEpoch, earlierRuns, rolledBack } = json;
   if (typeof protocolVersion !== "number" || !Number.isInteger(protocolVersion)) return undefined;
   if (!isBrokerId(id)) return undefined;
   if (!isName(directoryId) || !isName(incarnation)) return undefined;
@@ -142,8 +150,12 @@ function parseHello(json: Readonly<Record<string, unknown>>): PeerHello | undefi
   const starts = registeredStarts === undefined ? undefined : parseStarts(registeredStarts);
   if (registeredStarts !== undefined && starts === undefined) return undefined;
   if (firstEpoch !== undefined && !isPositive(firstEpoch)) return undefined;
+  if (earlierRuns !== undefined && !isShortList(earlierRuns, isRun)) return undefined;
+  if (rolledBack !== undefined && !isShortList(rolledBack, isName)) return undefined;
   return {
     ...hello,
+    ...(earlierRuns !== undefined && { earlierRuns }),
+    ...(rolledBack !== undefined && { rolledBack }),
     ...(firstEpoch !== undefined && { firstEpoch }),
     ...(parsedAddress !== undefined && { address: parsedAddress }),
     ...(levels !== undefined && { featureLevels: levels }),
@@ -173,6 +185,14 @@ function parseStarts(json: unknown): readonly RegisteredStart[] | undefined {
     return [{ brokerId: brokerId(each["brokerId"]), incarnation: each["incarnation"] }];
   });
   return starts.length === json.length ? starts : undefined;
+}
+
+function isShortList<T>(json: unknown, isItem: (item: unknown) => item is T): json is readonly T[] {
+  return Array.isArray(json) && json.length <= HELLO_RUNS_MAX && json.every(isItem);
+}
+
+function isRun(json: unknown): json is DirectoryRun {
+  return isObject(json) && isName(json["incarnation"]) && isPositive(json["lastBatch"]);
 }
 
 function isBrokerId(value: unknown): value is number {

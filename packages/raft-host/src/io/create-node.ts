@@ -42,6 +42,7 @@ export function createNode(
     // must be replayed. `Applier` does not deliver a replayed entry that the listener already has.
     applied: Math.min(options.appliedIndex, hardState.commit, unappliedConfigIndex - 1),
     asyncStorageWrites: true,
+    verifyCommitted: true,
     announceCommits: options.announceCommits ?? true,
     maxBytesPerMessage: limits.appendBytesMax,
     maxInflightMessages: limits.inflightMessagesMax,

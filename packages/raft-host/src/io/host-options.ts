@@ -80,6 +80,8 @@ export interface RaftHostOptions {
    * logged.
    */
   readonly onGroupFailed?: (group: GroupNumber, failure: GroupFailure) => void;
+  /** Called when a write of the host has become durable, before the messages that waited for it. */
+  readonly onDurable?: () => void;
 }
 
 /** The times of a host, with their defaults. */
@@ -104,6 +106,8 @@ export interface GroupFailure {
   readonly reason: string;
   /** The replica's log is damaged: it must not vote again, also not after a restart. */
   readonly isDamaged: boolean;
+  /** The log contradicts the leader's, so it may hold the last copy of committed entries. */
+  readonly isContradiction?: boolean;
 }
 
 export interface HostStats {

@@ -1,7 +1,5 @@
 import { assert, CodedError, type GroupNumber } from "@stratalog/base";
 import {
-  LostEntriesError,
-  RaftInvariantError,
   type Message,
   NO_REPLICA,
   type RaftNode,
@@ -23,7 +21,7 @@ import type {
 } from "../ports/raft-group.ts";
 import { Applier, Delivery } from "./applier.ts";
 import { createNode, electionDelayTicks } from "./create-node.ts";
-import { DivergenceError } from "./entry-framer.ts";
+import { failureOf } from "./group-failure.ts";
 import { GroupStorage, type GroupWork } from "./group-storage.ts";
 import type { GroupFailure, HostedGroupOptions } from "./host-options.ts";
 import { Leadership } from "./leadership.ts";
@@ -232,8 +230,7 @@ export class HostedGroup implements RaftGroup {
       this.#turn.truncatedFrom = work.truncatedFrom;
       return work;
     } catch (error) {
-      if (!(error instanceof DivergenceError)) throw error;
-      this.fail({ reason: `the log diverges: ${error.message}`, isDamaged: true });
+      this.fail(failureOf(error));
       return undefined;
     }
   }
@@ -298,12 +295,7 @@ export class HostedGroup implements RaftGroup {
         this.#hasCaughtUp ||= this.node.commitIndex >= message.commit;
       }
     } catch (error) {
-      if (!(error instanceof RaftInvariantError)) throw error;
-      const isDamaged = error instanceof LostEntriesError;
-      const cause = isDamaged
-        ? "this data directory is an older copy of itself, or its disk lost what was synced"
-        : "the data directory of one of the two replicas may be an older copy of itself";
-      this.fail({ reason: `${error.message}; ${cause}`, isDamaged });
+      this.fail(failureOf(error));
     }
   }
 

@@ -84,7 +84,7 @@ export class Inbox {
       const isRefused =
         message.type === "append" &&
         !this.#options.takesRecords(group) &&
-        message.entries.some((entry) => frameIn(entry)?.kind === "data");
+        message.entries.some((entry) => (frameIn(entry)?.span ?? 0) > 0);
       // The leader repeats a refused append after its next heartbeat.
       if (!isRefused) hosted.receive(message);
       if (hosted.hasFailed) return;

@@ -81,6 +81,7 @@ export class RaftHost {
       storage,
       timers,
       outbox: this.#outbox,
+      onDurable: options.onDurable,
       isHere: (group) => this.#groups.get(group.group) === group,
       markDirty: (group) => this.#markDirty(group),
     });

@@ -29,6 +29,7 @@ export interface TurnsOptions {
   readonly storage: GroupLogStorage;
   readonly timers: Timers;
   readonly outbox: Outbox;
+  readonly onDurable: (() => void) | undefined;
   /** Whether the group is still on this host. */
   readonly isHere: (group: HostedGroup) => boolean;
   /** Wakes the group if it hibernates, then calls `add`. Does nothing for a removed group. */
@@ -128,6 +129,7 @@ export class Turns {
    */
   #drain(): void {
     this.#count++;
+    if (this.#batches.hasDurable) this.#options.onDurable?.();
     for (const { group, responses, isWrite } of this.#batches.takeDurable()) {
       // The group was removed meanwhile.
       if (!this.#options.isHere(group)) continue;

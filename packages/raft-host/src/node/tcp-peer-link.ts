@@ -250,9 +250,10 @@ export class TcpPeerLink implements PeerLink {
     const handler = present(this.#handler, "peer handler");
     return {
       onHello: (connection, lane, hello) => {
-        const own = present(this.#hello, "hello");
         const refusal =
           this.#checkHello(hello) ?? this.#checkDuplicate(hello) ?? this.#maybeAdmit(hello);
+        // Read after the check, which may have put its finding into the hello.
+        const own = present(this.#hello, "hello");
         if (refusal !== undefined) return { hello: own, refusal };
         const key = laneKey(hello.brokerId, lane);
         // A peer that dials again has given up its old connection, which may be half open here.

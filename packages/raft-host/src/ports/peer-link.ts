@@ -60,6 +60,20 @@ export interface PeerHello {
    * when its release does not send it.
    */
   readonly registeredStarts?: readonly RegisteredStart[] | undefined;
+  /** How far the data directory came in its last runs, oldest first. From feature level 3 on. */
+  readonly earlierRuns?: readonly DirectoryRun[] | undefined;
+  /** Incarnations that the sender refuses, because they show less than they had confirmed to it. */
+  readonly rolledBack?: readonly string[] | undefined;
+}
+
+/** Most items in `earlierRuns` and in `rolledBack`: a hello has a limited size. */
+export const HELLO_RUNS_MAX = 4;
+
+/** One run of a broker's process on a data directory. */
+export interface DirectoryRun {
+  readonly incarnation: string;
+  /** The last batch of the write-ahead log that the directory has from this run. */
+  readonly lastBatch: number;
 }
 
 /** One start of a broker that the cluster's metadata contain. */
