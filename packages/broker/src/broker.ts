@@ -300,12 +300,13 @@ class RunningBroker implements Broker {
   }
 
   #createPeers(storage: Storage): Peers {
-    const { logs, directory } = storage;
+    const { logs, runs, directory } = storage;
     const peers = new Peers({
       environment: this.#environment,
       config: this.#config,
       incarnation: directory.incarnation,
       logs,
+      runs,
       checkHello: (hello) => this.#formation?.checkHello(hello),
       onGroupFailed: (group, { reason, isDamaged }) => {
         // The mark makes the replica count as damaged after a restart as well.

@@ -68,6 +68,7 @@ export class ControllerNode {
   readonly view: ClusterView;
   readonly client: ControllerClient;
   readonly #options: ControllerNodeOptions;
+  readonly #view = new MetadataView();
   readonly #feed: MetadataFeed;
   readonly #follower: MetadataFollower;
   readonly #registrar: BrokerRegistrar;
@@ -77,7 +78,7 @@ export class ControllerNode {
   constructor(options: ControllerNodeOptions) {
     const { brokerId: self, voters, peers, calls, timers, clock, logger, liveness } = options;
     this.#options = options;
-    const view = new MetadataView();
+    const view = this.#view;
     this.view = view;
     const gate = new FeatureLevelGate({
       self,
@@ -133,6 +134,15 @@ export class ControllerNode {
     this.#machine = undefined;
     await machine?.saveSnapshot();
     machine?.close();
+  }
+
+  /**
+   * Fetches the whole metadata, after the closed replica turned out to be of another history. The
+   * changes of the other voters do not fit what it has applied.
+   */
+  startOver(): void {
+    this.#feed.startOver();
+    this.#view.startOver();
   }
 
   /** Deletes the snapshot of a closed replica, durably before it resolves. */

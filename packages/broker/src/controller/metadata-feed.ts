@@ -104,6 +104,13 @@ export class MetadataFeed {
     return this.#gate.show(image, index);
   }
 
+  /** Forgets all changes, so that the next fetch brings the whole image. */
+  startOver(): void {
+    this.#newest = { image: emptyImage(), index: 0 };
+    this.#changes = [];
+    this.#fromIndex = 0;
+  }
+
   #keep({ index, afterIndex, records }: MetadataChange): void {
     // A snapshot has no records, and a change that overlaps the previous one repeats some. Neither
     // can be served as a delta, so the kept changes start over.

@@ -98,7 +98,8 @@ export class MetadataFollower {
     const { image, index: afterIndex } = feed.newest;
     try {
       const { index, isWhole, records } = await this.#ask(peer, afterIndex, waitMs);
-      if (!this.#isActive || index === 0) return "failed";
+      const hasStartedOver = feed.newest.index < afterIndex;
+      if (!this.#isActive || index === 0 || (hasStartedOver && !isWhole)) return "failed";
       if (index <= afterIndex || records.length === 0) return "unchanged";
       const state = records.reduce(replayMetadata, isWhole ? emptyImage() : image);
       await feed.add({ state, index, afterIndex, records: isWhole ? undefined : records });

@@ -15,7 +15,7 @@ export interface ClusterView {
 
 /**
  * The only copy of the image on a broker.
- * Invariant: the index never decreases. Created by `ControllerNode`.
+ * Invariant: the index decreases only by `startOver`. Created by `ControllerNode`.
  */
 export class MetadataView implements ClusterView {
   #image = emptyImage();
@@ -43,6 +43,11 @@ export class MetadataView implements ClusterView {
     return () => {
       this.#callbacks.delete(callback);
     };
+  }
+
+  /** Takes the next image whatever its index. */
+  startOver(): void {
+    this.#appliedIndex = 0;
   }
 
   /** Replaces the image with a later one; ignores an older one. */

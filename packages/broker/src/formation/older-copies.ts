@@ -11,6 +11,15 @@ interface LastHello {
   readonly receivedMs: number;
 }
 
+/** What both sides of a refused connection say about an older copy. */
+export function olderCopyRefusal(id: BrokerId): string {
+  return (
+    `the data directory of broker ${id} is an older copy of itself: the cluster counts on what it ` +
+    "stored later; start the broker with its newest directory, or with an empty one after " +
+    `\`strata cluster replace ${id}\``
+  );
+}
+
 /**
  * Refuses a broker that runs on an older copy of its data directory, such as a backup: it would
  * vote without records that it has acknowledged. Each start of a broker has an id (incarnation)
@@ -80,11 +89,7 @@ export class OlderCopies {
       this.#logger.warn({ voters: this.#voters }, message);
     }
     if (this.#voidStarts.has(registered)) return undefined;
-    return (
-      `the data directory of broker ${id} is an older copy of itself: the cluster counts on what it ` +
-      "stored later; start the broker with its newest directory, or with an empty one after " +
-      `\`strata cluster replace ${id}\``
-    );
+    return olderCopyRefusal(id);
   }
 
   #remember(hello: PeerHello): void {

@@ -6,7 +6,7 @@ import {
   replicaNumber,
   type Timer,
 } from "@stratalog/base";
-import type { LogStore } from "@stratalog/log-store";
+import { isContradiction, type LogStore } from "@stratalog/log-store";
 import { foundersOf, replicaOn } from "@stratalog/metadata";
 import type { RaftGroup } from "@stratalog/raft-host";
 import { ControllerNode } from "../controller/controller-node.ts";
@@ -230,6 +230,7 @@ export class ControllerGroup implements OpenController {
       );
     }
     await this.#close();
+    if (isContradiction(reason)) this.node.startOver();
     this.#damagedReplica = replica;
     peers.raftHost.refuseGroup(CONTROLLER_GROUP, replicaNumber(replica));
     environment.logger.error(

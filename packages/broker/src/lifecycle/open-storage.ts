@@ -4,6 +4,7 @@ import { LEVEL } from "@stratalog/metadata";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { BrokerDirectory } from "../directory/broker-directory.ts";
 import { DiskBallast } from "../directory/disk-ballast.ts";
+import { EarlierRuns } from "../directory/earlier-runs.ts";
 import { FreeSpace } from "../directory/free-space.ts";
 import { GuardedKeyValueStore } from "../directory/guarded-key-value-store.ts";
 import type { Environment } from "../environment.ts";
@@ -15,6 +16,7 @@ import type { StopSequence } from "./stop-sequence.ts";
 export interface Storage {
   readonly directory: BrokerDirectory;
   readonly logs: LogStore;
+  readonly runs: EarlierRuns;
   readonly freeSpace: FreeSpace;
 }
 
@@ -83,11 +85,21 @@ export async function openStorage(
   stops.add("log store", () => logs.close());
   const durationMs = Math.round(clock.monotonicMs() - startMs);
   logger.info({ groups: logs.groups().length, durationMs }, "logs recovered");
+  const runs = await EarlierRuns.open(directory.keyValue, recoveredBatch(logs));
   const freeSpace = new FreeSpace({
     fileSystem,
     directory: config.dataDir,
     timers: environment.steadyTime.timers,
   });
   stops.add("free space", () => freeSpace.stop());
-  return { directory, logs, freeSpace };
+  return { directory, logs, runs, freeSpace };
+}
+
+/** How far the last run came, for a store that was just opened. */
+function recoveredBatch(logs: LogStore): number {
+  // A damaged write-ahead log closes every replica, so no peer needs to refuse this directory.
+  const isAllDamaged =
+    logs.groups().length > 0 && logs.groups().every(({ state }) => state === "damaged");
+  // Opening has added one batch.
+  return isAllDamaged ? Number.MAX_SAFE_INTEGER : Math.max(1, logs.syncedBatch - 1);
 }

@@ -12,6 +12,7 @@ import type { PeerAddress, PeerHello } from "@stratalog/raft-host";
 import { MemoryPeerNetwork, testHello } from "@stratalog/raft-host/testing";
 import { describe, expect, it } from "vitest";
 import { loadBrokerConfig } from "../config/load-broker-config.ts";
+import type { EarlierRuns } from "../directory/earlier-runs.ts";
 import { createIncarnation } from "../directory/incarnation.ts";
 import { Peers } from "./peers.ts";
 
@@ -53,7 +54,8 @@ function createPeers(flags: readonly string[] = [], featureLevels = { min: 1, ma
     environment,
     config: loadBrokerConfig({ flags: ["node.id=1", "data.dir=d", ...flags] }),
     incarnation: createIncarnation(3, new SeededRandom(1)),
-    logs: {} as LogStore,
+    logs: { groups: () => [] } as unknown as LogStore,
+    runs: { list: [] } as unknown as EarlierRuns,
     checkHello: ({ clusterId }) => (clusterId === "foreign" ? "another cluster" : undefined),
     onGroupFailed: () => {},
   });

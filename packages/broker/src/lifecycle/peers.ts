@@ -5,11 +5,18 @@ import {
   type FeatureLevels,
   FIRST_FEATURE_LEVELS,
   type GroupNumber,
+  present,
   type Timer,
   type Timers,
 } from "@stratalog/base";
 import { frameCodec, type LogStore } from "@stratalog/log-store";
-import { type BuildClaim, emptyImage, type MetadataImage, refuseBuild } from "@stratalog/metadata";
+import {
+  type BuildClaim,
+  emptyImage,
+  LEVEL,
+  type MetadataImage,
+  refuseBuild,
+} from "@stratalog/metadata";
 import {
   type GroupFailure,
   type PeerAddress,
@@ -18,19 +25,36 @@ import {
   RaftHost,
   type TcpLimits,
 } from "@stratalog/raft-host";
+import { ReplicaAudits } from "../audit/replica-audits.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { advertised } from "../config/listener-config.ts";
 import type { BrokerIdentity } from "../directory/broker-identity.ts";
+import type { EarlierRuns } from "../directory/earlier-runs.ts";
 import type { Environment } from "../environment.ts";
 import { AddressBook, TURN_MS } from "../formation/address-book.ts";
+import { ConfirmationGossip } from "../formation/confirmation-gossip.ts";
 import { DirectoryCheck, firstEpochOf } from "../formation/directory-check.ts";
 import { OlderCopies } from "../formation/older-copies.ts";
+import { Witness } from "../formation/witness.ts";
 
 /**
  * Version of the framed protocol between brokers. It never changes, because released brokers accept
  * only a peer with the same number. New features raise the feature level instead.
  */
 const PEER_PROTOCOL_VERSION = 1;
+
+interface PeersOptions {
+  readonly environment: Pick<
+    Environment,
+    "steadyTime" | "random" | "logger" | "featureLevels" | "openPeerLink"
+  >;
+  readonly config: BrokerConfig;
+  readonly incarnation: string;
+  readonly logs: LogStore;
+  readonly runs: EarlierRuns;
+  readonly checkHello: (hello: PeerHello) => string | undefined;
+  readonly onGroupFailed: (group: GroupNumber, failure: GroupFailure) => void;
+}
 
 /**
  * A broker's connections to the other brokers, and the Raft groups that use them. A connection
@@ -45,6 +69,11 @@ export class Peers {
   readonly #config: BrokerConfig;
   /** Detects brokers that run on an outdated copy of their directory, such as a backup. */
   readonly #olderCopies: OlderCopies;
+  /** Detects a copy from within a run, which has the same count of starts. */
+  readonly #witness: Witness;
+  readonly #confirmations: ConfirmationGossip;
+  readonly #runs: EarlierRuns;
+  readonly #audits: ReplicaAudits;
   #identity: BrokerIdentity | undefined;
   readonly #directories = new DirectoryCheck();
   readonly #addressBook: AddressBook;
@@ -56,19 +85,9 @@ export class Peers {
   readonly #featureLevels: FeatureLevels;
   readonly #claims = new Map<BrokerId, BuildClaim>();
 
-  constructor(options: {
-    readonly environment: Pick<
-      Environment,
-      "steadyTime" | "random" | "logger" | "featureLevels" | "openPeerLink"
-    >;
-    readonly config: BrokerConfig;
-    readonly incarnation: string;
-    readonly logs: LogStore;
-    readonly checkHello: (hello: PeerHello) => string | undefined;
-    readonly onGroupFailed: (group: GroupNumber, failure: GroupFailure) => void;
-  }) {
-    const { environment, config, incarnation, logs, checkHello, onGroupFailed } = options;
-    const { steadyTime, random, logger } = environment;
+  constructor(options: PeersOptions) {
+    const { environment, config, incarnation, logs, checkHello } = options;
+    const { steadyTime, logger } = environment;
     const self = brokerId(config.nodeId);
     const { host, port, tls } = config.listeners.peer;
     this.#config = config;
@@ -84,6 +103,13 @@ export class Peers {
       clock: steadyTime.clock,
       logger: logger.child({ part: "formation" }),
     });
+    this.#runs = options.runs;
+    this.#witness = new Witness({
+      self,
+      incarnation,
+      logger: logger.child({ part: "formation" }),
+      onFinding: () => this.#handleFinding(),
+    });
     const link = environment.openPeerLink({ host, port, tls, limits: peerLimitsOf(config) });
     this.hub = new PeerHub({
       self,
@@ -95,21 +121,15 @@ export class Peers {
       checkHello: (hello) => checkHello(hello) ?? this.#admit(hello),
       isMember: (broker) => this.#addressBook.isMember(broker),
     });
-    this.raftHost = new RaftHost({
-      brokerId: self,
-      ...steadyTime,
-      random,
-      storage: logs,
-      codec: frameCodec,
-      peers: link,
-      logger: logger.child({ part: "raft" }),
-      heartbeatMs: config.raft.heartbeatMs,
-      electionMs: config.raft.electionMs,
-      onGroupFailed,
-      // A full disk stops only clients' records. Those of the controller and of consumer groups are
-      // small, and some of them free space.
-      takesRecords: (group) =>
-        logs.takesRecords || logs.group(group)?.descriptor.kind !== "partition",
+    this.raftHost = this.#createRaftHost(options);
+    this.#confirmations = this.#createConfirmations(logs);
+    this.#audits = new ReplicaAudits({
+      hub: this.hub,
+      host: this.raftHost,
+      logs,
+      timers: this.#timers,
+      logger: logger.child({ part: "audit" }),
+      image: () => this.#image,
     });
     this.hub.attach(this.raftHost);
     this.hub.listen({ onPeerUp: (peer, hello) => void this.#claims.set(peer, claimOf(hello)) });
@@ -123,6 +143,7 @@ export class Peers {
   async start(identity: BrokerIdentity, stored = emptyImage()): Promise<number> {
     this.#image = stored;
     this.#olderCopies.follow(stored);
+    this.#audits.start();
     this.introduce(identity);
     const { port } = await this.hub.start();
     this.#ownAddress = advertised(this.#config.listeners.peer, port);
@@ -134,6 +155,8 @@ export class Peers {
 
   stop(): Promise<void> {
     this.#turnTimer?.cancel();
+    this.#confirmations.stop();
+    this.#audits.stop();
     return this.hub.stop();
   }
 
@@ -150,6 +173,8 @@ export class Peers {
       address: this.#ownAddress,
       featureLevels: this.#featureLevels,
       registeredStarts: this.#olderCopies.registeredStarts,
+      earlierRuns: this.#runs.list.length === 0 ? undefined : this.#runs.list,
+      rolledBack: this.#witness.rolledBack,
     };
     this.#claims.set(hello.brokerId, claimOf(hello));
     this.hub.link.setHello(hello);
@@ -182,6 +207,58 @@ export class Peers {
     return this.hub.link.isUp(broker);
   }
 
+  #createRaftHost({ environment, config, logs, onGroupFailed }: PeersOptions): RaftHost {
+    const { steadyTime, random, logger } = environment;
+    return new RaftHost({
+      brokerId: brokerId(config.nodeId),
+      ...steadyTime,
+      random,
+      storage: logs,
+      codec: frameCodec,
+      peers: this.hub.link,
+      logger: logger.child({ part: "raft" }),
+      heartbeatMs: config.raft.heartbeatMs,
+      electionMs: config.raft.electionMs,
+      onGroupFailed: (group, failure) => {
+        if (failure.isContradiction === true) this.#audits.contradict(group, failure.reason);
+        onGroupFailed(group, failure);
+      },
+      onDurable: () => this.#confirmations.confirm(),
+      // A full disk stops only clients' records. Those of the controller and of consumer groups are
+      // small, and some of them free space.
+      takesRecords: (group) =>
+        (logs.takesRecords || logs.group(group)?.descriptor.kind !== "partition") &&
+        !this.#audits.holds(group),
+    });
+  }
+
+  #createConfirmations(logs: LogStore): ConfirmationGossip {
+    const { hub, incarnation } = this;
+    return new ConfirmationGossip({
+      hub,
+      witness: this.#witness,
+      timers: this.#timers,
+      isAllowed: () => this.#image.featureLevel >= LEVEL.witnesses,
+      beginRun: () => this.#runs.begin(incarnation),
+      own: () => ({
+        brokerId: this.#config.nodeId,
+        directoryId: present(this.#identity, "identity").directoryId,
+        incarnation,
+        syncedBatch: logs.syncedBatch,
+        earlierRuns: this.#runs.list,
+      }),
+    });
+  }
+
+  /** The hello changes at once, since the refusal carries it. The rest waits for the handshake's end. */
+  #handleFinding(): void {
+    if (this.#identity !== undefined) this.introduce(this.#identity);
+    this.#timers.endOfTurn(() => {
+      this.#dial();
+      this.#confirmations.spread();
+    });
+  }
+
   #dial(): void {
     this.hub.setPeers(this.#addressBook.addresses());
   }
@@ -206,7 +283,7 @@ export class Peers {
 
   /** Refuses a broker whose data directory may lack votes or records that it once had. */
   #checkDirectory(hello: PeerHello): string | undefined {
-    const refusal = this.#directories.check(this.#image, hello);
+    const refusal = this.#directories.check(this.#image, hello) ?? this.#witness.check(hello);
     const { directoryId } = this.#image.brokers.get(hello.brokerId) ?? hello;
     // A new directory counts its starts from the beginning, and would look like an outdated copy.
     if (refusal !== undefined || directoryId !== hello.directoryId) return refusal;

@@ -20,8 +20,11 @@ export interface LogHost {
   groups(): readonly RecoveredGroup[];
   /** Resolves when the group is durable. Does nothing when it exists. */
   createGroup(descriptor: GroupDescriptor): Promise<HostedLog>;
-  /** With `setAside` the files are renamed, and deleted later. */
-  dropGroup(group: GroupNumber, options?: { readonly setAside: boolean }): Promise<void>;
+  /** With `setAside` the files are renamed, and deleted later; with `keep`, only by an operator. */
+  dropGroup(
+    group: GroupNumber,
+    options?: { readonly setAside: boolean; readonly keep: boolean },
+  ): Promise<void>;
 }
 
 /**

@@ -3,6 +3,7 @@ import {
   CONTROLLER_GROUP,
   type GroupNumber,
   type ReplicaIdentity,
+  type TopicId,
 } from "@stratalog/base";
 import type { GroupDescriptor } from "@stratalog/log-store";
 import {
@@ -82,6 +83,12 @@ export function isObsoleteReplica(
 ): boolean {
   if (group === CONTROLLER_GROUP || replicaEpoch >= image.nextEpoch) return false;
   return wanted.get(group)?.self.replicaEpoch !== replicaEpoch;
+}
+
+/** Whether a stored replica belongs to a topic that is not in the metadata. */
+export function isOfUnknownTopic(image: MetadataImage, { topicId }: GroupDescriptor): boolean {
+  // The cast is safe: the descriptor was made from the topic.
+  return topicId !== undefined && !image.topics.has(topicId as TopicId);
 }
 
 /** The groups of all partitions in the metadata. */

@@ -1,5 +1,5 @@
 import type { BrokerId, GroupNumber, Logger, Timers } from "@stratalog/base";
-import type { GroupDescriptor } from "@stratalog/log-store";
+import { type GroupDescriptor, isContradiction } from "@stratalog/log-store";
 import type { MetadataImage, TopicImage } from "@stratalog/metadata";
 import type { RunningReplica } from "./hosting.ts";
 import { IncomingCopies, type LogCopier } from "./incoming-copies.ts";
@@ -7,6 +7,7 @@ import {
   isDeletedGroup,
   isJoining,
   isObsoleteReplica,
+  isOfUnknownTopic,
   isSettledReplica,
   nameOf,
   placedGroups,
@@ -114,7 +115,7 @@ export class ReplicaReconciler {
     for (const group of this.unopened.keys()) {
       if (!wanted.has(group)) this.unopened.delete(group);
     }
-    let failures = await this.#removeUnwanted(image, wanted);
+    let failures = await this.#removeUnwanted(image, wanted, isCurrent);
     if (isCurrent) failures += await this.#runAll([async () => copier?.discardExcept(needsCopy)]);
     const epochs = new Map(logs.groups().map((log) => [log.group, log.descriptor.replicaEpoch]));
     const mayOpen = (replica: WantedReplica): boolean => {
@@ -133,20 +134,29 @@ export class ReplicaReconciler {
   }
 
   /** Deletes the replicas of deleted topics, and sets aside those that moved or were replaced. */
-  async #removeUnwanted(image: MetadataImage, wanted: Wanted): Promise<number> {
+  async #removeUnwanted(image: MetadataImage, wanted: Wanted, isCurrent: boolean): Promise<number> {
     const { logs, leaders, logger } = this.#options;
     const placed = placedGroups(image);
     const tasks: Task[] = [];
     const deleted = new Map<string, number>();
+    // After a fork of the controller's log, an unknown topic may be lost rather than deleted.
+    const isForked = logs
+      .groups()
+      .some(
+        ({ descriptor, reason }) => descriptor.kind === "controller" && isContradiction(reason),
+      );
     for (const { group, descriptor } of logs.groups()) {
-      if (isDeletedGroup(image, group, placed)) {
+      const isLost = placed.has(group) || (isForked && (isCurrent || group < image.nextGroup));
+      if (isLost && isOfUnknownTopic(image, descriptor)) {
+        tasks.push(() => this.#keepLost(descriptor));
+      } else if (isDeletedGroup(image, group, placed)) {
         tasks.push(async () => {
           await this.#delete(descriptor);
           const { topic = "without a name" } = descriptor;
           deleted.set(topic, (deleted.get(topic) ?? 0) + 1);
         });
       } else if (placed.has(group) && isObsoleteReplica(image, descriptor, wanted)) {
-        tasks.push(() => this.#setAside(descriptor));
+        tasks.push(() => this.#setAside(descriptor, { keep: isForked }));
       }
     }
     const failures = await this.#runAll(tasks);
@@ -220,16 +230,27 @@ export class ReplicaReconciler {
    * the state that is stored outside it. Otherwise a crash in between could leave a trimmed log
    * without that state, and older metadata could open it again.
    */
-  async #setAside(descriptor: GroupDescriptor): Promise<void> {
+  async #setAside(
+    descriptor: GroupDescriptor,
+    { keep }: { readonly keep: boolean },
+  ): Promise<void> {
     const { logs, logger } = this.#options;
     const { group, topic, partition } = descriptor;
     const running = await this.#leaveGroup(group);
     await running?.replica.close("stop");
-    await logs.dropGroup(group, { setAside: true });
+    await logs.dropGroup(group, { setAside: true, keep });
     this.damaged.delete(group);
     await this.#options.forgetState(descriptor);
     const name = `${topic}/${partition}`;
     logger.info({ group, name, step: "set-aside" }, `set the old replica of ${name} aside`);
+  }
+
+  async #keepLost(descriptor: GroupDescriptor): Promise<void> {
+    await this.#setAside(descriptor, { keep: true });
+    const message =
+      "the cluster does not know this replica's topic: some broker has run on an older copy of " +
+      "its data directory; the files are kept";
+    this.#options.logger.error({ ...descriptor }, message);
   }
 
   async #leaveGroup(group: GroupNumber): Promise<RunningReplica | undefined> {

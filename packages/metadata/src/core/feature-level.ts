@@ -32,6 +32,8 @@ export const LEVEL = {
   kafkaTopicSettings: 3,
   /** Topics and partitions whose replicas the client names. */
   placedReplicas: 3,
+  /** Brokers confirm to each other what they have synced, and compare their logs. */
+  witnesses: 3,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -1,0 +1,51 @@
+import { type GroupNumber, type Shaped, shape } from "@stratalog/base";
+import type { LogStore } from "@stratalog/log-store";
+import type { RaftHost } from "@stratalog/raft-host";
+import { jsonCall } from "../repair/json-call.ts";
+import { sampleAt, sampleShape, tellingIndex } from "./log-sample.ts";
+
+const count = shape.integer(0);
+const questionShape = shape.object({ group: count, replica: count, indexes: shape.list(count) });
+const answerShape = shape.object({
+  group: count,
+  term: count,
+  lastIndex: count,
+  /** For each asked index, the last telling entry up to it. */
+  samples: shape.list(sampleShape),
+  /** Only for a voter. A new replica rightly begins below these offsets, without old values. */
+  tombstones: shape.optional(shape.object({ removedBelow: count, agreedBelow: count })),
+});
+export type AuditQuestion = Shaped<typeof questionShape>;
+export type AuditAnswer = Shaped<typeof answerShape>;
+
+/** Asks a broker about the logs that it leads. Other groups get no answer. */
+export const AUDIT = jsonCall("replicas.audit", shape.list(questionShape), shape.list(answerShape));
+
+/** Answers one log after the other, so that the reads stay out of the way of consumers. */
+export async function answerAudit(
+  { logs, host }: { readonly logs: LogStore; readonly host: RaftHost },
+  questions: readonly AuditQuestion[],
+): Promise<readonly AuditAnswer[]> {
+  const answers: AuditAnswer[] = [];
+  for (const question of questions) {
+    // The cast is safe: an unknown number finds no group.
+    const group = question.group as GroupNumber;
+    const [raft, log] = [host.group(group), logs.group(group)];
+    if (raft?.role !== "leader" || log === undefined) continue;
+    const isVoter = raft.membership.confState.voters.includes(question.replica);
+    const tombstones = {
+      removedBelow: log.tombstonesRemovedBelow,
+      agreedBelow: log.agreedCleanOffset,
+    };
+    const facts = {
+      group,
+      term: raft.term,
+      lastIndex: log.lastIndex,
+      ...(isVoter && { tombstones }),
+    };
+    const indexes = new Set(question.indexes.map((index) => tellingIndex(log, index)));
+    const samples = await Promise.all([...indexes].map((index) => sampleAt(log, index)));
+    answers.push({ ...facts, samples: samples.filter((each) => each !== undefined) });
+  }
+  return answers;
+}

@@ -1,0 +1,88 @@
+import type { LogView } from "@stratalog/raft-host";
+import type { AuditAnswer } from "./audit-call.ts";
+import { differ, firstTellingIndex, sampleAt, tellingIndex } from "./log-sample.ts";
+
+/**
+ * - agrees: nothing speaks against the log.
+ * - at-risk: it lacks tombstones that the leader may remove at any time, so it is compared again.
+ */
+export type Verdict =
+  | { readonly type: "agrees" | "at-risk" }
+  | { readonly type: "contradicts" | "missed-tombstones"; readonly reason: string };
+
+/** The comparison of one follower's log, as it was when it met its peers, with its leader's. */
+export class LogAudit {
+  readonly log: LogView;
+  /** The entries to compare. The uncommitted end alone would not do: the leader may replace it. */
+  readonly indexes: readonly number[];
+  readonly #lastIndex: number;
+  readonly #lastTerm: ReturnType<LogView["term"]>;
+  #tombstones: "unchecked" | "watched" | "safe";
+  /** Ends of the committed records before the last two questions, the older one first. */
+  #committedOffsets: readonly number[] = [];
+
+  /** Only a log that comes from the disk can have missed tombstones. */
+  constructor(log: LogView, { isFromDisk }: { readonly isFromDisk: boolean }) {
+    this.log = log;
+    this.#lastIndex = log.lastIndex;
+    this.#lastTerm = log.term(log.lastIndex);
+    const last = tellingIndex(log, log.lastIndex);
+    this.indexes = [firstTellingIndex(log, last), tellingIndex(log, log.hardState.commit), last];
+    this.#tombstones = isFromDisk ? "unchecked" : "safe";
+  }
+
+  /** Whether catching up now could hide that tombstones were missed. */
+  get mustWait(): boolean {
+    return this.#tombstones === "unchecked";
+  }
+
+  /** Notes how far a compacted log is, before each question. */
+  async measure(): Promise<void> {
+    if (this.#tombstones === "safe") return;
+    const { log } = this;
+    const last = await sampleAt(log, Math.min(log.hardState.commit, log.lastIndex));
+    // Without a committed entry the log has no old value either.
+    if (last === undefined) this.#tombstones = "safe";
+    else
+      this.#committedOffsets = [...this.#committedOffsets, last.baseOffset + last.span].slice(-2);
+  }
+
+  async judge(answer: AuditAnswer): Promise<Verdict> {
+    if (this.#lastTerm === answer.term && this.#lastIndex > answer.lastIndex) {
+      const reason = `the leader of term ${answer.term} lacks entry ${this.#lastIndex} of that term`;
+      return { type: "contradicts", reason };
+    }
+    for (const theirs of answer.samples) {
+      const { term, commit } = this.log.hardState;
+      const own = await sampleAt(this.log, theirs.index);
+      // A deposed leader may have entries that were rightly replaced here.
+      const isCommitted = theirs.index <= commit && answer.term >= term;
+      if (own === undefined || (own.term === theirs.term ? !differ(own, theirs) : !isCommitted))
+        continue;
+      const reason = `the leader has another entry in place of entry ${own.index} of term ${own.term}`;
+      return { type: "contradicts", reason };
+    }
+    return this.#judgeTombstones(answer);
+  }
+
+  /**
+   * Tombstones go only below an offset that every voter has durably passed. A voter that ends
+   * below it has gone back in time, and would get gaps in place of the deletions.
+   */
+  #judgeTombstones({ tombstones }: AuditAnswer): Verdict {
+    // The older measure counts: the gaps may have arrived since the last answer.
+    const [offset] = this.#committedOffsets;
+    const isChecked = this.#tombstones !== "safe" && tombstones !== undefined;
+    this.#tombstones = "safe";
+    if (!isChecked || offset === undefined || offset === 0) return { type: "agrees" };
+    if (offset < tombstones.removedBelow) {
+      const reason =
+        `the log ends at offset ${offset}, and the leader has removed tombstones up to ` +
+        `${tombstones.removedBelow}: this data directory is an older copy, with keys that were deleted`;
+      return { type: "missed-tombstones", reason };
+    }
+    if (offset >= tombstones.agreedBelow) return { type: "agrees" };
+    this.#tombstones = "watched";
+    return { type: "at-risk" };
+  }
+}

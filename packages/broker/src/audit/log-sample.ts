@@ -1,0 +1,63 @@
+import { type Shaped, shape } from "@stratalog/base";
+import type { Frame, LogView } from "@stratalog/raft-host";
+import { crc32c, isSparse } from "@stratalog/record-batch";
+
+const count = shape.integer(0);
+
+/** What two replicas compare of one entry. */
+export const sampleShape = shape.object({
+  index: count,
+  term: count,
+  baseOffset: count,
+  span: count,
+  /** Absent when compaction has removed records, which each replica does at its own time. */
+  checksum: shape.optional(count),
+});
+export type Sample = Shaped<typeof sampleShape>;
+
+/**
+ * The last index up to `index` that can tell two logs apart. The first entry of a term cannot: it
+ * is empty under any leader.
+ */
+export function tellingIndex(log: LogView, index: number): number {
+  let telling = Math.min(index, log.lastIndex);
+  while (telling >= log.firstIndex && log.term(telling) !== log.term(telling - 1)) telling--;
+  return telling;
+}
+
+/**
+ * The first telling entry of the term of `index`. Two leaders of one term usually differ from there
+ * on, so it shows a fork even after one log has taken the other's later entries.
+ */
+export function firstTellingIndex(log: LogView, index: number): number {
+  let [low, high] = [log.firstIndex, index];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (log.term(middle - 1) === log.term(index)) high = middle;
+    else low = middle + 1;
+  }
+  return high;
+}
+
+/** The sample of an entry; undefined when the log does not have it. */
+export async function sampleAt(log: LogView, index: number): Promise<Sample | undefined> {
+  if (index < log.firstIndex || index > log.lastIndex) return undefined;
+  const frames = await log.fetchFrames(index, index + 1, 1);
+  const frame = frames === "compacted" ? undefined : frames[0];
+  if (frame === undefined) return undefined;
+  const { term, baseOffset, span, payload } = frame;
+  const checksum = isWhole(frame) ? crc32c(payload, 0, payload.length) >>> 0 : undefined;
+  return { index, term, baseOffset, span, ...(checksum !== undefined && { checksum }) };
+}
+
+/** Whether two entries of one index and term differ, which takes two leaders in that term. */
+export function differ(a: Sample, b: Sample): boolean {
+  const areWhole = a.checksum !== undefined && b.checksum !== undefined;
+  return (
+    a.baseOffset !== b.baseOffset || a.span !== b.span || (areWhole && a.checksum !== b.checksum)
+  );
+}
+
+function isWhole({ kind, payload }: Frame): boolean {
+  return kind === "data" ? !isSparse(payload, 0) : kind !== "gap";
+}

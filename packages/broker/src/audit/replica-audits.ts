@@ -1,0 +1,202 @@
+import {
+  afterPeriod,
+  type BrokerId,
+  decodeJson,
+  encodeJson,
+  type GroupNumber,
+  type Logger,
+  replicaIdentity,
+  shape,
+  type Timer,
+  type Timers,
+  type TopicId,
+} from "@stratalog/base";
+import { contradictionReason, type LogStore } from "@stratalog/log-store";
+import { LEVEL, type MetadataImage, resolveTopicConfig } from "@stratalog/metadata";
+import type { PeerHub, RaftHost } from "@stratalog/raft-host";
+import { answerAudit, AUDIT, type AuditQuestion } from "./audit-call.ts";
+import { LogAudit, type Verdict } from "./log-audit.ts";
+
+const SWEEP_MS = 100;
+/** A broker that returns may win an election before it has compared its own log. */
+const STANDBY_SWEEPS = 50;
+const QUESTIONS_MAX = 256;
+const CALL_TIMEOUT_MS = 5_000;
+const CONTRADICTION = "contradiction";
+const contradictionShape = shape.object({ group: shape.integer(0), reason: shape.text });
+
+interface OpenAudit {
+  readonly audit: LogAudit;
+  /** The leader with whose log this one is known to agree. */
+  agreedLeader: BrokerId | undefined;
+  /** Sweeps for which the audit stays ready for another leader. */
+  standbySweeps: number;
+}
+
+export interface ReplicaAuditsOptions {
+  readonly hub: PeerHub;
+  readonly host: RaftHost;
+  readonly logs: LogStore;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  image(): MetadataImage;
+}
+
+/**
+ * Compares each follower's log with its leader's once after a start or a lost connection. This
+ * finds what the terms in Raft's messages cannot show of a disk that went back in time: two leaders
+ * in one term, and tombstones that a replica will never get.
+ */
+export class ReplicaAudits {
+  readonly #options: ReplicaAuditsOptions;
+  readonly #open = new Map<GroupNumber, OpenAudit>();
+  /** The leaders that are being asked. */
+  readonly #asked = new Set<BrokerId>();
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(options: ReplicaAuditsOptions) {
+    this.#options = options;
+    const { hub, logger } = options;
+    AUDIT.serve(hub.calls, (questions) => answerAudit(options, questions));
+    hub.listen({ onPeerUp: (peer) => this.#meet(peer) });
+    hub.gossip.on(CONTRADICTION, (peer, body) => {
+      const decoded = decodeJson(body, contradictionShape);
+      if (decoded.ok) logger.error({ peer, ...decoded.value }, `broker ${peer} stopped a replica`);
+    });
+  }
+
+  /** Begins with the logs on the disk, before any of them has got a message. */
+  start(): void {
+    this.#openAll({ isFromDisk: true });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#open.clear();
+  }
+
+  /** Whether a compacted log must take no records yet. */
+  holds(group: GroupNumber): boolean {
+    return (
+      this.#open.get(group)?.audit.mustWait === true && this.#isAllowed && this.#isCompacted(group)
+    );
+  }
+
+  /**
+   * Stops a replica for good and has its files kept. The other brokers log it too: which of the two
+   * histories goes on is chance, and either may be the one that the operator wants.
+   */
+  contradict(group: GroupNumber, detail: string): void {
+    const { logs, hub } = this.#options;
+    const reason = contradictionReason(detail);
+    logs.group(group)?.markDamaged(reason);
+    if (this.#isAllowed) hub.gossip.broadcast(CONTRADICTION, encodeJson({ group, reason }));
+  }
+
+  get #isAllowed(): boolean {
+    return this.#options.image().featureLevel >= LEVEL.witnesses;
+  }
+
+  #isCompacted(group: GroupNumber): boolean {
+    // The cast is safe: the descriptor was made from the topic.
+    const topicId = this.#options.logs.group(group)?.descriptor.topicId as TopicId | undefined;
+    const topic = topicId === undefined ? undefined : this.#options.image().topics.get(topicId);
+    return topic !== undefined && resolveTopicConfig(topic.config).compaction !== undefined;
+  }
+
+  #leaderOf(group: GroupNumber): BrokerId | undefined {
+    const leader = this.#options.host.group(group)?.leader;
+    return leader === undefined ? undefined : replicaIdentity(leader).brokerId;
+  }
+
+  #openAll(origin: { readonly isFromDisk: boolean }): void {
+    const { logs } = this.#options;
+    for (const { group, state, descriptor } of logs.groups()) {
+      const log = logs.group(group);
+      if (log === undefined || state === "damaged" || this.#open.has(group)) continue;
+      if ((descriptor.kind === "partition" ? log.nextOffset : log.lastIndex) === 0) continue;
+      const audit = new LogAudit(log, origin);
+      this.#open.set(group, { audit, agreedLeader: this.#leaderOf(group), standbySweeps: 0 });
+    }
+    this.#sweepSoon();
+  }
+
+  /** A peer that connects may come with any past. */
+  #meet(peer: BrokerId): void {
+    if (this.#isAllowed) this.#openAll({ isFromDisk: false });
+    for (const open of this.#open.values()) {
+      open.standbySweeps = STANDBY_SWEEPS;
+      if (open.agreedLeader === peer) open.agreedLeader = undefined;
+    }
+  }
+
+  #sweepSoon(): void {
+    if (this.#isStopped || this.#open.size === 0) return;
+    this.#timer ??= afterPeriod(this.#options.timers, SWEEP_MS, () => {
+      this.#timer = undefined;
+      this.#sweep();
+      this.#sweepSoon();
+    });
+  }
+
+  #sweep(): void {
+    const { logs, host, logger } = this.#options;
+    const byLeader = new Map<BrokerId, GroupNumber[]>();
+    for (const [group, open] of this.#open) {
+      const leader = this.#leaderOf(group);
+      const hasEnded = logs.group(group) !== open.audit.log;
+      if (hasEnded) this.#open.delete(group);
+      if (hasEnded || leader === undefined) continue;
+      if (
+        leader === open.agreedLeader ||
+        host.group(group)?.role === "leader" ||
+        !this.#isAllowed
+      ) {
+        if (open.standbySweeps-- === 0) this.#open.delete(group);
+      } else if (!this.#asked.has(leader)) {
+        const groups = byLeader.get(leader) ?? [];
+        byLeader.set(leader, groups);
+        // Logs that wait go first.
+        if (this.holds(group)) groups.unshift(group);
+        else groups.push(group);
+      }
+    }
+    for (const [leader, groups] of byLeader) {
+      this.#asked.add(leader);
+      void this.#ask(leader, groups.slice(0, QUESTIONS_MAX))
+        .catch((error: unknown) =>
+          logger.debug({ leader, error }, "logs could not be compared yet"),
+        )
+        .finally(() => this.#asked.delete(leader));
+    }
+  }
+
+  async #ask(leader: BrokerId, groups: readonly GroupNumber[]): Promise<void> {
+    const { hub, host, logs } = this.#options;
+    const asked = new Map<number, readonly [GroupNumber, OpenAudit]>();
+    const questions: AuditQuestion[] = [];
+    for (const group of groups) {
+      const [open, replica] = [this.#open.get(group), host.group(group)?.self];
+      if (open === undefined || replica === undefined) continue;
+      if (this.#isCompacted(group)) await open.audit.measure();
+      asked.set(group, [group, open]);
+      questions.push({ group, replica, indexes: open.audit.indexes });
+    }
+    for (const answer of await AUDIT.ask(hub.calls, leader, questions, CALL_TIMEOUT_MS)) {
+      const [group, open] = asked.get(answer.group) ?? [];
+      if (group === undefined || open === undefined || this.#isStopped) continue;
+      const verdict = await open.audit.judge(answer);
+      if (verdict.type === "agrees") open.agreedLeader = leader;
+      else if (logs.group(group) === open.audit.log) this.#conclude(group, verdict);
+    }
+  }
+
+  #conclude(group: GroupNumber, verdict: Verdict): void {
+    if (!("reason" in verdict) || this.#isStopped) return;
+    this.#open.delete(group);
+    if (verdict.type === "contradicts") this.contradict(group, verdict.reason);
+    else this.#options.logs.group(group)?.markDamaged(verdict.reason);
+  }
+}
