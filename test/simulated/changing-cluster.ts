@@ -1,4 +1,4 @@
-import { CodedError, present, SeededRandom } from "@stratalog/base";
+import { brokerId, CodedError, present, SeededRandom } from "@stratalog/base";
 import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { allGroups, brokersOf, type MetadataImage } from "@stratalog/metadata";
@@ -24,7 +24,8 @@ const PATIENCE_MS = 180_000;
 const SHOWN_LINES = 1_000;
 const LOOK_MS = 250;
 
-interface Disk {
+/** What outlasts the process of a broker. */
+export interface Disk {
   readonly fileSystem: MemoryFileSystem;
   readonly keyValue: MemoryKeyValueStore;
 }
@@ -114,6 +115,12 @@ export class ChangingCluster extends SimulatedCluster {
     this.#disks.set(id, disk);
   }
 
+  /** A snapshot of a broker's disk as it is now. With `putDisk` the disk goes back in time. */
+  copyDisk(id: number): Disk {
+    const { fileSystem, keyValue } = this.diskOf(id);
+    return { fileSystem: fileSystem.afterKill(), keyValue: keyValue.image(keyValue.unsyncedCount) };
+  }
+
   /** Starts a process on what the last one left. */
   launch(id: number): void {
     const { fileSystem, keyValue } = this.diskOf(id);
@@ -161,6 +168,14 @@ export class ChangingCluster extends SimulatedCluster {
         await this.pass(LOOK_MS);
       }
     }
+  }
+
+  /** Replaces a broker's directory once the broker is fenced. */
+  async replace(broker: number): Promise<void> {
+    await this.until(() => this.image.brokers.get(brokerId(broker))?.isFenced === true);
+    await this.settled(
+      this.services.repairs.replace({ broker, acceptsLoss: false, isDryRun: false }, CALL),
+    );
   }
 
   /** Ends a broker and empties its disk. */

@@ -1,4 +1,3 @@
-import { brokerId } from "@stratalog/base";
 import { onTestFailed } from "vitest";
 import { CALL, ChangingCluster } from "./changing-cluster.ts";
 import { leftovers } from "./leftovers.ts";
@@ -33,14 +32,6 @@ export class OperatedCluster extends ChangingCluster {
     return this.reach(() => leftovers(this));
   }
 
-  /** Replaces a broker's directory once the broker is fenced. */
-  async replace(broker: number): Promise<void> {
-    await this.until(() => this.image.brokers.get(brokerId(broker))?.isFenced === true);
-    await this.settled(
-      this.services.repairs.replace({ broker, acceptsLoss: false, isDryRun: false }, CALL),
-    );
-  }
-
   async decommission(...brokers: readonly number[]): Promise<void> {
     await this.settled(
       this.services.repairs.decommission({ brokers, isLeaving: true, isDryRun: false }, CALL),
@@ -68,11 +59,5 @@ export class OperatedCluster extends ChangingCluster {
     for (const path of fileSystem.files().keys()) {
       if (/\/0-0\/\d+\.seg$/.test(path)) await fileSystem.remove(path);
     }
-  }
-
-  /** A copy of a broker's disk as it is now. */
-  copyDisk(id: number): ReturnType<ChangingCluster["diskOf"]> {
-    const { fileSystem, keyValue } = this.diskOf(id);
-    return { fileSystem: fileSystem.afterKill(), keyValue: keyValue.image(keyValue.unsyncedCount) };
   }
 }

@@ -133,11 +133,11 @@ export class SimulatedCluster {
     return undefined;
   }
 
-  async createTopic(config: Readonly<Record<string, string>> = {}): Promise<void> {
-    const { services } = this.machines[0] ?? {};
+  async createTopic(config: Readonly<Record<string, string>> = {}, name = TOPIC): Promise<void> {
+    const { services } = this.machines.find(({ isReady }) => isReady) ?? this.machines[0] ?? {};
     if (services === undefined) throw new Error("no broker runs");
     const creation = {
-      name: TOPIC,
+      name,
       partitionCount: PARTITIONS.length,
       config,
       isDryRun: false,

@@ -62,6 +62,8 @@ export class SimulatedMachine {
   failure: string | undefined;
   /** What it said about damage. */
   readonly damage: string[] = [];
+  /** Its lines at level error, each with its reason. */
+  readonly errors: string[] = [];
   /** Groups that it said are damaged, and when. */
   readonly damagedGroups = new Map<number, number>();
   /** Once `Broker.ready` is. */
@@ -192,7 +194,11 @@ export class SimulatedMachine {
       }
       if ("error" in fields && isDamage(fields.error)) this.damage.push(fields.error.message);
     };
-    const logger: Logger = { ...silentLogger, info, warn: hear, error: hear, child: () => logger };
+    const error = (fields: object, message: string): void => {
+      this.errors.push("reason" in fields ? `${message}: ${String(fields.reason)}` : message);
+      hear(fields, message);
+    };
+    const logger: Logger = { ...silentLogger, info, warn: hear, error, child: () => logger };
     return logger;
   }
 }
