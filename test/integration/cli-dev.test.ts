@@ -27,6 +27,14 @@ function start(args: readonly string[]): RunningProgram {
 }
 
 describe("strata dev", () => {
+  it("checks settings against the listeners that its brokers have", async () => {
+    const setting = "listeners.kafka.advertised.host=localhost";
+    // The tour's events are read after the settings, and before a broker starts.
+    const more = ["--tour", "--events", "missing.jsonl"];
+    const { stderr } = await strata(["dev", "--data", folder, "--set", setting, ...more]);
+    expect(stderr).toContain("missing.jsonl");
+  });
+
   it("tells how to start a broker again that died, and at its end that it runs on", async () => {
     const dev = start(["dev", "--data", folder]);
     await dev.says("Ctrl-C stops the cluster");
