@@ -36,7 +36,8 @@ describe("strata broker", () => {
   });
 
   it("checks its settings without a start", async () => {
-    const checked = await strata(["broker", ...REQUIRED, "--check"]);
+    const checked = await strata(["broker", ...REQUIRED, "--set", "rack=$ZONE", "--check"]);
+    expect(checked.stderr).toContain("are not expanded");
     expect(checked).toMatchObject({ code: 0, stdout: "the settings of broker 1 are valid\n" });
     const tls = ["cert", "key"].flatMap((name) => ["--set", `listeners.http.tls.${name}.file=/no`]);
     const refused = await strata(["broker", ...REQUIRED, ...tls, "--check"]);

@@ -39,13 +39,16 @@ export async function runBroker(
     flags: [...(options.insecure === true ? ["insecure=true"] : []), ...options.set],
   });
   if (options.check === true) {
+    for (const warning of config.warnings) clientWarnings.warn({}, warning);
     checkTls(config);
     checkAccessFiles(config);
     context.output.line(`the settings of broker ${config.nodeId} are valid`);
     return EXIT.ok;
   }
   const stopAsked = whenStopAsked(context);
-  const starting = startBroker(nodeEnvironment(config), config);
+  const environment = nodeEnvironment(config);
+  for (const warning of config.warnings) environment.logger.warn({}, warning);
+  const starting = startBroker(environment, config);
   let broker: Broker | undefined;
   try {
     broker = await Promise.race([starting, stopAsked]);
