@@ -25,7 +25,7 @@ async function until(holds: () => boolean): Promise<void> {
 /** Three nodes with files of a few records; those in `full` have no room for records. */
 async function threeNodes(directory: string, full: ReadonlySet<number>): Promise<HostingNode[]> {
   const network = new MemoryPeerNetwork(machineTimers);
-  const image = ordersImage(1, [1, 2, 3], { "segment.bytes": "1024" });
+  const image = ordersImage(1, [1, 2, 3], { "segment.bytes": "16384" });
   return Promise.all(
     [1, 2, 3].map((id) => {
       const link = network.link(brokerId(id));
@@ -41,7 +41,7 @@ it("a follower without room for the last records gives up what its leader has gi
   const nodes = await threeNodes(directory, full);
   const produce = async (from: number, to: number): Promise<HostingNode> => {
     for (let sequence = from; ; sequence++) {
-      const record = { value: `value-${sequence}`, sequence };
+      const record = { value: `value-${sequence}`.padEnd(1_800), sequence };
       const { leader } = await produceSomewhere(nodes, 0, record);
       if (sequence === to) return nodes.find(({ id }) => id === leader)!;
     }
