@@ -29,9 +29,10 @@ x-environment: &environment
 
 x-broker: &broker
   image: ${STRATALOG_IMAGE:-stratalog:dev}
-  # For --wait: done when the cluster serves. The image's own check is about the process alone.
+  # For --wait: done when the broker serves and has caught up, so that the next one may be restarted.
+  # The image's own check is about the process alone.
   healthcheck:
-    test: ["CMD", "node", "/app/health.mjs", "/readyz"]
+    test: ["CMD", "node", "/app/health.mjs", "/readyz?replicas=caught-up"]
   init: true
   restart: unless-stopped
   stop_grace_period: 20s

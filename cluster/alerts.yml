@@ -14,7 +14,7 @@ groups:
         for: 5m
         annotations:
           summary: under-replicated
-          description: "{{ $value }} partitions that {{ $labels.instance }} leads lack a replica."
+          description: "{{ $value }} partitions that {{ $labels.instance }} leads have a replica out of sync."
       - alert: StratalogDamagedReplicas
         expr: stratalog_damaged_replicas > 0
         annotations:
@@ -38,6 +38,12 @@ groups:
         annotations:
           summary: disk
           description: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left."
+      - alert: StratalogCompactionFails
+        expr: stratalog_compaction_failing_logs > 0
+        for: 10m
+        annotations:
+          summary: compaction fails
+          description: "{{ $labels.instance }} cannot compact {{ $value }} logs."
       - alert: StratalogSlowSyncs
         expr: >-
           rate(stratalog_wal_sync_seconds_total[5m]) / rate(stratalog_wal_syncs_total[5m]) > 0.05

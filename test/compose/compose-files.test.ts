@@ -71,7 +71,8 @@ describe.each([
   });
 
   it("is healthy once it serves, for those who wait for it", () => {
-    for (const name of BROKERS) expect(services[name]?.healthcheck?.test).toContain("/readyz");
+    for (const name of BROKERS)
+      expect(services[name]?.healthcheck?.test).toContain("/readyz?replicas=caught-up");
   });
 
   it("publishes nothing beyond 127.0.0.1 of the host", () => {

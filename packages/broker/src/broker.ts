@@ -214,6 +214,7 @@ class RunningBroker implements Broker {
     const { view: metadata, client } = node;
     this.#gate.open({ metadata, controller: client, upgrade, ...hosted });
     this.#status.watch(() => (replicas.isComplete ? [] : ["replicas are being opened"]));
+    this.#status.watchCatchUp(() => hosted.health.catchUpReasons());
     node.start();
     parts.access.awaitCatchUp(node);
     stops.add("announcement", () => node.announceStop());

@@ -30,6 +30,7 @@ describe("the broker's pages", () => {
     const source: BrokerHealth = {
       fatalReason: () => health.fatal,
       unreadyReasons: () => health.reasons,
+      catchUpReasons: () => ["behind"],
     };
     const url = await serve(brokerPages(source, new BrokerMetrics()));
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
@@ -38,6 +39,12 @@ describe("the broker's pages", () => {
     expect(await unready.json()).toEqual({ ready: false, reasons: ["no controller"] });
     health.reasons = [];
     expect((await fetch(`${url}/readyz?verbose`)).status).toBe(200);
+    const behind = await fetch(`${url}/readyz?replicas=caught-up`);
+    expect([behind.status, await behind.json()]).toEqual([
+      503,
+      { ready: false, reasons: ["behind"] },
+    ]);
+    expect((await fetch(`${url}/readyz?replicas=caughtup`)).status).toBe(400);
     health.fatal = "a sync failed";
     const dead = await fetch(`${url}/healthz`);
     expect([dead.status, await dead.text()]).toEqual([503, "a sync failed\n"]);
@@ -56,7 +63,11 @@ describe("the broker's pages", () => {
     metrics.answered("/stratalog.v1.FetchService/Fetch", "OK", 7);
     metrics.streamOpened("s");
     metrics.streamClosed("s", "ABORTED");
-    const health = { fatalReason: () => undefined, unreadyReasons: () => [] };
+    const health = {
+      fatalReason: () => undefined,
+      unreadyReasons: () => [],
+      catchUpReasons: () => [],
+    };
     const url = await serve(brokerPages(health, metrics));
     await fetch(`${url}/metrics`);
     led = 4;

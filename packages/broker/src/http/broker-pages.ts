@@ -10,6 +10,8 @@ export interface BrokerHealth {
   fatalReason(): string | undefined;
   /** Why clients should not be sent here; empty when the broker is ready. */
   unreadyReasons(): readonly string[];
+  /** Why the next broker must not be stopped yet: those reasons, or replicas that are catching up. */
+  catchUpReasons(): readonly string[];
 }
 
 /** /healthz, /readyz and /metrics. */
@@ -19,7 +21,12 @@ export function brokerPages(health: BrokerHealth, metrics: BrokerMetrics): Pages
       const reason = health.fatalReason();
       return reason === undefined ? plain(200, "ok") : plain(503, reason);
     },
-    "/readyz": () => readiness(health.unreadyReasons()),
+    "/readyz": (query) => {
+      const replicas = query.get("replicas");
+      if (replicas === null) return readiness(health.unreadyReasons());
+      if (replicas === "caught-up") return readiness(health.catchUpReasons());
+      return plain(400, "the only value of `replicas` is caught-up");
+    },
     "/metrics": async () => ({
       status: 200,
       contentType: metrics.registry.contentType,

@@ -16,6 +16,7 @@ export class BrokerStatus implements BrokerHealth {
   #fatalReason: string | undefined;
   #moreReasons: () => readonly string[] = () => [];
   #refusals: () => readonly string[] = () => [];
+  #catchUp: () => readonly string[] = () => [];
 
   /** Changes the phase. "stopping" is final. */
   enter(phase: BrokerPhase): void {
@@ -35,6 +36,11 @@ export class BrokerStatus implements BrokerHealth {
     this.#refusals = refusals;
   }
 
+  /** Sets the source of the reasons why a ready broker has not caught up. */
+  watchCatchUp(catchUp: () => readonly string[]): void {
+    this.#catchUp = catchUp;
+  }
+
   /** Records the first fatal error, which stays. */
   fail(reason: string): void {
     this.#fatalReason ??= reason;
@@ -51,5 +57,11 @@ export class BrokerStatus implements BrokerHealth {
     const refusals = isWaiting ? this.#refusals() : [];
     if (refusals.length > 0) return refusals;
     return [UNREADY_REASONS[this.#phase], ...this.#moreReasons()];
+  }
+
+  catchUpReasons(): readonly string[] {
+    const unready = this.unreadyReasons();
+    // Only a ready broker has opened all of its replicas.
+    return unready.length > 0 ? unready : this.#catchUp();
   }
 }

@@ -3,7 +3,7 @@ import type { Cleaner } from "@stratalog/partition";
 import type { RaftGroup } from "@stratalog/raft-host";
 import type { Health, OwnTroubles } from "@stratalog/services";
 import { laggingFollowers } from "../replicas/follower-progress.ts";
-import { nameOf } from "../replicas/replica-plan.ts";
+import { isSettledReplica, nameOf } from "../replicas/replica-plan.ts";
 import type { ReplicaRegistry } from "../replicas/replica-registry.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 
@@ -12,6 +12,7 @@ export class ReplicaHealth implements Health {
   readonly #parts: JoinedParts;
   readonly #replicas: ReplicaRegistry;
   readonly #cleaner: Cleaner;
+  #hasCaughtUp = false;
 
   constructor(parts: JoinedParts, replicas: ReplicaRegistry, cleaner: Cleaner) {
     this.#parts = parts;
@@ -56,6 +57,23 @@ export class ReplicaHealth implements Health {
         .filter(({ group }) => this.#laggingFollowers(group).length > 0)
         .map(({ name }) => name),
     };
+  }
+
+  /**
+   * Why this broker, once it is ready, cannot stand in for another one yet; empty when every
+   * replica has caught up. It stays empty then: a lag under load must not take a running broker out
+   * of service. Replicas that are joining do not vote, so nothing depends on them.
+   */
+  catchUpReasons(): readonly string[] {
+    if (this.#hasCaughtUp) return [];
+    const groups = [...this.#replicas.running()]
+      .filter(({ wanted }) => isSettledReplica(wanted))
+      .map(({ group }) => group);
+    const count = [this.#parts.controller.group, ...groups].filter(
+      (group) => group?.hasCaughtUp === false,
+    ).length;
+    this.#hasCaughtUp = count === 0;
+    return count === 0 ? [] : [`replicas that have not caught up with a leader yet: ${count}`];
   }
 
   /** Empty unless the group is led here. */

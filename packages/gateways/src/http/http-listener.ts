@@ -42,7 +42,9 @@ export interface Site {
 }
 
 /** Pages by path, for example "/healthz". An exception is logged and answered with status 500. */
-export type Pages = { readonly [Path in HttpPath]?: () => Page | Promise<Page> };
+export type Pages = {
+  readonly [Path in HttpPath]?: (query: URLSearchParams) => Page | Promise<Page>;
+};
 
 /** Address and pages of a listener. */
 export interface HttpListenerOptions {
@@ -225,12 +227,17 @@ export class HttpListener {
       const failure = failureStatus(error);
       return { ...plain(failure.status, error.message), ...failure };
     }
-    return await present(pages[path], "the path has a page")();
+    return await present(pages[path], "the path has a page")(queryOf(request));
   }
 }
 
 function pathOf({ url = "/" }: IncomingMessage): string {
   return url.split("?", 1)[0] ?? url;
+}
+
+function queryOf({ url = "/" }: IncomingMessage): URLSearchParams {
+  const start = url.indexOf("?");
+  return new URLSearchParams(start < 0 ? "" : url.slice(start));
 }
 
 /** A page of one line of text. */
