@@ -241,6 +241,7 @@ class RunningBroker implements Broker {
       throw error;
     }
     await parts.access.admitClients(node);
+    await this.#clientPorts?.listening();
     this.#refuseAfterStop();
     this.#status.enter("running");
     this.#environment.logger.info({ clusterId }, "ready");

@@ -1,4 +1,5 @@
 import { mkdtemp, rm } from "node:fs/promises";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@stratalog/base";
@@ -60,5 +61,43 @@ describe("a broker with two ports for clients", () => {
     expect(next.ports.external).toBeUndefined();
     await next.stop();
     await first.stop();
+  });
+});
+
+describe("the port for Kafka's clients", () => {
+  /** "open", or the code of the error. */
+  function dial(port: number): Promise<string | undefined> {
+    return new Promise((resolve) => {
+      const socket = connect(port, "127.0.0.1", () => {
+        socket.destroy();
+        resolve("open");
+      });
+      socket.on("error", (error: NodeJS.ErrnoException) => resolve(error.code));
+    });
+  }
+
+  it("refuses connections while the broker waits for its cluster, and takes them then", async () => {
+    const first = await start(`data.dir=${join(directory, "first")}`);
+    const { http: kafka, client: absent, peer } = first.ports;
+    const taken = start(`listeners.kafka.port=${kafka}`);
+    await expect(taken).rejects.toMatchObject({ code: "ADDRESS_IN_USE" });
+    await first.stop();
+
+    const seeds = `seeds=1@127.0.0.1:${peer},2@127.0.0.1:${absent},3@127.0.0.2:${absent}`;
+    const waiting = await start(
+      `listeners.kafka.port=${kafka}`,
+      `listeners.peer.port=${peer}`,
+      seeds,
+    );
+    expect(await dial(kafka)).toBe("ECONNREFUSED");
+    await waiting.stop();
+
+    const alone = await start(
+      `listeners.kafka.port=${kafka}`,
+      `data.dir=${join(directory, "alone")}`,
+    );
+    await alone.ready;
+    expect(await dial(kafka)).toBe("open");
+    await alone.stop();
   });
 });

@@ -20,6 +20,7 @@ import type { Environment } from "../environment.ts";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 import { brokerFacts } from "./broker-facts.ts";
 import type { ClusterGate } from "./cluster-gate.ts";
+import { WaitingPort } from "./waiting-port.ts";
 
 /** Defaults of this broker for topics, under the names of topic settings. */
 function topicConfigDefaults(config: BrokerConfig): TopicConfigOverrides {
@@ -101,7 +102,7 @@ export class ClientPorts {
       const isKafka = name === "kafka" || name === "kafka.external";
       this.#ports.set(
         name,
-        isKafka ? environment.openKafkaPort(options) : environment.openClientPort(options),
+        isKafka ? kafkaPortOf(parts, options) : environment.openClientPort(options),
       );
     }
   }
@@ -114,6 +115,11 @@ export class ClientPorts {
     const bound: { [Name in ClientListenerName]?: number } = {};
     for (const [name, port] of this.#ports) bound[name] = await port.start();
     return { ...bound, client: present(bound.client, "the client listener is always configured") };
+  }
+
+  /** Resolves when every port listens. The broker must have its metadata. */
+  async listening(): Promise<void> {
+    for (const port of this.#ports.values()) if (port instanceof WaitingPort) await port.settled();
   }
 
   setServing(isServing: boolean): void {
@@ -137,6 +143,18 @@ export function advertisedListeners(
     if (listener === undefined || port === undefined) return [];
     return [{ name, ...advertised(listener, port) }];
   });
+}
+
+function kafkaPortOf(
+  { environment, cluster }: ClientPortParts,
+  options: Parameters<Environment["openKafkaPort"]>[0],
+): ClientPort {
+  const port = environment.openKafkaPort(options);
+  // A number that the system chooses is in no client's list, and is only kept by listening.
+  if (options.port === 0) return port;
+  return new WaitingPort(port, cluster.metadata, (error) =>
+    environment.onFatal(`the listener ${options.name} cannot be opened`, error),
+  );
 }
 
 /** The services of this broker, shared by all client ports. */
