@@ -1,6 +1,7 @@
 import { brokerId } from "@stratalog/base";
 import {
   describeClusterApi,
+  findCoordinatorApi,
   KAFKA_ERRORS,
   metadataApi,
   NO_UUID,
@@ -94,7 +95,8 @@ describe("a fenced broker", () => {
     const described = await client.call(describeClusterApi, 0, request);
     const ids = brokers.map(({ nodeId }) => nodeId);
     expect(described.brokers.map((each) => each.brokerId)).toEqual(ids);
-    return { ids, leaderId: topics[0]?.partitions[0]?.leaderId };
+    const found = await client.call(findCoordinatorApi, 3, { key: "billing", coordinatorKeys: [] });
+    return { ids, leaderId: topics[0]?.partitions[0]?.leaderId, coordinatorId: found.nodeId };
   }
 
   it("is left out when it leads nothing", async () => {
@@ -104,8 +106,8 @@ describe("a fenced broker", () => {
 
   it("is listed while it leads, and neither leads nor coordinates once it is gone", async () => {
     await using port = await withFenced(1);
-    expect(await listed(port)).toEqual({ ids: [1, 2, 3], leaderId: 1 });
+    expect(await listed(port)).toEqual({ ids: [1, 2, 3], leaderId: 1, coordinatorId: 1 });
     port.cluster.disconnected = [1];
-    expect(await listed(port)).toEqual({ ids: [2, 3], leaderId: -1 });
+    expect(await listed(port)).toEqual({ ids: [2, 3], leaderId: -1, coordinatorId: -1 });
   });
 });
