@@ -25,6 +25,8 @@ export function readMoment(text: string): number | undefined {
   const match = /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+))?(Z|[+-]\d\d:\d\d)?$/.exec(text);
   if (match === null) return undefined;
   const [, day, time = "00:00", zone = isUtc() ? "Z" : ""] = match;
+  // JavaScript turns 31 February into 3 March.
+  if (new Date(`${day}T00:00Z`).getUTCDate() !== Number(day?.slice(-2))) return undefined;
   const timeMs = Date.parse(`${day}T${time}${zone}`);
   return Number.isNaN(timeMs) ? undefined : Math.max(0, timeMs);
 }

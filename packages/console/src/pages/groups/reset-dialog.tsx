@@ -1,6 +1,6 @@
 import type { ResetRule } from "@stratalog/client";
 import { useState } from "preact/hooks";
-import { readMoment } from "../../browser/calendar.ts";
+import { readMoment, utcText } from "../../browser/calendar.ts";
 import { useLoaded } from "../../browser/loading.ts";
 import { partitionLabel } from "../../core/cluster-picture.ts";
 import { plural, totalOf } from "../../core/count-text.ts";
@@ -40,6 +40,11 @@ function ruleOf(kind: Kind, text: string): ResetRule | undefined {
   if (kind === "Shift") return /^[+-]?\d{1,15}$/.test(text) ? { shift: Number(text) } : undefined;
   const timestampMs = readMoment(text);
   return timestampMs === undefined ? undefined : { timestampMs };
+}
+
+function hintOf(kind: Kind, rule: ResetRule | undefined): string | undefined {
+  const isTime = typeof rule === "object" && "timestampMs" in rule;
+  return isTime ? `That is ${utcText(rule.timestampMs)}.` : HINTS[kind];
 }
 
 /** Shows a plan, and stores exactly that plan. */
@@ -93,7 +98,9 @@ export function ResetDialog({
         />
         <Segments label="Reset to" choices={KINDS} value={kind} onChange={setKind} />
       </div>
-      {HINTS[kind] && <TextField label={kind} hint={HINTS[kind]} value={text} onChange={setText} />}
+      {HINTS[kind] && (
+        <TextField label={kind} hint={hintOf(kind, rule)} value={text} onChange={setText} />
+      )}
       <LoadNote of={loaded} />
       {plan.length > 0 && (
         <>
