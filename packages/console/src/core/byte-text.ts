@@ -1,4 +1,5 @@
 import { decodeUtf8Strict } from "@stratalog/base";
+import { unframed, plainText } from "./byte-content.ts";
 
 const BASE64_DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 const DUMP_ROW_BYTES = 8;
@@ -46,16 +47,19 @@ export function base64Text(bytes: Uint8Array): string {
 /** The beginning of a key or value. */
 export interface Preview {
   readonly kind: "null" | "text" | "binary";
+  /** What follows the schema id, if there is one. */
   readonly text: string;
+  readonly schemaId?: number | undefined;
 }
 
 export function previewOf(bytes: Uint8Array | null, bytesMax: number): Preview {
   if (bytes === null) return { kind: "null", text: "" };
-  const end = characterStart(bytes, bytesMax);
-  const text = decodeUtf8Strict(bytes.subarray(0, end));
-  const rest = end < bytes.length ? "…" : "";
-  if (text !== undefined) return { kind: "text", text: text + rest };
-  return { kind: "binary", text: hexText(bytes.subarray(0, end), " ") + rest };
+  const { schemaId, payload, mayBeText } = unframed(bytes);
+  const start = payload.subarray(0, characterStart(payload, bytesMax));
+  const text = mayBeText ? plainText(start) : undefined;
+  const rest = start.length < payload.length ? "…" : "";
+  if (text !== undefined) return { kind: "text", text: text + rest, schemaId };
+  return { kind: "binary", text: hexText(start, " ") + rest, schemaId };
 }
 
 /** The nearest position up to `position` at which UTF-8 can be cut. */

@@ -20,6 +20,12 @@ export function isJson(text: string): boolean {
   }
 }
 
+/** The JSON that a text is, without the byte order mark that .NET writes; else undefined. */
+export function jsonIn(text: string): string | undefined {
+  const json = text.startsWith("\ufeff") ? text.slice(1) : text;
+  return isJson(json) ? json : undefined;
+}
+
 /** Splits any text, also a cut piece of JSON, into tokens that join to the same text. */
 export function* jsonTokens(json: string): Generator<JsonToken> {
   for (let start = 0; start < json.length; ) {

@@ -1,4 +1,4 @@
-import { isJson, jsonMembers } from "./json-text.ts";
+import { jsonIn, jsonMembers } from "./json-text.ts";
 
 /** Deeper fields are compared as a whole. */
 const DEPTH_MAX = 6;
@@ -10,7 +10,8 @@ export interface FieldChange {
   readonly after: string | undefined;
 }
 
-const isObject = (text: string): boolean => text.trimStart().startsWith("{") && isJson(text);
+const isObject = (text: string): boolean =>
+  text.trimStart().startsWith("{") && jsonIn(text) !== undefined;
 
 /**
  * The state of a key after each of its values. Merging lays the top-level fields of an object over
@@ -40,7 +41,8 @@ export function fieldChanges(before: string | null, after: string | null): reado
 
 function fieldsOf(value: string | null): ReadonlyMap<string, string> {
   if (value === null) return new Map();
-  return new Map(isJson(value) ? leavesOf(value, []) : [["value", value]]);
+  const json = jsonIn(value);
+  return new Map(json === undefined ? [["value", value]] : leavesOf(json, []));
 }
 
 function leavesOf(json: string, path: readonly string[]): (readonly [string, string])[] {

@@ -2,10 +2,10 @@ import { encodeUtf8 } from "@stratalog/base";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { exactFilter, parseFilter } from "./filter-syntax.ts";
-import { meetsFilter } from "./record-filter.ts";
+import { filterVerdict } from "./record-filter.ts";
 import { agoMs } from "./time-text.ts";
 
-/** Whether a record meets a filter, or the filter's problem. */
+/** Whether a record meets a filter, "unread", or the filter's problem. */
 function finds(
   filter: string,
   key = "007",
@@ -20,7 +20,9 @@ function finds(
     value: encodeUtf8(value),
     headers,
   };
-  return "problem" in parsed ? parsed.problem : meetsFilter(record, parsed.terms);
+  if ("problem" in parsed) return parsed.problem;
+  const verdict = filterVerdict(record, parsed.terms);
+  return verdict === "unread" ? verdict : verdict === "meets";
 }
 
 describe("a filter", () => {
@@ -59,6 +61,23 @@ describe("a filter", () => {
     ["key:", "Add what"],
     ["time > soon", "Write a time"],
   ])("%j says how to mend it", (filter, advice) => expect(finds(filter)).toContain(advice));
+
+  it.each([
+    ["value.status = failed", '\0\0\0\0\f{"status":"failed"}'],
+    ["value.status = failed", '\ufeff{"status":"failed"}'],
+    ["value.user.id = 7", '{"user":{},"user.id":7}'],
+    ["value.after.id = 7", String.raw`{"after":"{\"id\":7}"}`],
+    ["müller a/b", String.raw`{"name":"M\u00fcller","path":"a\/b"}`],
+    ["value~müller", String.raw`{"name":"M\u00FCller"}`],
+  ])("%j finds the value %j", (filter, value) => expect(finds(filter, "k", value)).toBe(true));
+
+  it("tells a value without JSON from one without the field, unless another term rules it out", () => {
+    const avro = "\0\0\0\0\u0007\ffailed";
+    expect(finds("value.status = failed", "k", avro)).toBe("unread");
+    expect(finds("value.status = failed key:other", "k", avro)).toBe(false);
+    expect(finds("value.status = failed", "k", "{}")).toBe(false);
+    expect(finds("failed", "k", avro)).toBe(true);
+  });
 
   it("compares whole numbers of any size as BigInt does", () => {
     fc.assert(

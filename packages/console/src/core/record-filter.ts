@@ -1,29 +1,48 @@
 import { decodeUtf8 } from "@stratalog/base";
 import type { RecordView } from "@stratalog/record-batch";
+import { unframed } from "./byte-content.ts";
 import { hexText } from "./byte-text.ts";
 import type { FilterTerm } from "./filter-syntax.ts";
-import { isJson, jsonContent, jsonMembers } from "./json-text.ts";
+import { jsonContent, jsonIn, jsonMembers } from "./json-text.ts";
 
 const WHOLE = /^-?\d{1,400}$/;
 const NUMBER = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
+/** As serializers write ü, / and quotes within the strings of JSON. */
+const ESCAPE = /\\(?:u[\da-fA-F]{4}|["\\/nrt])/g;
+
+/** "unread": the record meets the other terms, and has no JSON where one asks for a field. */
+export type FilterVerdict = "meets" | "fails" | "unread";
 
 /** Whether a record meets all terms. A missing field meets none, not even `!=`. */
-export function meetsFilter(record: RecordView, terms: readonly FilterTerm[]): boolean {
-  return terms.every((term) => textsOf(record, term).some((text) => holds(text, term)));
+export function filterVerdict(record: RecordView, terms: readonly FilterTerm[]): FilterVerdict {
+  let verdict: FilterVerdict = "meets";
+  for (const term of terms) {
+    const texts = textsOf(record, term);
+    if (texts === undefined) verdict = "unread";
+    else if (!texts.some((text) => holds(text, term))) return "fails";
+  }
+  return verdict;
 }
 
-function textsOf(record: RecordView, { field, path }: FilterTerm): readonly string[] {
+/** The texts that a term is compared with; undefined when their bytes cannot be read. */
+function textsOf(record: RecordView, term: FilterTerm): readonly string[] | undefined {
   const { key, value, headers } = record;
+  const { field, path, operator } = term;
   switch (field) {
     case "any":
       return [
         ...decoded(key),
         ...decoded(value),
         ...headers.flatMap((header) => [header.key, ...decoded(header.value)]),
-      ];
+      ].flatMap(spellingsOf);
     case "key":
-    case "value":
-      return decoded(record[field]).flatMap((text) => (path === "" ? text : fieldAt(text, path)));
+    case "value": {
+      const [text] = decoded(record[field]);
+      if (text === undefined) return [];
+      if (path === "") return operator === "~" ? spellingsOf(text) : [text];
+      const json = jsonIn(text);
+      return json === undefined ? undefined : fieldAt(json, path.split("."));
+    }
     case "keyhex":
       return key === null ? [] : [hexText(key)];
     case "header":
@@ -36,14 +55,30 @@ function textsOf(record: RecordView, { field, path }: FilterTerm): readonly stri
 }
 
 function decoded(bytes: Uint8Array | null): readonly string[] {
-  return bytes === null ? [] : [decodeUtf8(bytes)];
+  if (bytes === null) return [];
+  const { payload, mayBeText } = unframed(bytes);
+  return [decodeUtf8(mayBeText ? payload : bytes)];
 }
 
-/** The JSON text of a field, with the quotes of a string. */
-function fieldAt(text: string, path: string): readonly string[] {
-  let json = isJson(text) ? text : undefined;
-  for (const name of path.split(".")) json &&= jsonMembers(json).get(name);
-  return json === undefined ? [] : [json];
+/** A text as it is stored, and as one would type it. */
+function spellingsOf(text: string): readonly string[] {
+  if (!text.includes("\\")) return [text];
+  return [text, text.replace(ESCAPE, (escape) => jsonContent(`"${escape}"`))];
+}
+
+/**
+ * The JSON text of a field, with the quotes of a string. A path also leads into JSON that is stored
+ * as a string. Where nothing is nested under a name, the dot is part of the name.
+ */
+function fieldAt(json: string, names: readonly string[]): readonly string[] {
+  if (names.length === 0) return [json];
+  const members = jsonMembers(json.startsWith('"') ? (jsonIn(jsonContent(json)) ?? "") : json);
+  for (let count = 1; count <= names.length; count++) {
+    const member = members.get(names.slice(0, count).join("."));
+    const found = member === undefined ? [] : fieldAt(member, names.slice(count));
+    if (found.length > 0) return found;
+  }
+  return [];
 }
 
 function holds(found: string, { field, path, operator, operand }: FilterTerm): boolean {

@@ -13,6 +13,7 @@ const PAGE_ROWS_MAX = 20_000;
 /** A search asks before it reads more than this. */
 const SEARCH_BYTES = 256 * 1024 * 1024;
 const TAIL_MS = 1_000;
+const RESUME_MS = 3_000;
 
 export interface FeedState {
   readonly rows: readonly RecordRow[];
@@ -47,6 +48,8 @@ export class RecordFeed {
   #hasLostTop = false;
   #live: LiveMode = "off";
   #isFollowing = false;
+  #isResuming = false;
+  #isClosed = false;
   #shouldStop = false;
 
   constructor(query: RecordQuery) {
@@ -67,6 +70,7 @@ export class RecordFeed {
         if (this.state.value.status !== "reading") return;
         wanted -= step.rows.length;
         this.#append(step.rows, step.progress);
+        if (!this.#isResuming) void this.#resumeLost();
         if (step.isDone) this.#update({ status: "done" });
         else if (this.#shouldStop || step.progress.readBytes > bytesMax)
           this.#update({ status: "stopped" });
@@ -89,6 +93,7 @@ export class RecordFeed {
 
   close(): void {
     this.stop();
+    this.#isClosed = true;
     this.#live = "off";
     // `more` has reported a scan that did not open.
     this.#scan?.then((scan) => inWorker("close", scan)).catch(() => {});
@@ -116,6 +121,23 @@ export class RecordFeed {
       await pauseInView(TAIL_MS);
     }
     this.#isFollowing = false;
+  }
+
+  /** Asks for the lost partitions until all answer. A search that had ended without them goes on. */
+  async #resumeLost(): Promise<void> {
+    this.#isResuming = true;
+    while ((this.state.value.progress?.lost.size ?? 0) > 0) {
+      await pauseInView(RESUME_MS);
+      if (this.#isClosed) return;
+      // After a failure the warning about the partitions stays, and the next turn asks again.
+      const step = await inWorker("resume", await this.#open()).catch(() => undefined);
+      if (step?.hasResumed !== true || this.#isClosed) continue;
+      this.#update({ progress: step.progress });
+      if (this.state.value.status !== "done") continue;
+      this.#update({ status: "resting" });
+      void this.more();
+    }
+    this.#isResuming = false;
   }
 
   #append(added: readonly RecordRow[], progress: ScanProgress): void {

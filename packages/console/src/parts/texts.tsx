@@ -15,15 +15,21 @@ export function ClientText({ text, lengthMax = 2_000 }: { text: string; lengthMa
 }
 
 export function PreviewText({
-  preview: { kind, text },
+  preview: { kind, text, schemaId },
   whenNull,
 }: {
   preview: Preview;
   whenNull: string;
 }) {
-  if (text === "") return <i class="muted">{kind === "null" ? whenNull : "empty"}</i>;
+  if (text === "" && schemaId === undefined)
+    return <i class="muted">{kind === "null" ? whenNull : "empty"}</i>;
   return (
     <span class="mono">
+      {schemaId !== undefined && (
+        <i class="muted" title={`Schema id ${schemaId}`}>
+          #{schemaId}{" "}
+        </i>
+      )}
       {kind === "binary" && <i class="muted">hex </i>}
       <ClientText text={text} />
     </span>

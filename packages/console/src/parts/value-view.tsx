@@ -1,11 +1,13 @@
-import { decodeUtf8, decodeUtf8Strict } from "@stratalog/base";
+import { decodeUtf8 } from "@stratalog/base";
 import { useMemo, useState } from "preact/hooks";
 import { parameter, setParameters } from "../browser/route.ts";
 import { saveFile } from "../browser/take-out.ts";
+import { unframed, contentText } from "../core/byte-content.ts";
 import { base64Text, hexDump, hexText, visible } from "../core/byte-text.ts";
-import { indentJson, isJson } from "../core/json-text.ts";
+import { indentJson, jsonIn } from "../core/json-text.ts";
 import { Button, CopyButton, Segments } from "./controls.tsx";
 import { Pager } from "./data-table.tsx";
+import { Badge } from "./notes.tsx";
 import { ColouredJson } from "./texts.tsx";
 
 /** A large value is shown part by part. A multiple of 3 for base64, and of a row of hex. */
@@ -23,9 +25,9 @@ interface Rendering {
 
 /** The formats that fit a value, the best first. */
 function formatsOf(bytes: Uint8Array): readonly [Format, ...Format[]] {
-  const text = decodeUtf8Strict(bytes);
+  const text = contentText(bytes);
   if (text === undefined) return ["Hex", "Text", "Base64"];
-  return bytes.length <= JSON_BYTES_MAX && isJson(text)
+  return bytes.length <= JSON_BYTES_MAX && jsonIn(text) !== undefined
     ? ["JSON", "Text", "Hex", "Base64"]
     : ["Text", "Hex", "Base64"];
 }
@@ -44,16 +46,23 @@ function renderingOf(bytes: Uint8Array, format: Format): Rendering {
       part: (start, end) => base64Text(bytes.subarray(start, end)),
       whole: () => base64Text(bytes),
     };
-  const text = format === "JSON" ? indentJson(decodeUtf8(bytes)) : decodeUtf8(bytes);
+  const plain = decodeUtf8(unframed(bytes).payload);
+  const text = format === "JSON" ? indentJson(plain) : plain;
   return { length: text.length, part: (start, end) => text.slice(start, end), whole: () => text };
 }
 
-/** A value of any size as JSON, text, hex or base64. */
+/** A value of any size as JSON, text, hex or base64. The last two include its schema id. */
 export function ValueView({ bytes, fileName }: { bytes: Uint8Array | null; fileName: string }) {
   if (bytes === null)
     return <p class="muted">The value is null, which marks the deletion of its key.</p>;
   if (bytes.length === 0) return <p class="muted">The value is empty.</p>;
   return <FormattedBytes bytes={bytes} fileName={fileName} />;
+}
+
+/** The id that a schema registry's serializer has put before a value, if any. */
+export function SchemaBadge({ bytes }: { bytes: Uint8Array | null }) {
+  const schemaId = bytes === null ? undefined : unframed(bytes).schemaId;
+  return schemaId === undefined ? null : <Badge>Schema {schemaId}</Badge>;
 }
 
 function FormattedBytes({ bytes, fileName }: { bytes: Uint8Array; fileName: string }) {
@@ -76,6 +85,7 @@ function FormattedBytes({ bytes, fileName }: { bytes: Uint8Array; fileName: stri
           value={format}
           onChange={(as) => setParameters({ as: as.toLowerCase() })}
         />
+        <SchemaBadge bytes={bytes} />
         <span class="grow" />
         <CopyButton label="Copy value" text={() => rendering.whole()} />
         <Button

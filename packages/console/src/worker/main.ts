@@ -17,6 +17,7 @@ const jobs = {
   },
   more: (id: number, countMax: number) => scanOf(id).more(countMax),
   tail: (id: number) => scanOf(id).tail(),
+  resume: (id: number) => scanOf(id).resume(),
   close: (id: number) => scans.delete(id),
   loadPlaces,
   readSome,

@@ -40,6 +40,11 @@ export class PartitionWalk {
     return Math.max(0, this.#span.end - this.#span.start);
   }
 
+  /** Leaves out the offsets below `start`. */
+  skipTo(start: number): void {
+    this.#span = { ...this.#span, start: Math.max(this.#span.start, start) };
+  }
+
   async forward(visit: Visit): Promise<void> {
     const span = this.#span;
     const block = await readBlock(this.#topic, span, this.#nextStepBytes());

@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { RecordView } from "@stratalog/record-batch";
 import { totalOf } from "../core/count-text.ts";
 import type { FilterTerm } from "../core/filter-syntax.ts";
-import { meetsFilter } from "../core/record-filter.ts";
+import { filterVerdict } from "../core/record-filter.ts";
 import { type RecordRow, recordRow } from "../core/record-row.ts";
 import type { ReadStart } from "../core/snippets.ts";
 import { TimeMerge } from "../core/time-merge.ts";
@@ -40,8 +40,14 @@ export interface ScanProgress {
   readonly totalCount: number;
   readonly readCount: number;
   readonly readBytes: number;
-  /** By partition: why records of it are missing. */
+  /** Records without JSON where the filter asks for a field. */
+  readonly unreadCount: number;
+  /** By partition: why records of it are missing for good, or from the live rows. */
   readonly problems: ReadonlyMap<number, string>;
+  /** By partition: why it cannot be read at present. `resume` tries these again. */
+  readonly lost: ReadonlyMap<number, string>;
+  /** Partitions that were resumed after rows of others had left, which breaks the order of time. */
+  readonly late: ReadonlySet<number>;
 }
 
 /** Finds the rows of a query: those that existed when it opened, and later ones by `tail`. */
@@ -50,48 +56,62 @@ export class RecordScan {
     totalCount: 0,
     readCount: 0,
     readBytes: 0,
+    unreadCount: 0,
     problems: new Map<number, string>(),
+    lost: new Map<number, string>(),
+    late: new Set<number>(),
   };
   readonly #query: RecordQuery;
-  readonly #walks: ReadonlyMap<number, PartitionWalk>;
+  readonly #walks = new Map<number, PartitionWalk>();
   readonly #merge: TimeMerge<RecordRow>;
   /** Where `tail` goes on, by partition. */
-  readonly #tails: Map<number, number>;
+  readonly #tails = new Map<number, number>();
+  /** Where `tail` began, by partition: the records below belong to `more`. */
+  readonly #ends = new Map<number, number>();
+  /** Partitions whose rows have left the merge. */
+  readonly #listed = new Set<number>();
 
   static async open(query: RecordQuery): Promise<RecordScan> {
-    const { from, floors } = query;
     const places = await queriedPlaces(query);
-    const isByTime = typeof from === "object" && "timestampMs" in from;
-    const offset = typeof from === "object" && "offset" in from ? Number(from.offset) : 0;
-    const [startOf, endOf] = await Promise.all([
-      lookUpOffsets(places, isByTime ? from : "earliest"),
-      lookUpOffsets(places, "latest"),
-    ]);
-    const spans = places.flatMap((place) => {
-      const { partition } = place;
-      const [first, end] = [startOf(place), endOf(place)];
-      if (first === undefined || end === undefined) return [];
-      return [{ partition, end, start: Math.max(first, offset, floors?.get(partition) ?? 0) }];
-    });
-    const scan = new RecordScan(query, spans);
-    for (const { partition } of places) {
-      if (!scan.#tails.has(partition)) scan.progress.problems.set(partition, NO_LEADER);
-    }
+    const scan = new RecordScan(query);
+    for (const { partition } of places) scan.progress.lost.set(partition, NO_LEADER);
+    for (const span of await spansOf(query, places)) scan.#begin(span);
     return scan;
   }
 
-  private constructor(query: RecordQuery, spans: readonly OffsetSpan[]) {
-    const filled = spans.filter(({ start, end }) => start < end);
+  private constructor(query: RecordQuery) {
     this.#query = query;
-    this.#walks = new Map(
-      filled.map((span) => [span.partition, new PartitionWalk(query.topic, span)]),
+    this.#merge = new TimeMerge([], query.from === "newest" ? "newest" : "oldest");
+  }
+
+  /** Takes up the lost partitions that answer again, each where it had stopped. */
+  async resume() {
+    const { lost, late } = this.progress;
+    const places = (await queriedPlaces(this.#query)).filter(({ partition }) =>
+      lost.has(partition),
     );
-    this.#merge = new TimeMerge(
-      [...this.#walks.keys()],
-      query.from === "newest" ? "newest" : "oldest",
-    );
-    this.#tails = new Map(spans.map(({ partition, end }) => [partition, end]));
-    this.progress.totalCount = totalOf(filled, ({ start, end }) => end - start);
+    const spans = await spansOf(this.#query, places);
+    for (const span of spans) {
+      const hasMore = this.#begin(span);
+      if (hasMore && [...this.#listed].some((other) => other !== span.partition))
+        late.add(span.partition);
+    }
+    return { hasResumed: spans.length > 0, progress: this.progress };
+  }
+
+  /** Lets the merge read a partition, for the first time or again. Returns whether records are left. */
+  #begin({ partition, start, end: latest }: OffsetSpan): boolean {
+    const end = this.#endOf(partition, latest);
+    const known = this.#walks.get(partition);
+    const walk = known ?? new PartitionWalk(this.#query.topic, { partition, start, end });
+    this.#walks.set(partition, walk);
+    const countedBefore = known?.leftCount ?? 0;
+    // Retention may have removed records meanwhile.
+    walk.skipTo(start);
+    this.progress.totalCount += walk.leftCount - countedBefore;
+    this.progress.lost.delete(partition);
+    if (!walk.isDone) this.#merge.add(partition, { rows: [], isDone: false });
+    return !walk.isDone;
   }
 
   /** The next rows after at most one round of reads, so perhaps none. */
@@ -103,6 +123,7 @@ export class RecordScan {
       );
       rows = this.#merge.take(countMax);
     }
+    for (const { partition } of rows) this.#listed.add(partition);
     return { rows, isDone: this.#merge.isDone, progress: this.progress };
   }
 
@@ -153,12 +174,17 @@ export class RecordScan {
       if (!problems.has(partition)) problems.set(partition, NO_LEADER);
       return;
     }
-    if (problems.get(partition) !== NO_LEADER) return;
-    problems.delete(partition);
-    if (this.#tails.has(partition)) return;
-    // Its older records would appear at the top as if they were new.
-    this.#tails.set(partition, end);
-    problems.set(partition, "it had no leader when this list was read");
+    if (problems.get(partition) === NO_LEADER) problems.delete(partition);
+    // Its older records would appear at the top as if they were new, so they are left to `resume`.
+    if (this.progress.lost.has(partition)) this.#endOf(partition, end);
+  }
+
+  /** The first end that was seen of a partition. */
+  #endOf(partition: number, latest: number): number {
+    const end = this.#ends.get(partition) ?? latest;
+    this.#ends.set(partition, end);
+    if (!this.#tails.has(partition)) this.#tails.set(partition, end);
+    return end;
   }
 
   async #step(partition: number): Promise<void> {
@@ -182,7 +208,10 @@ export class RecordScan {
         isDone: walk.isDone,
       });
     } catch (error) {
-      this.progress.problems.set(partition, CodedError.from(error).message);
+      const { code, message, retriable } = CodedError.from(error);
+      const mayPass = retriable || code === "OFFSET_OUT_OF_RANGE";
+      this.progress[mayPass ? "lost" : "problems"].set(partition, message);
+      // The other partitions must not wait for this one.
       this.#merge.add(partition, { rows: [], isDone: true });
     }
   }
@@ -195,10 +224,33 @@ export class RecordScan {
     this.progress.readCount += records.length;
     this.progress.readBytes += block.sizeBytes;
     if (block.problem !== undefined) this.progress.problems.set(partition, block.problem);
-    return records
-      .filter((record) => meetsFilter(record, this.#query.terms))
-      .map((record) => recordRow(partition, record));
+    const rows: RecordRow[] = [];
+    for (const record of records) {
+      const verdict = filterVerdict(record, this.#query.terms);
+      if (verdict === "meets") rows.push(recordRow(partition, record));
+      else if (verdict === "unread") this.progress.unreadCount++;
+    }
+    return rows;
   }
+}
+
+/** The offsets of a query in those partitions whose leaders answer. */
+async function spansOf(
+  { from, floors }: RecordQuery,
+  places: readonly LedPlace[],
+): Promise<readonly OffsetSpan[]> {
+  const isByTime = typeof from === "object" && "timestampMs" in from;
+  const offset = typeof from === "object" && "offset" in from ? Number(from.offset) : 0;
+  const [startOf, endOf] = await Promise.all([
+    lookUpOffsets(places, isByTime ? from : "earliest"),
+    lookUpOffsets(places, "latest"),
+  ]);
+  return places.flatMap((place) => {
+    const { partition } = place;
+    const [first, end] = [startOf(place), endOf(place)];
+    if (first === undefined || end === undefined) return [];
+    return [{ partition, end, start: Math.max(first, offset, floors?.get(partition) ?? 0) }];
+  });
 }
 
 async function queriedPlaces({ topic, partition }: RecordQuery): Promise<readonly LedPlace[]> {

@@ -40,20 +40,46 @@ export function FeedStatus({
 }
 
 export function FeedProblems({ state: { progress, error } }: { state: FeedState }) {
-  const problems = [...(progress?.problems ?? [])];
+  const {
+    problems = [],
+    lost = new Map<number, string>(),
+    late = [],
+    unreadCount = 0,
+  } = progress ?? {};
+  const missing = [...new Map([...lost, ...problems])];
+  const resumed = [...late];
   return (
     <>
       <LoadNote of={{ data: null, error }} />
-      {problems.length > 0 && (
+      {missing.length > 0 && (
         <Callout tone="warn">
-          {problems.slice(0, PROBLEMS_SHOWN).map(([partition, why]) => (
+          {missing.slice(0, PROBLEMS_SHOWN).map(([partition, why]) => (
             <p key={partition}>
               Records of partition {partition} are missing here: {why}.
+              {lost.has(partition) && " They are added when it answers again."}
             </p>
           ))}
-          {problems.length > PROBLEMS_SHOWN && (
-            <p>So are those of {plural(problems.length - PROBLEMS_SHOWN, "more partition")}.</p>
+          {missing.length > PROBLEMS_SHOWN && (
+            <p>So are those of {plural(missing.length - PROBLEMS_SHOWN, "more partition")}.</p>
           )}
+        </Callout>
+      )}
+      {resumed.length > 0 && (
+        <Callout tone="plain">
+          <p>
+            {resumed.length === 1
+              ? `Partition ${resumed.join()}`
+              : plural(resumed.length, "partition")}{" "}
+            answered late, so the list is not all in the order of time.
+          </p>
+        </Callout>
+      )}
+      {unreadCount > 0 && (
+        <Callout tone="warn">
+          <p>
+            The filter asks for a field, and found no JSON in {plural(unreadCount, "record")}. Avro
+            and Protobuf are not decoded; a plain word finds the texts in them.
+          </p>
         </Callout>
       )}
     </>

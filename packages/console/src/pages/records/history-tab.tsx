@@ -1,9 +1,10 @@
-import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import { encodeUtf8 } from "@stratalog/base";
 import { useMemo } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import { parameter, setParameters } from "../../browser/route.ts";
 import { useShortcuts } from "../../browser/shortcuts.ts";
 import { inWorker } from "../../browser/worker-client.ts";
+import { contentText } from "../../core/byte-content.ts";
 import { previewOf } from "../../core/byte-text.ts";
 import { plural } from "../../core/count-text.ts";
 import { type FieldChange, fieldChanges, foldStates } from "../../core/key-history.ts";
@@ -15,7 +16,7 @@ import { Button, SearchBox, Segments } from "../../parts/controls.tsx";
 import { Pager } from "../../parts/data-table.tsx";
 import { Badge, EmptyState, LoadNote } from "../../parts/notes.tsx";
 import { ClientText, Moment, RecordLink } from "../../parts/texts.tsx";
-import { ValueView } from "../../parts/value-view.tsx";
+import { SchemaBadge, ValueView } from "../../parts/value-view.tsx";
 import type { RecordQuery } from "../../worker/record-scan.ts";
 import { FeedProblems, FeedStatus } from "./feed-status.tsx";
 import { useTyped } from "./query-controls.tsx";
@@ -98,7 +99,7 @@ function KeySearch({ query, isMerged }: { query: RecordQuery; isMerged: boolean 
 
 function comparedText({ value }: PlacedRecord): string | null {
   if (value === null) return null;
-  const text = value.length > COMPARED_BYTES_MAX ? undefined : decodeUtf8Strict(value);
+  const text = value.length > COMPARED_BYTES_MAX ? undefined : contentText(value);
   return text ?? previewOf(value, 64).text;
 }
 
@@ -187,6 +188,7 @@ function Steps(props: {
                 <Moment timeMs={record.timestampMs} />
               </button>
               {record.value === null && <Badge tone="bad">Deleted</Badge>}
+              <SchemaBadge bytes={record.value} />
             </div>
             <Changes changes={changes[at] ?? []} />
           </li>

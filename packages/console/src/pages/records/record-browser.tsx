@@ -36,7 +36,10 @@ export function RecordBrowser({ query, live, columns, empty, summary, actions }:
   useLayoutEffect(() => feed.setLive(live), [feed, live]);
   const place = parsePlace(parameter("record"));
   const isWhole =
-    typeof from === "string" && partition === undefined && progress?.problems.size === 0;
+    typeof from === "string" &&
+    partition === undefined &&
+    progress?.problems.size === 0 &&
+    progress.lost.size === 0;
   const nothing =
     isWhole && progress.totalCount === 0 ? (
       empty

@@ -1,9 +1,10 @@
-import { decodeUtf8Strict, formatBytes } from "@stratalog/base";
+import { formatBytes } from "@stratalog/base";
 import { type DeadLetter, originalHeaders, readDeadLetter } from "@stratalog/client";
 import type { ComponentChildren } from "preact";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, setParameters } from "../../browser/route.ts";
 import { inWorker } from "../../browser/worker-client.ts";
+import { plainText } from "../../core/byte-content.ts";
 import { hexText, previewOf } from "../../core/byte-text.ts";
 import {
   type PlacedRecord,
@@ -89,7 +90,7 @@ function RecordDetails({ topic, record }: { topic: string; record: PlacedRecord 
 }
 
 function historyLink(topic: string, bytes: Uint8Array): string {
-  const key = decodeUtf8Strict(bytes);
+  const key = plainText(bytes);
   return linkTo(
     ["topics", topic, "history"],
     key === undefined ? { keyhex: hexText(bytes) } : { key },
