@@ -183,6 +183,16 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       expect(await tab.page.getByText("Store these offsets").isDisabled()).toBe(true);
     });
 
+    it("offers the partition of its origin for the copy of a dead letter", async () => {
+      const [letter] = await stored(log, "orders.dlq");
+      await tab.go("dead-letters/orders.dlq", { record: "0-0" });
+      await tab.press("Edit and send a copy");
+      expect(await tab.front.getByLabel("Partition").inputValue()).toBe(
+        letter?.header("dlq.partition"),
+      );
+      await tab.page.keyboard.press("Escape");
+    });
+
     it("sends one dead letter back", async () => {
       await tab.go("dead-letters/orders.dlq", { record: "0-0" });
       await tab.press("Send back");
@@ -245,6 +255,44 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await tab.go("topics/exact", { record: `0-${offset}` });
       await tab.sees(shown);
     }
+  });
+
+  it("finds, merges and edits JSON behind a schema id, and counts what it cannot read", async () => {
+    const framed = (payload: string) => Buffer.from(`\0\0\0\0\f${payload}`);
+    const partition = (partitionOfKey(Buffer.from("p-1"), 3) + 1) % 3;
+    const values = ['{"total":5}', '{"status":"failed"}'].map(framed);
+    await send("framed", [
+      ...values.map((value) => ({ partition, key: "p-1", value })),
+      { partition, key: Buffer.of(0, 0, 0, 0, 0, 0, 0, 42), value: framed("\ffailed") },
+    ]);
+    await tab.go("topics/framed", { record: `${partition}-2` });
+    await tab.sees(/hex 00 00 00 00 00 00 00 2a\s+#12 hex 0c 66/);
+    await tab.press("Edit and send");
+    expect(await tab.front.locator(":is(input, textarea):disabled").count()).toBe(2);
+    await tab.page.keyboard.press("Escape");
+    await tab.go("topics/framed/history", { key: "p-1" });
+    await tab.sees(/"total": 5,\s+"status": "failed"/);
+    await tab.go("topics/framed", { q: "value.status = failed", record: `${partition}-1` });
+    await tab.sees(/no JSON in 1 record[^]*1 found in 3 of 3[^]*Schema 12[^]*"status": "failed"/);
+    await expectAccessible(tab);
+    await tab.press("Edit and send");
+    const shownPartition = () => tab.front.getByLabel("Partition").inputValue();
+    await tab.fill("Key", "p-2");
+    await expect.poll(shownPartition).toBe("");
+    await tab.fill("Key", "p-1");
+    await tab.fill("Value", '{"status":"paid"}');
+    await tab.press("Send");
+    await tab.sees("1 found in 4 of 4");
+    const copy = (await stored(log, "framed")).at(-1)!;
+    expect([copy.partition, Buffer.from(copy.value!)]).toEqual([
+      partition,
+      framed('{"status":"paid"}'),
+    ]);
+  });
+
+  it("refuses a day that does not exist", async () => {
+    await tab.go("topics/exact", { from: "time", at: "2026-02-31" });
+    await tab.sees("Write a time as");
   });
 
   it("keeps what clients wrote as text: on the page, in a file and in a copied command", async () => {
@@ -372,6 +420,10 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
   it("maps the leaders, the elections after a kill, and a partition without a leader", async () => {
     await log.admin().createTopic({ name: "mapped", partitions: 12 });
     await log.admin().createTopic({ name: "single", partitions: 3, replicationFactor: 1 });
+    await send(
+      "single",
+      numbers(3).map((partition) => ({ partition, key: "k", value: "v" })),
+    );
     const cells = (topic: string, end: string) =>
       tab.page.locator(`[title^="${topic} "][title$="${end}"]`).allInnerTexts();
     const differences = async () => {
@@ -394,5 +446,9 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await expectAccessible(tab);
     await tab.go("topics/single");
     await tab.sees(`Records of partition ${lost} are missing here: it has no leader`);
+    await tab.go("topics/single/history", { key: "k" });
+    await tab.sees("2 found in 2 of 2 records");
+    await cluster.startBroker(2);
+    await tab.sees(new RegExp(`Partition ${lost} answered late[^]*3 found in 3 of 3 records`));
   });
 });

@@ -154,7 +154,11 @@ function LetterActions({ mailbox, record }: { mailbox: Mailbox; record: PlacedRe
   if (letter === undefined) return null;
   if (record.offset < (nextLetter(mailbox, record.partition) ?? 0))
     return <Badge tone="good">Was sent back</Badge>;
-  const original = { ...record, headers: originalHeaders(record.headers) };
+  const original = {
+    ...record,
+    partition: letter.partition,
+    headers: originalHeaders(record.headers),
+  };
   return (
     <>
       <Button

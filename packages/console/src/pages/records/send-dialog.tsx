@@ -1,6 +1,8 @@
-import { decodeUtf8Strict, encodeUtf8, formatBytes } from "@stratalog/base";
+import { encodeUtf8, formatBytes } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
 import { useState } from "preact/hooks";
+import { unframed, plainText } from "../../core/byte-content.ts";
+import { hexText } from "../../core/byte-text.ts";
 import { isJson } from "../../core/json-text.ts";
 import { lineEndingOf } from "../../core/line-ending.ts";
 import type { RecordParts } from "../../core/record-export.ts";
@@ -50,13 +52,20 @@ export function SendAgainDialog(props: SendProps & { record: PlacedRecord }) {
   );
 }
 
-/** Sends a new record, or an edited copy. A part that is not edited keeps its exact bytes. */
-export function SendDialog(props: SendProps & { record?: RecordParts }) {
+/**
+ * Sends a new record, or an edited copy. A part that is not edited keeps its exact bytes. A copy
+ * keeps its partition while it keeps its key, because its producer may hash keys in another way.
+ */
+export function SendDialog(props: SendProps & { record?: RecordParts & { partition: number } }) {
+  const { record: original } = props;
   const [record, setRecord] = useState<RecordParts>(
-    props.record ?? { key: null, value: NO_BYTES, headers: [] },
+    original ?? { key: null, value: NO_BYTES, headers: [] },
   );
-  const [partition, setPartition] = useState("");
+  const [typed, setTyped] = useState<string>();
   const { key, value, headers } = record;
+  const isSameKey =
+    original !== undefined && hexText(key ?? NO_BYTES) === hexText(original.key ?? NO_BYTES);
+  const partition = typed ?? (isSameKey ? String(original.partition) : "");
   const edit = (change: Partial<RecordParts>): void => setRecord({ ...record, ...change });
   return (
     <FormDialog
@@ -68,6 +77,7 @@ export function SendDialog(props: SendProps & { record?: RecordParts }) {
         <BytesField
           label="Key"
           bytes={key}
+          original={original?.key}
           onChange={(bytes) => edit({ key: bytes.length === 0 ? null : bytes })}
         />
         <TextField
@@ -75,7 +85,7 @@ export function SendDialog(props: SendProps & { record?: RecordParts }) {
           isNumber
           placeholder={key === null ? "Any" : "That of the key"}
           value={partition}
-          onChange={setPartition}
+          onChange={setTyped}
         />
       </div>
       {value !== null && (
@@ -83,6 +93,7 @@ export function SendDialog(props: SendProps & { record?: RecordParts }) {
           label="Value"
           rows={8}
           bytes={value}
+          original={original?.value}
           onChange={(bytes) => edit({ value: bytes })}
         />
       )}
@@ -104,9 +115,7 @@ export function SendDialog(props: SendProps & { record?: RecordParts }) {
           <input
             type="checkbox"
             checked={value === null}
-            onChange={() =>
-              edit({ value: value === null ? (props.record?.value ?? NO_BYTES) : null })
-            }
+            onChange={() => edit({ value: value === null ? (original?.value ?? NO_BYTES) : null })}
           />
           Null value (a deletion)
         </label>
@@ -141,26 +150,40 @@ function HeaderFields(props: {
 
 function BytesField({
   bytes,
+  original,
   onChange,
   ...field
 }: {
   label: string;
   rows?: number;
   bytes: Uint8Array | null;
+  /** The schema id of these bytes stays before the edited JSON. */
+  original?: Uint8Array | null | undefined;
   onChange: (bytes: Uint8Array) => void;
 }) {
   const given = bytes ?? NO_BYTES;
-  const decoded = given.length > EDITED_BYTES_MAX ? undefined : decodeUtf8Strict(given);
+  const first = original ?? NO_BYTES;
+  const { schemaId, payload, mayBeText } = unframed(first);
+  const frame = first.subarray(0, first.length - payload.length);
+  const isEditable = mayBeText && given.length <= EDITED_BYTES_MAX;
+  const decoded = isEditable ? plainText(given.subarray(frame.length)) : undefined;
   const ending = lineEndingOf(decoded ?? "", { isMultiline: field.rows !== undefined });
   const text = ending === undefined ? undefined : decoded?.replaceAll(ending, "\n");
   const isBroken = text !== undefined && /^\s*[{[]/.test(text) && !isJson(text);
+  const change = (typed: string): void => {
+    const edited = encodeUtf8(typed.replaceAll("\n", ending ?? "\n"));
+    onChange(frame.length === 0 || typed === "" ? edited : Uint8Array.from([...frame, ...edited]));
+  };
+  const schemaHint =
+    schemaId !== undefined &&
+    `It is sent with the id of schema ${schemaId}, and not checked against it.`;
   return (
     <TextField
       {...field}
       value={text ?? `${formatBytes(given.length)}, sent as they are`}
       isDisabled={text === undefined}
-      hint={isBroken && "This is not valid JSON. It is sent as it stands."}
-      onChange={(typed) => onChange(encodeUtf8(typed.replaceAll("\n", ending ?? "\n")))}
+      hint={isBroken ? "This is not valid JSON. It is sent as it stands." : text && schemaHint}
+      onChange={change}
     />
   );
 }
