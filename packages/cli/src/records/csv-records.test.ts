@@ -51,6 +51,7 @@ it.each<[string, string | Uint8Array, CsvFormat?]>([
   ["no end of the last line", TABLE.trimEnd()],
   ["empty rows and columns", `\n,,\n${TABLE.replace(/\n(?!then)/g, ",,\n,,,\n")}\n`],
   ["blanks around names", TABLE.replace("name,total", "name , total")],
+  ["a key column named in other letters", TABLE, { keyField: "NAME" }],
   ["a title", `Customers; 2024\n\n${TABLE}`, { headingLine: 3 }],
   ["no heading", TABLE.slice(11), { columns: "name,total" }],
   [
@@ -105,6 +106,12 @@ it.each<[string, unknown, CsvFormat?]>([
   expect(await read(saved, format)).toMatchObject({ keys: [null], values: [value], error: "" });
 });
 
+it("keeps the blanks of cells, and says so", async () => {
+  const { keys, notes } = await read("name, id\nAnn, 7\n", { keyField: "id" });
+  expect(keys).toEqual([" 7"]);
+  expect(notes.join()).toMatch(/cells keep such blanks.*the key " 7" is stored with its blanks/);
+});
+
 it("says which line it took for the heading", async () => {
   expect((await read("Ann,Oslo\nBo,Bergen\n")).notes).toEqual([
     'line 1 is the heading; the columns are "Ann", "Oslo"',
@@ -132,7 +139,7 @@ it.each<[string, string, CsvFormat?]>([
   [`Customers,\n${TABLE}`, "--heading-line skips a title"],
   ["a,,b\n1,2,3\n", "column 2, which has no name"],
   ["a,a\n1,2\n", 'two columns are named "a"'],
-  [TABLE, 'did you mean "name"?', { keyField: "Name" }],
+  [TABLE, 'did you mean "name"?', { keyField: "nme" }],
 ])("stores nothing of %j", async (saved, why, format) => {
   expect(await read(saved, format)).toMatchObject({
     values: [],

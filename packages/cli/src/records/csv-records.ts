@@ -59,7 +59,11 @@ class Columns {
   readonly #nullMarker: string | undefined;
   readonly #warn: WarnOnce;
 
-  constructor(written: readonly string[], { keyField, nullMarker }: CsvFormat, warn: WarnOnce) {
+  constructor(
+    written: readonly string[],
+    { columns, keyField, nullMarker }: CsvFormat,
+    warn: WarnOnce,
+  ) {
     const all = written.map((name) => name.trim());
     // Spreadsheets save empty columns at the right when those were ever formatted.
     const names = all.slice(0, all.findLastIndex((name) => name !== "") + 1);
@@ -67,6 +71,9 @@ class Columns {
     this.#labels = names.map((name) => `${JSON.stringify(name)}:`);
     this.#nullMarker = nullMarker;
     this.#warn = warn;
+    if (columns === undefined && names.length > 1 && written[1]?.startsWith(" ") === true) {
+      warn("blanks", () => "the heading has a blank after its separator; cells keep such blanks");
+    }
     const twice = names.find((name, index) => name !== "" && names.indexOf(name) < index);
     if (twice !== undefined) {
       const hint = "--columns gives other names, with --heading-line in place of a heading";
@@ -113,7 +120,12 @@ class Columns {
     if (this.#keyIndex === undefined) return null;
     const cell = cells[this.#keyIndex] ?? "";
     if (cell === this.#nullMarker) return null;
-    if (!isBlankCell(cell)) return encodeUtf8(cell);
+    if (!isBlankCell(cell)) {
+      if (cell !== cell.trim()) {
+        this.#warn("key blanks", () => `line ${line}: the key "${cell}" is stored with its blanks`);
+      }
+      return encodeUtf8(cell);
+    }
     // In a compacted topic all such rows would replace each other.
     throw badLine(
       line,
@@ -124,7 +136,10 @@ class Columns {
   #indexOf(name: string): number {
     const index = this.#names.indexOf(name);
     if (index !== -1) return index;
-    const meant = nearestName(name, this.#names);
+    const named = this.#names.filter((each) => each !== "");
+    const [alike, another] = named.filter((each) => each.toLowerCase() === name.toLowerCase());
+    if (alike !== undefined && another === undefined) return this.#names.indexOf(alike);
+    const meant = nearestName(name, named);
     const hint = meant === undefined ? TITLE_HINT : `did you mean "${meant}"?`;
     throw new CodedError(
       "INVALID_REQUEST",
