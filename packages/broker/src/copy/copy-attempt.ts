@@ -24,6 +24,8 @@ export interface CopyAttemptOptions extends SourceClientOptions {
   readonly pacer: CopyPacer;
   readonly logger: Logger;
   sources(): readonly BrokerId[];
+  /** The operator's throttle for reads from a source, in bytes a second. Default: none. */
+  throttleOf?(source: BrokerId): number;
   onProgress(progress: CopyProgress): void;
   /** Called when a piece (the bytes of one read) is written, so that its memory can be reused. */
   onWritten(piece: Uint8Array): void;
@@ -143,7 +145,8 @@ export class CopyAttempt {
         for (let { position } = extent; position < extent.endPosition; ) {
           while (window.length >= pacer.windowPieces) await window.shift();
           const maxBytes = Math.min(extent.endPosition - position, this.#client.pieceLimit.bytes);
-          const sizeBytes = await pacer.nextPiece(maxBytes, signal);
+          const throttle = this.#options.throttleOf?.(source) ?? Number.POSITIVE_INFINITY;
+          const sizeBytes = await pacer.nextPiece(maxBytes, throttle, signal);
           const range = {
             baseIndex: extent.baseIndex,
             ...(extent.generation && { generation: extent.generation }),

@@ -47,6 +47,8 @@ export class CopyBudget {
   #cause: Throttle = "producers";
   /** When the bytes that were granted so far will have been sent at the allowed rate. */
   #paidMs = Number.NEGATIVE_INFINITY;
+  /** The same for the throttled copies, at their throttle. */
+  #throttlePaidMs = Number.NEGATIVE_INFINITY;
   /** Waiting up to this time is in `throttledMs` already. */
   #countedMs = Number.NEGATIVE_INFINITY;
 
@@ -72,6 +74,11 @@ export class CopyBudget {
     return Math.min(largest, Math.ceil(this.bytesPerSecond / PIECES_PER_SECOND_MIN));
   }
 
+  /** Size of the next piece of a copy that may take `throttleBytesPerSecond`. */
+  pieceBytesUnder(throttleBytesPerSecond: number): number {
+    return Math.min(this.pieceBytes, Math.ceil(throttleBytesPerSecond / PIECES_PER_SECOND_MIN));
+  }
+
   /** Copied bytes after which a sync begins. */
   get syncBytes(): number {
     return this.#isIdle ? IDLE_SYNC_BYTES : BUSY_PIECE_BYTES;
@@ -93,6 +100,16 @@ export class CopyBudget {
       this.#rate = Math.min(this.#busyLimit, this.#rate) / 2;
       this.#cause = load;
     }
+  }
+
+  /**
+   * Grants bytes under the throttle that throttled copies share; returns how long to wait before
+   * `take`. The other copies do not wait for them.
+   */
+  takeThrottled(sizeBytes: number, throttleBytesPerSecond: number, nowMs: number): number {
+    const startMs = Math.max(this.#throttlePaidMs, nowMs - IDLE_BURST_MS);
+    this.#throttlePaidMs = startMs + (sizeBytes / throttleBytesPerSecond) * 1_000;
+    return Math.max(0, startMs - nowMs);
   }
 
   /** Grants bytes; returns how long to wait before asking for them. */

@@ -55,13 +55,24 @@ export class CopyPacer {
     };
   }
 
-  /** Waits until the budget allows a piece of at most `leftBytes`; resolves with its size. */
-  async nextPiece(leftBytes: number, signal: AbortSignal): Promise<number> {
+  /** Waits until budget and throttle allow a piece of at most `leftBytes`; resolves with its size. */
+  async nextPiece(
+    leftBytes: number,
+    throttleBytesPerSecond: number,
+    signal: AbortSignal,
+  ): Promise<number> {
+    const { budget } = this;
+    const { clock, timers } = this.#time;
     // With more copies than pieces in the window, the pieces shrink.
     const share = Math.min(1, WINDOW_PIECES / this.#sources.size);
-    const sizeBytes = Math.min(leftBytes, Math.ceil(this.budget.pieceBytes * share));
-    const waitMs = this.budget.take(sizeBytes, this.#time.clock.monotonicMs());
-    if (waitMs > 0) await sleep(this.#time.timers, waitMs, signal);
+    const pieceBytes = budget.pieceBytesUnder(throttleBytesPerSecond);
+    const sizeBytes = Math.min(leftBytes, Math.ceil(pieceBytes * share));
+    if (Number.isFinite(throttleBytesPerSecond)) {
+      const heldMs = budget.takeThrottled(sizeBytes, throttleBytesPerSecond, clock.monotonicMs());
+      if (heldMs > 0) await sleep(timers, heldMs, signal);
+    }
+    const waitMs = budget.take(sizeBytes, clock.monotonicMs());
+    if (waitMs > 0) await sleep(timers, waitMs, signal);
     return sizeBytes;
   }
 

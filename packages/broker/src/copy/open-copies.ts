@@ -4,6 +4,7 @@ import type { JoinedParts } from "../lifecycle/broker-parts.ts";
 import type { RunningReplica } from "../replicas/hosting.ts";
 import type { LogCopier } from "../replicas/incoming-copies.ts";
 import { descriptorOf, type WantedReplica } from "../replicas/replica-plan.ts";
+import { throttleOf } from "./move-throttle.ts";
 import { ReplicaCopies } from "./replica-copies.ts";
 
 /**
@@ -47,10 +48,22 @@ export function openCopies(
   return {
     copy: (replica, options) => {
       const sources = (): readonly BrokerId[] => sourcesOf(controller.node.view.image, replica);
-      return copies.copy({ ...options, descriptor: descriptorOf(replica), sources });
+      return copies.copy({
+        ...options,
+        descriptor: descriptorOf(replica),
+        sources,
+        throttleOf: (source) => currentThrottle(controller.node.view.image, replica, source),
+      });
     },
     discardExcept: (isWanted) => copies.discardExcept(isWanted),
   };
+}
+
+/** Read for each piece, so that a throttle can be changed during a move. */
+function currentThrottle(image: MetadataImage, replica: WantedReplica, source: BrokerId): number {
+  const topic = image.topics.get(replica.topic.topicId) ?? replica.topic;
+  const { partition } = replica.partition;
+  return throttleOf(image, { topic, partition, source, receiver: replica.self.brokerId });
 }
 
 /** The other brokers with a replica of the partition, those of the same rack first. */

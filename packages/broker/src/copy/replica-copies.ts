@@ -26,6 +26,8 @@ export interface CopyRequest {
   readonly descriptor: GroupDescriptor;
   /** The brokers to copy from, best first. Called repeatedly during the copy. */
   readonly sources: () => readonly BrokerId[];
+  /** The operator's throttle for reads from a source, in bytes a second. Default: none. */
+  readonly throttleOf?: (source: BrokerId) => number;
   readonly signal: AbortSignal;
   readonly onProgress: (progress: CopyProgress) => void;
 }

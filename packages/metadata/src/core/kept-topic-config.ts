@@ -5,13 +5,14 @@ const SAFE_MAX = Number.MAX_SAFE_INTEGER;
 
 const AS_PRODUCED = "Unused: batches are kept as the producer compressed them.";
 const NO_TIERS = "Unused: there is no remote storage.";
-const ONE_BUDGET = "Unused: the brokers' repair.bytes.per.second limits all copies.";
+const THROTTLED = "Replicas whose copies keep to the throttles of `kafka-reassign-partitions`.";
 const SYNCED = "Unused: a record is synced to disk before it is acknowledged.";
 
 /**
- * Kafka's topic settings that are only kept: they have no effect in Stratalog. Kafka's tools set
- * them and read them back, so they are validated as in Kafka, and stored. A value that promises
- * missing behaviour, as `remote.storage.enable=true` does, is refused.
+ * Kafka's topic settings that are only kept: no partition acts on them, and only copies read the
+ * two lists of throttled replicas. Kafka's tools set them and read them back, so they are validated
+ * as in Kafka, and stored. A value that promises missing behaviour, as `remote.storage.enable=true`
+ * does, is refused.
  */
 export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
   "compression.gzip.level": number("integer", -1, { min: 1, max: 9, unlimited: -1 }, AS_PRODUCED),
@@ -100,5 +101,5 @@ function flag(meaning: string, because?: string): TopicSettingRule {
 }
 
 function replicas(): TopicSettingRule {
-  return { kind: "replicas", type: "list", default: "", meaning: ONE_BUDGET };
+  return { kind: "replicas", type: "list", default: "", meaning: THROTTLED };
 }
