@@ -9,7 +9,7 @@ import {
 import type { AccessChange, AccessCommand, UserChange } from "./access-change.ts";
 import { type AccessRecord, type AccessState, replayAccess } from "./access-state.ts";
 import { mayChange, refuseLockout, refuseSize } from "./change-rules.ts";
-import { ADMINISTRATION, grantText } from "./grant.ts";
+import { ADMINISTRATION, type Grant, grantKey, grantText } from "./grant.ts";
 import { changedQuota } from "./quota.ts";
 import { ANONYMOUS_USER, checkUser, checkUserName, newUser, type User } from "./user.ts";
 
@@ -99,8 +99,7 @@ function changeUser(state: AccessState, change: UserChange): AccessRecord | Refu
   }
   const revision = state.revision + 1;
   const user = stored ?? newUser(name, revision);
-  const revoked = new Set((change.revokesAll ? user.grants : change.revoked)?.map(grantText));
-  const keptGrants = user.grants.filter((grant) => !revoked.has(grantText(grant)));
+  const keptGrants = change.revokesAll ? [] : withoutRevoked(user.grants, change.revoked ?? []);
   const replaced = new Set([...removedMechanisms, ...verifiers.map(({ mechanism }) => mechanism)]);
   const keptVerifiers = user.verifiers.filter(({ mechanism }) => !replaced.has(mechanism));
   const endsLogIns = change.isEnabled === false || keptVerifiers.length < user.verifiers.length;
@@ -109,9 +108,16 @@ function changeUser(state: AccessState, change: UserChange): AccessRecord | Refu
     isEnabled: change.isEnabled ?? user.isEnabled,
     epoch: endsLogIns ? revision : user.epoch,
     verifiers: lastOfEach([...keptVerifiers, ...verifiers], ({ mechanism }) => mechanism),
-    grants: lastOfEach([...keptGrants, ...granted], grantText),
+    grants: lastOfEach([...keptGrants, ...granted], grantKey),
     quota: changedQuota(user.quota, change.quota ?? {}),
   });
+}
+
+/** A revocation that does not say how the right was given takes it in every form. */
+function withoutRevoked(grants: readonly Grant[], revoked: readonly Grant[]): readonly Grant[] {
+  const rights = new Set(revoked.filter(({ givenAs }) => givenAs === undefined).map(grantText));
+  const keys = new Set(revoked.map(grantKey));
+  return grants.filter((grant) => !rights.has(grantText(grant)) && !keys.has(grantKey(grant)));
 }
 
 function userSet(user: User): AccessRecord | Refusal {

@@ -14,6 +14,11 @@ export const grantShape = shape.exact({
   resource: shape.oneOf(RESOURCES),
   /** A name, `prefix*` or `*`. Empty for the cluster, which has no name. */
   pattern: shape.text,
+  /**
+   * The operation of the Kafka ACL that gave the right, so that the ACL can be listed and removed
+   * as it was made. A user may have one right by several. Absent or empty: it was given otherwise.
+   */
+  givenAs: shape.optional(shape.text),
 });
 
 /** One right of a user on the resources that a pattern matches. */
@@ -47,9 +52,20 @@ export function checkGrant({ right, resource, pattern }: Grant): string | undefi
   return `${shown} matches no ${resource}: give a name, a prefix with * at its end, or * alone`;
 }
 
-/** A grant in words, such as "read on topic pay.*". Different grants have different texts. */
+/** A grant in words, such as "read on topic pay.*". Different rights have different texts. */
 export function grantText({ right, resource, pattern }: Grant): string {
   return resource === "cluster" ? `${right} on the cluster` : `${right} on ${resource} ${pattern}`;
+}
+
+/** Equal for grants that give the same right in the same way. */
+export function grantKey(grant: Grant): string {
+  return `${grant.givenAs ?? ""} ${grantText(grant)}`;
+}
+
+/** Each right once, however it was given. */
+export function distinctRights(grants: readonly Grant[]): readonly Grant[] {
+  const rights = grants.map(({ right, resource, pattern }) => ({ right, resource, pattern }));
+  return [...new Map(rights.map((grant) => [grantText(grant), grant])).values()];
 }
 
 /** Whether a grant is {@link ADMINISTRATION}. */

@@ -47,12 +47,14 @@ const TABLE = {
   fetchOffsets: need("describe", "group", NEVER_SLOWED),
   /** Lists leave out the other groups. Topics without `describeTopic` are left out. */
   describeGroup: need("describe", "group"),
+  /** Its settings. */
+  alterGroup: need("manage", "group"),
   deleteOffsets: need("manage", "group"),
   deleteGroup: need("manage", "group"),
 
   /** Replicas, disks, settings of brokers, and metrics. */
   describeCluster: need("describe", "cluster"),
-  /** Upgrades, drains, repairs and moves. */
+  /** Upgrades, drains, elections, repairs, moves and their throttles. */
   manageCluster: need("manage", "cluster"),
   /** Users, rights, tokens, quotas and the mode. A quota must not hinder its own removal. */
   manageAccess: need("manage", "cluster", NEVER_SLOWED),

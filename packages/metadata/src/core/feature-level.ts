@@ -20,6 +20,8 @@ export const LEVEL = {
   compaction: 2,
   /** Settings of groups, and throttles of brokers. */
   storedSettings: 3,
+  /** Rights that remember the ACL which gave them. */
+  aclsAsGiven: 3,
   /** The call that asks a leader to hand partitions to their preferred leaders. */
   preferredElections: 3,
   /** The assignor that each member of a group asks for, and a group that changes its assignor. */

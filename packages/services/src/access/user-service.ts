@@ -13,6 +13,7 @@ import {
   userOf,
   usersByName,
   type Verifier,
+  distinctRights,
 } from "@stratalog/access";
 import { CodedError, refusalError } from "@stratalog/base";
 import { refuseEarlyAccess } from "@stratalog/metadata";
@@ -90,6 +91,11 @@ export class UserService {
   } {
     this.#stateForManager(call);
     return { refusals: this.#options.audit.refusals(), usage: this.#options.quotas.usage() };
+  }
+
+  /** The grants of all users as they are stored: a right appears once for each ACL that gave it. */
+  storedGrants(caller: Caller): readonly Pick<User, "name" | "grants">[] {
+    return usersByName(this.#stateForManager(caller)).map(({ name, grants }) => ({ name, grants }));
   }
 
   /** Makes the first administrator of an open cluster, and goes to `report`. */
@@ -192,7 +198,7 @@ function viewOf({ name, isEnabled, grants, quota, verifiers, tokens }: User): Us
   return {
     name,
     isEnabled,
-    grants,
+    grants: distinctRights(grants),
     quota,
     passwords: verifiers.map(({ mechanism, iterations }) => ({ mechanism, iterations })),
     tokens: tokens.map(({ hash: _hash, ...shown }) => shown),

@@ -18,6 +18,7 @@ export const ACL_OPERATION = {
   Delete: 6,
   Alter: 7,
   Describe: 8,
+  ClusterAction: 9,
   DescribeConfigs: 10,
   AlterConfigs: 11,
   IdempotentWrite: 12,

@@ -1,6 +1,7 @@
 import type { Grant } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import { createAclsApi, deleteAclsApi, describeAclsApi } from "@stratalog/kafka-protocol";
+import { LEVEL } from "@stratalog/metadata";
 import { DONE, failure, outcomeOf, type PartOutcome } from "../admin/resource-calls.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
 import {
@@ -8,6 +9,7 @@ import {
   type AclFilter,
   aclsOf,
   grantsOfAcl,
+  removalsOf,
   selectsAcl,
   userOfPrincipal,
 } from "./acl-mapping.ts";
@@ -16,7 +18,7 @@ import { groupedBy } from "./grouped.ts";
 /** Bounds the work of one DeleteAcls, which compares each filter with each grant. */
 const COMPARISONS_MAX = 1_000_000;
 
-/** A grant of a user, and the ACLs that it stands for. */
+/** A grant of a user, and the ACLs whose removal takes it away. */
 interface HeldGrant {
   readonly user: string;
   readonly grant: Grant;
@@ -25,9 +27,7 @@ interface HeldGrant {
 
 const describeHandler = kafkaHandler(describeAclsApi, "manageAccess", (filter, call) => {
   try {
-    const selected = heldGrants(call)
-      .flatMap(({ acls }) => acls)
-      .filter((acl) => selectsAcl(filter, acl));
+    const selected = heldAcls(call).filter((acl) => selectsAcl(filter, acl));
     const resources = [...groupedBy(selected, resourceKey).values()].map((acls) => {
       const [{ resourceType, resourceName, patternType }] = acls;
       return { resourceType, resourceName, patternType, acls };
@@ -41,8 +41,7 @@ const describeHandler = kafkaHandler(describeAclsApi, "manageAccess", (filter, c
 const createHandler = kafkaHandler(createAclsApi, "manageAccess", async ({ creations }, call) => {
   const wanted = creations.map((acl) => ({ ...acl, patternType: acl.resourcePatternType }));
   try {
-    const held = heldGrants(call).flatMap(({ acls }) => acls);
-    const known = new Set([...held, ...wanted].map(aclKey));
+    const known = new Set([...heldAcls(call), ...wanted].map(aclKey));
     const outcomes = new Map<string, PartOutcome>();
     for (const [principal, acls] of groupedBy(wanted, (acl) => acl.principal)) {
       outcomes.set(principal, await outcomeOf(grantAll(acls, known, call), call));
@@ -55,17 +54,28 @@ const createHandler = kafkaHandler(createAclsApi, "manageAccess", async ({ creat
 
 const deleteHandler = kafkaHandler(deleteAclsApi, "manageAccess", async ({ filters }, call) => {
   try {
-    const selections = selectGrants(filters, heldGrants(call));
+    const users = call.services.users.storedGrants(call);
+    const selections = selectGrants(
+      filters,
+      users.flatMap(({ name, grants }) => removalsOf(name, grants)),
+    );
     const outcomes = new Map<string, PartOutcome>();
     for (const [name, held] of groupedBy(selections.flat(), ({ user }) => user)) {
-      const revoked = held.map(({ grant }) => grant);
+      // An empty `givenAs` spares the same right where another ACL has given it.
+      const revoked = held.map(({ grant }) => inClusterForm({ givenAs: "", ...grant }, call));
       const change = { type: "change-user", name, expected: "existing", revoked } as const;
       outcomes.set(name, await outcomeOf(call.services.users.change(change, call), call));
     }
-    const toWire = ({ user, acls }: HeldGrant) =>
-      acls.map((acl) => ({ ...acl, ...(outcomes.get(user) ?? DONE) }));
+    const toWire = (held: readonly HeldGrant[]) =>
+      [...groupedBy(held, ({ user }) => user)].flatMap(([user, own]) => {
+        const acls = aclsOf(
+          user,
+          own.map(({ grant }) => grant),
+        );
+        return acls.map((acl) => ({ ...acl, ...(outcomes.get(user) ?? DONE) }));
+      });
     return {
-      filterResults: selections.map((held) => ({ ...DONE, matchingAcls: held.flatMap(toWire) })),
+      filterResults: selections.map((held) => ({ ...DONE, matchingAcls: toWire(held) })),
     };
   } catch (error) {
     return { filterResults: filters.map(() => ({ ...failure(error, call), matchingAcls: [] })) };
@@ -75,13 +85,16 @@ const deleteHandler = kafkaHandler(deleteAclsApi, "manageAccess", async ({ filte
 /** Shows and changes the users' rights as ACLs. Used by `kafkaHandlers`. */
 export const aclHandlers: readonly KafkaHandler[] = [describeHandler, createHandler, deleteHandler];
 
-/** The grants of all users. Throws unless the caller manages access. */
-function heldGrants(call: KafkaCall): readonly HeldGrant[] {
-  return call.services.users
-    .list(call)
-    .flatMap(({ name: user, grants }) =>
-      grants.map((grant) => ({ user, grant, acls: aclsOf(user, grant) })),
-    );
+/** The ACLs of all users. Throws unless the caller manages access. */
+function heldAcls(call: KafkaCall): readonly Acl[] {
+  return call.services.users.storedGrants(call).flatMap(({ name, grants }) => aclsOf(name, grants));
+}
+
+/** Leaves out how a right was given while a broker may run a release that cannot read that. */
+function inClusterForm(grant: Grant, { services }: KafkaCall): Grant {
+  if (services.metadata.image.featureLevel >= LEVEL.aclsAsGiven) return grant;
+  const { right, resource, pattern } = grant;
+  return { right, resource, pattern };
 }
 
 /**
@@ -94,9 +107,9 @@ async function grantAll(
   call: KafkaCall,
 ): Promise<void> {
   const name = userOfPrincipal(acls[0].principal);
-  const granted = acls.flatMap((acl) =>
-    grantsOfAcl(acl, (operation) => known.has(aclKey({ ...acl, operation }))),
-  );
+  const granted = acls
+    .flatMap((acl) => grantsOfAcl(acl, (operation) => known.has(aclKey({ ...acl, operation }))))
+    .map((grant) => inClusterForm(grant, call));
   if (granted.length === 0) return;
   await call.services.users.change({ type: "change-user", name, expected: "any", granted }, call);
 }

@@ -12,6 +12,7 @@ import {
 import { CodedError } from "@stratalog/base";
 import type { describeAclsApi, RequestOf } from "@stratalog/kafka-protocol";
 import { ACL_ALLOW, ACL_ANY, ACL_OPERATION, ACL_PATTERN, ACL_RESOURCE } from "./acl-codes.ts";
+import { groupedBy } from "./grouped.ts";
 import { userNameFromWire, userNameToWire } from "./user-names.ts";
 
 /** One ACL, in the numbers of `acl-codes.ts`. */
@@ -30,6 +31,7 @@ export type AclFilter = RequestOf<typeof describeAclsApi>;
 
 const { All, Read, Write, Create, Delete, Alter, AlterConfigs, IdempotentWrite } = ACL_OPERATION;
 const DESCRIBING = [ACL_OPERATION.Describe, ACL_OPERATION.DescribeConfigs];
+const NAMED_OPERATIONS = Object.entries(ACL_OPERATION);
 const CLUSTER_NAME = "kafka-cluster";
 const USER_PREFIX = "User:";
 
@@ -50,17 +52,81 @@ const ADVICE: Readonly<Record<Resource, string>> = {
   topic:
     "a topic takes Read, Write, Describe, DescribeConfigs or All; Create, Delete, Alter and " +
     "AlterConfigs are one right here, so give all four together",
-  group: "a group takes Read, Describe, Delete or All",
+  group:
+    "a group takes Read, Describe, DescribeConfigs, Delete or All; AlterConfigs is one right " +
+    "with Delete here, so give both together",
   cluster:
     "the cluster takes Describe, DescribeConfigs, IdempotentWrite, or All, which makes an " +
     "administrator; to let a user create topics, give All on a prefix of topics",
 };
 
-/** The ACLs that a user's grant stands for. */
-export function aclsOf(user: string, { right, resource, pattern }: Grant): readonly Acl[] {
+/**
+ * The ACLs that grants of one user stand for. A grant that remembers its ACL is listed as that. The
+ * others are listed as All where they are every right on their pattern, else as their operations.
+ */
+export function aclsOf(user: string, grants: readonly Grant[]): readonly Acl[] {
+  return [...groupedBy(grants, patternKey).values()].flatMap((onPattern) => {
+    const operations = onPattern.flatMap((grant) => {
+      const given = operationGiven(grant);
+      if (given !== undefined && given !== All) return [given];
+      return isPartOfAll(grant, onPattern) ? [All] : operationsOf(grant);
+    });
+    return [...new Set(operations)].map((operation) => aclOn(user, onPattern[0], operation));
+  });
+}
+
+/**
+ * Each of a user's grants with the ACLs whose removal takes it away. These are more than the listed
+ * ones wherever a right would otherwise outlast the removal of an operation that it allows.
+ */
+export function removalsOf(
+  user: string,
+  grants: readonly Grant[],
+): readonly { readonly user: string; readonly grant: Grant; readonly acls: readonly Acl[] }[] {
+  return [...groupedBy(grants, patternKey).values()].flatMap((onPattern) =>
+    onPattern.map((grant) => {
+      const acls = removingOperations(grant, onPattern).map((one) => aclOn(user, grant, one));
+      return { user, grant, acls };
+    }),
+  );
+}
+
+function removingOperations(grant: Grant, onPattern: readonly Grant[]): readonly number[] {
+  const given = operationGiven(grant);
+  if (given === All && isPartOfAll(grant, onPattern)) return [All];
+  if (given === undefined || given === All) return [All, ...operationsOf(grant)];
+  // AlterConfigs on a group is `manage`, which must not stay when Delete has gone.
+  return grant.right === "manage" ? [given, ...operationsOf(grant)] : [given];
+}
+
+/** Whether a grant and those that were given in the same way are every right on their pattern. */
+function isPartOfAll(grant: Grant, onPattern: readonly Grant[]): boolean {
+  const needed = rightsOfAll(grant.resource);
+  const alike = onPattern.filter(({ givenAs }) => givenAs === grant.givenAs);
+  const isHeld = (right: Right): boolean => alike.some((other) => other.right === right);
+  return needed.includes(grant.right) && needed.every(isHeld);
+}
+
+function rightsOfAll(resource: Resource): readonly Right[] {
+  return RIGHTS_ON[resource].filter((right) => right !== "describe");
+}
+
+function operationsOf({ resource, right }: Grant): readonly number[] {
+  return OPERATIONS[resource][right] ?? [];
+}
+
+function operationGiven({ givenAs }: Grant): number | undefined {
+  return NAMED_OPERATIONS.find(([name]) => name === givenAs)?.[1];
+}
+
+function patternKey({ resource, pattern }: Grant): string {
+  return `${resource} ${pattern}`;
+}
+
+function aclOn(user: string, { resource, pattern }: Grant, operation: number): Acl {
   const isPrefix = pattern !== "*" && pattern.endsWith("*");
   const name = isPrefix ? pattern.slice(0, -1) : pattern;
-  return (OPERATIONS[resource][right] ?? []).map((operation) => ({
+  return {
     resourceType: ACL_RESOURCE[resource],
     resourceName: resource === "cluster" ? CLUSTER_NAME : name,
     patternType: isPrefix ? ACL_PATTERN.prefixed : ACL_PATTERN.literal,
@@ -68,7 +134,7 @@ export function aclsOf(user: string, { right, resource, pattern }: Grant): reado
     host: "*",
     operation,
     permissionType: ACL_ALLOW,
-  }));
+  };
 }
 
 /** The user that a principal names. Throws INVALID_REQUEST. */
@@ -95,7 +161,13 @@ export function grantsOfAcl(acl: Acl, alsoHas: (operation: number) => boolean): 
   const pattern = patternOf(acl, resource);
   const problem = checkGrant({ right: "describe", resource, pattern });
   if (problem !== undefined) refuse(problem);
-  return rightsOf(acl.operation, resource, alsoHas).map((right) => ({ right, resource, pattern }));
+  const [givenAs] = NAMED_OPERATIONS.find(([, operation]) => operation === acl.operation) ?? [];
+  return rightsOf(acl.operation, resource, alsoHas).map((right) => {
+    // These two rights are given in one way only: by four operations together, and by All.
+    const isPlain =
+      right === "manage" && (resource === "topic" ? acl.operation !== All : resource === "cluster");
+    return { right, resource, pattern, ...(isPlain || givenAs === undefined ? {} : { givenAs }) };
+  });
 }
 
 function rightsOf(
@@ -103,11 +175,15 @@ function rightsOf(
   resource: Resource,
   alsoHas: (operation: number) => boolean,
 ): readonly Right[] {
-  if (operation === All) return RIGHTS_ON[resource].filter((right) => right !== "describe");
+  if (operation === All) return rightsOfAll(resource);
+  if (resource === "group" && operation === ACL_OPERATION.DescribeConfigs) return ["describe"];
+  if (resource === "group" && operation === AlterConfigs && alsoHas(Delete)) return ["manage"];
   const operations = OPERATIONS[resource];
   const right = RIGHTS_ON[resource].find((one) => operations[one]?.includes(operation));
-  const isPartOfManage = right === "manage" && !alsoHas(All) && !operations.manage?.every(alsoHas);
+  const isPartOfManage = right === "manage" && !operations.manage?.every(alsoHas);
   if (right !== undefined && !isPartOfManage) return [right];
+  // All includes it. A right of its own would outlast All, and allow more than was asked for.
+  if (alsoHas(All) && (isPartOfManage || operation === AlterConfigs)) return [];
   // `kafka-acls --producer` sends Create beside Write. It gives nothing, because `manage` would let
   // the producer delete the topic.
   if (resource === "topic" && operation === Create && alsoHas(Write)) return [];
@@ -132,7 +208,7 @@ function patternOf({ resourceName: name, patternType }: Acl, resource: Resource)
     : refuse("a pattern is literal or prefixed");
 }
 
-/** Whether a filter selects an ACL. All selects every operation, since it is stored as its parts. */
+/** Whether a filter selects an ACL. */
 export function selectsAcl(filter: AclFilter, acl: Acl): boolean {
   const { principalFilter, hostFilter } = filter;
   const principal = principalFilter?.replace(/(?<=^User:).*/, userNameToWire) ?? acl.principal;
@@ -140,7 +216,7 @@ export function selectsAcl(filter: AclFilter, acl: Acl): boolean {
     principal === acl.principal &&
     (hostFilter ?? acl.host) === acl.host &&
     [ACL_ANY, acl.resourceType].includes(filter.resourceTypeFilter) &&
-    [ACL_ANY, All, acl.operation].includes(filter.operation) &&
+    [ACL_ANY, acl.operation].includes(filter.operation) &&
     [ACL_ANY, acl.permissionType].includes(filter.permissionType) &&
     selectsName(filter, acl)
   );
