@@ -5,6 +5,8 @@ export type * from "./ports/access-host.ts";
 export type { Call } from "./call.ts";
 export type { BrokerLoad, TopicAnswer } from "./cluster/cluster-service.ts";
 export type { ConnectedClient } from "./cluster/connected-clients.ts";
+export type { ElectionOutcome } from "./cluster/election-service.ts";
+export type { SettingsOwner, StoredSettingDetails } from "./cluster/settings-service.ts";
 export { waitForChange } from "./cluster/metadata-wait.ts";
 export { type LedPartitionView, underReplicatedCount } from "./cluster/replication-view.ts";
 export {
@@ -20,6 +22,7 @@ export type { BrokerFacts, BrokerSetting, ExplainedSetting } from "./ports/broke
 export type { BatchRecoder } from "./ports/batch-recoder.ts";
 export type * from "./ports/cluster-upgrade.ts";
 export type * from "./ports/drains.ts";
+export type * from "./ports/elections.ts";
 export type { ClusterMetadata, Controller, GroupLeader, Leaders } from "./ports/cluster.ts";
 export type * from "./ports/group-coordinator.ts";
 export type * from "./ports/health.ts";

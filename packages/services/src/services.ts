@@ -3,8 +3,10 @@ import { type AccessControl, createAccessControl } from "./access/access-control
 import { BrokerService } from "./cluster/broker-service.ts";
 import { ConnectedClients } from "./cluster/connected-clients.ts";
 import { DrainService } from "./cluster/drain-service.ts";
+import { ElectionService } from "./cluster/election-service.ts";
 import { ClusterService } from "./cluster/cluster-service.ts";
 import { RepairService } from "./cluster/repair-service.ts";
+import { SettingsService } from "./cluster/settings-service.ts";
 import { FetchService } from "./fetch/fetch-service.ts";
 import { OffsetsService } from "./fetch/offsets-service.ts";
 import { RecodedReads } from "./fetch/recoded-reads.ts";
@@ -16,6 +18,7 @@ import type { BatchRecoder } from "./ports/batch-recoder.ts";
 import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
 import type { ClusterUpgrade } from "./ports/cluster-upgrade.ts";
 import type { Drains } from "./ports/drains.ts";
+import type { PreferredElections } from "./ports/elections.ts";
 import type { GroupCoordinator } from "./ports/group-coordinator.ts";
 import type { Health } from "./ports/health.ts";
 import type { Repairs } from "./ports/repairs.ts";
@@ -44,6 +47,7 @@ export interface ServicesOptions {
   readonly brokerFacts: BrokerFacts;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
+  readonly elections: PreferredElections;
   readonly repairs: Repairs;
   readonly topicDefaults: TopicCreationDefaults;
   /** Bytes of unanswered batches over all clients at which their streams are paused. */
@@ -71,6 +75,8 @@ export interface Services extends AccessControl {
   readonly topicRefusals: TopicRefusals;
   readonly cluster: ClusterService;
   readonly drains: DrainService;
+  readonly elections: ElectionService;
+  readonly settings: SettingsService;
   readonly repairs: RepairService;
   readonly broker: BrokerService;
   readonly clients: ConnectedClients;
@@ -127,6 +133,8 @@ export function createServices(options: ServicesOptions): Services {
       producerIds: new ProducerIds(brokerId, controller),
     }),
     drains: new DrainService({ brokerId, access, drains: options.drains }),
+    elections: new ElectionService({ ...options, access }),
+    settings: new SettingsService({ ...options, access, facts: options.brokerFacts }),
     repairs: new RepairService({ ...options, access, refusals }),
     clients,
     metrics,

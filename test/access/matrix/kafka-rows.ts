@@ -11,7 +11,7 @@ type KafkaRows = {
 
 const timeoutMs = 30_000;
 const validateOnly = true;
-const [ANY, TOPIC, BROKER] = [1, 2, 4];
+const [ANY, TOPIC, BROKER, GROUP] = [1, 2, 4, 32];
 
 /** Requests for every API, valid in all its versions. An API without a row does not compile. */
 export function kafkaRows(subject: Subject): KafkaRows {
@@ -51,7 +51,14 @@ function topicRows({ name, topicId }: Subject) {
   const resources = [
     { resourceType: TOPIC, resourceName: name, configs: [], configurationKeys: null },
   ];
-  const broker = { resourceType: BROKER, resourceName: "1", configurationKeys: null };
+  const all = { configs: [], configurationKeys: null };
+  const broker = { ...all, resourceType: BROKER, resourceName: "1" };
+  const group = { ...all, resourceType: GROUP, resourceName: name };
+  const changes = [
+    ["manageTopic", { resources, validateOnly }],
+    ["manageGroup", { resources: [group], validateOnly }],
+    ["administer", { resources: [broker], validateOnly }],
+  ] as const;
   return {
     metadataApi: [
       ["seeTopic", { ...flags, topics: named }],
@@ -68,9 +75,10 @@ function topicRows({ name, topicId }: Subject) {
     describeConfigsApi: [
       ["seeTopic", { resources }],
       ["seeCluster", { resources: [broker] }],
+      ["seeGroup", { resources: [group] }],
     ],
-    alterConfigsApi: [["manageTopic", { resources, validateOnly }]],
-    incrementalAlterConfigsApi: [["manageTopic", { resources, validateOnly }]],
+    alterConfigsApi: changes,
+    incrementalAlterConfigsApi: changes,
   } satisfies Partial<KafkaRows>;
 }
 
@@ -125,6 +133,13 @@ function clusterRows({ name }: Subject) {
     describeClusterApi: [["anyUser", { includeClusterAuthorizedOperations: true }]],
     describeLogDirsApi: [["seeCluster", { topics: null }]],
     listPartitionReassignmentsApi: [["seeCluster", {}]],
+    electLeadersApi: [
+      [
+        "administer",
+        { topicPartitions: [{ topic: name, partitions: [0] }] },
+        { meets: "ELECTION_NOT_NEEDED" },
+      ],
+    ],
     alterPartitionReassignmentsApi: [["administer", { topics }]],
   } satisfies Partial<KafkaRows>;
 }

@@ -180,6 +180,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     brokerFacts: brokerFacts(config, environment.fileSystem, parts.httpPort),
     upgrade,
     drains,
+    elections: cluster.elections,
     repairs,
     topicDefaults: {
       partitionCount: partitions,

@@ -27,6 +27,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     health: fake,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
+    elections: fake,
     repairs: new ClusterGate().repairs,
   });
   const time = new ManualTime();
@@ -42,6 +43,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     coordinator: late.coordinator,
     upgrade: late.upgrade,
     drains: late.drains,
+    elections: late.elections,
     leaders: fake,
     health: late.health,
     accessHost: fakeAccessHost,

@@ -6,6 +6,7 @@ import type {
   ClusterUpgrade,
   Controller,
   Drains,
+  PreferredElections,
   GroupCoordinator,
   Health,
   MemberSession,
@@ -24,6 +25,7 @@ export interface ClusterServices {
   readonly replicas: ReplicaLookup;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
+  readonly elections: PreferredElections;
   readonly repairs: Repairs;
   readonly health: Health;
 }
@@ -54,6 +56,7 @@ export class ClusterGate {
   readonly replicas: ReplicaLookup;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
+  readonly elections: PreferredElections;
   readonly repairs: Repairs;
   readonly health: Health;
 
@@ -115,6 +118,7 @@ export class ClusterGate {
       change: (durationMs) => formed().drains.change(durationMs),
       untilMs: (broker) => services()?.drains.untilMs(broker),
     };
+    this.elections = { giveBack: async (...request) => formed().elections.giveBack(...request) };
     this.repairs = { request: async (...request) => formed().repairs.request(...request) };
     this.health = healthGate(() => services()?.health);
     this.coordinator = new CoordinatorGate(() => services()?.coordinator);

@@ -13,7 +13,12 @@ import { LeadershipLog } from "../replicas/leadership-log.ts";
 import { LogStartGossip } from "../replicas/log-start-gossip.ts";
 import { forgetPartition, partitionOpener } from "../replicas/open-partition.ts";
 import { ReplicaRegistry } from "../replicas/replica-registry.ts";
-import { type Drains, type Repairs, underReplicatedCount } from "@stratalog/services";
+import {
+  type Drains,
+  type PreferredElections,
+  type Repairs,
+  underReplicatedCount,
+} from "@stratalog/services";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 import type { OpenController } from "./controller-group.ts";
@@ -27,6 +32,7 @@ export interface HostedReplicas {
   readonly replicas: ReplicaRegistry;
   readonly coordinator: GroupCoordinators;
   readonly drains: Drains;
+  readonly elections: PreferredElections;
   readonly repairs: Repairs;
   readonly health: ReplicaHealth;
 }
@@ -80,10 +86,10 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const announceLeaders = await publishLeaders(parts, replicas);
   addGauges(parts, { replicas, coordinator });
   stops.add("replicas", () => replicas.stop());
-  const drains = moveLeaderships(parts, { replicas, fullDisks });
+  const { drains, elections } = moveLeaderships(parts, { replicas, fullDisks });
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
   const health = new ReplicaHealth(parts, replicas, cleaner);
-  return { replicas, coordinator, drains, repairs, health };
+  return { replicas, coordinator, drains, elections, repairs, health };
 }
 
 function createCoordinators(parts: JoinedParts): GroupCoordinators {

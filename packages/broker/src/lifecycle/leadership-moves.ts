@@ -1,4 +1,9 @@
-import { type BrokerId, type ReplicaIdentity, replicaIdentity } from "@stratalog/base";
+import {
+  type BrokerId,
+  type GroupNumber,
+  type ReplicaIdentity,
+  replicaIdentity,
+} from "@stratalog/base";
 import type { RaftGroup } from "@stratalog/raft-host";
 import type { DrainView } from "@stratalog/services";
 import type { AwayGroup } from "../leaders/leader-returns.ts";
@@ -104,6 +109,19 @@ export class LeadershipMoves {
       (broker) => this.mayLead(broker),
     );
     return stillLed === 0;
+  }
+
+  /**
+   * Hands these groups over at once where the preferred leader is ready, without the delays of the
+   * automatic return. Resolves with those that this broker has given up.
+   */
+  async giveBackNow(groups: readonly GroupNumber[]): Promise<readonly GroupNumber[]> {
+    const wanted = new Set(groups);
+    const ready = this.awayGroups().filter(({ group, preferred, caughtUp }) => {
+      return wanted.has(group) && this.mayLead(preferred) && caughtUp.has(preferred);
+    });
+    const isGivenUp = await Promise.all(ready.map((away) => this.giveBack(away)));
+    return ready.filter((_, at) => isGivenUp[at]).map(({ group }) => group);
   }
 
   /** Hands over each group that a broker is ready to lead. */

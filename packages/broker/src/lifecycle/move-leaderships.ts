@@ -1,6 +1,8 @@
+import type { PreferredElections } from "@stratalog/services";
 import { startNumberOf } from "../directory/incarnation.ts";
 import { BrokerDrain } from "../leaders/broker-drain.ts";
 import { PreferredLeaders } from "../leaders/preferred-leaders.ts";
+import { openElections } from "../leaders/requested-elections.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { LeadershipMoves, type LeadershipParts } from "./leadership-moves.ts";
@@ -16,7 +18,7 @@ const HAND_OVER_SHARE = 0.4;
 export function moveLeaderships(
   parts: JoinedParts,
   { replicas, fullDisks }: Omit<LeadershipParts, "isDrained">,
-): BrokerDrain {
+): { readonly drains: BrokerDrain; readonly elections: PreferredElections } {
   const { brokerId, environment, config, peers, stops } = parts;
   const { logger, steadyTime, clock: wallClock } = environment;
   const { electionMs } = config.raft;
@@ -43,7 +45,12 @@ export function moveLeaderships(
   });
   watchDisk(parts, moves);
   if (config.leaderRebalance.isEnabled) returnLeaderships(parts, moves, drain);
-  return drain;
+  const elections = openElections({
+    self: brokerId,
+    calls: peers.hub.calls,
+    giveBack: (groups) => moves.giveBackNow(groups),
+  });
+  return { drains: drain, elections };
 }
 
 /** Hands leaderships over when the disk is full, or a write hangs for an election timeout. */

@@ -1,8 +1,12 @@
 import { ManualTime } from "@stratalog/base/testing";
 import {
   alterClientQuotasApi,
+  alterPartitionReassignmentsApi,
+  alterUserScramCredentialsApi,
   createAclsApi,
   findCoordinatorApi,
+  incrementalAlterConfigsApi,
+  initProducerIdApi,
   KAFKA_ERRORS,
 } from "@stratalog/kafka-protocol";
 import { expect, it } from "vitest";
@@ -53,4 +57,25 @@ it("refused ACLs and quotas are logged with the user who asked", async () => {
     { api: "CreateAcls", user: "admin", reason: expect.stringContaining("deny") },
     { api: "AlterClientQuotas", reason: expect.stringContaining("client ids") },
   ]);
+});
+
+it("empty names and lists get Kafka's errors, and a line each", async () => {
+  await using port = await startSecuredKafkaPort();
+  const admin = await port.connectAs("admin");
+  const resources = [{ resourceType: 2, resourceName: "", configs: [] }];
+  const topics = [{ name: "orders", partitions: [{ partitionIndex: 0, replicas: [] }] }];
+  const deletions = [{ name: "", mechanism: 1 }];
+  const { INVALID_REQUEST, INVALID_REPLICA_ASSIGNMENT, UNACCEPTABLE_CREDENTIAL } = KAFKA_ERRORS;
+  expect([
+    await admin.call(initProducerIdApi, 4, { transactionalId: "", transactionTimeoutMs: 0 }),
+    await admin.call(incrementalAlterConfigsApi, 1, { resources, validateOnly: false }),
+    await admin.call(alterPartitionReassignmentsApi, 0, { topics }),
+    await admin.call(alterUserScramCredentialsApi, 0, { deletions, upsertions: [] }),
+  ]).toMatchObject([
+    { errorCode: INVALID_REQUEST },
+    { responses: [{ errorCode: INVALID_REQUEST }] },
+    { responses: [{ partitions: [{ errorCode: INVALID_REPLICA_ASSIGNMENT }] }] },
+    { results: [{ errorCode: UNACCEPTABLE_CREDENTIAL }] },
+  ]);
+  expect(port.warnings).toHaveLength(4);
 });

@@ -91,6 +91,7 @@ export async function fakeServices(
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
+    elections: cluster,
     repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },
     produceInflightBytes: 64 * 1024 * 1024,

@@ -20,6 +20,7 @@ export { describeConfigsApi } from "./describe-configs.ts";
 export { describeGroupsApi } from "./describe-groups.ts";
 export { describeLogDirsApi } from "./describe-log-dirs.ts";
 export { describeUserScramCredentialsApi } from "./describe-user-scram-credentials.ts";
+export { electLeadersApi } from "./elect-leaders.ts";
 export { fetchApi } from "./fetch.ts";
 export { findCoordinatorApi } from "./find-coordinator.ts";
 export { heartbeatApi } from "./heartbeat.ts";

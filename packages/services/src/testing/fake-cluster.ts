@@ -21,6 +21,7 @@ import {
 } from "@stratalog/metadata";
 import type { PartitionService } from "@stratalog/partition";
 import { FakeReplication, openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
+import type { PreferredElections } from "../ports/elections.ts";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
 import type { ClusterMetadata, Controller, GroupLeader, Leaders } from "../ports/cluster.ts";
 import type { Health, OwnTroubles } from "../ports/health.ts";
@@ -31,7 +32,9 @@ const UUID = "00000000-0000-4000-8000-00000000000";
  * Metadata, controller and replica lookup in one fake, with replicas on fake Raft groups. Broker 1
  * is local; 2 and 3 are remote.
  */
-export class FakeCluster implements ClusterMetadata, Controller, Health, Leaders, ReplicaLookup {
+export class FakeCluster
+  implements ClusterMetadata, Controller, PreferredElections, Health, Leaders, ReplicaLookup
+{
   image: MetadataImage = emptyImage();
   appliedIndex = 0;
   isCurrent = true;
@@ -128,6 +131,17 @@ export class FakeCluster implements ClusterMetadata, Controller, Health, Leaders
     });
     // The response's type follows from the command's.
     return verdict.response as ControllerResponseOf<C>;
+  }
+
+  /** Hands over where the preferred leader is not fenced. Others hear of it one turn later. */
+  async giveBack(leader: BrokerId, groups: readonly GroupNumber[]): Promise<GroupNumber[]> {
+    const partitions = [...this.image.topics.values()].flatMap((topic) => topic.partitions);
+    return partitions.flatMap(({ group, replicas: [preferred] }) => {
+      const isLed = groups.includes(group) && this.leaderOf(group)?.leader === leader;
+      if (!isLed || !preferred || this.image.brokers.get(preferred.brokerId)?.isFenced) return [];
+      setImmediate(() => this.lead(group, preferred.brokerId));
+      return [group];
+    });
   }
 
   leaderOf(group: GroupNumber): GroupLeader | undefined {

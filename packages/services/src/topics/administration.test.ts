@@ -52,6 +52,7 @@ async function ordersCluster(
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
+    elections: cluster,
     topicDefaults: {
       partitionCount: 4,
       config: { "retention.ms": "5", "segment.ms": "604800000" },

@@ -180,7 +180,7 @@ function listOf(value: string): readonly string[] {
 }
 
 /** Whether `config` contains the change. Settings that the change does not name are ignored. */
-function showsChange(
+export function showsChange(
   config: TopicConfigOverrides,
   change: Pick<TopicConfigChange, "set" | "reset">,
 ): boolean {

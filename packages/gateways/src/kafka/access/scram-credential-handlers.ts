@@ -80,6 +80,7 @@ async function alter(name: string, edits: readonly Edit[], call: KafkaCall): Pro
     call.logRefusal(reason);
     return refused(error, reason);
   };
+  if (name === "") return refuse("UNACCEPTABLE_CREDENTIAL", "a password needs a user's name");
   if (new Set(edits.map(({ mechanism }) => mechanism)).size < edits.length) {
     return refuse("DUPLICATE_RESOURCE", "a password is changed twice");
   }

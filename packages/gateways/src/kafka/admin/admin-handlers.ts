@@ -8,6 +8,7 @@ import { deleteTopicsHandler } from "./delete-topics-handler.ts";
 import { describeClusterHandler } from "./describe-cluster-handler.ts";
 import { describeConfigsHandler } from "./describe-configs-handler.ts";
 import { describeLogDirsHandler } from "./describe-log-dirs-handler.ts";
+import { electLeadersHandler } from "./elect-leaders-handler.ts";
 import { offsetForLeaderEpochHandler } from "./offset-for-leader-epoch-handler.ts";
 import {
   alterPartitionReassignmentsHandler,
@@ -28,6 +29,7 @@ export function adminHandlers(settings: KafkaSettings): readonly KafkaHandler[] 
     describeLogDirsHandler,
     alterPartitionReassignmentsHandler,
     listPartitionReassignmentsHandler,
+    electLeadersHandler,
     offsetForLeaderEpochHandler,
   ];
 }

@@ -3,57 +3,59 @@ import { alterConfigsApi, incrementalAlterConfigsApi } from "@stratalog/kafka-pr
 import type { SettingEdit } from "@stratalog/services";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 import { answerEach, failure, type PartOutcome, outcomeOf } from "./resource-calls.ts";
-import { RESOURCE } from "./setting-codes.ts";
-
-/** A resource whose settings are changed. */
-interface Resource {
-  readonly resourceType: number;
-  readonly resourceName: string;
-}
+import { ownerOf, type ConfigResource, RESOURCE } from "./setting-codes.ts";
 
 /** Kinds of edits by their numbers. */
 const EDITS: readonly SettingEdit["kind"][] = ["set", "reset", "append", "subtract"];
 
-/** Replaces all settings of topics. Used by `adminHandlers`. */
+/** Replaces all settings of topics, groups or brokers. */
 export const alterConfigsHandler = kafkaHandler(
   alterConfigsApi,
   "alterTopic",
-  async (request, call) => ({
-    responses: await changeEach(request.resources, call, ({ resourceName, configs }) => {
-      const set = configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value]]));
-      const config = Object.fromEntries(set);
-      const replacement = { name: resourceName, config, isDryRun: request.validateOnly };
-      return call.services.topicConfig.replace(replacement, call);
+  async ({ resources, validateOnly: isDryRun }, call) => ({
+    responses: await changeEach(resources, call, (resource) => {
+      const { topicConfig, settings } = call.services;
+      // Kafka refuses null here. Clients send it for a setting that is to have its default.
+      const edits = resource.configs.flatMap(({ name, value }) => {
+        return value === null ? [] : [{ name, value, kind: "set" as const }];
+      });
+      if (resource.resourceType !== RESOURCE.topic) {
+        return settings.change({ ...ownerOf(resource), edits, replacesAll: true, isDryRun }, call);
+      }
+      const config = Object.fromEntries(edits.map(({ name, value }) => [name, value]));
+      return topicConfig.replace({ name: resource.resourceName, config, isDryRun }, call);
     }),
   }),
 );
 
-/** Changes some settings of topics. Used by `adminHandlers`. */
+/** Changes some settings of topics, groups or brokers. */
 export const incrementalAlterConfigsHandler = kafkaHandler(
   incrementalAlterConfigsApi,
   "alterTopic",
-  async (request, call) => ({
-    responses: await changeEach(request.resources, call, ({ resourceName, configs }) => {
-      const edits = configs.map(({ name, value, configOperation }) => {
+  async ({ resources, validateOnly: isDryRun }, call) => ({
+    responses: await changeEach(resources, call, (resource) => {
+      const { topicConfig, settings } = call.services;
+      const edits = resource.configs.map(({ name, value, configOperation }) => {
         const kind = EDITS[configOperation];
         if (kind !== undefined) return { name, value, kind };
         throw new CodedError("INVALID_REQUEST", `there is no change ${configOperation}`);
       });
-      const change = { name: resourceName, edits, isDryRun: request.validateOnly };
-      return call.services.topicConfig.edit(change, call);
+      return resource.resourceType === RESOURCE.topic
+        ? topicConfig.edit({ name: resource.resourceName, edits, isDryRun }, call)
+        : settings.change({ ...ownerOf(resource), edits, replacesAll: false, isDryRun }, call);
     }),
   }),
 );
 
-function changeEach<R extends Resource>(
+function changeEach<R extends ConfigResource>(
   resources: readonly R[],
   call: KafkaCall,
   change: (resource: R) => Promise<void>,
-): Promise<readonly (Resource & PartOutcome)[]> {
+): Promise<readonly (ConfigResource & PartOutcome)[]> {
   const answerTo = (
     { resourceType, resourceName }: R,
     outcome: PartOutcome,
-  ): Resource & PartOutcome => {
+  ): ConfigResource & PartOutcome => {
     return { resourceType, resourceName, ...outcome };
   };
   return answerEach(resources, {
@@ -61,20 +63,15 @@ function changeEach<R extends Resource>(
     refuse: (resource, error) => answerTo(resource, failure(error, call)),
     answer: async (resource) => {
       const changed = async (): Promise<void> => {
-        checkChangeable(resource);
+        if (resource.resourceType === RESOURCE.topic && resource.resourceName === "") {
+          throw new CodedError(
+            "INVALID_REQUEST",
+            "name a topic: the brokers' settings are the defaults",
+          );
+        }
         await change(resource);
       };
       return answerTo(resource, await outcomeOf(changed(), call));
     },
   });
-}
-
-function checkChangeable({ resourceType }: Resource): void {
-  if (resourceType === RESOURCE.topic) return;
-  throw new CodedError(
-    "INVALID_REQUEST",
-    resourceType === RESOURCE.broker
-      ? "a broker takes its settings from its configuration file and environment, at its start"
-      : `resources of type ${resourceType} have no settings`,
-  );
 }

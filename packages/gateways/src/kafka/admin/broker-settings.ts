@@ -1,3 +1,4 @@
+import type { ClientListener } from "@stratalog/metadata";
 import type { BrokerSetting } from "@stratalog/services";
 import type { KafkaSettings } from "../handlers.ts";
 
@@ -15,6 +16,9 @@ export const KAFKA_NAMES: Readonly<Record<string, readonly string[]>> = {
   "max.message.bytes": ["message.max.bytes"],
 };
 
+/** Settings that have Kafka's name already. */
+const SAME_NAME = /^(group\.|auto\.leader\.rebalance\.enable$)/;
+
 /**
  * Kafka settings that have only one possible value here. Admin consoles read them, and infer from
  * `inter.broker.protocol.version` which requests the broker serves.
@@ -28,10 +32,11 @@ const FIXED: Readonly<Record<string, string>> = {
   "unclean.leader.election.enable": "false",
 };
 
-/** The settings of a broker under Kafka's names. Called by `describeConfigsHandler`. */
+/** The settings of a broker under Kafka's names. `listener` is the one that the client uses. */
 export function kafkaBrokerSettings(
   settings: readonly BrokerSetting[],
   { autoCreateTopics }: KafkaSettings,
+  listener: ClientListener | undefined,
 ): readonly BrokerSetting[] {
   const fixed = Object.entries({
     ...FIXED,
@@ -39,8 +44,20 @@ export function kafkaBrokerSettings(
   });
   return [
     ...settings.flatMap(({ name, ...setting }) => {
-      return (KAFKA_NAMES[name] ?? []).map((kafkaName) => ({ ...setting, name: kafkaName }));
+      const kafkaNames = SAME_NAME.test(name) ? [name] : (KAFKA_NAMES[name] ?? []);
+      return kafkaNames.map((kafkaName) => ({ ...setting, name: kafkaName }));
     }),
     ...fixed.map(([name, value]) => ({ name, value, isChanged: false })),
+    {
+      name: "advertised.listeners",
+      value: listener ? listenerText(listener) : null,
+      isChanged: true,
+    },
   ].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** NAME://HOST:PORT, with the characters that Kafka allows in a name. */
+function listenerText({ name, host, port }: ClientListener): string {
+  const kafkaName = name.toUpperCase().replaceAll(/\W/g, "_");
+  return `${kafkaName}://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }

@@ -74,6 +74,11 @@ async function reassign(
   call: KafkaCall,
 ): Promise<PartOutcome> {
   const { repairs } = call.services;
+  if (brokers !== null && (brokers.length === 0 || new Set(brokers).size < brokers.length)) {
+    const errorMessage = "a partition needs replicas, each on a broker of its own";
+    call.logRefusal(errorMessage);
+    return { errorCode: KAFKA_ERRORS.INVALID_REPLICA_ASSIGNMENT, errorMessage };
+  }
   try {
     if (brokers === null) return (await repairs.cancelMove(place, call)) ? DONE : NOT_MOVING;
     await repairs.move({ ...place, brokers, isDryRun: false }, call);

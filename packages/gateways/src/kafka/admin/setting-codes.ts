@@ -1,8 +1,38 @@
+import { CodedError } from "@stratalog/base";
 import type { TopicSettingType } from "@stratalog/metadata";
-import type { SettingSource, TopicSettingDetails } from "@stratalog/services";
+import type {
+  SettingSource,
+  SettingsOwner,
+  StoredSettingDetails,
+  TopicSettingDetails,
+} from "@stratalog/services";
 
 /** Kafka's numbers for the types of resources that have settings. */
-export const RESOURCE = { topic: 2, broker: 4 } as const;
+export const RESOURCE = { topic: 2, broker: 4, group: 32 } as const;
+
+/** What a request about settings names. */
+export interface ConfigResource {
+  readonly resourceType: number;
+  readonly resourceName: string;
+}
+
+/** The group or broker that a resource names. Throws INVALID_REQUEST for other types. */
+export function ownerOf({ resourceType, resourceName: name }: ConfigResource): SettingsOwner {
+  if (resourceType === RESOURCE.group) return { owner: "group", name };
+  if (resourceType === RESOURCE.broker) return { owner: "broker", name };
+  const message = `resources of type ${resourceType} have no settings; topics, groups and brokers do`;
+  throw new CodedError("INVALID_REQUEST", message);
+}
+
+/** Kafka's numbers for where a value of a group or broker was set. */
+export const STORED_SOURCE: Readonly<Record<StoredSettingDetails["values"][0]["source"], number>> =
+  {
+    broker: 2,
+    "all-brokers": 3,
+    configuration: 4,
+    default: 5,
+    group: 8,
+  };
 
 /** Kafka's numbers for where a value was set. */
 export const SOURCE: Readonly<Record<SettingSource, number>> = { topic: 1, broker: 4, default: 5 };

@@ -9,8 +9,10 @@ export const initProducerIdHandler = kafkaHandler(
   "initProducer",
   async (request, call) => {
     const failed = { producerId: -1, producerEpoch: -1 };
-    if (request.transactionalId === "")
+    if (request.transactionalId === "") {
+      call.logRefusal("transactional.id is empty: leave it unset");
       return { ...failed, errorCode: KAFKA_ERRORS.INVALID_REQUEST };
+    }
     if (request.transactionalId !== null) {
       // There are no transactions yet; this error ends the producer.
       call.logRefusal("transactions are not supported: leave transactional.id unset");
