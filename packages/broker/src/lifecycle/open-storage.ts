@@ -74,6 +74,7 @@ export async function openStorage(
     walFileBytes,
     walBypassBytes: config.storage.walBypassBytes,
     mayBypassWal: () => directory.featureLevel >= LEVEL.walBypass,
+    mayMarkTimes: () => directory.featureLevel >= LEVEL.segmentTimes,
     checkpointIntervalMs,
     tailCacheBytes,
     flushBytes,

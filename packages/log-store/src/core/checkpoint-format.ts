@@ -17,8 +17,13 @@ export interface SegmentFacts {
   /** Offset after the segment's last record. */
   readonly nextOffset: number;
   readonly sizeBytes: number;
-  /** Largest record timestamp in the segment, −1 when it has no records. */
+  /** Largest timestamp in the headers of the segment's batches, −1 when it has no records. */
   readonly maxTimestampMs: number;
+  /**
+   * Whether each batch is known to have its largest timestamp in its header. Otherwise records may
+   * be newer than `maxTimestampMs` and the index say: earlier releases stored batches without it.
+   */
+  readonly hasAllTimes?: boolean | undefined;
   /** The broker's wall clock when the segment was created. */
   readonly createdMs: number;
   /** Distinguishes the segment from an earlier one with the same name. */
@@ -166,6 +171,7 @@ export function decodeSegmentFacts(bytes: Uint8Array): Stored<SegmentFacts> {
     identity,
     isSealed,
     ...(generation !== undefined && { generation }),
+    ...(fields["hasAllTimes"] === true && { hasAllTimes: true }),
   };
 }
 

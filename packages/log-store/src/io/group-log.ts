@@ -12,6 +12,7 @@ import type { GroupWriter } from "./group-writer.ts";
 import type { Segment } from "./segment.ts";
 import type { SegmentContext } from "./segment-context.ts";
 import type { SegmentSet } from "./segment-set.ts";
+import { TimeFinder } from "./time-finder.ts";
 
 /**
  * One group's log for raft-host (`LogView`), partitions and state machines. Everything except the
@@ -25,6 +26,7 @@ export class GroupLog {
   readonly #segments: SegmentSet;
   readonly #writer: GroupWriter;
   readonly #reader: GroupReader;
+  readonly #times: TimeFinder;
   readonly #context: SegmentContext;
   readonly #onDamage: (reason: string) => void;
 
@@ -43,6 +45,7 @@ export class GroupLog {
     this.#context = parts.context;
     this.#onDamage = parts.onDamage;
     this.#reader = new GroupReader({ flushed: () => parts.writer.drained(), ...parts });
+    this.#times = new TimeFinder(parts, this.#reader);
     this.copySource = new CopySource({ reader: this.#reader, ...parts });
   }
 
@@ -138,14 +141,14 @@ export class GroupLog {
     endOffset: number,
     nowMs = Number.POSITIVE_INFINITY,
   ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
-    return this.#reader.findByTimestamp({ timestampMs, nowMs }, endOffset);
+    return this.#times.find({ timestampMs, nowMs }, endOffset);
   }
 
   /** The record with the largest timestamp below `endOffset`; the lowest offset wins a tie. */
   findNewest(
     endOffset: number,
   ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
-    return this.#reader.findNewest(endOffset);
+    return this.#times.findNewest(endOffset);
   }
 
   /** The leader epoch (Raft term) of the record at `offset`; at the end, the last frame's term. */

@@ -1,26 +1,14 @@
 import { CodedError } from "@stratalog/base";
-import {
-  baseOffsetOf,
-  decodeBatch,
-  loadCodec,
-  compressionTypeOf,
-  endOffsetOf,
-  maxTimestampOf,
-} from "@stratalog/record-batch";
 import type { Frame } from "../core/frame.ts";
 import { entriesOf } from "../core/gap-frame.ts";
 import type { GroupState } from "../core/group-state.ts";
-import { type TimeQuery, TimeSearch } from "../core/time-search.ts";
 import {
   BatchCollector,
   type BatchRange,
   type BatchRead,
-  hasRecords,
   PooledBlocks,
 } from "./batch-collector.ts";
 import type { BufferPool } from "./buffer-pool.ts";
-import { largestTimestamp } from "./largest-timestamp.ts";
-import type { Segment } from "./segment.ts";
 import type { KeptBlocks } from "./segment-scan.ts";
 import type { SegmentSet } from "./segment-set.ts";
 
@@ -39,7 +27,7 @@ const READ_BLOCK_BYTES_MAX = 512 * 1024;
 const FETCHED_FRAMES_MAX = 8_192;
 
 /**
- * Reads one Raft group's log by index, offset or timestamp. The log consists of frames (Raft
+ * Reads one Raft group's log by index or offset. The log consists of frames (Raft
  * entries). A frame holds one batch of `span` records, or no batch when `span` is 0.
  *
  * The newest frames are read from memory (`tail`). Older ones are read from the segment files,
@@ -169,114 +157,6 @@ export class GroupReader {
       return this.#batchesInMemory(rest) ?? this.#scanBatches(rest);
     }
     return collector.result(() => kept.release());
-  }
-
-  /**
-   * The first record at or after a timestamp, below `endOffset`. When its batch has a valid
-   * checksum but malformed records, the result is the batch's first offset: a read there reports
-   * the error and the offset after it.
-   */
-  async findByTimestamp(
-    query: TimeQuery,
-    endOffset: number,
-  ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
-    const range = { fromOffset: this.#state.logStartOffset, endOffset };
-    const batch = await this.untilSteady(() => this.#batchOfTime(query, range));
-    if (batch === undefined) return undefined;
-    const found = await this.#recordOfTime(batch, query, range);
-    if (found !== undefined || baseOffsetOf(batch, 0) >= range.fromOffset) return found;
-    // The log start is inside the batch, and only its deleted records are new enough.
-    const rest = { fromOffset: endOffsetOf(batch, 0), endOffset };
-    const next = await this.untilSteady(() => this.#batchOfTime(query, rest));
-    return next && this.#recordOfTime(next, query, rest);
-  }
-
-  /** The record with the largest timestamp below `endOffset`; the lowest offset wins a tie. */
-  async findNewest(
-    endOffset: number,
-  ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
-    const log = { state: this.#state, segments: this.#segments };
-    const timestampMs = await this.untilSteady(() => largestTimestamp(log, endOffset));
-    if (timestampMs < 0) return undefined;
-    return this.findByTimestamp({ timestampMs, nowMs: Number.POSITIVE_INFINITY }, endOffset);
-  }
-
-  /** The first record of a batch that is in the offset range and at or after the timestamp. */
-  async #recordOfTime(
-    batch: Uint8Array,
-    { timestampMs }: TimeQuery,
-    { fromOffset: start, endOffset }: Pick<BatchRange, "fromOffset" | "endOffset">,
-  ): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
-    const compression = compressionTypeOf(batch, 0);
-    if (compression !== undefined) await loadCodec(compression);
-    try {
-      for (const record of decodeBatch(batch)) {
-        if (record.offset >= endOffset) return undefined;
-        if (record.timestampMs < timestampMs || record.offset < start) continue;
-        return { offset: record.offset, timestampMs: record.timestampMs };
-      }
-    } catch (error) {
-      if (!CodedError.is(error)) throw error;
-      return {
-        offset: Math.max(start, baseOffsetOf(batch, 0)),
-        timestampMs: maxTimestampOf(batch, 0),
-      };
-    }
-    return undefined;
-  }
-
-  /** Finds the batch in which to look for the timestamp: first in the segments, then in memory. */
-  async #batchOfTime(
-    query: TimeQuery,
-    { fromOffset, endOffset: end }: Pick<BatchRange, "fromOffset" | "endOffset">,
-  ): Promise<Uint8Array | undefined> {
-    const { flushedIndex, shape, tail } = this.#state;
-    const { timestampMs } = query;
-    const search = new TimeSearch<Uint8Array>(query);
-    let isOver = false;
-    const visit = (frame: Frame): void => {
-      isOver ||= frame.baseOffset >= end;
-      if (isOver || !hasRecords(frame) || frame.baseOffset + frame.span <= fromOffset) return;
-      // The scan reuses its memory, so the payload must be copied; `slice` of a Buffer would be a
-      // view.
-      const copy = (): Uint8Array => new Uint8Array(frame.payload);
-      isOver = search.visit(maxTimestampOf(frame.payload, 0), copy);
-    };
-    for (const segment of this.#segments.list.slice()) {
-      if (segment.isEmpty) continue;
-      const { baseOffset, nextOffset, maxTimestampMs } = segment.facts;
-      if (maxTimestampMs < timestampMs) {
-        // The segment is too old to scan, but the search must know that it passed older records.
-        if (nextOffset > baseOffset) search.passOlder();
-        continue;
-      }
-      await this.#scanByTimestamp(segment, timestampMs, (frame) => {
-        if (frame.index > flushedIndex) return false;
-        visit(frame);
-        return !isOver;
-      });
-      if (isOver) return search.result;
-    }
-    // All frames above `flushedIndex` are in memory.
-    for (
-      let index = Math.max(tail.firstIndex, flushedIndex + 1);
-      index <= shape.lastIndex && !isOver;
-      index++
-    ) {
-      const frame = tail.at(index);
-      if (frame === undefined) break;
-      visit(frame);
-    }
-    return search.result;
-  }
-
-  async #scanByTimestamp(
-    segment: Segment,
-    timestampMs: number,
-    visit: (frame: Frame) => boolean,
-  ): Promise<void> {
-    const reading = { blockBytes: READ_BLOCK_BYTES_MAX };
-    await segment.scanFrom({ by: "timestamp", timestampMs }, reading, visit);
   }
 
   /**

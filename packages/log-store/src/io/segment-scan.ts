@@ -1,5 +1,5 @@
 import { CodedError, laterRelease } from "@stratalog/base";
-import { maxTimestampOf } from "@stratalog/record-batch";
+import { lacksMaxTimestamp, maxTimestampOf } from "@stratalog/record-batch";
 import type { SegmentFacts } from "../core/checkpoint-format.ts";
 import type { Frame } from "../core/frame.ts";
 import { FRAME_HEADER_BYTES } from "../core/frame.ts";
@@ -43,11 +43,16 @@ export interface KeptBlocks {
 /** Called for each frame in order, with its byte position; false ends the scan. */
 export type FrameVisitor = (frame: Frame, position: number) => boolean;
 
-/** Largest record timestamp of a frame, −1 when it has no records or no valid timestamp. */
+/** Largest timestamp by the header of a frame's batch; −1 without records or a valid one. */
 export function frameTimestamp(frame: Frame): number {
   if (frame.kind !== "data") return -1;
   const timestamp = maxTimestampOf(frame.payload, 0);
   return Number.isSafeInteger(timestamp) ? Math.max(-1, timestamp) : -1;
+}
+
+/** Whether only the records of a frame tell their newest time. */
+export function lacksTime(frame: Frame): boolean {
+  return frame.kind === "data" && lacksMaxTimestamp(frame.payload);
 }
 
 /** The facts of a segment after an append. `visit` gets each frame with its byte position. */
@@ -56,15 +61,16 @@ export function factsWith(
   frames: readonly Frame[],
   visit?: (frame: Frame, position: number, maxTimestampBefore: number) => void,
 ): SegmentFacts {
-  let { lastIndex, nextOffset, sizeBytes, maxTimestampMs } = facts;
+  let { lastIndex, nextOffset, sizeBytes, maxTimestampMs, hasAllTimes } = facts;
   for (const frame of frames) {
     visit?.(frame, sizeBytes, maxTimestampMs);
     lastIndex = lastIndexOf(frame);
     nextOffset = frame.baseOffset + frame.span;
     sizeBytes += frame.byteLength;
     maxTimestampMs = Math.max(maxTimestampMs, frameTimestamp(frame));
+    if (lacksTime(frame)) hasAllTimes = undefined;
   }
-  return { ...facts, lastIndex, nextOffset, sizeBytes, maxTimestampMs };
+  return { ...facts, lastIndex, nextOffset, sizeBytes, maxTimestampMs, hasAllTimes };
 }
 
 /** Reads the frames of a segment file in blocks. Created by `Segment`. */

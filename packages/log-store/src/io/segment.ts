@@ -84,6 +84,7 @@ export class Segment {
       nextOffset: base.offset,
       sizeBytes: SEGMENT_HEADER_BYTES,
       maxTimestampMs: -1,
+      hasAllTimes: context.mayMarkTimes() || undefined,
       createdMs: base.createdMs,
       identity: context.nextIdentity(),
       isSealed: false,

@@ -36,6 +36,11 @@ export interface LogStoreOptions {
   readonly walBypassBytes?: number;
   /** Whether the directory may have such writes, which release 0.1.0 cannot recover. Default yes. */
   mayBypassWal?(): boolean;
+  /**
+   * Whether checkpoints may say that a segment's batches all have their largest timestamp, which
+   * spares searches by time a reading of it. Default yes.
+   */
+  mayMarkTimes?(): boolean;
   /** Maximum time between checkpoints while there are changes. Default 30,000. */
   readonly checkpointIntervalMs?: number;
   /** Default 1 GiB; a group's own value replaces it. */
@@ -86,6 +91,7 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     walFilesMax: 4,
     walBypassBytes: 48 * KIB,
     mayBypassWal: () => true,
+    mayMarkTimes: () => true,
     checkpointIntervalMs: 30_000,
     segmentBytes: 1024 * MIB,
     indexIntervalBytes: 4 * KIB,

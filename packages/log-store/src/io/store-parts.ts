@@ -108,6 +108,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
       buffers: new BufferPool(BUFFERS_KEPT_MAX),
       indexIntervalBytes: indexInterval(settings.indexIntervalBytes),
       indexLagBytes: settings.indexLagBytes,
+      mayMarkTimes: () => settings.mayMarkTimes(),
       nextIdentity: () => {
         identityCounter = (identityCounter + 1) % IDENTITY_COUNTER_MAX;
         return clock.wallMs() * IDENTITY_COUNTER_MAX + identityCounter;

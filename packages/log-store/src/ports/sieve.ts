@@ -43,6 +43,8 @@ export interface Stretch {
   readonly baseOffset: number;
   sizeBytes: number;
   maxTimestampMs: number;
+  /** Whether each batch has its largest timestamp in its header. */
+  hasAllTimes: boolean;
 }
 
 /** What stays of a block. It covers the same indexes and offsets. */

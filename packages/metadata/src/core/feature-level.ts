@@ -32,6 +32,8 @@ export const LEVEL = {
   setAsideSurveys: 3,
   /** Settings of topics that the second release refused. */
   kafkaTopicSettings: 3,
+  /** The mark in a segment's checkpoint that all its batches have their largest timestamp. */
+  segmentTimes: 3,
   /** Topics and partitions whose replicas the client names. */
   placedReplicas: 3,
   /** Brokers confirm to each other what they have synced, and compare their logs. */

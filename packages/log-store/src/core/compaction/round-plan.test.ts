@@ -20,6 +20,7 @@ function segments(aheadMs: number) {
     sizeBytes: 1_000,
     createdMs: 100 * at,
     maxTimestampMs: 100 * at + 100 + aheadMs,
+    hasAllTimes: true,
     identity: at,
     isSealed: at < 4,
   }));
@@ -41,6 +42,17 @@ describe("A pass", () => {
     const plan = planRound(log, { ...POLICY, ...policy }, { wallMs: 500, steadyMs: 500 });
     expect(plan?.passEndOffset).toBe(endOffset);
   });
+});
+
+it("a segment whose batches may lack their times is as young as the next one", () => {
+  const unknown = segments(0).map((one) => ({
+    ...one,
+    maxTimestampMs: -1,
+    hasAllTimes: undefined,
+  }));
+  const log = { segments: unknown, stableIndex: 5, committedOffset: 50, cleaning: NEVER_CLEANED };
+  const plan = planRound(log, { ...POLICY, minLagMs: 201 }, { wallMs: 500, steadyMs: 500 });
+  expect(plan?.passEndOffset).toBe(20);
 });
 
 it("frequent agreements stay few, and tombstones expire late by at most an eighth", () => {

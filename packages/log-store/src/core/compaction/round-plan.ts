@@ -132,11 +132,12 @@ function cleanableSegments(
   const end = segments.findIndex((segment, at) => {
     if (!segment.isSealed || segment.lastIndex > stableIndex) return true;
     if (minLagMs === 0 || segment.nextOffset <= cleaning.passEndOffset) return false;
+    const newestMs = segment.hasAllTimes === true ? segment.maxTimestampMs : Infinity;
     // No record is newer than the next segment, whatever its producer's clock said.
     // The last segment was sealed for the longest lag.
-    const sealedMs = segment.maxTimestampMs > nowMs ? segment.createdMs + maxLagMs : nowMs;
+    const sealedMs = newestMs > nowMs ? segment.createdMs + maxLagMs : nowMs;
     const closedMs = segments[at + 1]?.createdMs ?? sealedMs;
-    return nowMs - Math.min(segment.maxTimestampMs, closedMs) < minLagMs;
+    return nowMs - Math.min(newestMs, closedMs) < minLagMs;
   });
   return end === -1 ? segments : segments.slice(0, end);
 }

@@ -21,7 +21,15 @@ export async function writeCleanedSegment(
   const { generation, createdMs, pace } = options;
   const { index, ...bounds } = layOut(blocks);
   const identity = context.nextIdentity();
-  const facts: SegmentFacts = { ...bounds, createdMs, identity, isSealed: true, generation };
+  const hasAllTimes = blocks.every(({ stretches }) => stretches.every((one) => one.hasAllTimes));
+  const facts: SegmentFacts = {
+    ...bounds,
+    createdMs,
+    identity,
+    isSealed: true,
+    generation,
+    ...(hasAllTimes && context.mayMarkTimes() && { hasAllTimes }),
+  };
   const segment = new Segment(context, facts);
   const header = encodeSegmentHeader({ ...context, ...facts });
   const rows = encodeIndexBlock(facts, index, {

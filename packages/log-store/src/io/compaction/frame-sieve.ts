@@ -22,7 +22,7 @@ import type {
   SiftedBlock,
   Stretch,
 } from "../../ports/sieve.ts";
-import { frameTimestamp } from "../segment-scan.ts";
+import { frameTimestamp, lacksTime } from "../segment-scan.ts";
 
 export interface SieveOptions {
   /** Memory for the keys of a round. */
@@ -203,12 +203,14 @@ function encodeBlock(
     bytes.set(payload, position + FRAME_HEADER_BYTES);
     position += byteLength;
     const maxTimestampMs = frameTimestamp(frame);
+    const hasAllTimes = !lacksTime(frame);
     const last = stretches.at(-1);
     if (last === undefined || last.sizeBytes >= indexIntervalBytes) {
-      stretches.push({ index, baseOffset, sizeBytes: byteLength, maxTimestampMs });
+      stretches.push({ index, baseOffset, sizeBytes: byteLength, maxTimestampMs, hasAllTimes });
     } else {
       last.sizeBytes += byteLength;
       last.maxTimestampMs = Math.max(last.maxTimestampMs, maxTimestampMs);
+      last.hasAllTimes &&= hasAllTimes;
     }
   }
   return { bytes, stretches };
