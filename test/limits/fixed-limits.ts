@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { BatchBuilder } from "@stratalog/record-batch";
+import { BatchBuilder, compressBatch } from "@stratalog/record-batch";
 import { call, stream, streamFor } from "../catalogue/attacks.ts";
 import type { Attack } from "../catalogue/entry.ts";
 import type { FixedLimit } from "./limit.ts";
@@ -39,14 +39,20 @@ const join = (fields: object): Attack => {
 const consume = (request: object): Attack => streamFor(QUIET_MS, "FetchService/Consume", [request]);
 
 /** A batch of so many records without key or value; the stream goes on after its answer. */
-const produceBatch = (count: number): Attack => {
-  const builder = new BatchBuilder();
-  for (let index = 0; index < count; index++) {
-    builder.append({ key: null, value: null, timestampMs: 1 });
-  }
-  const append = { correlation: 1, ...PLACE, batch: builder.build(), timeoutMs: 5_000 };
-  return streamFor(QUIET_MS, "ProduceService/ProduceStream", [{ appends: [append] }]);
-};
+/** In zstd, because a million records are larger than a topic's default `max.message.bytes`. */
+const produceBatch =
+  (count: number): Attack =>
+  async (target) => {
+    const builder = new BatchBuilder();
+    for (let index = 0; index < count; index++) {
+      builder.append({ key: null, value: null, timestampMs: 1 });
+    }
+    const batch = await compressBatch(builder.build(), "zstd");
+    const append = { correlation: 1, ...PLACE, batch, timeoutMs: 5_000 };
+    return await streamFor(QUIET_MS, "ProduceService/ProduceStream", [{ appends: [append] }])(
+      target,
+    );
+  };
 /** So many subscriptions, by as few commands as may be. */
 const subscribe = (count: number): Attack => {
   const partitions = many(count, (subscription) => ({ subscription, ...PLACE }));
@@ -142,8 +148,8 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
       }),
   },
   {
-    what: "records in one batch",
-    bound: 50_000,
+    what: "records in one batch (50,000 below feature level 3)",
+    bound: 1_000_000,
     code: "MESSAGE_TOO_LARGE",
     ask: produceBatch,
   },

@@ -24,12 +24,16 @@ const UNBOUNDED = `What thousands of partitions cost in throughput, memory and r
 ## Without a bound of its own
 
 * Keys and headers of a record in a batch: batches are stored as they come, and a broker neither
-  decompresses one nor walks its records to take it, unless its topic is compacted.
+  decompresses one nor walks its records to take it, unless its topic is compacted or bounds
+  timestamps, or its header lacks the largest timestamp.
   \`max.message.bytes\` bounds all together, and the
   count of records is in the batch's header. Records of \`Produce\`, which the broker makes a batch of,
   have the bounds above.
 * Bytes of a compressed batch once it is decompressed: that is the reader's. The SDK stops at 64 MiB,
-  with MESSAGE_TOO_LARGE; \`Fetch\`, which decompresses for its caller, at 16 MiB.
+  with MESSAGE_TOO_LARGE; \`Fetch\`, which decompresses for its caller, at 16 MiB. A topic that is
+  compacted or bounds timestamps refuses more than 64 MiB. For that, and for too many records,
+  Kafka's clients get RECORD_LIST_TOO_LARGE, which ends the batch: after MESSAGE_TOO_LARGE Java's
+  would send it again.
 * Frames without a call (resets, settings, pings, what breaks HTTP/2's rules): Node's HTTP/2 bounds
   them by itself, and there is no setting for it.
 `;

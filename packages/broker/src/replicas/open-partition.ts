@@ -1,7 +1,12 @@
 import type { Clock, GroupNumber, KeyValueStore, Logger, ReplicaIdentity } from "@stratalog/base";
 import { LEVEL, resolveTopicConfig, type TopicConfig, type TopicImage } from "@stratalog/metadata";
 import { type Deadlines, PartitionReplica, type StoragePressure } from "@stratalog/partition";
-import { COMPRESSIONS, FIRST_COMPRESSIONS } from "@stratalog/record-batch";
+import {
+  BATCH_RECORDS_MAX,
+  COMPRESSIONS,
+  FIRST_COMPRESSIONS,
+  STORED_RECORDS_MAX,
+} from "@stratalog/record-batch";
 import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
 import type { TopicDefaults } from "../config/broker-config.ts";
 import type { HostedLog, ReplicaOpener } from "./hosting.ts";
@@ -43,6 +48,8 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       compaction: () => cleaning?.status(),
       compressions: () =>
         featureLevel() >= LEVEL.kafkaClients ? COMPRESSIONS : FIRST_COMPRESSIONS,
+      recordsMax: () =>
+        featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
       snapshots: { store: keyValue, key: snapshotKey(partition.group) },
     });
     return {

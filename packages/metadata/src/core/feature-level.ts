@@ -34,6 +34,8 @@ export const LEVEL = {
   kafkaTopicSettings: 3,
   /** The mark in a segment's checkpoint that all its batches have their largest timestamp. */
   segmentTimes: 3,
+  /** Batches of more records than the SDK puts into one. */
+  largeBatches: 3,
   /** Topics and partitions whose replicas the client names. */
   placedReplicas: 3,
   /** Brokers confirm to each other what they have synced, and compare their logs. */

@@ -27,7 +27,7 @@ const snapshot = {
 describe("partition snapshots and commands", () => {
   it("come back as they were written", () => {
     expect(decodePartitionSnapshot(encodePartitionSnapshot(snapshot))).toEqual(snapshot);
-    const batch = { firstSequence: 0, lastSequence: 4, baseOffset: 35 };
+    const batch = { firstSequence: 0, lastSequence: 4, baseOffset: 35, logAppendTimeMs: 1_000 };
     const history = { epoch: 1, batches: Array(REMEMBERED_BATCHES).fill(batch) };
     const full: PartitionSnapshot = { ...snapshot, producers: [[9, { history, seenWallMs: 1 }]] };
     expect(decodePartitionSnapshot(encodePartitionSnapshot(full))).toEqual(full);

@@ -1,12 +1,12 @@
 import { type Clock, CodedError, type ErrorCode } from "@stratalog/base";
 import {
   BATCH_HEADER_BYTES,
-  BATCH_RECORDS_MAX,
   COMPRESSIONS,
   patchBaseOffset,
   patchLeaderEpoch,
   patchLogAppendTime,
   patchMaxTimestamp,
+  STORED_RECORDS_MAX,
   validateBatch,
 } from "@stratalog/record-batch";
 import type { BatchHeader, Compression } from "@stratalog/record-batch";
@@ -57,6 +57,7 @@ export class Appender {
   readonly #limits: PartitionLimits;
   readonly #pressure: () => StoragePressure;
   readonly #compressions: () => readonly Compression[];
+  readonly #recordsMax: () => number;
   readonly #queue = new AppendQueue();
   readonly #delayed: DelayedAppends;
   config: PartitionConfig;
@@ -70,10 +71,12 @@ export class Appender {
     readonly config: PartitionConfig;
     readonly pressure: (() => StoragePressure) | undefined;
     readonly compressions: (() => readonly Compression[]) | undefined;
+    readonly recordsMax: (() => number) | undefined;
   }) {
     this.#state = options.state;
     this.#pressure = options.pressure ?? (() => "none");
     this.#compressions = options.compressions ?? (() => COMPRESSIONS);
+    this.#recordsMax = options.recordsMax ?? (() => STORED_RECORDS_MAX);
     this.#producers = options.producers;
     this.#deadlines = options.deadlines;
     this.#clock = options.clock;
@@ -196,7 +199,7 @@ export class Appender {
     const maxBytes = this.config.maxMessageBytes;
     const validation = validateBatch(batch, {
       maxBytes,
-      maxRecords: BATCH_RECORDS_MAX,
+      maxRecords: this.#recordsMax(),
       compressions: this.#compressions(),
     });
     if (validation.ok) return validation.header;

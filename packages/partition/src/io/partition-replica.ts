@@ -84,9 +84,16 @@ export class PartitionReplica implements PartitionService, GroupListener {
       appliedEndOffset: snapshot?.nextOffset ?? log.logStartOffset,
     });
     const shared = { clock, deadlines, limits: this.#limits, state: this.#state };
-    const { config, pressure, compressions } = options;
+    const { config, pressure, compressions, recordsMax } = options;
     const producers = this.#producers;
-    this.#appender = new Appender({ config, pressure, compressions, producers, ...shared });
+    this.#appender = new Appender({
+      config,
+      pressure,
+      compressions,
+      recordsMax,
+      producers,
+      ...shared,
+    });
     this.#reader = new Reader(shared);
     this.#logStart = new LogStart({ logger: options.logger, ...shared });
     this.#snapshots = new SnapshotKeeper({

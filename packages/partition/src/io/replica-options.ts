@@ -28,4 +28,6 @@ export interface PartitionReplicaOptions {
   readonly compaction?: () => CompactionStatus | undefined;
   /** Codecs in which producers may send now. Called before each append. Default: all. */
   readonly compressions?: () => readonly Compression[];
+  /** Records that a batch may have now. Called before each append. Default `STORED_RECORDS_MAX`. */
+  readonly recordsMax?: () => number;
 }
