@@ -5,6 +5,7 @@ import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
 import { PLANTED_IN_RAFT_HOST } from "./planted/raft-host.ts";
 import { PLANTED_IN_RAFT } from "./planted/raft.ts";
 import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
+import { PLANTED_IN_ROLLBACK } from "./planted/rollback.ts";
 import { PLANTED_IN_STORAGE } from "./planted/storage.ts";
 
 const COMPACTION_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/compaction-check.ts"];
@@ -69,6 +70,18 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_REWRITES,
     dependsOn: [...packages("record-batch", "log-store"), "lab/mutants"],
     checks: [[...COMPACTION_CHECK, "crashes"]],
+  },
+  {
+    name: "rollback",
+    planted: PLANTED_IN_ROLLBACK,
+    dependsOn: [
+      ...packages("raft-ts", "raft-host", "log-store", "broker"),
+      "test/simulated",
+      "lab/mutants",
+    ],
+    checks: [
+      ["tsx", "-C", "@stratalog/source", "lab/rolled-back-disks/main.ts", "--seeds=60", "--fresh"],
+    ],
   },
   {
     name: "access",

@@ -1,9 +1,9 @@
 /**
  * Rolls the disks of whole brokers back in simulated time, with and without a running witness:
- * `npm run lab -- rolled-back-disks [--seeds N] [--from S] [--story TEXT] [--failures N]`. Exit code
- * 1 when a witness does not prevent a loss, a log forks, a deleted key returns, or a contradiction
- * is not logged or its files go. An interrupted run continues from
- * test-results/rolled-back-disks.jsonl.
+ * `npm run lab -- rolled-back-disks [--seeds N] [--from S] [--story TEXT] [--failures N] [--fresh]`.
+ * Exit code 1 when a witness does not prevent a loss, a log forks, a deleted key returns, or a
+ * contradiction is not logged or its files go. An interrupted run continues from
+ * test-results/rolled-back-disks.jsonl, unless it is `--fresh`.
  */
 import { join } from "node:path";
 import { toolOptions } from "../../scripts/tool-options.ts";
@@ -19,8 +19,8 @@ interface PassedSeed {
   readonly processorMs: number;
 }
 
-const options = toolOptions({ seeds: 2_000, from: 1, story: "", failures: 1 });
-const sources = sourcesState(["packages", "test/simulated"]);
+const options = toolOptions({ seeds: 2_000, from: 1, story: "", failures: 1, fresh: false });
+const sources = options.fresh ? "fresh" : sourcesState(["packages", "test/simulated"]);
 const ledger = new RunLedger<PassedSeed>(
   join(repositoryRoot, "test-results", "rolled-back-disks.jsonl"),
 );
@@ -46,7 +46,8 @@ for (
 ) {
   if (!storyOf(seed).includes(options.story)) continue;
   try {
-    const { outcome, processorMs } = earlier.get(seed) ?? (await run(seed));
+    const { outcome, processorMs } =
+      (options.fresh ? undefined : earlier.get(seed)) ?? (await run(seed));
     const line = `${storyOf(seed)}: ${outcome}`;
     counts.set(line, (counts.get(line) ?? 0) + 1);
     total.passed++;

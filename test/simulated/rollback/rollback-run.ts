@@ -1,6 +1,7 @@
 import { deepStrictEqual, ok } from "node:assert";
 import { present } from "@stratalog/base";
-import { ChangingCluster, type Disk } from "../changing-cluster.ts";
+import { topicByName } from "@stratalog/metadata";
+import { CALL, ChangingCluster, type Disk } from "../changing-cluster.ts";
 import { leftovers } from "../leftovers.ts";
 import { checkFilesKept, checkNoFork, checkNoKeyReturns, committedLogs } from "./disk-rules.ts";
 import { KeyedLoad } from "./keyed-load.ts";
@@ -111,6 +112,8 @@ class RollbackRun {
     const isAway = isCut || (!isBoth && !this.#chance(3));
     if (isAway) await this.#end(away);
     await this.#load.deleteOldest();
+    const hasMore = this.#chance(5);
+    if (hasMore) await this.#storeMore("newer");
     if (!isAway && this.#chance(3)) await this.#awaitTombstonesGone();
     if (this.#chance(4)) await this.#cutPower(victim);
     await this.#load.put(3);
@@ -144,6 +147,7 @@ class RollbackRun {
     await cluster.start(...older.keys());
     if (isReplaced) await cluster.reach(() => leftovers(cluster));
     await this.#checkServed();
+    if (hasMore) await this.#checkMore("newer");
     return isReplaced ? "refused, then replaced" : "refused until the newest disk was back";
   }
 
@@ -153,12 +157,12 @@ class RollbackRun {
     const older = cluster.copyDisk(victim);
     await this.#end(away);
     await this.#load.put(4);
-    if (this.#chance(2)) await cluster.createTopic({}, "lost");
+    const lost = this.#chance(2) ? await this.#storeMore("lost") : [];
     await cluster.pass(COMMIT_STORED_MS);
     await this.#end(keeper);
     this.#rollBack(victim, older);
     await cluster.start(victim, away);
-    if (this.#chance(2)) await cluster.createTopic({}, "later");
+    if (this.#chance(2)) await this.#storeMore("later");
     await this.#load.put(4);
     await cluster.pass(cluster.random.below(COMMIT_STORED_MS));
     cluster.launch(keeper);
@@ -167,17 +171,25 @@ class RollbackRun {
       cluster.crash(keeper);
       cluster.launch(keeper);
     }
-    // Without a majority that agrees, a group waits for `strata cluster recover`.
-    const isWhole = (): boolean => cluster.serving.length === 3 && leftovers(cluster).length === 0;
     await cluster.pass(4 * ELECTION_MS);
     ok(this.#hasLogged(keeper, "contradicts the cluster's"), "the contradiction is not logged");
     checkFilesKept(cluster, this.#load.live);
-    if (!isWhole()) return "stopped and kept, without a majority";
+    // Without a majority that agrees, a group waits for `strata cluster recover`.
+    const isWhole = cluster.serving.length === 3 && leftovers(cluster).length === 0;
+    if (!isWhole) return "stopped and kept, and the cluster is not whole";
+    const paths = [...cluster.diskOf(keeper).fileSystem.files().keys()];
+    for (const group of lost) {
+      const kept = new RegExp(`/${group}-[^/]+\\.kept/`);
+      ok(
+        paths.some((path) => kept.test(path)),
+        "the files of a lost topic are not kept",
+      );
+    }
     const topics = cluster.machines.map(({ services }) =>
       [...(services?.metadata.image.topics.keys() ?? [])].toSorted().join(),
     );
     ok(new Set(topics).size === 1, "brokers show different topics");
-    return "stopped, kept and replaced";
+    return "stopped and kept, and all brokers serve";
   }
 
   async #missedTombstones(): Promise<string> {
@@ -230,6 +242,30 @@ class RollbackRun {
     const served = [...new Map(await this.#load.served())].filter(([, value]) => value !== null);
     const expected = this.#load.live.map(({ key, value }) => [key, value] as const);
     deepStrictEqual(new Map(served), new Map(expected));
+  }
+
+  /** Writes to the logs of the controller and of a coordinator. Returns the new topic's groups. */
+  async #storeMore(topic: string): Promise<readonly number[]> {
+    const cluster = this.#cluster;
+    await cluster.createTopic({}, topic);
+    const offsets = [{ topic, partition: 0, offset: 7, metadata: "" }];
+    await cluster.atCoordinator((groups) =>
+      groups.commitOffsets({ groupId: "billing", offsets }, CALL),
+    );
+    return present(topicByName(cluster.image, topic), topic).partitions.map(({ group }) => group);
+  }
+
+  async #checkMore(topic: string): Promise<void> {
+    const cluster = this.#cluster;
+    const offsets = await cluster.atCoordinator((groups) =>
+      groups.fetchOffsets("billing", "all", CALL),
+    );
+    ok(topicByName(cluster.image, topic) !== undefined, "a topic is lost");
+    deepStrictEqual(
+      offsets.map(({ offset }) => offset),
+      [7],
+      "a committed offset is lost",
+    );
   }
 
   async #awaitTombstonesGone(): Promise<void> {

@@ -1,5 +1,6 @@
 import { groupNumber, SeededRandom } from "@stratalog/base";
 import { expect, test } from "vitest";
+import { contradictionReason } from "../core/contradiction.ts";
 import { FileSystemError } from "../ports/file-system.ts";
 import { StoreFixture } from "../testing/store-fixture.ts";
 
@@ -89,3 +90,23 @@ test("a purge removes the chosen replicas only", async () => {
   expect(purged).toEqual([{ group, replicaEpoch: 1, setAsideMs }]);
   expect(await fixture.fileSystem.list("/data/groups")).toEqual(["1-2"]);
 });
+
+test.each([
+  ["at once", false],
+  ["after a restart", true],
+])(
+  "a log that contradicts the cluster's keeps all its frames when it is dropped %s",
+  async (_, isRestarted) => {
+    const first = await withReplica();
+    const { sizeBytes } = first.store.view(group);
+    first.store.view(group).markDamaged(contradictionReason("another term"));
+    await first.time.advanceAsync(10);
+    const { store, fileSystem } = isRestarted ? await first.restart() : first;
+    await store.dropGroup(group);
+    expect(await store.purgeSetAside(() => true)).toEqual([]);
+    const kept = [...fileSystem.files()].filter(([path]) => /\.kept\/.*\.seg$/.test(path));
+    expect(kept.reduce((sum, [, bytes]) => sum + bytes.length, 0)).toBeGreaterThanOrEqual(
+      sizeBytes,
+    );
+  },
+);

@@ -34,6 +34,11 @@ describe("the peer handshake", () => {
       { type: "welcome", hello },
       { type: "welcome", hello: { ...hello, featureLevels: { min: 2, max: 3 } } },
       { type: "welcome", hello: { ...hello, registeredStarts: STARTS } },
+      {
+        type: "welcome",
+        hello: { ...hello, earlierRuns: [{ incarnation: "before", lastBatch: 7 }] },
+      },
+      { type: "refusal", reason: "an older copy", hello: { ...hello, rolledBack: ["other"] } },
       { type: "refusal", reason: "another cluster" },
       { type: "refusal", reason: "another cluster", hello },
     ];
@@ -65,6 +70,8 @@ describe("the peer handshake", () => {
       { ...hello, clusterId: 7 },
       { ...hello, directoryId: "" },
       { ...hello, protocolVersion: null },
+      { ...hello, earlierRuns: [{ incarnation: "before", lastBatch: "7" }] },
+      { ...hello, rolledBack: ["a", "b", "c", "d", "e"] },
       [],
     ];
     for (const json of broken) expect(decodeHandshake(encodeJson(json)).kind).toBe("malformed");
