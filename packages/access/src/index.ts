@@ -11,6 +11,6 @@ export { RateBucket } from "./core/rate-bucket.ts";
 export * from "./core/user.ts";
 export * from "./core/verifier.ts";
 export { PlainPasswords } from "./node/plain-passwords.ts";
-export { challengeScram } from "./node/scram-server.ts";
+export { challengeScram, unescapeSaslName } from "./node/scram-server.ts";
 export { storedPassword, verifierOfSalted } from "./node/stored-password.ts";
 export { isClusterToken, isTokenId, mintToken, readToken, signSession } from "./node/tokens.ts";

@@ -150,7 +150,9 @@ describe("a user", () => {
   it.each([
     user("anonymous", { verifiers }),
     user("anonymous", { granted: [ADMINISTRATION] }),
-    user("a b"),
+    ...["", " a", "a\n", "a\u202Eb", "\uD800", "*", "(unknown)", "a".repeat(256)].map((name) =>
+      user(name),
+    ),
     user("default"),
   ])("is not stored against the rules (%#)", (change) => {
     expect(new Cluster().ask("admin", change)).toBe("INVALID_REQUEST");

@@ -11,7 +11,14 @@ import { type AccessRecord, type AccessState, replayAccess } from "./access-stat
 import { mayChange, refuseLockout, refuseSize } from "./change-rules.ts";
 import { ADMINISTRATION, type Grant, grantKey, grantText } from "./grant.ts";
 import { changedQuota } from "./quota.ts";
-import { ANONYMOUS_USER, checkUser, checkUserName, newUser, type User } from "./user.ts";
+import {
+  ANONYMOUS_USER,
+  checkUser,
+  checkUserName,
+  commonNameHint,
+  newUser,
+  type User,
+} from "./user.ts";
 
 /**
  * The records for a change, or a refusal. The controller calls it for one command after another, so
@@ -44,7 +51,9 @@ export function decideAccessChange(
 
 /** The refusal for a name without a user. */
 export function noSuchUser(name: string): Refusal {
-  return refuse("USER_NOT_FOUND", checkUserName(name) ?? `there is no user ${name}`);
+  const hint = commonNameHint(name);
+  const missing = `there is no user ${name}${hint === undefined ? "" : `; ${hint}`}`;
+  return refuse("USER_NOT_FOUND", checkUserName(name) ?? missing);
 }
 
 function userRecordFor(
@@ -96,6 +105,10 @@ function changeUser(state: AccessState, change: UserChange): AccessRecord | Refu
   }
   if (stored === undefined && expected === "existing" && name !== ANONYMOUS_USER) {
     return noSuchUser(name);
+  }
+  // No certificate logs in as its whole subject. An issuer's user of such a name is made as "new".
+  if (stored === undefined && expected === "any" && commonNameHint(name) !== undefined) {
+    return refuse("INVALID_REQUEST", noSuchUser(name).message);
   }
   const revision = state.revision + 1;
   const user = stored ?? newUser(name, revision);

@@ -6,6 +6,9 @@ import { checkVerifier, verifierShape } from "./verifier.ts";
 /** The user of clients that have not logged in. It can be given rights, but no credentials. */
 export const ANONYMOUS_USER = "anonymous";
 
+/** Stands for a name without a user. No user can have it. */
+export const UNKNOWN_USER = "(unknown)";
+
 /** Bounds of the access state, which every broker holds in memory and a snapshot holds whole. */
 export const ACCESS_LIMITS = {
   users: 10_000,
@@ -55,12 +58,28 @@ export function isAdministrator(user: User | undefined): boolean {
   return user !== undefined && user.isEnabled && user.grants.some(isAdministration);
 }
 
-/** Why a text cannot name a user; undefined when it can. */
+/**
+ * Why a text cannot name a user; undefined when it can. Issuers and authorities choose names, so
+ * only what would not show in a list, or has another meaning, is refused.
+ */
 export function checkUserName(name: string): string | undefined {
   if (holdsToken(name)) return "a token was given in place of a user's name";
   if (name === "default") return '"default" names the default quota, so no user can have it';
-  if (/^\w[\w.@-]{0,127}$/.test(name)) return undefined;
-  return "a user's name has 1 to 128 letters, digits and _ . @ -, and begins with none of . @ -";
+  if (name === "*" || name === UNKNOWN_USER) return `"${name}" stands for no single user`;
+  if (/^[^\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]{1,255}$/u.test(name) && name === name.trim())
+    return undefined;
+  return "a user's name has 1 to 255 characters, none of them invisible, and no space at its ends";
+}
+
+/** Whether release 0.2.0 takes the name too. */
+export function isSimpleUserName(name: string): boolean {
+  return /^\w[\w.@-]{0,127}$/.test(name);
+}
+
+/** Advice for a name that is a certificate's whole subject, as Kafka's principals are. */
+export function commonNameHint(name: string): string | undefined {
+  const commonName = /(?:^|, ?)CN=((?:\\.|[^,\\])+)/i.exec(name)?.[1]?.replace(/\\(.)/g, "$1");
+  return commonName && `the user of a certificate is its CN alone: ${commonName}`;
 }
 
 /** Why a user cannot be stored; undefined when it can. */

@@ -34,12 +34,12 @@ export function challengeScram(
   const {
     header = "",
     bare,
-    name,
+    name: escapedName,
     actingAs,
     nonce: clientNonce,
   } = fieldsOf(CLIENT_FIRST, clientFirst);
-  if (name === undefined || (actingAs && actingAs !== name)) return undefined;
-  const { verifier, identity } = storedPassword(state, name, mechanism);
+  if (escapedName === undefined || (actingAs && actingAs !== escapedName)) return undefined;
+  const { verifier, identity } = storedPassword(state, unescapeSaslName(escapedName), mechanism);
   const hash = SCRAM_HASHES[mechanism].name;
   const bothNonces = `${clientNonce}${serverNonce}`;
   const serverFirst = `r=${bothNonces},s=${verifier.salt},i=${verifier.iterations}`;
@@ -62,6 +62,11 @@ export function challengeScram(
     return `v=${hmac(hash, Buffer.from(verifier.serverKey, "base64"), signed).toString("base64")}`;
   };
   return { identity, serverFirst, finish };
+}
+
+/** The name that a message of SASL means, in which "," and "=" are escaped (RFC 5802, 5.1). */
+export function unescapeSaslName(escaped: string): string {
+  return escaped.replace(/=2C|=3D/g, (code) => (code === "=2C" ? "," : "="));
 }
 
 function fieldsOf(grammar: RegExp, message: string): Readonly<Record<string, string | undefined>> {

@@ -53,7 +53,9 @@ export function signSession(state: AccessState, name: string, expiresMs: number)
 /** Reads a token of either kind. The work is the same whether its user exists or not. */
 export function readToken(state: AccessState, token: string): TokenClaim {
   const fields = Buffer.from(token.slice(STORED_PREFIX.length), "base64url").toString();
-  const [name = "", idOrExpiry = ""] = fields.split(" ", 2);
+  // Only the name may have spaces.
+  const parts = fields.split(" ");
+  const [name, idOrExpiry = ""] = [parts.slice(0, -2).join(" "), parts.at(-2)];
   const user = state.users.get(name);
   if (token.startsWith(SESSION_PREFIX)) {
     const expiresMs = Number(idOrExpiry);

@@ -1,4 +1,11 @@
-import { ADMINISTRATION, checkUser, grantText, isAdministration, newUser } from "@stratalog/access";
+import {
+  ADMINISTRATION,
+  checkUser,
+  commonNameHint,
+  grantText,
+  isAdministration,
+  newUser,
+} from "@stratalog/access";
 import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError } from "@stratalog/base";
 import type { UserDescription } from "@stratalog/client";
@@ -34,6 +41,8 @@ export async function createUser(
     store: (access, password) => access.createUser({ name, password }, context),
     doneText: `created ${name}, without rights`,
   });
+  const hint = commonNameHint(name);
+  if (hint !== undefined) context.output.note(`No certificate logs in under this name: ${hint}`);
 }
 
 /** Runs `strata user passwd`. */

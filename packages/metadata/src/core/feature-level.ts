@@ -16,6 +16,8 @@ export const LEVEL = {
   walBypass: 2,
   /** Users, rights and quotas. */
   accessControl: 2,
+  /** Names of users as issuers and authorities give them. */
+  anyUserName: 3,
   /** Topics that are compacted by key, and their segments. */
   compaction: 2,
   /** Settings of groups, and throttles of brokers. */

@@ -208,7 +208,7 @@ export interface DescribeUserResponse {
 
 /** A user, without secrets. */
 export interface UserEntry {
-  /** 1 to 128 letters, digits and _ . @ - */
+  /** 1 to 255 visible characters; before feature level 3, up to 128 letters, digits and _ . @ - */
   readonly name: string;
   /** False: the user cannot log in. */
   readonly enabled: boolean;

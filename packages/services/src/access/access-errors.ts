@@ -5,13 +5,18 @@ import type { Principal } from "./principal.ts";
 /** Names come from clients and are not validated yet, so texts show only this much of them. */
 const NAME_CHARACTERS_MAX = 255;
 
+/** A client's name for something, fit for a log line or an error. */
+export function shownName(name: string): string {
+  // The slice is copied, because it would keep a long name in memory.
+  return Array.from(withoutTokens(name.slice(0, NAME_CHARACTERS_MAX)))
+    .join("")
+    .replace(/\p{Cc}/gu, "?");
+}
+
 /** What an operation acts on, such as "topic payroll". */
 export function resourceText(operation: Operation, name: string): string {
   const { resource, isOnAnyName } = NEEDS[operation];
-  // The slice is copied, because it would keep a long name in memory.
-  const shown = Array.from(withoutTokens(name.slice(0, NAME_CHARACTERS_MAX)))
-    .join("")
-    .replace(/\p{Cc}/gu, "?");
+  const shown = shownName(name);
   if (resource === "cluster") return name === "" ? "the cluster" : `the cluster (${shown})`;
   return isOnAnyName ? `any ${resource}` : `${resource} ${shown}`;
 }

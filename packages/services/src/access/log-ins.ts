@@ -8,19 +8,17 @@ import {
   readToken,
   type ScramMechanism,
   storedPassword,
+  UNKNOWN_USER,
   userOf,
 } from "@stratalog/access";
 import { CodedError, type Random, randomUuid, sleep } from "@stratalog/base";
 import { checkCurrent } from "../cluster/metadata-wait.ts";
 import type { AccessHost } from "../ports/access-host.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
-import { tokenExpired } from "./access-errors.ts";
+import { notLoggedIn, shownName, tokenExpired } from "./access-errors.ts";
 import type { AuditLog } from "./audit-log.ts";
 import { FailedLogIns } from "./failed-log-ins.ts";
 import { anonymousAt, type ClientOrigin, type Principal } from "./principal.ts";
-
-/** Stands for a name without a user. No user can have it. */
-const UNKNOWN_USER = "(unknown)";
 
 /** A SCRAM exchange that waits for the client's proof. */
 export interface ScramLogIn {
@@ -84,7 +82,13 @@ export class LogIns {
         credential: { type: "issuer" },
       } as const;
       const principal = principalOf(identity, origin, claim?.expiresMs);
-      return this.#accept(principal, claim !== undefined, "token");
+      if (claim === undefined) return this.#accept(principal, false, "token");
+      if (userOf(metadata.image.access, principal) !== undefined) return principal;
+      checkCurrent(metadata);
+      // The issuer vouches for the name, so the log may show it, and the client may know the cause.
+      const needs = `an enabled user "${shownName(claim.user)}"`;
+      this.#options.audit.refused("log-in-failed", principal, "connect", needs);
+      throw notLoggedIn(principal);
     }
     const { identity, isGenuine, expiresMs } = readToken(metadata.image.access, token);
     const principal = this.#accept(principalOf(identity, origin, expiresMs), isGenuine, "token");

@@ -1,4 +1,4 @@
-import { SCRAM_MECHANISMS, type ScramMechanism } from "@stratalog/access";
+import { SCRAM_MECHANISMS, type ScramMechanism, unescapeSaslName } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import { readBearerMessage, readPlainMessage } from "@stratalog/kafka-protocol";
 import type { ClientOrigin, Principal, Services } from "@stratalog/services";
@@ -50,7 +50,9 @@ function bearer(logIns: LogIns, origin: ClientOrigin): SaslStep {
     const { token, actingAs } =
       readBearerMessage(message) ?? fail("the message of OAUTHBEARER is malformed");
     const principal = await logIns.byToken(token, origin);
-    if (actingAs !== "" && actingAs !== principal.user) fail("the token is that of another user");
+    if (actingAs !== "" && unescapeSaslName(actingAs) !== principal.user) {
+      fail("the token is that of another user");
+    }
     return { reply: "", principal };
   };
 }

@@ -1,4 +1,4 @@
-import { type AccessCommand, decideAccessChange } from "@stratalog/access";
+import { type AccessCommand, decideAccessChange, isSimpleUserName } from "@stratalog/access";
 import { accept, type Refusal, refuse } from "@stratalog/base";
 import { LEVEL } from "../feature-level.ts";
 import type { MetadataImage } from "../image.ts";
@@ -22,6 +22,16 @@ export function handleChangeAccess(
 ): CommandResult<{ readonly revision: number }> {
   const decision = refuseEarlyAccess(image) ?? decideAccessChange(image.access, command, random);
   if (!decision.ok) return decision;
+  const hasNewName = decision.records.some(
+    (record) => record.type === "user-set" && !isSimpleUserName(record.user.name),
+  );
+  if (hasNewName && image.featureLevel < LEVEL.anyUserName) {
+    return refuse(
+      "UNSUPPORTED_VERSION",
+      `before feature level ${LEVEL.anyUserName} a user's name has 1 to 128 letters, digits and ` +
+        "_ . @ -, and begins with none of . @ -: run `strata cluster upgrade finish` first",
+    );
+  }
   const records = decision.records.map((record) => ({ type: "access-changed" as const, record }));
   return accept(records, decision.response);
 }
