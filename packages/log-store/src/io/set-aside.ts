@@ -2,13 +2,17 @@
 // purged. `GroupTable` does it in three steps: a mark file in the directory, the DROP record in the
 // WAL, the rename. The mark tells recovery that a drop which a crash interrupted must keep the
 // files.
-import { parseSetAsideName, type SetAsideReplica, setAsideSuffix } from "../core/file-names.ts";
+import {
+  KEPT_SUFFIX,
+  parseSetAsideName,
+  type SetAsideReplica,
+  setAsideSuffix,
+} from "../core/file-names.ts";
 import type { LogStoreSettings } from "./store-options.ts";
 
 const MARK_FILE = "set-aside";
 /** A second mark, for files that only an operator deletes. */
 const KEEP_FILE = "keep";
-const KEPT_SUFFIX = ".kept";
 
 type Place = Pick<LogStoreSettings, "fileSystem" | "clock" | "directory">;
 
