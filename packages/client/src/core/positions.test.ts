@@ -1,7 +1,7 @@
 import { SeededRandom } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
 import { backoffMs, RETRY_BACKOFF } from "./backoff.ts";
-import { deliver, moveTo, Positions } from "./positions.ts";
+import { Positions } from "./positions.ts";
 import { planReplay } from "./replay-plan.ts";
 import { groupByTopic, ungroup, without } from "./topic-partition.ts";
 
@@ -9,12 +9,12 @@ describe("positions", () => {
   test("commit each passed offset once", () => {
     const positions = new Positions();
     const position = positions.add({ topic: "t", partition: 0 }, 5, 5);
-    deliver(position, 5);
-    deliver(position, 6);
+    position.deliver(5);
+    position.deliver(6);
     expect(positions.uncommitted()).toEqual([]);
-    position.passed = 6;
+    position.pass(6);
     expect(positions.uncommitted()).toEqual([position]);
-    position.committed = 6;
+    position.markCommitted(6);
     expect(positions.uncommitted()).toEqual([]);
   });
 
@@ -26,11 +26,23 @@ describe("positions", () => {
 
   test("refuse to deliver an offset twice, except after a seek", () => {
     const position = new Positions().add({ topic: "t", partition: 0 }, 5, -1);
-    deliver(position, 5);
-    expect(() => deliver(position, 5)).toThrow("delivered already");
-    moveTo(position, 0);
-    deliver(position, 0);
+    position.deliver(5);
+    expect(() => position.deliver(5)).toThrow("delivered already");
+    position.moveTo(0);
+    position.deliver(0);
     expect(position).toMatchObject({ delivered: 1, passed: 0 });
+  });
+
+  test("never have more done than delivered", () => {
+    const position = new Positions().add({ topic: "t", partition: 0 }, 5, -1);
+    position.deliver(7);
+    expect(() => position.pass(9)).toThrow("not delivered");
+    position.pass(8);
+    position.takeBack(6);
+    expect(position).toMatchObject({ delivered: 6, passed: 6 });
+    position.passAtLeast(12);
+    position.passAtLeast(10);
+    expect(position).toMatchObject({ delivered: 12, passed: 12 });
   });
 });
 

@@ -3,29 +3,81 @@ import { partitionName, type TopicPartition } from "./topic-partition.ts";
 
 /**
  * How far a consumer is in one partition; every number is the offset of a next record. Invariant:
- * committed ≤ passed ≤ delivered, except right after a seek, which may go back.
+ * passed ≤ delivered. The committed offset follows `passed`, but is ahead of it after a seek back
+ * and in the commit mode "before".
  */
-export interface PartitionPosition extends TopicPartition {
+export class PartitionPosition implements TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+  #delivered: number;
+  #passed: number;
+  #committed: number;
+
+  constructor({ topic, partition }: TopicPartition, offset: number, committed: number) {
+    this.topic = topic;
+    this.partition = partition;
+    this.#delivered = offset;
+    this.#passed = offset;
+    this.#committed = committed;
+  }
+
   /** Every record before it was delivered to the application. */
-  delivered: number;
+  get delivered(): number {
+    return this.#delivered;
+  }
+
   /** Every record before it is done, so that it may be committed. */
-  passed: number;
+  get passed(): number {
+    return this.#passed;
+  }
+
   /** The group's committed offset; −1 while it is unknown. */
-  committed: number;
+  get committed(): number {
+    return this.#committed;
+  }
+
+  /** Notes that the record at `offset` was delivered. */
+  deliver(offset: number): void {
+    assert(offset >= this.#delivered, () => `offset ${offset} was delivered already`);
+    this.#delivered = offset + 1;
+  }
+
+  /** Notes that the records before `end` are done, and no others. */
+  pass(end: number): void {
+    assert(end <= this.#delivered, "records are done that were not delivered");
+    this.#passed = end;
+  }
+
+  /** Notes that at least the offsets before `end` are done, or have no record any more. */
+  passAtLeast(end: number): void {
+    this.#passed = Math.max(this.#passed, end);
+    this.#delivered = Math.max(this.#delivered, end);
+  }
+
+  /** Counts the records from `offset` on as neither delivered nor done. */
+  takeBack(offset: number): void {
+    this.#delivered = offset;
+    this.#passed = Math.min(this.#passed, offset);
+  }
+
+  /** Continues at another offset. */
+  moveTo(offset: number): void {
+    this.#delivered = offset;
+    this.#passed = offset;
+  }
+
+  markCommitted(offset: number): void {
+    this.#committed = offset;
+  }
 }
 
-/** The positions of the partitions that a consumer has. Created by `PartitionTable`. */
+/** The positions of the partitions that a consumer has. */
 export class Positions {
   readonly #positions = new Map<string, PartitionPosition>();
 
   /** Starts at `offset`; `committed` is the group's committed offset, −1 for none. */
   add(partition: TopicPartition, offset: number, committed: number): PartitionPosition {
-    const position: PartitionPosition = {
-      ...partition,
-      delivered: offset,
-      passed: offset,
-      committed,
-    };
+    const position = new PartitionPosition(partition, offset, committed);
     this.#positions.set(partitionName(partition), position);
     return position;
   }
@@ -46,16 +98,4 @@ export class Positions {
   uncommitted(): readonly PartitionPosition[] {
     return this.all().filter(({ passed, committed }) => passed !== committed && passed >= 0);
   }
-}
-
-/** Notes that the record at `offset` was delivered. */
-export function deliver(position: PartitionPosition, offset: number): void {
-  assert(offset >= position.delivered, () => `offset ${offset} was delivered already`);
-  position.delivered = offset + 1;
-}
-
-/** Continues at another offset. */
-export function moveTo(position: PartitionPosition, offset: number): void {
-  position.delivered = offset;
-  position.passed = offset;
 }

@@ -70,7 +70,6 @@ export class Committer {
     signal: AbortSignal,
   ): Promise<void> {
     // A copy, because `passed` may advance during the commit.
-    const passed = positions.map(({ passed: offset }) => offset);
     const offsets = positions.map(({ topic, partition, passed: offset }) => ({
       topic,
       partition,
@@ -78,7 +77,7 @@ export class Committer {
     }));
     await this.commit(offsets, signal);
     for (const [index, position] of positions.entries()) {
-      position.committed = passed[index] ?? position.committed;
+      position.markCommitted(offsets[index]?.offset ?? position.committed);
     }
   }
 

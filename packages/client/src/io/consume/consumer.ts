@@ -226,7 +226,10 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
       this.#delivery.completeRead();
       const positions = this.#table
         .uncommitted()
-        .filter((each) => !this.#isCommittedAhead({ ...each, offset: each.passed }));
+        .filter(
+          ({ topic, partition, passed: offset }) =>
+            !this.#isCommittedAhead({ topic, partition, offset }),
+        );
       await this.#scope.race(committer.commitPassed(positions, signal), options.signal);
       return;
     }
@@ -241,13 +244,10 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
       if (position === undefined || each.offset > position.delivered) continue;
       // A periodic commit may be queued behind this one. It commits `passed`, the offset before
       // which all records are done, so an old value would undo this commit.
-      position.passed = Math.max(position.passed, each.offset);
+      position.passAtLeast(each.offset);
     }
     await this.#scope.race(committer.commit(offsets, signal), options.signal);
-    for (const each of offsets) {
-      const position = this.#table.get(each);
-      if (position !== undefined) position.committed = each.offset;
-    }
+    for (const each of offsets) this.#table.get(each)?.markCommitted(each.offset);
   }
 
   /** Continues at another offset of an assigned partition. */

@@ -88,7 +88,7 @@ export class CurrentDelivery implements PartitionReader {
     this.#completedCount++;
     this.#isLeft = false;
     if (this.#position === undefined) return;
-    this.#position.passed = this.#end;
+    this.#position.pass(this.#end);
     this.clear();
   }
 
@@ -103,7 +103,7 @@ export class CurrentDelivery implements PartitionReader {
     const reading = this.#reading;
     const hasUnread = reading !== undefined && reading.to < this.#end;
     // A batch of which no record was read counts as done, as when the loop requests the next one.
-    position.passed = hasUnread && reading.to > reading.from ? reading.to : this.#end;
+    position.pass(hasUnread && reading.to > reading.from ? reading.to : this.#end);
     if (!hasUnread) this.clear();
   }
 
@@ -141,7 +141,7 @@ export class CurrentDelivery implements PartitionReader {
     if (position === undefined || this.#reading === undefined) return;
     if (partitionName(position) !== key) return;
     this.#end = Math.min(this.#end, this.#reading.to);
-    position.delivered = this.#end;
+    position.takeBack(this.#end);
   }
 
   /** Resolves at once: it is only called while the loop requests a record and so processes none. */

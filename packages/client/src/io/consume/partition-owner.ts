@@ -105,7 +105,7 @@ export class PartitionOwner {
     const { topic, partition } = position;
     // Set before the commit: if the partition is revoked meanwhile, its last commit must undo this
     // one.
-    position.committed = end;
+    position.markCommitted(end);
     await this.committer?.commit([{ topic, partition, offset: end }], this.#scope.signal);
   }
 
@@ -254,7 +254,7 @@ export class PartitionOwner {
    */
   async #commitLast(going: readonly PartitionPosition[]): Promise<void> {
     const { commit } = this.#settings;
-    if (commit === "before") for (const each of going) each.passed = each.delivered;
+    if (commit === "before") for (const each of going) each.pass(each.delivered);
     if (commit === "manual") return;
     const last = new Set(going);
     const positions = this.#table.uncommitted().filter((each) => last.has(each));

@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import { moveTo, type PartitionPosition, Positions } from "../../core/positions.ts";
+import { type PartitionPosition, Positions } from "../../core/positions.ts";
 import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Feed } from "../fetch/feed.ts";
 import type { Fetcher } from "../fetch/fetcher.ts";
@@ -94,7 +94,7 @@ export class PartitionTable {
 
   /** Marks every delivered record as done. */
   passDelivered(): void {
-    for (const position of this.#positions.all()) position.passed = position.delivered;
+    for (const position of this.#positions.all()) position.pass(position.delivered);
   }
 
   /** Records from the delivered offset to the partition's end; undefined while the end is unknown. */
@@ -107,7 +107,7 @@ export class PartitionTable {
   /** Continues at another offset. Throws RangeError for a partition that is not assigned. */
   seek(partition: TopicPartition, offset: number): void {
     const { feed, position } = this.#row(partition);
-    moveTo(position, offset);
+    position.moveTo(offset);
     this.#fetcher.seek(feed, offset);
   }
 
@@ -132,7 +132,7 @@ export class PartitionTable {
   rewind(which: "delivered" | "all"): void {
     for (const { feed, position } of this.#rows.values()) {
       if (which === "delivered" && position.delivered === position.passed) continue;
-      moveTo(position, position.passed);
+      position.moveTo(position.passed);
       this.#fetcher.rewind(feed, position.passed);
     }
   }

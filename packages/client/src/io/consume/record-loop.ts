@@ -1,7 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { ConsumedBatch } from "../../core/consumed-batch.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
-import { deliver } from "../../core/positions.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
 import type { PartitionTable } from "./partition-table.ts";
@@ -57,7 +56,7 @@ export class RecordLoop<Key, Value> {
         if (taken === undefined) continue;
         const { batch, position } = taken;
         const { from, end, count } = batch;
-        deliver(position, end - 1);
+        position.deliver(end - 1);
         this.#delivery.begin(position, end);
         const { topic, partition, highWatermark } = batch.feed;
         const next = this.#delivery.readerOf(batch);
@@ -141,7 +140,7 @@ export class RecordLoop<Key, Value> {
   #read(current: OwnedBatch<Key, Value>): ConsumedRecord<Key, Value> | undefined {
     const record = current.batch.reader.next();
     if (record === undefined) return undefined;
-    deliver(current.position, record.position);
+    current.position.deliver(record.position);
     this.#delivery.begin(current.position, record.position + 1);
     return record;
   }

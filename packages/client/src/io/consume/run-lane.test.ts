@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
-import type { PartitionPosition } from "../../core/positions.ts";
+import { PartitionPosition } from "../../core/positions.ts";
 import { WorkScheduler } from "../../core/work-scheduler.ts";
 import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
 import type { HandledRecord } from "./handled-record.ts";
@@ -8,13 +8,7 @@ import { RunLane } from "./run-lane.ts";
 
 /** A lane with a window of four records and batches of three; counts the releases of each batch. */
 function laneOf(batchCount: number) {
-  const position: PartitionPosition = {
-    topic: "t",
-    partition: 0,
-    delivered: 0,
-    passed: 0,
-    committed: -1,
-  };
+  const position = new PartitionPosition({ topic: "t", partition: 0 }, 0, -1);
   const owned = new AbortController().signal;
   const lane = new RunLane<string, string>({ position, order: "key", readAhead: 4, owned });
   const scheduler = new WorkScheduler<HandledRecord<string, string>>(2);

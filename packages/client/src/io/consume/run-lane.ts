@@ -1,6 +1,5 @@
 import { CodedError, deferred, type Deferred } from "@stratalog/base";
 import type { PartitionPosition } from "../../core/positions.ts";
-import { deliver } from "../../core/positions.ts";
 import { type Work, type WorkOrder, WorkWindow } from "../../core/work-window.ts";
 import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
 import { onAbort } from "../abort-watch.ts";
@@ -73,7 +72,7 @@ export class RunLane<Key, Value> {
       if (held === undefined) return undefined;
       const record = held.batch.isCurrent() ? held.batch.reader.next() : undefined;
       if (record !== undefined) {
-        deliver(this.position, record.position);
+        this.position.deliver(record.position);
         held.unfinishedCount++;
         const key = this.#isKeyed ? (record.keyText() ?? undefined) : undefined;
         return this.window.add(record.position, key, new HandledRecord(record, this, held));
@@ -106,7 +105,7 @@ export class RunLane<Key, Value> {
    */
   updatePassed(): void {
     const { position, window } = this;
-    position.passed = Math.max(position.passed, window.doneTo);
+    position.passAtLeast(window.doneTo);
     if (!window.isIdle) return;
     this.#idle?.resolve();
     this.#idle = undefined;
@@ -140,7 +139,7 @@ export class RunLane<Key, Value> {
   retire(): void {
     this.discard();
     const { window, position } = this;
-    position.delivered = Math.max(window.doneTo, window.startedTo);
+    position.takeBack(Math.max(window.doneTo, window.startedTo, position.passed));
   }
 
   /** Releases a batch once all of its records are done or dropped. */
