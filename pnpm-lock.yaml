@@ -78,6 +78,9 @@ catalogs:
     prom-client:
       specifier: 15.1.3
       version: 15.1.3
+    protobufjs:
+      specifier: 7.6.6
+      version: 7.6.6
     re2js:
       specifier: 2.10.0
       version: 2.10.0
@@ -572,6 +575,10 @@ importers:
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
+    devDependencies:
+      protobufjs:
+        specifier: 'catalog:'
+        version: 7.6.6
 
   packages/raft-host:
     dependencies:

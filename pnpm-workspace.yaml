@@ -59,6 +59,7 @@ catalog:
   playwright-core: 1.66.1
   preact: 11.3.0
   prom-client: 15.1.3
+  protobufjs: 7.6.6
   re2js: 2.10.0
   rolldown: 1.2.19
   rolldown-plugin-dts: 0.20.0

@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadSync } from "@grpc/proto-loader";
-import { parseProto } from "./proto-text.ts";
+import { parseProto } from "./proto-declarations.ts";
 import { type ProtoFile, renderTypes } from "./render-types.ts";
 
 const PROTO_ROOT = join(import.meta.dirname, "../../../proto");

@@ -1,4 +1,9 @@
-import type { ProtoDeclaration, ProtoField, ProtoMessage, ProtoService } from "./proto-text.ts";
+import type {
+  ProtoDeclaration,
+  ProtoField,
+  ProtoMessage,
+  ProtoService,
+} from "./proto-declarations.ts";
 
 /** One .proto file, parsed. */
 export interface ProtoFile {

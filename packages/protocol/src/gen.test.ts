@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { generate, readProtoFiles } from "../scripts/generate.ts";
-import { parseProto } from "../scripts/proto-text.ts";
+import { parseProto } from "../scripts/proto-declarations.ts";
 import { camelCase } from "../scripts/render-types.ts";
 import { packageDefinition, type ServiceName, serviceDefinition } from "./definitions.ts";
 
@@ -56,7 +56,9 @@ describe("generated files", () => {
 
 describe("parseProto", () => {
   it("refuses what is outside its subset instead of skipping it", () => {
-    expect(() => parseProto("message A {\n  map<string, string> b = 1;\n}")).toThrow("line 2");
-    expect(() => parseProto("service S {\n  rpc A(stream B) returns (C);\n}")).toThrow("line 2");
+    const parse = (text: string) => () => parseProto(`syntax = "proto3"; ${text}`);
+    expect(parse("message A { map<string, string> b = 1; }")).toThrow("b: maps");
+    expect(parse("message A { message B {} }")).toThrow("A: nested");
+    expect(parse("service S { rpc A(stream B) returns (C); }")).toThrow("A: streams");
   });
 });
