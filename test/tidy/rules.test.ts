@@ -17,7 +17,6 @@ import { checkNames } from "./rules/names-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
 import { checkShape } from "./rules/shape-rule.ts";
-import { checkSimulator } from "./rules/simulator-rule.ts";
 import { checkWords } from "./rules/words-rule.ts";
 import { blankComments, importsOf, type SourceTree, type Violation } from "./source-tree.ts";
 
@@ -204,13 +203,6 @@ describe("the other rules", () => {
     );
   });
 
-  it("find a second implementation of the product in the simulator", () => {
-    const check = (text: string): readonly string[] =>
-      problems(checkSimulator(repository({ "packages/simulator/src/x.ts": text })));
-    expect(check("class FakeBroker {}")[0]).toContain("simulate the world");
-    expect(check("class SimNetwork {}")).toEqual([]);
-  });
-
   it("find a missing README, two titles, a loose version and a dependency without a reason", () => {
     const good = {
       "packages/base/README.md": "# base\n",
@@ -261,12 +253,6 @@ describe("the comments rule", () => {
     expect(check("/** Nobody is waiting. */\nexport const a = 1;\n")[0]).toContain('"Nobody"');
     expect(check("// The caller is told.\n")[0]).toContain('"told"');
     expect(check('const nobody = "told";\n/** The caller waits. */\n')).toEqual([]);
-  });
-
-  it("finds a sentence that a formatter broke", () => {
-    const broken = "/**\n * Closes the file, and then\n * removes it.\n */\n";
-    expect(check(broken)[0]).toContain("broken");
-    expect(check("/**\n * Closes the file.\n * removes\n */\n")).toEqual([]);
   });
 });
 

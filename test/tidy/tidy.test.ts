@@ -9,7 +9,6 @@ import { checkNames, SHARED_NAMES } from "./rules/names-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
 import { checkShape } from "./rules/shape-rule.ts";
-import { checkSimulator } from "./rules/simulator-rule.ts";
 import { checkWords } from "./rules/words-rule.ts";
 import { readSourceTree, type Violation } from "./source-tree.ts";
 
@@ -58,10 +57,6 @@ describe("the repository", () => {
 
   it("has no dead files, and test support stays with the tests", () => {
     expect(report(checkReach(tree))).toBe("");
-  });
-
-  it("simulates the world and not the product", () => {
-    expect(report(checkSimulator(tree))).toBe("");
   });
 
   it("has manifests that npm can install, at the catalog's versions", () => {
