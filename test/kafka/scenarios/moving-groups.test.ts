@@ -1,5 +1,5 @@
 // Groups of Java's client and of librdkafka, each with both group protocols, go on reading while
-// their members restart and their coordinators move. STRATALOG_GROUP_ROUNDS sets how often.
+// their members restart and their coordinators move. GROUP_ROUNDS sets how often.
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../../integration/eventually.ts";
@@ -11,7 +11,7 @@ import { builtJavaClients, pythonWithClients } from "./installed-clients.ts";
 import { StratalogServer } from "./stratalog-server.ts";
 import { WatchedGroup } from "./watched-group.ts";
 
-const ROUNDS = Number(process.env["STRATALOG_GROUP_ROUNDS"] ?? 20);
+const ROUNDS = Number(process.env["GROUP_ROUNDS"] ?? 20);
 const PARTITIONS = 4;
 const PAUSE_MS_MAX = 15_000;
 const SEND_EVERY_MS = 200;
