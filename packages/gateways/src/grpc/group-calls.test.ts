@@ -228,6 +228,19 @@ describe("groups outside of sessions", () => {
     await expect(empty).rejects.toMatchObject({ code: "INVALID_REQUEST" });
   });
 
+  it("show the negative offsets of Kafka's clients as none", async () => {
+    await using api = await startPort();
+    const groupId = "billing";
+    const offsets = [{ topic: "orders", partition: 0, offset: -2, metadata: "" }];
+    await api.coordinator.commitOffsets({ groupId, offsets });
+    const client = api.client("GroupService");
+    const fetch = client.fetchOffsets.bind(client);
+    const partitions = [{ topic: "orders", partitions: [0] }];
+    const named = await callUnary(fetch, { groupId, partitions }, options());
+    expect(named.offsets).toMatchObject([{ offset: -1 }]);
+    expect((await callUnary(fetch, { groupId }, options())).offsets).toEqual([]);
+  });
+
   it("say what a refused commit was refused for", async () => {
     await using api = await startPort();
     api.coordinator.commitOffsets = () =>
