@@ -108,8 +108,8 @@ export interface GroupJoin {
   /** Name of the client for descriptions. At most 255 bytes. Default empty. */
   readonly clientId: string;
   /**
-   * How partitions are assigned: "uniform" (default, also when empty: even and sticky) or "range".
-   * The group's first member decides.
+   * How partitions are assigned: "uniform" (even and sticky) or "range". The group uses the one that
+   * most of its members name, and "uniform" when all leave this empty.
    */
   readonly assignor: string;
   /** Revision of the last assignment that the member applied; 0 for none. */
@@ -193,8 +193,8 @@ export interface PartitionOffset {
   readonly metadata: string;
   /**
    * In answers with offset -1: the partition or its topic was created after the group had
-   * subscribed. Start at its earliest record, regardless of the client's start setting; otherwise
-   * records are skipped. Ignored in requests.
+   * subscribed, or a Kafka client has reset the group to "earliest". Start at its earliest record,
+   * regardless of the client's start setting; otherwise records are skipped. Ignored in requests.
    */
   readonly fromFirst: boolean;
 }

@@ -102,7 +102,7 @@ export interface GroupConsumerOptions<Key = Uint8Array, Value = Uint8Array>
   readonly rebalanceTimeoutMs?: number;
   /** Milliseconds that one record may take before the consumer leaves the group. Default 300,000. */
   readonly maxPollIntervalMs?: number;
-  /** How partitions are distributed; the first member decides. Default "uniform". */
+  /** How partitions are distributed; the choice of most members counts. Default "uniform". */
   readonly assignor?: "uniform" | "range";
 }
 
