@@ -32,11 +32,9 @@ export async function commitEach(
   if (typeof by === "string") return offsets.map((one) => outcomeOf(one, by));
   const checked = offsets.map((one) => outcomeOf(one, refuseOffset(one, replica.topics)));
   const valid = offsets.filter((_, index) => checked[index]?.refusal === undefined);
-  const committed = new Map<string, OffsetOutcome>();
-  for (const part of inParts(valid)) {
-    const outcomes = await commit(replica, { groupId, ...by }, part);
-    for (const outcome of outcomes) committed.set(placeOf(outcome), outcome);
-  }
+  // All parts are submitted at once, so that a later commit cannot overtake one of them.
+  const parts = inParts(valid).map((part) => commit(replica, { groupId, ...by }, part));
+  const committed = new Map((await Promise.all(parts)).flat().map((one) => [placeOf(one), one]));
   return checked.map((outcome) => committed.get(placeOf(outcome)) ?? outcome);
 }
 
