@@ -139,12 +139,10 @@ export class CoordinatorReplica {
   ): Promise<CoordinatorReplica> {
     const { view, store, clock, timers, random, logger } = context;
     const streaming = new StreamingMembers();
+    const canTell = (groupId: GroupId, memberId: MemberId): boolean =>
+      view.image.featureLevel < LEVEL.pollingSteps || streaming.has(memberKey(groupId, memberId));
     const machine = await ReplicatedStateMachine.open({
-      definition: groupsMachine(
-        `coordinator ${place.partition}`,
-        topicsView(view),
-        (groupId, memberId) => streaming.has(memberKey(groupId, memberId)),
-      ),
+      definition: groupsMachine(`coordinator ${place.partition}`, topicsView(view), canTell),
       store,
       keyPrefix: snapshotPrefix(place.group),
       clock,

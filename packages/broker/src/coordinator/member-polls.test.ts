@@ -81,18 +81,20 @@ it("a new coordinator goes on with what members have, also in the middle of a ch
   expect([...one.refusals, ...two.refusals]).toEqual([]);
 });
 
-describe("a member that is restarted gets its partitions back", () => {
+describe.each([LEVEL.kafkaClients, LEVEL.pollingSteps])("at feature level %i", (level) => {
   it.each([
     ["between two heartbeats of the other", () => Promise.resolve()],
     [
       "when the answer that gave them to the other is lost",
       (other: PollingMember) => other.poll("unheard"),
     ],
-  ])("%s, also from a new coordinator", async (_, meanwhile) => {
+  ])("a member that is restarted gets its partitions back %s", async (_, meanwhile) => {
+    cluster.allowKafkaClients(level);
     const stays = new PollingMember(cluster, GROUP, 1);
     let restarted = new PollingMember(cluster, GROUP, 2);
     await heartbeats([stays, restarted]);
-    for (const isMoved of [false, true]) {
+    // From that level on a new coordinator knows what its predecessor has sent.
+    for (const isMoved of [false, level >= LEVEL.pollingSteps]) {
       await restarted.poll("leave");
       await meanwhile(stays);
       restarted = new PollingMember(cluster, GROUP, isMoved ? 4 : 3);
@@ -104,6 +106,15 @@ describe("a member that is restarted gets its partitions back", () => {
     }
     expect(stays.refusals).toEqual([]);
   });
+});
+
+it("no member is left behind while a coordinator of an earlier release may take over", async () => {
+  cluster.allowKafkaClients();
+  const [one, two] = [new PollingMember(cluster, GROUP, 1), new PollingMember(cluster, GROUP, 2)];
+  await heartbeats([one, two]);
+  await two.poll("leave");
+  const [group] = leader().coordinators.ledGroups();
+  expect([...group!.members.values()].map(({ assigned }) => assigned.size)).toEqual([4]);
 });
 
 it("a member that changes its subscription twice in a row gets the last one", async () => {

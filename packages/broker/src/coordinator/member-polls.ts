@@ -18,10 +18,13 @@ import { levelTooLow } from "./coordinator-errors.ts";
 import type { CoordinatorReplica } from "./coordinator-replica.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";
 import { type PollTiming, pollTimingOf } from "./poll-timing.ts";
+import { afterAnswer, type SentAssignment, withUnsentFree } from "./sent-assignment.ts";
 import { checkTopicPattern } from "./topic-pattern.ts";
 
 /** What the leader remembers of a member that polls. */
 interface PollingMember {
+  /** Undefined: this leader has sent it no assignment. */
+  readonly sent: SentAssignment | undefined;
   /** It said that it will return under its static name. */
   readonly isPaused: boolean;
   readonly clientAddress: string;
@@ -107,13 +110,13 @@ export class MemberPolls {
       await machine.submit({ type: "leave", groupId, memberId });
       return farewell(memberId, LEFT_EPOCH);
     }
-    const isFirstContact = !this.#members.has(memberKey(groupId, memberId));
+    const sent = this.#members.get(memberKey(groupId, memberId))?.sent;
     // A new leader may not have applied the member's latest records yet.
-    if (isFirstContact && step !== "join") await machine.read();
+    if (sent === undefined && step !== "join") await machine.read();
     const known = this.#find(groupId, memberId);
     if (step === "pause") {
       if (known === undefined) return unknownMember(groupId, memberId);
-      this.#remember(poll, true);
+      this.#remember(poll, sent, true);
       return farewell(memberId, PAUSED_EPOCH);
     }
     const refusal = step === "join" ? this.#refuseTakenName(poll, groupId) : undefined;
@@ -123,21 +126,24 @@ export class MemberPolls {
     const timing = pollTimingOf(this.#view.image, groupId, this.#defaultTiming);
     const { sessionTimeoutMs, heartbeatIntervalMs } = timing;
     const command = commandOf(poll, known?.member, sessionTimeoutMs, this.#replica.featureLevel);
-    // The first answer has the assignment, which a leader of an earlier release may not have sent.
-    if (!isFirstContact && known !== undefined && isIdlePoll(known.group, known.member, command)) {
-      this.#remember(poll, false);
+    const isSent = known !== undefined && known.member.revision === sent?.revision;
+    if (isSent && isIdlePoll(known.group, known.member, command)) {
+      this.#remember(poll, sent, false);
       const { memberEpoch } = known.member;
       return { ok: true, memberId, memberEpoch, heartbeatIntervalMs, assigned: undefined };
     }
+    const owned = withUnsentFree(command, known?.member, sent);
     // The answer's type follows from the command's.
-    const polled = (await machine.submit({ type: "poll", ...command })) as Polled;
-    if (this.#find(groupId, memberId) === undefined) return unknownMember(groupId, memberId);
+    const polled = (await machine.submit({ type: "poll", ...command, owned })) as Polled;
+    const next = this.#find(groupId, memberId);
+    if (next === undefined) return unknownMember(groupId, memberId);
     // The member's next heartbeat comes at the new interval, which the old session may not cover.
     this.#replica.touch(groupId, memberId);
-    this.#remember(poll, false);
+    this.#remember(poll, afterAnswer(command, next.member, sent, polled), false);
     if (step === "join") this.#replica.checkAssignor(groupId, assignorOf(poll));
-    const { memberEpoch, assigned, mustSend } = polled;
-    const partitions = mustSend || isFirstContact ? partitionsByTopic(assigned) : undefined;
+    const { memberEpoch, revision, assigned, mustSend } = polled;
+    const partitions =
+      mustSend || revision !== sent?.revision ? partitionsByTopic(assigned) : undefined;
     return { ok: true, memberId, memberEpoch, heartbeatIntervalMs, assigned: partitions };
   }
 
@@ -163,9 +169,9 @@ export class MemberPolls {
     return group === undefined || member === undefined ? undefined : { group, member };
   }
 
-  #remember(poll: MemberPoll, isPaused: boolean): void {
+  #remember(poll: MemberPoll, sent: SentAssignment | undefined, isPaused: boolean): void {
     const key = memberKey(poll.groupId as GroupId, poll.memberId as MemberId);
-    this.#members.set(key, { isPaused, clientAddress: poll.clientAddress });
+    this.#members.set(key, { sent, isPaused, clientAddress: poll.clientAddress });
   }
 }
 

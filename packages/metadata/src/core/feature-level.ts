@@ -28,6 +28,8 @@ export const LEVEL = {
   preferredElections: 3,
   /** The assignor that each member of a group asks for, and a group that changes its assignor. */
   groupPreferences: 3,
+  /** Members that move only when they ask. An earlier coordinator would never move them on. */
+  pollingSteps: 3,
   /** Committed offsets below 0, which Kafka's clients use as marks. */
   negativeOffsets: 3,
   /** Logs that were set aside, in the surveys of a recovery. */

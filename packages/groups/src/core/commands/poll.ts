@@ -27,6 +27,7 @@ export interface Poll {
 /** The answer to a heartbeat. */
 export interface Polled {
   readonly memberEpoch: number;
+  readonly revision: number;
   readonly assigned: ReadonlySet<PartitionKey>;
   /** False: the member has `assigned` already, and the answer may leave it out. */
   readonly mustSend: boolean;
@@ -77,8 +78,9 @@ export function handlePoll(
   }
   const after = current();
   const assigned = new Set(after.assigned.keys());
-  const mustSend = mayHaveMissed || after.revision !== before?.revision;
-  return accept(draft.records, { memberEpoch: after.memberEpoch, assigned, mustSend });
+  const { revision } = after;
+  const mustSend = mayHaveMissed || revision !== before?.revision;
+  return accept(draft.records, { memberEpoch: after.memberEpoch, revision, assigned, mustSend });
 }
 
 /** Whether a heartbeat changes nothing and needs no assignment in its answer, as most do. */
