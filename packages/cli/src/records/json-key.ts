@@ -1,12 +1,10 @@
-import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { encodeUtf8 } from "@stratalog/base";
 import { schemaFrameOf } from "@stratalog/record-batch";
 import { badLine } from "./bad-line.ts";
 import type { WarnOnce } from "./input-record.ts";
 import { parseJsonLine } from "./json-line.ts";
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
-/** The value of a field that is a number with a fraction or an exponent. */
-const LONG_FORM = /:\s*(-?\d+[.eE][\d.eE+-]*)/g;
 /** 7.0 and 1e3, but not 1.00000000000000001. */
 const WHOLE = /^-?\d+(?:\.0+)?(?:e\+?\d+)?$/i;
 
@@ -31,7 +29,10 @@ export function keyOfJson(
   if (typeof value !== "number") {
     throw badLine(number, `has a "${field}" that is neither text nor number`);
   }
-  const written = writtenNumber(decodeUtf8(json), names, value);
+  const bytes = Buffer.from(json.buffer, json.byteOffset, json.length);
+  // Most keys are plain whole numbers, which need no second reading.
+  if (Number.isSafeInteger(value) && !bytes.includes(`${value}.`)) return encodeUtf8(String(value));
+  const written = writtenNumber(bytes.toString(), names);
   const key = Number.isSafeInteger(value) && WHOLE.test(written) ? String(value) : written;
   if (written !== String(value) && /[.e]/i.test(written)) {
     const other = key === written ? String(value) : written;
@@ -57,11 +58,7 @@ function fieldAt(json: unknown, names: readonly string[]): unknown {
 }
 
 /** The text of a number. `JSON.parse` of Node 20 drops it, so the line is read again with numbers in quotes. */
-function writtenNumber(json: string, names: readonly string[], value: number): string {
-  const isPlain =
-    Number.isSafeInteger(value) &&
-    ![...json.matchAll(LONG_FORM)].some(([, text]) => Number(text) === value);
-  if (isPlain) return String(value);
+function writtenNumber(json: string, names: readonly string[]): string {
   const quoted = json.replace(STRING_OR_NUMBER, (all, digits) =>
     digits === undefined ? all : `"${all}"`,
   );
