@@ -2,6 +2,7 @@ import { afterEach, expect, it, vi } from "vitest";
 import { clientWarnings } from "./client-warnings.ts";
 import { ProcessOutput } from "./output.ts";
 import { formatTable } from "./table.ts";
+import { shownBytes } from "./terminal-text.ts";
 
 const HOSTILE = "shop\u001b[2K\r\u009b\u202e";
 const SHOWN = String.raw`shop\u001b[2K\u000d\u009b\u202e`;
@@ -54,4 +55,9 @@ it("passes the bytes of records into a pipe, and shows them on a terminal", () =
   expect(written((output) => output.fields(fields), true).toString()).toBe(
     `${SHOWN}\thex e0 c5\thex 00 00 00 2a\n`,
   );
+});
+
+it("shows JSON behind a schema id as text, and Avro as hex", () => {
+  expect(shownBytes(Buffer.from('\0\0\0\0\f{"a":1}'))).toBe('#12 {"a":1}');
+  expect(shownBytes(Buffer.from("\0\0\0\0\fT"))).toBe("hex 00 00 00 00 0c 54");
 });

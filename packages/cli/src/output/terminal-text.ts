@@ -1,4 +1,5 @@
 import { decodeUtf8Strict, looksBinary } from "@stratalog/base";
+import { schemaFrameOf } from "@stratalog/record-batch";
 
 /** Control and direction characters, which would erase or reorder text; not tab and line feed. */
 // oxlint-disable-next-line no-control-regex -- finding them is the purpose
@@ -17,9 +18,12 @@ export function inertLine(text: string): string {
   return inertText(text).replace(/[\t\n]/g, escapeOf);
 }
 
-/** A key or value for people: inert text, or `hex 00 2a`. */
+/** A key or value for people: inert text, `#12 {"a":1}` for JSON behind a schema id, or `hex 00 2a`. */
 export function shownBytes(bytes: Uint8Array): string {
-  const text = looksBinary(bytes) ? undefined : decodeUtf8Strict(bytes);
-  if (text !== undefined) return inertText(text);
+  const frame = schemaFrameOf(bytes);
+  const payload = frame?.payload ?? bytes;
+  const text = looksBinary(payload) ? undefined : decodeUtf8Strict(payload);
+  if (text !== undefined && frame === undefined) return inertText(text);
+  if (text !== undefined && /^[{[]/.test(text)) return `#${frame?.schemaId} ${inertText(text)}`;
   return `hex${Buffer.from(bytes).toString("hex").replace(/../g, " $&")}`;
 }
