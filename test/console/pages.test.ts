@@ -266,14 +266,16 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       { partition, key: Buffer.of(0, 0, 0, 0, 0, 0, 0, 42), value: framed("\ffailed") },
     ]);
     await tab.go("topics/framed", { record: `${partition}-2` });
-    await tab.sees(/hex 00 00 00 00 00 00 00 2a\s+#12 hex 0c 66/);
+    await tab.sees(/hex 00×7 2a\s+#12 hex 0c 66[^]*hex 00 00 00 00 00 00 00 2a/);
     await tab.press("Edit and send");
     expect(await tab.front.locator(":is(input, textarea):disabled").count()).toBe(2);
     await tab.page.keyboard.press("Escape");
     await tab.go("topics/framed/history", { key: "p-1" });
     await tab.sees(/"total": 5,\s+"status": "failed"/);
     await tab.go("topics/framed", { q: "value.status = failed", record: `${partition}-1` });
-    await tab.sees(/no JSON in 1 record[^]*1 found in 3 of 3[^]*Schema 12[^]*"status": "failed"/);
+    await tab.sees(
+      /no JSON in 1 record[^]*1 found in 3 of 3[^]*Schema id\s+12[^]*"status": "failed"/,
+    );
     await expectAccessible(tab);
     await tab.press("Edit and send");
     const shownPartition = () => tab.front.getByLabel("Partition").inputValue();

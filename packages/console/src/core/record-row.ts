@@ -29,11 +29,18 @@ export function recordRow(partition: number, record: RecordView): RecordRow {
     partition,
     offset,
     timestampMs,
-    key: previewOf(key, KEY_PREVIEW_BYTES),
+    key: withShortZeros(previewOf(key, KEY_PREVIEW_BYTES)),
     value: previewOf(value, VALUE_PREVIEW_BYTES),
     sizeBytes: payloadBytesOf(record),
     letter: readDeadLetter(headers),
   };
+}
+
+/** `00×7 2a`: the leading zeros of a number would fill a key's column in every row alike. */
+function withShortZeros(preview: Preview): Preview {
+  if (preview.kind !== "binary") return preview;
+  const text = preview.text.replace(/^(?:00 ){3,}/, (zeros) => `00×${zeros.length / 3} `);
+  return { ...preview, text };
 }
 
 /** Size of key and value. */

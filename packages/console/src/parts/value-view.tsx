@@ -7,7 +7,6 @@ import { base64Text, hexDump, hexText, visible } from "../core/byte-text.ts";
 import { indentJson, jsonIn } from "../core/json-text.ts";
 import { Button, CopyButton, Segments } from "./controls.tsx";
 import { Pager } from "./data-table.tsx";
-import { Badge } from "./notes.tsx";
 import { ColouredJson } from "./texts.tsx";
 
 /** A large value is shown part by part. A multiple of 3 for base64, and of a row of hex. */
@@ -59,12 +58,6 @@ export function ValueView({ bytes, fileName }: { bytes: Uint8Array | null; fileN
   return <FormattedBytes bytes={bytes} fileName={fileName} />;
 }
 
-/** The id that a schema registry's serializer has put before a value, if any. */
-export function SchemaBadge({ bytes }: { bytes: Uint8Array | null }) {
-  const schemaId = bytes === null ? undefined : unframed(bytes).schemaId;
-  return schemaId === undefined ? null : <Badge>Schema {schemaId}</Badge>;
-}
-
 function FormattedBytes({ bytes, fileName }: { bytes: Uint8Array; fileName: string }) {
   const formats = useMemo(() => formatsOf(bytes), [bytes]);
   const format = formats.find((each) => each.toLowerCase() === parameter("as")) ?? formats[0];
@@ -85,7 +78,6 @@ function FormattedBytes({ bytes, fileName }: { bytes: Uint8Array; fileName: stri
           value={format}
           onChange={(as) => setParameters({ as: as.toLowerCase() })}
         />
-        <SchemaBadge bytes={bytes} />
         <span class="grow" />
         <CopyButton label="Copy value" text={() => rendering.whole()} />
         <Button

@@ -4,7 +4,7 @@ import { useLoaded } from "../../browser/loading.ts";
 import { parameter, setParameters } from "../../browser/route.ts";
 import { useShortcuts } from "../../browser/shortcuts.ts";
 import { inWorker } from "../../browser/worker-client.ts";
-import { contentText } from "../../core/byte-content.ts";
+import { contentText, unframed } from "../../core/byte-content.ts";
 import { previewOf } from "../../core/byte-text.ts";
 import { plural } from "../../core/count-text.ts";
 import { type FieldChange, fieldChanges, foldStates } from "../../core/key-history.ts";
@@ -16,7 +16,7 @@ import { Button, SearchBox, Segments } from "../../parts/controls.tsx";
 import { Pager } from "../../parts/data-table.tsx";
 import { Badge, EmptyState, LoadNote } from "../../parts/notes.tsx";
 import { ClientText, Moment, RecordLink } from "../../parts/texts.tsx";
-import { SchemaBadge, ValueView } from "../../parts/value-view.tsx";
+import { ValueView } from "../../parts/value-view.tsx";
 import type { RecordQuery } from "../../worker/record-scan.ts";
 import { FeedProblems, FeedStatus } from "./feed-status.tsx";
 import { useTyped } from "./query-controls.tsx";
@@ -202,6 +202,11 @@ function Steps(props: {
       />
     </div>
   );
+}
+
+function SchemaBadge({ bytes }: { bytes: Uint8Array | null }) {
+  const schemaId = bytes === null ? undefined : unframed(bytes).schemaId;
+  return schemaId === undefined ? null : <Badge>Schema {schemaId}</Badge>;
 }
 
 function Changes({ changes }: { changes: readonly FieldChange[] }) {

@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, setParameters } from "../../browser/route.ts";
 import { inWorker } from "../../browser/worker-client.ts";
-import { plainText } from "../../core/byte-content.ts";
+import { plainText, unframed } from "../../core/byte-content.ts";
 import { hexText, previewOf } from "../../core/byte-text.ts";
 import {
   type PlacedRecord,
@@ -48,6 +48,7 @@ export function RecordPanel({
 
 function RecordDetails({ topic, record }: { topic: string; record: PlacedRecord }) {
   const { key, value } = record;
+  const schemaId = value === null ? undefined : unframed(value).schemaId;
   const letter = readDeadLetter(record.headers);
   const headers = letter === undefined ? record.headers : originalHeaders(record.headers);
   return (
@@ -65,6 +66,7 @@ function RecordDetails({ topic, record }: { topic: string; record: PlacedRecord 
           ),
           Time: <Moment timeMs={record.timestampMs} />,
           Size: formatBytes(payloadBytesOf(record)),
+          ...(schemaId !== undefined && { "Schema id": schemaId }),
         }}
       />
       <ValueView bytes={value} fileName={`${topic}-${placeText(record)}.bin`} />
