@@ -17,9 +17,9 @@ import type { PeerHub, RaftHost } from "@stratalog/raft-host";
 import { answerAudit, AUDIT, type AuditQuestion } from "./audit-call.ts";
 import { LogAudit, type Verdict } from "./log-audit.ts";
 
-const SWEEP_MS = 100;
+const SWEEP_MS = 50;
 /** A broker that returns may win an election before it has compared its own log. */
-const STANDBY_SWEEPS = 50;
+const STANDBY_SWEEPS = 60;
 const QUESTIONS_MAX = 256;
 const CALL_TIMEOUT_MS = 5_000;
 const CONTRADICTION = "contradiction";
@@ -77,11 +77,16 @@ export class ReplicaAudits {
     this.#open.clear();
   }
 
-  /** Whether a compacted log must take no records yet. */
-  holds(group: GroupNumber): boolean {
-    return (
-      this.#open.get(group)?.audit.mustWait === true && this.#isAllowed && this.#isCompacted(group)
-    );
+  /**
+   * Whether a log must take no entries from a leader before it is compared with that leader's. A
+   * state machine cannot apply the commands of another history, and a compacted log that catches up
+   * no longer shows that it missed tombstones. Other logs do not wait, since there may be thousands.
+   */
+  holds(group: GroupNumber, leader: BrokerId): boolean {
+    const open = this.#open.get(group);
+    if (open === undefined || open.agreedLeader === leader || !this.#isAllowed) return false;
+    const isPartition = this.#options.logs.group(group)?.descriptor.kind === "partition";
+    return !isPartition || (open.audit.mustWait && this.#isCompacted(group));
   }
 
   /**
@@ -111,11 +116,20 @@ export class ReplicaAudits {
     return leader === undefined ? undefined : replicaIdentity(leader).brokerId;
   }
 
+  /** Whether there is nothing to ask the present leader. */
+  #standsBy(group: GroupNumber, { agreedLeader }: OpenAudit): boolean {
+    if (this.#options.host.group(group)?.role === "leader") return true;
+    return agreedLeader !== undefined && agreedLeader === this.#leaderOf(group);
+  }
+
   #openAll(origin: { readonly isFromDisk: boolean }): void {
     const { logs } = this.#options;
     for (const { group, state, descriptor } of logs.groups()) {
       const log = logs.group(group);
-      if (log === undefined || state === "damaged" || this.#open.has(group)) continue;
+      const open = this.#open.get(group);
+      // An audit that only stands by is renewed, because the log has grown since.
+      const isUnanswered = open !== undefined && !this.#standsBy(group, open);
+      if (log === undefined || state === "damaged" || isUnanswered) continue;
       if ((descriptor.kind === "partition" ? log.nextOffset : log.lastIndex) === 0) continue;
       const audit = new LogAudit(log, origin);
       this.#open.set(group, { audit, agreedLeader: this.#leaderOf(group), standbySweeps: 0 });
@@ -142,24 +156,20 @@ export class ReplicaAudits {
   }
 
   #sweep(): void {
-    const { logs, host, logger } = this.#options;
+    const { logs, logger } = this.#options;
     const byLeader = new Map<BrokerId, GroupNumber[]>();
     for (const [group, open] of this.#open) {
       const leader = this.#leaderOf(group);
       const hasEnded = logs.group(group) !== open.audit.log;
       if (hasEnded) this.#open.delete(group);
       if (hasEnded || leader === undefined) continue;
-      if (
-        leader === open.agreedLeader ||
-        host.group(group)?.role === "leader" ||
-        !this.#isAllowed
-      ) {
+      if (this.#standsBy(group, open) || !this.#isAllowed) {
         if (open.standbySweeps-- === 0) this.#open.delete(group);
       } else if (!this.#asked.has(leader)) {
         const groups = byLeader.get(leader) ?? [];
         byLeader.set(leader, groups);
         // Logs that wait go first.
-        if (this.holds(group)) groups.unshift(group);
+        if (this.holds(group, leader)) groups.unshift(group);
         else groups.push(group);
       }
     }

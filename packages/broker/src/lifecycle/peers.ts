@@ -227,8 +227,8 @@ export class Peers {
       // A full disk stops only clients' records. Those of the controller and of consumer groups are
       // small, and some of them free space.
       takesRecords: (group) =>
-        (logs.takesRecords || logs.group(group)?.descriptor.kind !== "partition") &&
-        !this.#audits.holds(group),
+        logs.takesRecords || logs.group(group)?.descriptor.kind !== "partition",
+      holdsEntries: (group, leader) => this.#audits.holds(group, leader),
     });
   }
 

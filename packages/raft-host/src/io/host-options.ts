@@ -76,6 +76,11 @@ export interface RaftHostOptions {
    */
   readonly takesRecords?: (group: GroupNumber) => boolean;
   /**
+   * Whether a replica must not take entries from this leader yet, other than the empty first one of
+   * a term. The leader sends them again after its next heartbeat. Default: never.
+   */
+  readonly holdsEntries?: (group: GroupNumber, leader: BrokerId) => boolean;
+  /**
    * Called when a replica stopped for good, because going on would be wrong. The reason is also
    * logged.
    */

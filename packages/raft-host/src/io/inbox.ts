@@ -1,5 +1,5 @@
 import type { BrokerId, Clock, GroupNumber } from "@stratalog/base";
-import type { VoteRequest } from "raft-ts";
+import type { Message, VoteRequest } from "raft-ts";
 import { frameIn } from "../core/entry-frames.ts";
 import type { HostLimits } from "./host-options.ts";
 import { decodeWireMessages } from "../core/wire-codec.ts";
@@ -21,6 +21,7 @@ export interface InboxOptions {
   readonly markDirty: (group: HostedGroup) => void;
   /** Whether this host may store the group's records now. */
   readonly takesRecords: (group: GroupNumber) => boolean;
+  readonly holdsEntries: (group: GroupNumber, leader: BrokerId) => boolean;
   /** Called with a message for a replica that does not run here. */
   readonly onStray: (message: WireMessage) => void;
 }
@@ -84,9 +85,9 @@ export class Inbox {
       const isRefused =
         message.type === "append" &&
         !this.#options.takesRecords(group) &&
-        message.entries.some((entry) => (frameIn(entry)?.span ?? 0) > 0);
+        message.entries.some((entry) => frameIn(entry)?.kind === "data");
       // The leader repeats a refused append after its next heartbeat.
-      if (!isRefused) hosted.receive(message);
+      if (!isRefused) hosted.receive(this.#withoutHeld(group, from, message));
       if (hosted.hasFailed) return;
       this.#options.elections.handleMessage(from, message, hosted);
     }
@@ -95,6 +96,13 @@ export class Inbox {
     // The leader asks to hibernate in a heartbeat; the follower agrees in its response.
     if (message.type === "heartbeat") hosted.hibernation.handleRequest();
     else this.#options.hibernation.agree(hosted, message.from);
+  }
+
+  /** An append without its entries still names the leader, who sends them again. */
+  #withoutHeld(group: GroupNumber, from: BrokerId, message: Message): Message {
+    if (message.type !== "append" || !this.#options.holdsEntries(group, from)) return message;
+    const isEmpty = message.entries.every((entry) => frameIn(entry)?.kind === "noop");
+    return isEmpty ? message : { ...message, entries: [] };
   }
 }
 
