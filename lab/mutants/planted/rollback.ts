@@ -32,8 +32,8 @@ export const PLANTED_IN_ROLLBACK: readonly Mutant[] = [
   {
     id: "entries of equal terms count as equal",
     path: AUDIT,
-    find: "!differ(own, theirs)",
-    replace: "true",
+    find: "&& differ(own, theirs)",
+    replace: "&& false",
   },
   {
     id: "a replica that has missed tombstones goes on",

@@ -2,7 +2,7 @@ import { type GroupNumber, type Shaped, shape } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
 import type { RaftHost } from "@stratalog/raft-host";
 import { jsonCall } from "../repair/json-call.ts";
-import { sampleAt, sampleShape, tellingIndex } from "./log-sample.ts";
+import { answeredIndex, sampleAt, sampleShape } from "./log-sample.ts";
 
 const count = shape.integer(0);
 const questionShape = shape.object({ group: count, replica: count, indexes: shape.list(count) });
@@ -10,7 +10,7 @@ const answerShape = shape.object({
   group: count,
   term: count,
   lastIndex: count,
-  /** For each asked index, the last telling entry up to it. */
+  /** The asked entries; for those beyond the log, its last telling one. */
   samples: shape.list(sampleShape),
   /** Only for a voter. A new replica rightly begins below these offsets, without old values. */
   tombstones: shape.optional(shape.object({ removedBelow: count, agreedBelow: count })),
@@ -43,7 +43,7 @@ export async function answerAudit(
       lastIndex: log.lastIndex,
       ...(isVoter && { tombstones }),
     };
-    const indexes = new Set(question.indexes.map((index) => tellingIndex(log, index)));
+    const indexes = new Set(question.indexes.map((index) => answeredIndex(log, index)));
     const samples = await Promise.all([...indexes].map((index) => sampleAt(log, index)));
     answers.push({ ...facts, samples: samples.filter((each) => each !== undefined) });
   }

@@ -3,7 +3,7 @@ import { createFrame, type GroupLog, StoreFixture } from "@stratalog/log-store/t
 import { describe, expect, it } from "vitest";
 import type { AuditAnswer } from "./audit-call.ts";
 import { LogAudit } from "./log-audit.ts";
-import { sampleAt, tellingIndex } from "./log-sample.ts";
+import { answeredIndex, sampleAt } from "./log-sample.ts";
 
 /** A committed log. In `1 a b 2 c` a digit begins a term, and a letter is a command. */
 async function logOf(entries: string): Promise<GroupLog> {
@@ -25,7 +25,7 @@ async function logOf(entries: string): Promise<GroupLog> {
 
 async function answerOf(leader: GroupLog, { indexes }: LogAudit): Promise<AuditAnswer> {
   const samples = await Promise.all(
-    indexes.map((index) => sampleAt(leader, tellingIndex(leader, index))),
+    indexes.map((index) => sampleAt(leader, answeredIndex(leader, index))),
   );
   const { lastIndex, hardState } = leader;
   return {
@@ -43,6 +43,7 @@ it.each([
   ["1 a 2 b 3", "1 a 2 x 3", "contradicts"],
   ["1 a 2 b y z", "1 a 2 x y z", "contradicts"],
   ["1 a 2 b", "1 a 2", "contradicts"],
+  ["1 a b 2", "1 a 2 c", "contradicts"],
   ["1 a b c", "1 a 2 c", "contradicts"],
 ])("the log %s against a leader's %s: %s", async (own, leader, type) => {
   const audit = new LogAudit(await logOf(own), { isFromDisk: true });

@@ -27,7 +27,8 @@ export class LogAudit {
     this.#lastIndex = log.lastIndex;
     this.#lastTerm = log.term(log.lastIndex);
     const last = tellingIndex(log, log.lastIndex);
-    this.indexes = [firstTellingIndex(log, last), tellingIndex(log, log.hardState.commit), last];
+    const committed = tellingIndex(log, log.hardState.commit);
+    this.indexes = [...new Set([firstTellingIndex(log, last), committed, last, log.lastIndex])];
     this.#tombstones = isFromDisk ? "unchecked" : "safe";
   }
 
@@ -52,17 +53,28 @@ export class LogAudit {
       const reason = `the leader of term ${answer.term} lacks entry ${this.#lastIndex} of that term`;
       return { type: "contradicts", reason };
     }
-    for (const theirs of answer.samples) {
-      const { term, commit } = this.log.hardState;
+    const index = this.#indexOfOtherTerm(answer) ?? (await this.#indexOfOtherContent(answer));
+    if (index === undefined) return this.#judgeTombstones(answer);
+    return { type: "contradicts", reason: `the leader has another entry at index ${index}` };
+  }
+
+  /** Terms may differ only above the commit index, and above every entry that both logs share. */
+  #indexOfOtherTerm({ samples, term: leaderTerm }: AuditAnswer): number | undefined {
+    const { log } = this;
+    const known = samples.filter(({ index }) => typeof log.term(index) === "number");
+    const shared = known.filter(({ index, term }) => log.term(index) === term);
+    // A deposed leader may lack committed entries.
+    const commit = leaderTerm >= log.hardState.term ? log.hardState.commit : 0;
+    const equalThrough = Math.max(commit, ...shared.map(({ index }) => index));
+    return known.find((each) => each.index <= equalThrough && !shared.includes(each))?.index;
+  }
+
+  async #indexOfOtherContent({ samples }: AuditAnswer): Promise<number | undefined> {
+    for (const theirs of samples) {
       const own = await sampleAt(this.log, theirs.index);
-      // A deposed leader may have entries that were rightly replaced here.
-      const isCommitted = theirs.index <= commit && answer.term >= term;
-      if (own === undefined || (own.term === theirs.term ? !differ(own, theirs) : !isCommitted))
-        continue;
-      const reason = `the leader has another entry in place of entry ${own.index} of term ${own.term}`;
-      return { type: "contradicts", reason };
+      if (own?.term === theirs.term && differ(own, theirs)) return own.index;
     }
-    return this.#judgeTombstones(answer);
+    return undefined;
   }
 
   /**

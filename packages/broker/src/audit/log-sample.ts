@@ -25,6 +25,11 @@ export function tellingIndex(log: LogView, index: number): number {
   return telling;
 }
 
+/** The entry that a leader shows when it is asked for `index`. */
+export function answeredIndex(log: LogView, index: number): number {
+  return index <= log.lastIndex ? index : tellingIndex(log, index);
+}
+
 /**
  * The first telling entry of the term of `index`. Two leaders of one term usually differ from there
  * on, so it shows a fork even after one log has taken the other's later entries.

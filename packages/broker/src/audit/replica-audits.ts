@@ -80,7 +80,7 @@ export class ReplicaAudits {
   /**
    * Whether a log must take no entries from a leader before it is compared with that leader's. A
    * state machine cannot apply the commands of another history, and a compacted log that catches up
-   * no longer shows that it missed tombstones. Other logs do not wait, since there may be thousands.
+   * no longer shows that it missed tombstones. Other logs are too many to wait.
    */
   holds(group: GroupNumber, leader: BrokerId): boolean {
     const open = this.#open.get(group);
