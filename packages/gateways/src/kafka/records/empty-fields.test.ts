@@ -34,6 +34,7 @@ async function askAll(client: WireClient, name: string, indexes: readonly number
   const fetched = await client.call(fetchApi, 12, { maxWaitMs: 60_000, minBytes: 1, topics });
   const listed = await client.call(listOffsetsApi, 7, {
     replicaId: -1,
+    isolationLevel: 0,
     topics: named({ timestamp: -1 }),
   });
   const deleted = await client.call(deleteRecordsApi, 2, {
