@@ -382,14 +382,16 @@ describe("a topic with the broker's time", () => {
   });
 
   it("tells a duplicate the time of its original, in flight and stored", async () => {
-    const { replica, raft, time } = await openLeader({ config });
+    const { replica, log, raft, time } = await openLeader({ config });
     const send = () => replica.produce({ ...acksAll, batch: from(0) });
     const original = { duplicate: true, logAppendTimeMs: time.wallMs() };
     void send();
     await time.advanceAsync(100);
     const inFlight = send();
-    raft.commit();
+    replica.onCommitIndex(log.lastIndex, raft.term);
     expect(await inFlight).toMatchObject(original);
+    expect(await send()).toMatchObject(original);
+    raft.commit();
     expect(await send()).toMatchObject(original);
   });
 
