@@ -89,7 +89,8 @@ Examples:
 
 Configuration: segment.bytes, segment.ms, retention.ms, retention.bytes, max.message.bytes,
 cleanup.policy, min.compaction.lag.ms, max.compaction.lag.ms, delete.retention.ms,
-min.cleanable.dirty.ratio.`,
+min.cleanable.dirty.ratio, message.timestamp.type, message.timestamp.before.max.ms,
+message.timestamp.after.max.ms.`,
     )
     .action(async (name: string, options: CreateOptions) => {
       await useClient(options, async (client) => {
