@@ -5,7 +5,12 @@ import { noteWait } from "./note-wait.ts";
 function watched(count?: () => number) {
   const time = new ManualTime();
   const notes: string[] = [];
-  const output = { line: () => {}, note: (text: string) => notes.push(text), progress: () => {} };
+  const output = {
+    line: () => {},
+    note: (text: string) => notes.push(text),
+    fields: () => {},
+    progress: () => {},
+  };
   const end = noteWait(output, { text: () => "waiting", ...(count && { count }) }, time);
   return { time, notes, end };
 }

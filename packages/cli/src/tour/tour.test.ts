@@ -31,7 +31,12 @@ function history(mark: string): History {
 }
 
 function reportTo(lines: string[]): TourReport {
-  const output = { line: (text: string) => lines.push(text), note: () => {}, progress: () => {} };
+  const output = {
+    line: (text: string) => lines.push(text),
+    note: () => {},
+    fields: () => {},
+    progress: () => {},
+  };
   return new TourReport(output, 7);
 }
 
