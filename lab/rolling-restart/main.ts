@@ -39,11 +39,11 @@ async function fill(producer: Producer, sizeBytes: number): Promise<void> {
   await Promise.all(writers);
 }
 
-async function awaitCatchUp(broker: BrokerProcess): Promise<void> {
+async function awaitPath(broker: BrokerProcess, path: string): Promise<void> {
   const endMs = performance.now() + CATCH_UP_MS_MAX;
-  while ((await broker.get("/readyz?replicas=caught-up"))?.status !== 200) {
+  while ((await broker.get(path))?.status !== 200) {
     if (!broker.isRunning || performance.now() > endMs) {
-      throw new Error(`broker ${broker.plan.id} does not catch up:\n${await broker.logTail()}`);
+      throw new Error(`broker ${broker.plan.id} is not ready:\n${await broker.logTail()}`);
     }
     await delay(POLL_MS);
   }
@@ -74,11 +74,9 @@ async function main(): Promise<void> {
     await fill(fillProducer, options["missed-mb"] * 1_000_000);
     sends.phase = `${name} catches up`;
     const startMs = performance.now();
-    await broker.start();
-    if (!options.hasty) {
-      await awaitCatchUp(broker);
-      await operator.run("cluster health --wait 60");
-    }
+    await broker.spawn();
+    await awaitPath(broker, options.hasty ? "/readyz" : "/readyz?replicas=caught-up");
+    if (!options.hasty) await operator.run("cluster health --wait 60");
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
     say(`${name} is back after ${seconds} s; load average ${loadavg()[0]?.toFixed(1)}`);
   }
