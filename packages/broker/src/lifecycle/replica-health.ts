@@ -1,34 +1,50 @@
 import type { BrokerId, GroupNumber } from "@stratalog/base";
+import { LEVEL } from "@stratalog/metadata";
 import type { Cleaner } from "@stratalog/partition";
 import type { RaftGroup } from "@stratalog/raft-host";
 import type { Health, OwnTroubles } from "@stratalog/services";
 import { laggingFollowers } from "../replicas/follower-progress.ts";
 import { isSettledReplica, nameOf } from "../replicas/replica-plan.ts";
 import type { ReplicaRegistry } from "../replicas/replica-registry.ts";
+import { ReplicaReports, type ReportedReplica } from "../replicas/replica-reports.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 
-/** The condition of the cluster's replicas, from those on this broker. */
+/** The condition of the cluster's replicas, from those on this broker and the others' reports. */
 export class ReplicaHealth implements Health {
   readonly #parts: JoinedParts;
   readonly #replicas: ReplicaRegistry;
   readonly #cleaner: Cleaner;
+  readonly #reports: ReplicaReports;
   #hasCaughtUp = false;
 
   constructor(parts: JoinedParts, replicas: ReplicaRegistry, cleaner: Cleaner) {
+    const { environment, peers, leaders, controller, stops } = parts;
     this.#parts = parts;
     this.#replicas = replicas;
     this.#cleaner = cleaner;
+    this.#reports = new ReplicaReports({
+      channel: peers.hub.gossip,
+      timers: environment.steadyTime.timers,
+      isEnabled: () => controller.node.view.image.featureLevel >= LEVEL.replicaReports,
+      troubled: () => this.#troubled(),
+      leaderOf: (group) => leaders.leaderOf(group)?.leader,
+    });
+    this.#reports.start();
+    stops.add("replica reports", () => this.#reports.stop());
   }
 
   laggingBrokers(group: GroupNumber): readonly BrokerId[] {
     const own = this.#replicas.runningReplica(group)?.group;
     if (own?.role === "leader") return this.#laggingFollowers(own);
+    const reported = this.#reports.laggingBrokers(group);
+    // A broker that has just started, or is cut off from the leader, has no report about itself.
     const isAdrift = own !== undefined && (!own.hasCaughtUp || own.leader === undefined);
-    return isAdrift ? [this.#parts.brokerId] : [];
+    return isAdrift ? [...reported, this.#parts.brokerId] : reported;
   }
 
   damagedBrokers(group: GroupNumber): readonly BrokerId[] {
-    return this.#replicas.damaged.has(group) ? [this.#parts.brokerId] : [];
+    const others = this.#reports.damagedBrokers(group);
+    return this.#replicas.damaged.has(group) ? [...others, this.#parts.brokerId] : others;
   }
 
   isConnected(broker: BrokerId): boolean {
@@ -80,5 +96,20 @@ export class ReplicaHealth implements Health {
   #laggingFollowers(group: RaftGroup): readonly BrokerId[] {
     if (group.role !== "leader") return [];
     return laggingFollowers(group, (broker) => this.isConnected(broker));
+  }
+
+  #troubled(): readonly ReportedReplica[] {
+    const { brokerId: self } = this.#parts;
+    const troubled = Array.from(this.#replicas.damaged.keys(), (group) => ({
+      group,
+      brokerId: self,
+    }));
+    for (const { group } of this.#replicas.running()) {
+      for (const brokerId of this.#laggingFollowers(group)) {
+        // A leader's predecessor on the same broker votes until it is removed.
+        if (brokerId !== self) troubled.push({ group: group.group, brokerId });
+      }
+    }
+    return troubled;
   }
 }

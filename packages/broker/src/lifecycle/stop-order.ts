@@ -16,6 +16,7 @@ export const STOP_ORDER = [
   "leader gossip",
   "leadership log",
   "full disks",
+  "replica reports",
   "controller changes",
   "raft host",
   // The ballast is a file that reserves disk space. Its step precedes the parts that save state

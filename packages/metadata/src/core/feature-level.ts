@@ -44,6 +44,10 @@ export const LEVEL = {
   placedReplicas: 3,
   /** Brokers confirm to each other what they have synced, and compare their logs. */
   witnesses: 3,
+  /** Reports of replicas that are out of sync or damaged, from each broker to all others. */
+  replicaReports: 3,
+  /** Heartbeats that reach the controller through another voter. */
+  heartbeatRelay: 3,
 } as const;
 
 /** The release that introduced each level, the first one first. */
