@@ -12,8 +12,13 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import type { ControllerCommand } from "@stratalog/metadata";
-import { CONTROLLER_HEARTBEAT, type Heartbeat, heartbeatAnswerShape } from "./broker-sessions.ts";
+import { type ControllerCommand, LEVEL } from "@stratalog/metadata";
+import {
+  CONTROLLER_HEARTBEAT,
+  type Heartbeat,
+  HEARTBEAT_RELAY,
+  heartbeatAnswerShape,
+} from "./broker-sessions.ts";
 import type { ControllerClient } from "./controller-client.ts";
 import type { ClusterView } from "./metadata-view.ts";
 import type { Calls } from "./peer-calls.ts";
@@ -46,6 +51,9 @@ const FINAL: ReadonlySet<ErrorCode> = new Set([
   "UNSUPPORTED_VERSION",
 ]);
 
+/** The broker that was asked did not answer. */
+const SILENT: ReadonlySet<ErrorCode> = new Set(["BROKER_NOT_AVAILABLE", "REQUEST_TIMED_OUT"]);
+
 /**
  * Registers this broker and keeps its session with the current controller. Created by
  * `ControllerNode`.
@@ -58,6 +66,10 @@ export class BrokerRegistrar {
   #brokerEpoch = 0;
   /** Best guess at the current controller; the next heartbeat goes to it. */
   #controller: BrokerId;
+  /** The broker that last failed to answer a heartbeat. */
+  #silent: BrokerId | undefined;
+  /** The controller does not answer this broker, so `#controller` is a voter that relays. */
+  #isRelayed = false;
   #isRunning = false;
   /** Rejects a pending `#waitForView`. */
   #cancelWait: (() => void) | undefined;
@@ -174,23 +186,33 @@ export class BrokerRegistrar {
     // controller.
     for (let attempt = 0; ; attempt++) {
       try {
-        const answer = await calls.call(this.#controller, CONTROLLER_HEARTBEAT, body, {
-          timeoutMs,
-        });
+        const method = this.#isRelayed ? HEARTBEAT_RELAY : CONTROLLER_HEARTBEAT;
+        const answer = await calls.call(this.#controller, method, body, { timeoutMs });
         const decoded = decodeJson(answer, heartbeatAnswerShape);
         if (!decoded.ok) throw new CodedError("UNSUPPORTED_VERSION", decoded.reason);
+        this.#silent = undefined;
         const { status, accessRevision = 0 } = decoded.value;
         if (view.image.access.revision >= accessRevision)
           this.accessConfirmedMs = clock.monotonicMs();
         return status;
       } catch (error) {
         const failure = CodedError.from(error);
-        this.#controller = nextController(this.#controller, voters, failure);
+        this.#chooseNextTarget(voters, failure);
         // A stop does not wait for each voter in turn.
         const isTooLate = isStopping && failure.code === "REQUEST_TIMED_OUT";
         if (isTooLate || attempt >= voters.length) throw failure;
       }
     }
+  }
+
+  #chooseNextTarget(voters: readonly BrokerId[], failure: CodedError): void {
+    const mayRelay = this.#options.view.image.featureLevel >= LEVEL.heartbeatRelay;
+    const hint = failure.details["leaderId"];
+    // The voter that was asked follows a controller which this broker cannot reach.
+    this.#isRelayed = mayRelay && !this.#isRelayed && hint !== undefined && hint === this.#silent;
+    if (this.#isRelayed) return;
+    if (SILENT.has(failure.code)) this.#silent = this.#controller;
+    this.#controller = nextController(this.#controller, voters, failure);
   }
 }
 

@@ -13,12 +13,16 @@ import {
   type Timers,
 } from "@stratalog/base";
 import type { ControllerCommand } from "@stratalog/metadata";
-import { asControllerError, notVoter } from "./controller-server.ts";
+import { asControllerError, controllerOf, notVoter } from "./controller-server.ts";
 import type { ControllerReplica } from "./metadata-machine.ts";
 import type { Calls } from "./peer-calls.ts";
 
 /** Peer call for a broker's heartbeat to the controller. */
 export const CONTROLLER_HEARTBEAT = "controller.heartbeat";
+
+/** Peer call that passes a heartbeat on, for a broker that cannot reach the controller. */
+export const HEARTBEAT_RELAY = "controller.heartbeat-relay";
+const RELAY_TIMEOUT_MS = 3_000;
 
 const heartbeatShape = shape.object({
   brokerId: shape.converted(shape.integer(), brokerId, "a broker id"),
@@ -56,8 +60,7 @@ export interface BrokerSessionsOptions {
 
 /** Hands the heartbeats of brokers to the sessions of the replica that runs here now. */
 export function serveHeartbeats(calls: Calls, current: () => BrokerSessions | undefined): void {
-  // A guest's heartbeat is answered as stale, which makes it register.
-  calls.handle(CONTROLLER_HEARTBEAT, "members-and-guests", async (from, body) => {
+  const answer = async (from: BrokerId, body: Uint8Array): Promise<Uint8Array> => {
     const sessions = current();
     if (sessions === undefined) throw notVoter();
     const decoded = decodeJson(body, heartbeatShape);
@@ -68,6 +71,13 @@ export function serveHeartbeats(calls: Calls, current: () => BrokerSessions | un
     const { accessRevision } = sessions;
     const status = await sessions.heartbeat(decoded.value);
     return encodeJson({ status, ...(accessRevision > 0 && { accessRevision }) });
+  };
+  // A guest's heartbeat is answered as stale, which makes it register.
+  calls.handle(CONTROLLER_HEARTBEAT, "members-and-guests", answer);
+  calls.handle(HEARTBEAT_RELAY, "members", (from, body) => {
+    const controller = current()?.otherController;
+    if (controller === undefined) return answer(from, body);
+    return calls.call(controller, CONTROLLER_HEARTBEAT, body, { timeoutMs: RELAY_TIMEOUT_MS });
   });
 }
 
@@ -91,6 +101,12 @@ export class BrokerSessions {
 
   get accessRevision(): number {
     return this.#options.replica.state.access.revision;
+  }
+
+  /** The controller, when this voter knows it and is not it. */
+  get otherController(): BrokerId | undefined {
+    const { replica } = this.#options;
+    return replica.isLeader ? undefined : controllerOf(replica);
   }
 
   stop(): void {

@@ -64,7 +64,7 @@ async function submit(replica: ControllerReplica, command: ControllerCommand): P
 }
 
 /** The current controller, as far as this replica knows. */
-function controllerOf({ role }: ControllerReplica): BrokerId | undefined {
+export function controllerOf({ role }: ControllerReplica): BrokerId | undefined {
   return role.leader === undefined ? undefined : replicaIdentity(role.leader).brokerId;
 }
 
