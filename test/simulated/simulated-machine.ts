@@ -79,6 +79,8 @@ export class SimulatedMachine {
   readonly textFiles = new Map<string, string>();
   /** What `/metrics` would show. */
   metricsText: (() => Promise<string>) | undefined;
+  /** The pages of its HTTP port. */
+  pages: Parameters<Environment["openHttpPort"]>[0]["pages"] = {};
   /** Called with each line of its log above the level debug. */
   onLine: ((fields: object, message: string) => void) | undefined;
   readonly #network: SimNetwork;
@@ -169,7 +171,10 @@ export class SimulatedMachine {
         return listener;
       },
       openKafkaPort: () => listener,
-      openHttpPort: () => ({ start: () => Promise.resolve(0), stop: () => Promise.resolve() }),
+      openHttpPort: ({ pages }) => {
+        this.pages = pages;
+        return { start: () => Promise.resolve(0), stop: () => Promise.resolve() };
+      },
       readConsoleFile: () => Promise.reject(new Error("a simulation has no browser")),
       openSieve: (fileSystem, keyBytes) => sieveOn(fileSystem, { keyBytes, seed: 0 }),
       openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
