@@ -17,7 +17,7 @@ A value that release 0.2.0 refused needs [feature level](operations.md) 3.
 
 ${table(names)}
 
-Kafka's tools also set and read the following ones. They are checked and stored, and change nothing.
+Kafka's tools also set and read the following ones. They are checked and stored, and most change nothing.
 
 ${table(withoutEffect)}`;
 }
