@@ -3,10 +3,101 @@ interface Accepted {
   readonly api: string;
   /** Part of the question's name; absent: every question. */
   readonly question?: string;
-  /** What the path of the field ends with. */
+  /** What the path of the field ends with; empty: every field. */
   readonly path: string;
   readonly reason: string;
 }
+
+const SHARE_AND_STREAMS_SETTINGS = [
+  "share.auto.offset.reset",
+  "share.heartbeat.interval.ms",
+  "share.isolation.level",
+  "share.record.lock.duration.ms",
+  "share.session.timeout.ms",
+  "streams.heartbeat.interval.ms",
+  "streams.num.standby.replicas",
+  "streams.session.timeout.ms",
+];
+const NO_SHARES = "there are no share groups and no Streams groups";
+
+/** What Kafka takes, and would promise something false here. */
+const REFUSED_HERE: readonly Accepted[] = [
+  ...["14", "1048576", "2147483647"].map((value) => ({
+    api: "IncrementalAlterConfigs",
+    question: `min.insync.replicas="${value}"`,
+    path: "errorCode",
+    reason: "a record is acknowledged at a majority of the replicas",
+  })),
+  ...["AlterConfigs", "IncrementalAlterConfigs"].map((api) => {
+    return { api, question: "a group's setting for shares", path: "errorCode", reason: NO_SHARES };
+  }),
+  ...SHARE_AND_STREAMS_SETTINGS.map((path) => ({
+    api: "DescribeConfigs",
+    path,
+    reason: NO_SHARES,
+  })),
+  {
+    api: "CreateAcls",
+    question: "an empty host",
+    path: "errorCode",
+    reason: "rights hold for every host",
+  },
+];
+
+/** What Kafka refuses, and has one harmless meaning. */
+const TAKEN_HERE: readonly Accepted[] = [
+  ...[
+    "message.downconversion.enable=",
+    "message.format.version=",
+    "message.timestamp.difference.max.ms=",
+  ].map((question) => ({
+    api: "IncrementalAlterConfigs",
+    question,
+    path: "errorCode",
+    reason: "Kafka 4 has dropped this setting, which topics of Kafka 3 bring along",
+  })),
+  {
+    api: "IncrementalAlterConfigs",
+    question: 'segment.bytes="14"',
+    path: "errorCode",
+    reason: "Kafka 3 takes segments below 1 MiB",
+  },
+  ...["AlterConfigs", "IncrementalAlterConfigs"].map((api) => ({
+    api,
+    question: "a group's short session",
+    path: "errorCode",
+    reason:
+      "Kafka's brokers allow 45 to 60 s unless they are set otherwise; here it is 1 s to 30 minutes",
+  })),
+  ...["AlterConfigs", "CreateTopics"].map((api) => {
+    return {
+      api,
+      question: "a null value",
+      path: "errorCode",
+      reason: "null asks for the default",
+    };
+  }),
+  {
+    api: "DeleteTopics",
+    question: "an empty name beside an id",
+    path: "",
+    reason: "the id decides, as it does in Metadata",
+  },
+  ...["an empty instance", "an empty rack", "null partitions"].map((question) => {
+    return {
+      api: "ConsumerGroupHeartbeat",
+      question,
+      path: "",
+      reason: "the member can join all the same",
+    };
+  }),
+  ...["type 1", "type 2"].map((type) => ({
+    api: "DescribeClientQuotas",
+    question: `an empty name in a match of ${type}`,
+    path: "",
+    reason: "these matches use no name",
+  })),
+];
 
 /** The differences between Apache Kafka and Stratalog that are meant. */
 export const ACCEPTED: readonly Accepted[] = [
@@ -32,12 +123,9 @@ export const ACCEPTED: readonly Accepted[] = [
     path: "abortedTransactions",
     reason: "beside an error Kafka sends null or an empty list, which say the same",
   },
-  {
-    api: "OffsetCommit",
-    question: "an empty group name",
-    path: "errorCode",
-    reason: "every group has a name",
-  },
+  ...["OffsetCommit", "FindCoordinator"].map((api) => {
+    return { api, question: "an empty group name", path: "", reason: "every group has a name" };
+  }),
   {
     api: "ConsumerGroupHeartbeat",
     question: "an unknown member",
@@ -55,7 +143,7 @@ export const ACCEPTED: readonly Accepted[] = [
     {
       api,
       path: "message.timestamp.after.max.ms.value",
-      reason: "records are accepted with any timestamp",
+      reason: "records have any timestamp unless a bound is set",
     },
     {
       api,
@@ -64,14 +152,37 @@ export const ACCEPTED: readonly Accepted[] = [
     },
   ]),
   {
-    api: "DescribeAcls",
-    path: "errorCode",
-    reason: "rights can be listed in every mode, and the compared Kafka has no authorizer",
-  },
-  {
     api: "DescribeLogDirs",
     path: "partitionSize",
     reason: "the size counts Raft's own entries, and records before their segment is written",
+  },
+  ...["Metadata", "DescribeLogDirs", "ElectLeaders"].map((api) => {
+    return {
+      api,
+      path: ".__consumer_offsets",
+      reason: "offsets are in no topic that clients read",
+    };
+  }),
+  ...REFUSED_HERE,
+  ...TAKEN_HERE,
+  { api: "Produce", question: "null records", path: "", reason: "Kafka never answers" },
+  {
+    api: "IncrementalAlterConfigs",
+    question: "a wrong throttle",
+    path: "errorCode",
+    reason: "a wrong value is INVALID_CONFIG for a broker too, where Kafka says INVALID_REQUEST",
+  },
+  {
+    api: "SyncGroup",
+    question: "a null instance and protocol",
+    path: "errorCode",
+    reason: "both refuse; Kafka misses the protocol before it looks for the member",
+  },
+  {
+    api: "DescribeConfigs",
+    question: "a broker's throttles",
+    path: "readOnly",
+    reason: "Kafka calls these settings read-only, and changes them",
   },
 ];
 

@@ -58,8 +58,8 @@ export function differencesOf(
 /** The elements of a list by name or partition, because Kafka gives most lists no order. */
 function byKey(list: readonly unknown[]): Readonly<Record<string, unknown>> {
   const elements = list.map((element, at) => {
-    const { name, partitionIndex } = isStruct(element) ? element : {};
-    const key = typeof name === "string" ? name : partitionIndex;
+    const { name, topic, partitionIndex, partitionId } = isStruct(element) ? element : {};
+    const key = name ?? topic ?? partitionIndex ?? partitionId;
     return [typeof key === "number" || typeof key === "string" ? key : at, element];
   });
   return Object.fromEntries(elements);

@@ -5,6 +5,7 @@
  * code 1 when there is a difference that accepted.ts does not explain.
  */
 import process from "node:process";
+import { setTimeout as delay } from "node:timers/promises";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import { ApacheKafka } from "../../test/kafka/tools/apache-kafka.ts";
@@ -12,12 +13,17 @@ import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
 import { reasonFor } from "./accepted.ts";
 import { differencesOf } from "./difference.ts";
 import type { Question } from "./question.ts";
+import { aclQuestions } from "./questions/acls.ts";
 import { administrationQuestions } from "./questions/administration.ts";
+import { emptyAndNullQuestions } from "./questions/empty-and-null.ts";
 import { groupQuestions } from "./questions/groups.ts";
 import { recordQuestions } from "./questions/records.ts";
+import { settingQuestions } from "./questions/settings.ts";
 import { Side } from "./side.ts";
 
 const ANSWER_MS_MAX = 20_000;
+/** Kafka answers a change before its broker has it, and the next question may read it. */
+const SETTLE_MS = 300;
 
 /** The answer, or how there was none. */
 async function answerOf(side: Side, question: Question, version: number): Promise<unknown> {
@@ -45,18 +51,31 @@ async function main(): Promise<void> {
   const settings = { "auto.create.topics.enable": "false" };
   // The records have old timestamps, so Kafka's first check of retention would delete them.
   const keeping = { ...settings, "log.initial.task.delay.ms": "3600000" };
-  await using reference = await ApacheKafka.start(await kafkaJars(), { settings: keeping });
+  // Without an authorizer Kafka has no ACLs.
+  const authorizing = {
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:ANONYMOUS",
+  };
+  await using reference = await ApacheKafka.start(await kafkaJars(), {
+    settings: { ...keeping, ...authorizing },
+  });
   await using cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true, settings });
   using kafka = await Side.open("Apache Kafka", reference.bootstrap);
   using stratalog = await Side.open("Stratalog", cluster.kafkaAddresses.join());
-  const questions = [...recordQuestions, ...groupQuestions, ...administrationQuestions].filter(
-    ({ api }) => options.api === undefined || api.name === options.api,
-  );
+  const questions = [
+    ...recordQuestions,
+    ...groupQuestions,
+    ...administrationQuestions,
+    ...settingQuestions,
+    ...emptyAndNullQuestions,
+    ...aclQuestions,
+  ].filter(({ api }) => options.api === undefined || api.name === options.api);
   // One line for a difference with all the versions that have it.
   const found = new Map<string, number[]>();
   let [answerCount, acceptedCount] = [0, 0];
-  for (const question of questions) {
+  for (const [at, question] of questions.entries()) {
     const { api, name, versions = api.versions } = question;
+    if (questions[at - 1]?.api !== api && api.name.startsWith("Describe")) await delay(SETTLE_MS);
     for (let version = versions[0]; version <= versions[1]; version++) {
       const theirs = await answerOf(kafka, question, version);
       const ours = await answerOf(stratalog, question, version);

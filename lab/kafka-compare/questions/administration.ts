@@ -1,18 +1,17 @@
 import {
   alterClientQuotasApi,
+  alterPartitionReassignmentsApi,
   alterUserScramCredentialsApi,
   apiVersionsApi,
   createPartitionsApi,
   createTopicsApi,
   deleteRecordsApi,
   deleteTopicsApi,
-  describeAclsApi,
   describeClientQuotasApi,
   describeClusterApi,
-  describeConfigsApi,
   describeLogDirsApi,
   describeUserScramCredentialsApi,
-  incrementalAlterConfigsApi,
+  electLeadersApi,
   listPartitionReassignmentsApi,
   metadataApi,
   NO_UUID,
@@ -20,9 +19,6 @@ import {
 } from "@stratalog/kafka-protocol";
 import { ask, type Question } from "../question.ts";
 import { TOPICS } from "../side.ts";
-
-const TOPIC = 2;
-const BROKER = 4;
 
 function metadataOf(...names: readonly string[]) {
   return () => ({
@@ -49,24 +45,32 @@ function creationOf(...topics: readonly Partial<NewTopic>[]) {
   });
 }
 
-function settingsOf(resourceType: number, resourceName: string, names: readonly string[] | null) {
-  return () => ({ resources: [{ resourceType, resourceName, configurationKeys: names }] });
-}
-
-function changeOf(name: string, value: string | null, configOperation: number) {
-  return () => ({
-    validateOnly: true,
-    resources: [
-      {
-        resourceType: TOPIC,
-        resourceName: TOPICS.filled,
-        configs: [{ name, value, configOperation }],
-      },
-    ],
+function placed(...assignments: readonly (readonly [partition: number, ...brokers: number[]])[]) {
+  return creationOf({
+    numPartitions: -1,
+    replicationFactor: -1,
+    assignments: assignments.map(([partitionIndex, ...brokerIds]) => ({
+      partitionIndex,
+      brokerIds,
+    })),
   });
 }
 
-/** Requests of tools and consoles about topics, settings and brokers. */
+function growthOf(...assignments: readonly (readonly number[])[]) {
+  const placement = assignments.map((brokerIds) => ({ brokerIds }));
+  const topics = [{ name: TOPICS.filled, count: 3, assignments: placement }];
+  return () => ({ topics, timeoutMs: 10_000, validateOnly: true });
+}
+
+function electionOf(electionType: number, topic: string, ...partitions: readonly number[]) {
+  return () => ({ electionType, topicPartitions: [{ topic, partitions }] });
+}
+
+function moveOf(replicas: readonly number[] | null, name: string = TOPICS.filled) {
+  return () => ({ topics: [{ name, partitions: [{ partitionIndex: 0, replicas }] }] });
+}
+
+/** Requests of tools and consoles about topics, replicas and brokers. */
 export const administrationQuestions: readonly Question[] = [
   ask(
     apiVersionsApi,
@@ -142,17 +146,38 @@ export const administrationQuestions: readonly Question[] = [
   ask(deleteRecordsApi, "up to an offset", () => recordsBelow(TOPICS.filled, 0, 1)),
   ask(deleteRecordsApi, "beyond the end", () => recordsBelow(TOPICS.filled, 0, 1_000_000)),
   ask(deleteRecordsApi, "of an unknown topic", () => recordsBelow("compare-nothing", 0, 1)),
-  ask(describeConfigsApi, "a topic", settingsOf(TOPIC, TOPICS.filled, null)),
-  ask(describeConfigsApi, "one setting", settingsOf(TOPIC, TOPICS.filled, ["retention.ms"])),
-  ask(describeConfigsApi, "an unknown setting", settingsOf(TOPIC, TOPICS.filled, ["no.such"])),
-  ask(describeConfigsApi, "an unknown topic", settingsOf(TOPIC, "compare-nothing", null)),
-  ask(describeConfigsApi, "an unknown broker", settingsOf(BROKER, "999", null)),
-  ask(describeConfigsApi, "an unknown type", settingsOf(99, "a", null)),
-  ask(incrementalAlterConfigsApi, "a setting", changeOf("retention.ms", "86400000", 0)),
-  ask(incrementalAlterConfigsApi, "a reset", changeOf("retention.ms", null, 1)),
-  ask(incrementalAlterConfigsApi, "a wrong value", changeOf("retention.ms", "x", 0)),
-  ask(incrementalAlterConfigsApi, "an unknown setting", changeOf("no.such", "1", 0)),
-  ask(incrementalAlterConfigsApi, "an addition to a number", changeOf("retention.ms", "1", 2)),
+  ask(createTopicsApi, "placed replicas", placed([0, 1], [1, 1])),
+  ask(createTopicsApi, "placed replicas out of order", placed([1, 1], [0, 1])),
+  ask(createTopicsApi, "placed replicas with a gap", placed([0, 1], [2, 1])),
+  ask(createTopicsApi, "a partition placed twice", placed([0, 1], [0, 1])),
+  ask(createTopicsApi, "replicas placed on one broker", placed([0, 1, 1])),
+  ask(createTopicsApi, "replicas placed on an unknown broker", placed([0, 9])),
+  ask(createTopicsApi, "a partition placed nowhere", placed([0])),
+  ask(
+    createTopicsApi,
+    "placed replicas beside a count",
+    creationOf({ assignments: [{ partitionIndex: 0, brokerIds: [1] }] }),
+  ),
+  ask(createPartitionsApi, "placed replicas", growthOf([1])),
+  ask(createPartitionsApi, "too many placed partitions", growthOf([1], [1])),
+  ask(createPartitionsApi, "no placed partitions", growthOf()),
+  ask(createPartitionsApi, "a partition placed nowhere", growthOf([])),
+  ask(createPartitionsApi, "replicas placed on an unknown broker", growthOf([9])),
+  ask(alterPartitionReassignmentsApi, "to where it is", moveOf([1])),
+  ask(alterPartitionReassignmentsApi, "to an unknown broker", moveOf([9])),
+  ask(alterPartitionReassignmentsApi, "to one broker twice", moveOf([1, 1])),
+  ask(alterPartitionReassignmentsApi, "to no brokers", moveOf([])),
+  ask(alterPartitionReassignmentsApi, "a cancel without a move", moveOf(null)),
+  ask(alterPartitionReassignmentsApi, "an unknown topic", moveOf([1], "compare-nothing")),
+  ask(electLeadersApi, "preferred leaders that lead", electionOf(0, TOPICS.filled, 0, 1)),
+  ask(electLeadersApi, "any leader where there is one", electionOf(1, TOPICS.filled, 0), [1, 2]),
+  ask(electLeadersApi, "an unknown type", electionOf(7, TOPICS.filled, 0), [1, 2]),
+  ask(electLeadersApi, "an unknown partition", electionOf(0, TOPICS.filled, 9)),
+  ask(electLeadersApi, "an unknown topic", electionOf(0, "compare-nothing", 0)),
+  ask(electLeadersApi, "no partitions", electionOf(0, TOPICS.filled)),
+  ask(electLeadersApi, "no topics", () => ({ topicPartitions: [] })),
+  ask(electLeadersApi, "all topics", () => ({ topicPartitions: null })),
+  ask(describeClusterApi, "the operations", () => ({ includeClusterAuthorizedOperations: true })),
   ask(describeClusterApi, "the cluster", () => ({ includeClusterAuthorizedOperations: false })),
   ask(describeLogDirsApi, "a topic", () => ({
     topics: [{ topic: TOPICS.empty, partitions: [0, 1] }],
@@ -190,15 +215,6 @@ export const administrationQuestions: readonly Question[] = [
       ],
     })),
   ),
-  ask(describeAclsApi, "all", () => ({
-    resourceTypeFilter: 1,
-    resourceNameFilter: null,
-    patternTypeFilter: 1,
-    principalFilter: null,
-    hostFilter: null,
-    operation: 1,
-    permissionType: 1,
-  })),
 ];
 
 function recordsBelow(name: string, partitionIndex: number, offset: number) {

@@ -24,10 +24,15 @@ const NOBODY = "nobody-1";
 
 function commitOf(
   rest: Partial<RequestTo<typeof offsetCommitApi>> = {},
-  partition: { readonly name?: string; readonly index?: number; readonly metadata?: string } = {},
+  partition: {
+    readonly name?: string;
+    readonly index?: number;
+    readonly metadata?: string;
+    readonly offset?: number;
+  } = {},
 ) {
-  const { name = TOPICS.filled, index = 0, metadata = "note" } = partition;
-  const place = { partitionIndex: index, committedOffset: 2, committedMetadata: metadata };
+  const { name = TOPICS.filled, index = 0, metadata = "note", offset = 2 } = partition;
+  const place = { partitionIndex: index, committedOffset: offset, committedMetadata: metadata };
   return () => ({
     groupId: GROUP,
     memberId: "",
@@ -63,6 +68,21 @@ function joinOf(rest: Partial<RequestTo<typeof joinGroupApi>>) {
 export const groupQuestions: readonly Question[] = [
   ask(findCoordinatorApi, "a group", () => ({ key: GROUP, coordinatorKeys: [GROUP] })),
   ask(offsetCommitApi, "from outside", commitOf()),
+  ask(offsetCommitApi, "from outside with an id", commitOf({ memberId: NOBODY })),
+  ask(offsetCommitApi, "from outside with a static name", commitOf({ groupInstanceId: "one" })),
+  ask(
+    offsetCommitApi,
+    "from outside to a new group",
+    commitOf({ groupId: "compare-outside", memberId: NOBODY }),
+  ),
+  ...[-1, -2].flatMap((offset) => [
+    ask(offsetCommitApi, `offset ${offset}`, commitOf({ groupId: "compare-below" }, { offset })),
+    ask(
+      offsetFetchApi,
+      `offset ${offset}`,
+      fetchOf("compare-below", [{ name: TOPICS.filled, partitionIndexes: [0] }]),
+    ),
+  ]),
   ask(offsetCommitApi, "an unknown topic", commitOf({}, { name: UNKNOWN })),
   ask(offsetCommitApi, "long metadata", commitOf({}, { metadata: "m".repeat(5_000) })),
   ask(
@@ -112,6 +132,10 @@ export const groupQuestions: readonly Question[] = [
     members: [{ memberId: NOBODY }],
   })),
   ask(describeGroupsApi, "an empty group", () => ({ groups: [GROUP] })),
+  ask(describeGroupsApi, "the operations", () => ({
+    groups: [GROUP],
+    includeAuthorizedOperations: true,
+  })),
   ask(describeGroupsApi, "an unknown group", () => ({ groups: [UNKNOWN] })),
   ask(consumerGroupDescribeApi, "a group without members", () => ({
     groupIds: [GROUP],
