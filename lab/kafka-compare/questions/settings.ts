@@ -2,6 +2,7 @@ import {
   alterConfigsApi,
   describeConfigsApi,
   incrementalAlterConfigsApi,
+  listConfigResourcesApi,
 } from "@stratalog/kafka-protocol";
 import { ALL_TOPIC_SETTINGS, topicSettingRule } from "@stratalog/metadata";
 import { ask, type Question } from "../question.ts";
@@ -119,6 +120,7 @@ const ofGroups = [
     ask(incrementalAlterConfigsApi, name, change),
   ]),
   ask(describeConfigsApi, "a group that has a setting", settingsOf(group, [SESSION, INTERVAL])),
+  ask(listConfigResourcesApi, "groups", () => ({ resourceTypes: [GROUP] })),
   ask(incrementalAlterConfigsApi, "a group's reset", changeOf(group, { [SESSION]: "" }, resetting)),
 ];
 

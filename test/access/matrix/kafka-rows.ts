@@ -132,6 +132,7 @@ function clusterRows({ name }: Subject) {
     ],
     describeClusterApi: [["anyUser", { includeClusterAuthorizedOperations: true }]],
     describeLogDirsApi: [["seeCluster", { topics: null }]],
+    listConfigResourcesApi: [["seeCluster", { resourceTypes: [BROKER] }]],
     listPartitionReassignmentsApi: [["seeCluster", {}]],
     electLeadersApi: [
       [

@@ -9,6 +9,7 @@ import { describeClusterHandler } from "./describe-cluster-handler.ts";
 import { describeConfigsHandler } from "./describe-configs-handler.ts";
 import { describeLogDirsHandler } from "./describe-log-dirs-handler.ts";
 import { electLeadersHandler } from "./elect-leaders-handler.ts";
+import { listConfigResourcesHandler } from "./list-config-resources-handler.ts";
 import { offsetForLeaderEpochHandler } from "./offset-for-leader-epoch-handler.ts";
 import {
   alterPartitionReassignmentsHandler,
@@ -25,6 +26,7 @@ export function adminHandlers(settings: KafkaSettings): readonly KafkaHandler[] 
     describeConfigsHandler(settings),
     alterConfigsHandler,
     incrementalAlterConfigsHandler,
+    listConfigResourcesHandler,
     describeClusterHandler,
     describeLogDirsHandler,
     alterPartitionReassignmentsHandler,

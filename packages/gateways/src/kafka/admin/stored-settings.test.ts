@@ -3,6 +3,7 @@ import {
   describeConfigsApi,
   incrementalAlterConfigsApi,
   KAFKA_ERRORS,
+  listConfigResourcesApi,
 } from "@stratalog/kafka-protocol";
 import { LEVEL } from "@stratalog/metadata";
 import { expect, it } from "vitest";
@@ -99,4 +100,15 @@ it("an empty list of names gets all settings, and a broker's have its address", 
   expect(await admin.read(broker(), "advertised.listeners")).toEqual([
     ["CLIENT://b1.test:9010", 4],
   ]);
+});
+
+it("groups with settings are listed, and with no types named also topics and brokers", async () => {
+  await using admin = await startAt();
+  await admin.edit(group(), { [SESSION]: "9000" });
+  const list = async (...resourceTypes: number[]) => {
+    const answer = await admin.client.call(listConfigResourcesApi, 1, { resourceTypes });
+    return answer.configResources.map(({ resourceName }) => resourceName);
+  };
+  expect(await list(RESOURCE.group)).toEqual(["shop"]);
+  expect(await list()).toEqual(["orders", "1", "2", "3", "shop"]);
 });
