@@ -15,6 +15,8 @@ const CLASSES = {
   "kafka-log-dirs": "org.apache.kafka.tools.LogDirsCommand",
   "kafka-delete-records": "org.apache.kafka.tools.DeleteRecordsCommand",
   "kafka-consumer-groups": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+  "kafka-reassign-partitions": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
+  "kafka-leader-election": "org.apache.kafka.tools.LeaderElectionCommand",
   "kafka-acls": "org.apache.kafka.tools.AclCommand",
   "kafka-verifiable-producer": "org.apache.kafka.tools.VerifiableProducer",
 } as const;

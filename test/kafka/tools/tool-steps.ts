@@ -2,12 +2,14 @@ import type { ToolName } from "./tool-runner.ts";
 
 /** One command. The steps build on each other. */
 export interface ToolStep {
-  /** The command line, as one would type it. `{offsets}` is a file with offsets for deletion. */
+  /** The command line, as one would type it. `{offsets}` and `{moves}` are files for the tools. */
   readonly command: string;
   /** Why the output differs from that with Apache Kafka. */
   readonly difference?: string;
 }
 
+const READERS = "--entity-type groups --entity-name readers";
+const REASSIGN = "kafka-reassign-partitions --reassignment-json-file {moves}";
 const NO_TIERS = "ListOffsets is served up to version 7, before tiered storage";
 
 /** Commands about topics, settings, records and disks, also mistaken ones. */
@@ -72,6 +74,24 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       "kafka-configs --alter --entity-type brokers --entity-name 1 --add-config log.cleaner.threads=2",
     difference: "brokers take their settings at their start",
   },
+
+  { command: `kafka-configs --alter ${READERS} --add-config consumer.session.timeout.ms=50000` },
+  { command: `kafka-configs --describe ${READERS}` },
+  { command: `kafka-configs --alter ${READERS} --add-config no.such=1` },
+  { command: `kafka-configs --alter ${READERS} --delete-config consumer.session.timeout.ms` },
+
+  { command: `${REASSIGN} --verify` },
+  { command: `${REASSIGN} --execute --throttle 1000000` },
+  {
+    command: "kafka-configs --describe --entity-type brokers --entity-name 1",
+    difference: "beside the throttles Kafka has the setting that was refused above",
+  },
+  { command: `${REASSIGN} --cancel` },
+  { command: `${REASSIGN} --verify` },
+  { command: "kafka-reassign-partitions --list" },
+  { command: "kafka-leader-election --election-type preferred --all-topic-partitions" },
+  { command: "kafka-leader-election --election-type preferred --topic one --partition 0" },
+  { command: "kafka-leader-election --election-type unclean --topic one --partition 0" },
 
   { command: "kafka-verifiable-producer --topic one --max-messages 20" },
   { command: "kafka-get-offsets --topic one" },

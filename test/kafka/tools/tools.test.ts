@@ -30,11 +30,16 @@ it.skipIf(!isPossible)("Kafka's tools print what they print with Apache Kafka", 
   const offsets = join(directory, "offsets.json");
   const partitions = [{ topic: "one", partition: 0, offset: FIRST_KEPT_OFFSET }];
   await writeFile(offsets, JSON.stringify({ version: 1, partitions }));
+  const moves = join(directory, "moves.json");
+  const placed = [{ topic: "one", partition: 0, replicas: [1] }];
+  await writeFile(moves, JSON.stringify({ version: 1, partitions: placed }));
   using runner = new ToolRunner(jars);
 
   const unexpected: string[] = [];
   for (const { command, difference } of TOOL_STEPS) {
-    const [tool, ...args] = wordsOf(command.replace("{offsets}", offsets));
+    const [tool, ...args] = wordsOf(
+      command.replace("{offsets}", offsets).replace("{moves}", moves),
+    );
     const theirs = comparable(await runner.run(tool, kafka.bootstrap, args));
     const ours = comparable(await runner.run(tool, `127.0.0.1:${port}`, args));
     if ((theirs === ours) === (difference === undefined)) continue;
