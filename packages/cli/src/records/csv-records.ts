@@ -3,6 +3,7 @@ import { formatCounted } from "../output/figures.ts";
 import { badLine } from "./bad-line.ts";
 import { type CsvLayout, type CsvRow, splitRows } from "./csv-rows.ts";
 import type { InputEntry, InputRecord, WarnOnce } from "./input-record.ts";
+import { NOT_UTF8 } from "./json-line.ts";
 
 const NAMES_SHOWN_LENGTH = 200;
 const TITLE_HINT = "--heading-line skips a title, and --separator names what is between cells";
@@ -156,6 +157,6 @@ function textsOf({ line, cells }: CsvRow): readonly string[] {
   return cells.map((cell) => {
     const text = /[\x80-\xff]/.test(cell) ? decodeUtf8Strict(Buffer.from(cell, "latin1")) : cell;
     if (text !== undefined) return text;
-    throw badLine(line, "is not UTF-8; name its encoding, such as --encoding windows-1252");
+    throw badLine(line, NOT_UTF8);
   });
 }

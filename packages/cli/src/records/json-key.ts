@@ -1,8 +1,8 @@
-import { encodeUtf8 } from "@stratalog/base";
+import { decodeUtf8, decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
 import { schemaFrameOf } from "@stratalog/record-batch";
 import { badLine } from "./bad-line.ts";
 import type { WarnOnce } from "./input-record.ts";
-import { parseJsonLine } from "./json-line.ts";
+import { NOT_UTF8, parseJsonText, refuseList } from "./json-line.ts";
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
 /** 7.0 and 1e3, but not 1.00000000000000001. */
@@ -23,8 +23,20 @@ export function keyOfJson(
   const names = field.includes("\\.")
     ? field.split(/(?<!\\)\./).map((name) => name.replaceAll("\\.", "."))
     : field.split(".");
-  const value = fieldAt(parseJsonLine(json, number), names);
-  if (value === undefined) throw badLine(number, `has no field "${field}"`);
+  const text = decodeUtf8Strict(json);
+  const parsed = parseJsonText(text ?? decodeUtf8(json), number);
+  const value = fieldAt(parsed, names);
+  if (text === undefined) {
+    // The value is stored as it is, so only a key with such bytes would be wrong.
+    if (value === undefined || (typeof value === "string" && value.includes("\uFFFD"))) {
+      throw badLine(number, NOT_UTF8);
+    }
+    warn("encoding", () => `line ${number} is stored as it is, but ${NOT_UTF8}`);
+  }
+  if (value === undefined) {
+    refuseList(parsed, number);
+    throw badLine(number, `has no field "${field}"`);
+  }
   if (typeof value === "string" || typeof value === "boolean") return encodeUtf8(String(value));
   if (typeof value !== "number") {
     throw badLine(number, `has a "${field}" that is neither text nor number`);

@@ -1,19 +1,30 @@
 import { decodeUtf8Strict } from "@stratalog/base";
 import { badLine } from "./bad-line.ts";
 
-/** Parses a line of JSON. Errors: INVALID_REQUEST with the line's number and the cause. */
+/** What to say of a line whose bytes are no UTF-8. */
+export const NOT_UTF8 = "is not UTF-8; name its encoding, such as --encoding windows-1252";
+
+/** Parses a line of JSON that holds a record. Errors: INVALID_REQUEST with the line's number. */
 export function parseJsonLine(line: Uint8Array, number: number): unknown {
   const text = decodeUtf8Strict(line);
-  if (text === undefined) {
-    throw badLine(number, "is not UTF-8; name its encoding, such as --encoding windows-1252");
-  }
-  let value: unknown;
+  if (text === undefined) throw badLine(number, NOT_UTF8);
+  const value = parseJsonText(text, number);
+  refuseList(value, number);
+  return value;
+}
+
+/** Parses the text of a line. Errors: INVALID_REQUEST with the line's number and the cause. */
+export function parseJsonText(text: string, number: number): unknown {
   try {
-    value = JSON.parse(text);
+    return JSON.parse(text);
   } catch (error) {
     throw badLine(number, `is not JSON: ${causeOf(text, error)}`);
   }
-  if (!Array.isArray(value)) return value;
+}
+
+/** Throws INVALID_REQUEST for a list, which is likely a whole file of records on one line. */
+export function refuseList(value: unknown, number: number): void {
+  if (!Array.isArray(value)) return;
   throw badLine(number, "is a list; write each record on a line of its own, as `jq -c '.[]'` does");
 }
 

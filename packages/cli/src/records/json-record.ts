@@ -4,7 +4,8 @@ import type { InputRecord, WarnOnce } from "./input-record.ts";
 import { parseJsonLine } from "./json-line.ts";
 import { isLikelyTime, unitText } from "./time-text.ts";
 
-const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
+/** Both alphabets of RFC 4648. */
+const BASE64 = /^[\w+/-]*={0,2}$/;
 const FIELDS = ["topic", "partition", "offset", "timestamp", "key", "value", "headers"];
 const HEADER_FIELDS = ["key", "value"];
 /** The names in the dumps of kcat. */
@@ -18,7 +19,9 @@ const bytes: Shape<Uint8Array | null> = {
   read(value, path) {
     if (value === null) return null;
     if (typeof value === "string") return encodeUtf8(value);
-    const base64 = fieldOf(value, "base64");
+    const given = fieldOf(value, "base64");
+    // Encoders break long texts into lines.
+    const base64 = typeof given === "string" ? given.replaceAll(/[\r\n]/g, "") : given;
     // A single digit after the last group of four holds no byte, and would be dropped.
     const isBase64 =
       typeof base64 === "string" &&
@@ -32,8 +35,7 @@ const optionalBytes = shape.optional(bytes);
 
 const LINE = shape.object({
   key: optionalBytes,
-  // Required: with a misspelt name the record would be a tombstone and delete its key.
-  value: bytes,
+  value: optionalBytes,
   headers: shape.optional(shape.list(shape.object({ key: shape.text, value: optionalBytes }))),
   // −1 marks a record without a timestamp.
   timestamp: shape.optional(shape.integer(-1)),
@@ -50,24 +52,27 @@ export function parseJsonRecord(line: Uint8Array, number: number, warn: WarnOnce
   for (const header of Array.isArray(listed) ? listed : []) {
     warnOfUnread(header, "a header with the field", HEADER_FIELDS, { number, warn });
   }
-  const { key, value, headers = [], timestamp } = readRecord(json, number);
+  const { key, value, headers = [], timestamp } = readRecord(json, number, warn);
   if (timestamp !== undefined && !isLikelyTime(timestamp)) {
     warn("timestamp", () => `line ${number}: the timestamp ${unitText(timestamp)}`);
   }
   return {
     key: key ?? null,
-    value,
+    value: value ?? null,
     headers: headers.map((each) => ({ key: each.key, value: each.value ?? null })),
     timestamp,
     origin: originOf(json, number, warn),
   };
 }
 
-function readRecord(json: unknown, number: number): ReturnType<typeof LINE.read> {
+function readRecord(json: unknown, number: number, warn: WarnOnce): ReturnType<typeof LINE.read> {
   if (isObject(json) && !Object.hasOwn(json, "value")) {
-    const other = Object.keys(json).find((name) => meantBy(name, FIELDS) === "value");
+    // With a misspelt name the record would be a tombstone and delete its key.
+    const unknown = Object.keys(json).filter((name) => !FIELDS.includes(name));
+    const other = unknown.find((name) => meantBy(name, FIELDS) === "value");
     const hint = other === undefined ? "null deletes its key" : `rename "${other}"`;
-    throw badLine(number, `has no field "value"; ${hint}`);
+    if (unknown.length > 0) throw badLine(number, `has no field "value"; ${hint}`);
+    warn("value", () => `line ${number} has no field "value", so it is a deletion; write null`);
   }
   try {
     return LINE.read(json, "");

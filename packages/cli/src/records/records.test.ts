@@ -83,8 +83,18 @@ describe("parseLineRecord", () => {
     ['{"a.b":"flat","a":{"b":"nested"}}', "a.b", "nested"],
     ['{"a.b":"flat","a":{"b":"nested"}}', "a\\.b", "flat"],
     ['\0\0\0\0\u0007{"id":"framed"}', "id", "framed"],
+    ['["a",1]', "0", "a"],
   ])("finds in %j by %s the key %s", (line, keyField, key) => {
     expect(parse(line, { keyField })).toEqual([key, line]);
+  });
+
+  it("stores a line that is not UTF-8 with a warning, unless its key would change", () => {
+    const line = Buffer.from('{"id":"a","name":"J\u00fcrgen"}', "latin1");
+    const said: string[] = [];
+    const warn = (_kind: string, text: () => string): void => void said.push(text());
+    expect(parseLineRecord(line, 7, { keyField: "id" }, warn).value).toBe(line);
+    expect(said).toEqual([expect.stringContaining("line 7 is stored as it is, but is not UTF-8")]);
+    expect(() => parseLineRecord(line, 7, { keyField: "name" }, warn)).toThrow("is not UTF-8");
   });
 
   it("warns once of a number that can be written in two ways", () => {
@@ -178,6 +188,16 @@ describe("parseJsonRecord", () => {
     expect(warningsOf(many)).toHaveLength(21);
   });
 
+  it("takes a line without a value for a deletion, and says so", () => {
+    expect(parseJsonRecord(bytes('{"key":"k"}'), 1, quiet).value).toBeNull();
+    expect(warningsOf(['{"key":"k"}'])).toEqual([expect.stringContaining("so it is a deletion")]);
+  });
+
+  it("reads base64 in either alphabet, and broken into lines", () => {
+    const { value } = parseJsonRecord(bytes('{"value":{"base64":"YQ-_\\nYQ+/"}}'), 1, quiet);
+    expect(value).toEqual(Buffer.from("YQ+/YQ+/", "base64"));
+  });
+
   it("warns of a timestamp in seconds and of a partition that is none", () => {
     const printed = '{"topic":"t","partition":0,"offset":"1","timestamp":1767225600000,"value":""}';
     expect(warningsOf([printed, '{"value":"","timestamp":1767225600,"partition":"2"}'])).toEqual([
@@ -190,7 +210,7 @@ describe("parseJsonRecord", () => {
     ["plain", "is not JSON"],
     ["[]", "is a list"],
     ['{"key":5,"value":""}', '.key: expected a text, null, or {"base64": "..."}'],
-    ['{"key":"k"}', 'has no field "value"; null deletes its key'],
+    ['{"key":"k","amount":1}', 'has no field "value"; null deletes its key'],
     ['{"key":"k","payload":"v","headers":["h","x"]}', 'has no field "value"; rename "payload"'],
     ['{"value":{"base64":"QUJDR"}}', ".value: expected a text"],
     ['{"value":{"amount":5}}', ".value: expected a text"],
