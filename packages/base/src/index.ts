@@ -5,6 +5,7 @@ export { looksBinary } from "./binary.ts";
 export type { Brand } from "./brand.ts";
 export { ByteBudget } from "./byte-budget.ts";
 export { CodedError, type ErrorDetails } from "./coded-error.ts";
+export { DeadlineHeap } from "./deadline-heap.ts";
 export {
   accept,
   type Decision,
@@ -14,6 +15,7 @@ export {
   refuse,
 } from "./decision.ts";
 export { type Deferred, deferred } from "./deferred.ts";
+export { type DueEntry, DueQueue } from "./due-queue.ts";
 export { type ErrorCode, isErrorCode } from "./error-codes.ts";
 export { FIRST_FEATURE_LEVELS, type FeatureLevels } from "./feature-levels.ts";
 export * from "./ids.ts";
@@ -49,3 +51,4 @@ export { type Startable } from "./startable.ts";
 export { decodeUtf8, decodeUtf8Strict, encodeBase64, encodeUtf8 } from "./text.ts";
 export { decodeTextFile, textStart, utf8OfFile } from "./text-file.ts";
 export { holdsToken, withoutTokens } from "./token-text.ts";
+export { withTimeout } from "./with-timeout.ts";

@@ -9,6 +9,7 @@ import {
   present,
   sleep,
   type Timers,
+  withTimeout,
 } from "@stratalog/base";
 import {
   CONTROLLER_RESPONSE_SHAPES,
@@ -19,7 +20,6 @@ import {
 import { asControllerError, CONTROLLER_RELAY, CONTROLLER_SUBMIT } from "./controller-server.ts";
 import type { ControllerReplica } from "./metadata-machine.ts";
 import type { Calls } from "./peer-calls.ts";
-import { withTimeout } from "./with-timeout.ts";
 
 /** Access to the controller from any broker. */
 export interface ControllerClient {

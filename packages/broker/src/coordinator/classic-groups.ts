@@ -2,6 +2,7 @@ import {
   type BrokerId,
   type Clock,
   CodedError,
+  DeadlineHeap,
   type Deferred,
   deferred,
   type GroupId,
@@ -22,7 +23,6 @@ import {
   type SessionRange,
 } from "@stratalog/groups";
 import { notCoordinator } from "./coordinator-errors.ts";
-import { DeadlineHeap } from "./deadline-heap.ts";
 import type { GroupsReplica } from "./groups-machine.ts";
 import { type MemberKey, memberKey, parseMemberKey } from "./member-key.ts";
 

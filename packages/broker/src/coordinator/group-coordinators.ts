@@ -5,6 +5,7 @@ import {
   type MemberId,
   sleep,
   type TopicId,
+  withTimeout,
 } from "@stratalog/base";
 import {
   coordinatorPartition,
@@ -19,7 +20,6 @@ import {
 import { topicByName, type MetadataImage } from "@stratalog/metadata";
 import type { ControllerClient } from "../controller/controller-client.ts";
 import type { StateLog } from "../controller/state-log.ts";
-import { withTimeout } from "../controller/with-timeout.ts";
 import type { HostedReplica } from "../replicas/hosting.ts";
 import type {
   CoordinatorMessage,

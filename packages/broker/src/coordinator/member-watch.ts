@@ -1,6 +1,12 @@
-import type { Clock, GroupId, Logger, MemberId, Timers } from "@stratalog/base";
+import {
+  type Clock,
+  DeadlineHeap,
+  type GroupId,
+  type Logger,
+  type MemberId,
+  type Timers,
+} from "@stratalog/base";
 import { type Group, type GroupsState, type Member, groupsByName } from "@stratalog/groups";
-import { DeadlineHeap } from "./deadline-heap.ts";
 import type { GroupsReplica } from "./groups-machine.ts";
 import { type MemberKey, memberKey, parseMemberKey } from "./member-key.ts";
 

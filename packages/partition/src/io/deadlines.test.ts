@@ -33,6 +33,25 @@ describe("Deadlines", () => {
     expect(called).toEqual(["first"]);
   });
 
+  it("leaves a deadline that a callback adds to the next round", () => {
+    const time = new ManualTime();
+    const deadlines = new Deadlines(time, time);
+    const called: string[] = [];
+    deadlines.add(10, () => deadlines.add(0, () => called.push("added")));
+    time.advance(10);
+    expect(called).toEqual([]);
+    time.advance(5);
+    expect(called).toEqual(["added"]);
+  });
+
+  it("keeps nothing of requests that were answered in time", () => {
+    const time = new ManualTime();
+    const deadlines = new Deadlines(time, time);
+    deadlines.add(10, () => {});
+    for (let i = 0; i < 1_000; i++) deadlines.remove(deadlines.add(30_000, () => {}));
+    expect(deadlines.count).toBe(1);
+  });
+
   it("runs one timer for any number of deadlines", () => {
     const time = new ManualTime();
     const deadlines = new Deadlines(time, time);

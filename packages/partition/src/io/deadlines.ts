@@ -1,27 +1,23 @@
-import type { Clock, Timer, Timers } from "@stratalog/base";
+import { type Clock, type DueEntry, DueQueue, type Timer, type Timers } from "@stratalog/base";
 
 /** A callback with its due time on the monotonic clock. */
-export interface Deadline {
-  readonly dueMs: number;
-  readonly onDue: () => void;
-}
+export type Deadline = DueEntry<() => void>;
 
 /** Deadlines that are due within this time of each other share one timer. */
 const RESOLUTION_MS = 5;
 
 /**
- * Many deadlines that share one timer, so a request that is answered in time costs only a set
- * insertion and a removal.
+ * Many deadlines that share one timer, so a request that is answered in time costs only an
+ * insertion and a removal in constant time. Unlike `DeadlineHeap` it needs no keys, and grants no extra
+ * time after the process was blocked.
  *
  * Invariant: while there is a deadline, a timer fires at or before the earliest one (within the
  * resolution).
- *
- * Created by `hostReplicas` (broker).
  */
 export class Deadlines {
   readonly #clock: Clock;
   readonly #timers: Timers;
-  readonly #held = new Set<Deadline>();
+  readonly #held = new DueQueue<() => void>();
   #timer: Timer | undefined;
   #timerDueMs = Number.POSITIVE_INFINITY;
 
@@ -36,14 +32,13 @@ export class Deadlines {
 
   /** Calls `onDue` once, after `delayMs`, unless the deadline is removed before. */
   add(delayMs: number, onDue: () => void): Deadline {
-    const deadline: Deadline = { dueMs: this.#clock.monotonicMs() + delayMs, onDue };
-    this.#held.add(deadline);
+    const deadline = this.#held.add(this.#clock.monotonicMs() + delayMs, onDue);
     if (deadline.dueMs < this.#timerDueMs) this.#arm(deadline.dueMs);
     return deadline;
   }
 
   remove(deadline: Deadline): void {
-    this.#held.delete(deadline);
+    this.#held.remove(deadline);
   }
 
   /** Removes all deadlines without calling them. */
@@ -64,16 +59,15 @@ export class Deadlines {
     this.#timer = undefined;
     this.#timerDueMs = Number.POSITIVE_INFINITY;
     const nowMs = this.#clock.monotonicMs();
-    const due: Deadline[] = [];
-    let nextMs = Number.POSITIVE_INFINITY;
-    for (const deadline of this.#held) {
-      if (deadline.dueMs <= nowMs) due.push(deadline);
-      else nextMs = Math.min(nextMs, deadline.dueMs);
-    }
-    if (nextMs !== Number.POSITIVE_INFINITY) this.#arm(nextMs);
-    for (const deadline of due) {
-      // An earlier callback may have removed it.
-      if (this.#held.delete(deadline)) deadline.onDue();
+    // A deadline that a callback adds waits for the next round, even if it is due at once.
+    const { addedCount } = this.#held;
+    for (let first = this.#held.first; first !== undefined; first = this.#held.first) {
+      if (first.dueMs > nowMs || first.sequence >= addedCount) {
+        if (first.dueMs < this.#timerDueMs) this.#arm(first.dueMs);
+        return;
+      }
+      this.#held.remove(first);
+      first.value();
     }
   }
 }

@@ -1,7 +1,7 @@
-import { ManualTime } from "@stratalog/base/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DeadlineHeap } from "./deadline-heap.ts";
+import { ManualTime } from "./testing/manual-time.ts";
 
 const step = fc.oneof(
   fc.record({ type: fc.constant("set" as const), key: fc.nat(5), delayMs: fc.nat(100) }),

@@ -1,4 +1,5 @@
-import { CodedError, type Timers } from "@stratalog/base";
+import { CodedError } from "./coded-error.ts";
+import type { Timers } from "./ports/timers.ts";
 
 /**
  * Resolves with the answer, or rejects with REQUEST_TIMED_OUT. The request may still take effect
