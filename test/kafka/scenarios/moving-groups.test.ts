@@ -14,7 +14,7 @@ import { WatchedGroup } from "./watched-group.ts";
 const ROUNDS = Number(process.env["GROUP_ROUNDS"] ?? 20);
 const PARTITIONS = 4;
 const PAUSE_MS_MAX = 15_000;
-const SEND_EVERY_MS = 200;
+const SEND_EVERY_MS = 500;
 /** Longer than the interval of heartbeats, by which members notice that their coordinator moved. */
 const DRAINED_MS = 6_000;
 const TIMEOUT_MS = 120_000 + ROUNDS * 120_000;
