@@ -28,12 +28,14 @@ it("settings add up, survive a snapshot, and leave nothing when they are reset",
   expect(altered(image, {}, [SESSION, INTERVAL]).settings.group.size).toBe(0);
 });
 
-it.each([{ [SESSION]: "5" }, { [SESSION]: "" }, { toString: "1" }, { "retention.ms": "1" }])(
-  "%j is refused",
-  (set) => {
-    expect(alter(EMPTY, set as StoredSettings)).toMatchObject({ code: "INVALID_CONFIG" });
-  },
-);
+it.each([
+  [SESSION, "5"],
+  [SESSION, ""],
+  ["toString", "1"],
+  ["retention.ms", "1"],
+])("%s=%s is refused", (name, value) => {
+  expect(alter(EMPTY, { [name]: value })).toMatchObject({ code: "INVALID_CONFIG" });
+});
 
 it("nothing is stored while a broker may run a release that cannot read it", () => {
   const early = { ...EMPTY, featureLevel: LEVEL.storedSettings - 1 };
