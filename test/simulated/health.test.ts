@@ -15,10 +15,10 @@ function servicesOf(cluster: OperatedCluster, id: number): Services {
   return cluster.machine(id).services!;
 }
 
-/** The brokers in sync for the first partition, according to one broker. */
-function inSyncAt(cluster: OperatedCluster, id: number): readonly number[] {
+/** The brokers in sync for a partition, according to one broker. */
+function inSyncAt(cluster: OperatedCluster, id: number, index = 0): readonly number[] {
   const services = servicesOf(cluster, id);
-  const partition = topicByName(services.metadata.image, "orders")!.partitions[0]!;
+  const partition = topicByName(services.metadata.image, "orders")!.partitions[index]!;
   return services.cluster
     .availability()
     .replicasOf(partition)
@@ -42,17 +42,20 @@ function starve(cluster: OperatedCluster, id: number): () => void {
 
 test("a restarted broker is out of sync for every broker until it has caught up", async () => {
   using cluster = await OperatedCluster.found(3, 0, NO_REPAIRS);
-  await cluster.produce(0, ["first"]);
-  const leader = cluster.leaderId(0)!;
-  const late = [1, 2, 3].findLast((id) => id !== leader)!;
+  for (const partition of PARTITIONS) await cluster.produce(partition, ["first"]);
+  const controller = cluster.services.cluster.describe(CALL).controllerId!;
+  // A message carries all groups of its sender, and the controller's entries must get through.
+  const index = PARTITIONS.find((each) => cluster.leaderId(each) !== controller)!;
+  const leader = cluster.leaderId(index)!;
+  const late = 6 - controller - leader;
   const others = [1, 2, 3].filter((id) => id !== late);
   cluster.crash(late);
-  await cluster.produce(0, ["x".repeat(2_600)]);
+  await cluster.produce(index, ["x".repeat(2_600)]);
   const feed = starve(cluster, late);
   await cluster.start(late);
   await cluster.pass(5_000);
   expect(cluster.image.brokers.get(brokerId(late))?.isFenced).toBe(false);
-  expect([1, 2, 3].map((id) => inSyncAt(cluster, id))).toEqual([others, others, others]);
+  expect([1, 2, 3].map((id) => inSyncAt(cluster, id, index))).toEqual([others, others, others]);
   expect(await readiness(cluster, late)).toEqual([200, 503]);
   expect(await cluster.machine(leader).metricsText!()).toMatch(
     /^stratalog_under_replicated_partitions 1$/m,
@@ -60,14 +63,14 @@ test("a restarted broker is out of sync for every broker until it has caught up"
 
   feed();
   await cluster.pass(3_000);
-  for (const id of [1, 2, 3]) expect(inSyncAt(cluster, id)).toEqual([1, 2, 3]);
+  for (const id of [1, 2, 3]) expect(inSyncAt(cluster, id, index)).toEqual([1, 2, 3]);
   expect(await readiness(cluster, late)).toEqual([200, 200]);
 
   // A later lag shows in the replicas in sync, and does not take the broker out of service.
   starve(cluster, late);
-  await cluster.produce(0, ["x".repeat(2_600)]);
+  await cluster.produce(index, ["x".repeat(2_600)]);
   await cluster.pass(3_000);
-  expect(inSyncAt(cluster, late)).not.toContain(late);
+  expect(inSyncAt(cluster, late, index)).not.toContain(late);
   expect(await readiness(cluster, late)).toEqual([200, 200]);
 });
 
