@@ -95,3 +95,16 @@ describe("a compacted log that ends at offset 4", () => {
     expect(await ask({ removedBelow: 8, agreedBelow: 8 })).toBe("agrees");
   });
 });
+
+it("a log whose values all lie above its stored commit index can miss tombstones", async () => {
+  const fixture = await StoreFixture.open();
+  const group = await fixture.group(1);
+  await fixture.write([
+    { ...fixture.dataWrite(group), hardState: { term: 1, vote: 0, commit: 0 } },
+  ]);
+  const audit = new LogAudit(fixture.store.view(group), { isFromDisk: true });
+  await audit.measure();
+  const tombstones = { removedBelow: 3, agreedBelow: 3 };
+  const answer = { group, term: 9, lastIndex: 9, samples: [], tombstones };
+  expect((await audit.judge(answer)).type).toBe("missed-tombstones");
+});

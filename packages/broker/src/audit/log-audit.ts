@@ -42,10 +42,13 @@ export class LogAudit {
     if (this.#tombstones === "safe") return;
     const { log } = this;
     const last = await sampleAt(log, Math.min(log.hardState.commit, log.lastIndex));
-    // Without a committed entry the log has no old value either.
-    if (last === undefined) this.#tombstones = "safe";
-    else
-      this.#committedOffsets = [...this.#committedOffsets, last.baseOffset + last.span].slice(-2);
+    // The stored commit index lags, so a log without a committed entry can hold old values too.
+    const offset =
+      last === undefined
+        ? (await sampleAt(log, log.firstIndex))?.baseOffset
+        : last.baseOffset + last.span;
+    if (offset === undefined) this.#tombstones = "safe";
+    else this.#committedOffsets = [...this.#committedOffsets, offset].slice(-2);
   }
 
   async judge(answer: AuditAnswer): Promise<Verdict> {
@@ -86,7 +89,7 @@ export class LogAudit {
     const [offset] = this.#committedOffsets;
     const isChecked = this.#tombstones !== "safe" && tombstones !== undefined;
     this.#tombstones = "safe";
-    if (!isChecked || offset === undefined || offset === 0) return { type: "agrees" };
+    if (!isChecked || offset === undefined) return { type: "agrees" };
     if (offset < tombstones.removedBelow) {
       const reason =
         `the log ends at offset ${offset}, and the leader has removed tombstones up to ` +
