@@ -62,7 +62,7 @@ export interface Broker {
  * Rejects with DIRECTORY_IN_USE, DIRECTORY_UNUSABLE, STORAGE_DAMAGED, UNSUPPORTED_VERSION when a
  * later release wrote to the directory, ADDRESS_IN_USE, or INVALID_CONFIG when the disk is too
  * small for its reserve. Everything is released before it rejects. Later fatal errors go to the
- * environment's `onFatal`. Called by `runBroker` (cli).
+ * environment's `onFatal`.
  */
 export async function startBroker(environment: Environment, config: BrokerConfig): Promise<Broker> {
   const broker = new RunningBroker(environment, config);

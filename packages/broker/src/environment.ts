@@ -134,10 +134,7 @@ interface HttpPort {
 
 const SERVER: readonly CertificatePurpose[] = ["serverAuth"];
 
-/**
- * The machine's clock, disk and network, with structured log lines on standard output. Called by
- * `runBroker` (cli).
- */
+/** The machine's clock, disk and network, with structured log lines on standard output. */
 export function nodeEnvironment(
   config: BrokerConfig,
   options: {

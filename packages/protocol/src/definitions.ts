@@ -43,7 +43,7 @@ export const packageDefinition: PackageDefinition = loadFileDescriptorSetFromBuf
 /**
  * Definitions for the reflection service. Every message of the package carries the descriptors of
  * all files, and that service decodes each copy. Keeping one message per set of descriptors loses
- * nothing, and halves the start time of a broker. Called by `GrpcListener` (gateways).
+ * nothing, and halves the start time of a broker.
  */
 export function reflectionDefinition(): PackageDefinition {
   const seen = new Set<unknown>();

@@ -56,7 +56,7 @@ const constructors = new Map<ServiceName, ReturnType<typeof makeGenericClientCon
 
 /**
  * Creates a client for one service of a broker. It connects at the first call; call `close()` when
- * done. Called by `grpcTransport` (client).
+ * done.
  */
 export function createServiceClient<Name extends ServiceName>(
   name: Name,

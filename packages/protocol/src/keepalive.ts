@@ -36,8 +36,7 @@ const ANSWER_MS = 20_000;
 /**
  * Closes a connection whose other side is gone: a host that loses power does not close its
  * connections. Any incoming byte shows that it is alive, not only the answer to a ping. Returns a
- * function that stops the watch. Called by `ProduceChannel` (client), `Http2Sessions` (gateways)
- * and `WatchedCredentials`.
+ * function that stops the watch.
  */
 export function keepAlive(
   session: AskedSession,

@@ -1,7 +1,7 @@
 /**
  * Replaces a request that is not a valid message. grpc-js would end the call with INTERNAL and
  * without our error code; as a value the request reaches the service, which answers
- * INVALID_REQUEST. Created by `serverDefinition`.
+ * INVALID_REQUEST.
  */
 export class Malformed {
   /** The decoder's message. */

@@ -130,7 +130,7 @@ export function fromWireError(wire: WireError): CodedError {
   return new CodedError(wire.code, wire.message, { details });
 }
 
-/** The status with which to end a call. Called by `failure` (gateways). */
+/** The status with which to end a call. */
 export function toCallStatus(error: unknown): CallStatus {
   const wire = toWireError(error);
   const code = wire.code ?? "INTERNAL";

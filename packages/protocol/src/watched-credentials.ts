@@ -10,7 +10,7 @@ type Socket = Parameters<Connector["connect"]>[0];
  * Credentials that watch their connections. grpc-js closes a connection whose ping is not answered
  * in time, even while data arrives ahead of the answer. It is therefore configured to ping and
  * never to close, and this class closes a connection without any incoming byte. Credentials are the
- * only place where grpc-js exposes its sockets. Created by `createServiceClient`.
+ * only place where grpc-js exposes its sockets.
  */
 export class WatchedCredentials extends ChannelCredentials {
   readonly #inner: ChannelCredentials;

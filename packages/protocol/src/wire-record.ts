@@ -31,7 +31,7 @@ const HEADER_VALUE_BYTES_MAX = 64 * 1024;
 
 /**
  * Decodes a record of a request. `nowMs` (since 1970) replaces an absent timestamp. Throws
- * INVALID_REQUEST above a limit. Called by `produceMethods` (gateways).
+ * INVALID_REQUEST above a limit.
  */
 export function recordFromWire(record: WireRecord, nowMs: number): RecordToAppend {
   const key = record.key ?? null;

@@ -83,7 +83,7 @@ export interface Services extends AccessControl {
   readonly metrics: ServiceMetrics;
 }
 
-/** Creates the services, once for all gateways of a broker. Called by `ClientPorts` (broker). */
+/** Creates the services, once for all gateways of a broker. */
 export function createServices(options: ServicesOptions): Services {
   const { brokerId, clock, metrics, replicas, metadata, leaders, controller } = options;
   const accessControl = createAccessControl(options);

@@ -3,7 +3,7 @@ import type { Services } from "@stratalog/services";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 import type { BrokerAccess } from "./broker-access.ts";
 
-/** Adds the metrics of access control. None names a user. Called by `ClientPorts`. */
+/** Adds the metrics of access control. None names a user. */
 export function addAccessMetrics(
   metrics: BrokerMetrics,
   { metadata, audit, quotas }: Services,

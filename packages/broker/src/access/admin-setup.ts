@@ -19,7 +19,7 @@ export interface AdminSetupOptions {
 
 /**
  * Applies `access.admin.file` once this broker has registered. A new cluster normally has its
- * administrator by then, from the log entry that formed it. Created by `BrokerAccess`.
+ * administrator by then, from the log entry that formed it.
  */
 export class AdminSetup {
   readonly #options: AdminSetupOptions;

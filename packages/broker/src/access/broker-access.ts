@@ -24,7 +24,7 @@ type Parts = Pick<
 /**
  * A broker's side of access control: what its services need from it, `access.admin.file`, and which
  * rules hold for clients until it has registered. Until then its metadata may be any old state
- * from the controller's log, such as one from before `enforce`. Created by `startBroker`.
+ * from the controller's log, such as one from before `enforce`.
  */
 export class BrokerAccess {
   readonly host: AccessHost;

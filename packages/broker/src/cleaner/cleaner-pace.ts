@@ -25,7 +25,7 @@ export interface CleanerPaceOptions {
 
 /**
  * The budget of compaction. It is a share of time, because the cost of a byte depends on the size
- * of the records and on their codec. Created by `openCleaner`.
+ * of the records and on their codec.
  */
 export class CleanerPace implements CleaningPace {
   throttledMs = 0;

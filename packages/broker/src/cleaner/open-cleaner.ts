@@ -18,7 +18,7 @@ const REPORTS = jsonCall(
   ),
 );
 
-/** Sets up compaction with its budget, its call and its metrics. Called by `hostReplicas`. */
+/** Sets up compaction with its budget, its call and its metrics. */
 export function openCleaner(parts: JoinedParts): Cleaner {
   const { environment, config, storage, peers, metrics, stops } = parts;
   const { calls } = peers.hub;

@@ -11,7 +11,7 @@ export interface ReplicaCleaning {
   close(): void;
 }
 
-/** Connects a replica that is being opened to the broker's cleaner. Called by `hostReplicas`. */
+/** Connects a replica that is being opened to the broker's cleaner. */
 export function replicaCleaning(
   parts: { readonly cleaner: Cleaner; readonly logs: LogStore; readonly brokerId: BrokerId },
   group: GroupNumber,

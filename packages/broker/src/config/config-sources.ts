@@ -62,10 +62,7 @@ function isOfService(variable: string, value: string): boolean {
   return OF_SERVICE.test(variable) || (variable.endsWith("_PORT") && SERVICE_ADDRESS.test(value));
 }
 
-/**
- * The environment variable of a setting: `node.id` is `STRATALOG_NODE_ID`. Called by
- * `configReference`.
- */
+/** The environment variable of a setting: `node.id` is `STRATALOG_NODE_ID`. */
 export function environmentName(key: SettingName): string {
   return ENV_PREFIX + key.toUpperCase().replaceAll(".", "_");
 }

@@ -24,7 +24,7 @@ const ADVERTISED_LISTENERS = {
 
 type AdvertisedListener = keyof typeof ADVERTISED_LISTENERS;
 
-/** Default port of broker `nodeId`. Called by `loadBrokerConfig`. */
+/** Default port of broker `nodeId`. */
 export function defaultPort(listener: keyof typeof PORT_BASES, nodeId: number): number {
   return PORT_BASES[listener] + 10 * nodeId;
 }

@@ -60,7 +60,7 @@ type OptionalListenerSettings<Name extends string> = {
 /**
  * The schemas of `listeners.<name>.*`, for a listener that is closed unless its port is set.
  * `meaning` has the words for the reference: the descriptions of the port and of the bound host,
- * and a name for the clients, such as "Kafka's clients". Used by `brokerSettings`.
+ * and a name for the clients, such as "Kafka's clients".
  */
 export function optionalListener<Name extends string>(
   name: Name,

@@ -33,8 +33,7 @@ const PORT_MAX = 65_535;
 
 /**
  * Merges the sources and checks every value. Errors: INVALID_CONFIG with one line per problem: the
- * setting, its value, its source and the allowed values. Called by `runBroker` (cli) and `runDev`
- * (cli).
+ * setting, its value, its source and the allowed values.
  */
 export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
   const { file, environment = {}, flags = [], exists = existsSync } = sources;

@@ -344,7 +344,7 @@ export type SettingName = keyof typeof brokerSettings.shape;
 // `Object.keys` returns text; the keys of the shape are exactly the setting names.
 export const SETTING_NAMES = Object.keys(brokerSettings.shape) as readonly SettingName[];
 
-/** Whether a text names a setting. Called by `loadBrokerConfig`. */
+/** Whether a text names a setting. */
 export function isSettingName(name: string): name is SettingName {
   return Object.hasOwn(brokerSettings.shape, name);
 }

@@ -5,7 +5,7 @@ import {
   topicSettingRule,
 } from "@stratalog/metadata";
 
-/** Reference of the settings of topics as Markdown. Called by `configurationPage`. */
+/** Reference of the settings of topics as Markdown. */
 export function topicSettingsReference(): string {
   const names = Object.keys(TOPIC_CONFIG);
   const withoutEffect = ALL_TOPIC_SETTINGS.filter((name) => !names.includes(name));

@@ -54,10 +54,7 @@ const FINAL: ReadonlySet<ErrorCode> = new Set([
 /** The broker that was asked did not answer. */
 const SILENT: ReadonlySet<ErrorCode> = new Set(["BROKER_NOT_AVAILABLE", "REQUEST_TIMED_OUT"]);
 
-/**
- * Registers this broker and keeps its session with the current controller. Created by
- * `ControllerNode`.
- */
+/** Registers this broker and keeps its session with the current controller. */
 export class BrokerRegistrar {
   /** When a heartbeat last showed that this broker has the controller's access state. Monotonic. */
   accessConfirmedMs: number | undefined;

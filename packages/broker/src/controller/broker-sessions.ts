@@ -84,8 +84,7 @@ export function serveHeartbeats(calls: Calls, current: () => BrokerSessions | un
 /**
  * Fences brokers whose heartbeats stop: marks them in the metadata, so that clients are not sent to
  * them. Fencing moves no leadership; Raft elections do that. Heartbeat times are only in the memory
- * of the controller's leader, so after a failover every broker gets a full session. Created by
- * `ControllerNode`.
+ * of the controller's leader, so after a failover every broker gets a full session.
  */
 export class BrokerSessions {
   readonly #options: BrokerSessionsOptions;

@@ -66,7 +66,7 @@ export interface ControllerClientOptions {
 
 /**
  * Finds the controller and retries commands that had no effect. Reports an unknown outcome when a
- * command may have had one. Created by `ControllerNode`.
+ * command may have had one.
  */
 export class RetryingControllerClient implements ControllerClient {
   readonly #options: ControllerClientOptions;

@@ -62,7 +62,7 @@ export interface HostedController {
 /**
  * The controller on one broker. A voter has a replica of the metadata's state machine; any other
  * broker fetches the metadata from the voters (`MetadataFollower`). The view and the client stay
- * the same when a broker changes from one to the other. Created by `ControllerGroup`.
+ * the same when a broker changes from one to the other.
  */
 export class ControllerNode {
   readonly view: ClusterView;

@@ -22,8 +22,7 @@ export interface FeatureLevelGateOptions {
 
 /**
  * Publishes metadata of a higher feature level only after the directory is marked with that level:
- * components that see the level may write what an older release cannot read. Created by
- * `ControllerNode`.
+ * components that see the level may write what an older release cannot read.
  */
 export class FeatureLevelGate {
   readonly #options: FeatureLevelGateOptions;

@@ -66,7 +66,7 @@ type MetadataChange = AppliedChange<MetadataImage, MetadataRecord>;
 
 /**
  * Merges the changes from this broker's replica and those that `MetadataFollower` fetches into one
- * sequence, shows it in the view, and serves it to other brokers. Created by `ControllerNode`.
+ * sequence, shows it in the view, and serves it to other brokers.
  */
 export class MetadataFeed {
   readonly #gate: FeatureLevelGate;

@@ -36,7 +36,7 @@ export interface MetadataFollowerOptions {
 
 /**
  * Fetches the metadata from any voter that answers. The voters that this broker knows may all be
- * gone, so each round also asks one other broker. Created by `ControllerNode`.
+ * gone, so each round also asks one other broker.
  */
 export class MetadataFollower {
   readonly #options: MetadataFollowerOptions;

@@ -13,10 +13,7 @@ export interface ClusterView {
   onChange(callback: (image: MetadataImage, previous: MetadataImage) => void): () => void;
 }
 
-/**
- * The only copy of the image on a broker.
- * Invariant: the index decreases only by `startOver`. Created by `ControllerNode`.
- */
+/** The only copy of the image on a broker. Invariant: the index decreases only by `startOver`. */
 export class MetadataView implements ClusterView {
   #image = emptyImage();
   #appliedIndex = 0;

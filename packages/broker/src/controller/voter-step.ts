@@ -36,7 +36,7 @@ export type VoterStep =
   | { readonly type: "follow" }
   | { readonly type: "run" | "join" | "delete" | "missing"; readonly replica: ReplicaIdentity };
 
-/** Compares the controller's log in a directory with the metadata. Called by `ControllerGroup`. */
+/** Compares the controller's log in a directory with the metadata. */
 export function nextVoterStep(facts: VoterFacts): VoterStep {
   const { self, image, isCurrent, isFounder, logEpoch } = facts;
   const stored = { brokerId: self, replicaEpoch: logEpoch ?? FOUNDING_EPOCH };

@@ -52,7 +52,7 @@ interface LiveGroup {
  * once the earlier records are committed, and keeps the deadlines.
  *
  * A group whose record could not be stored is dropped with its requests, and the next request
- * rebuilds it from the committed state. Created by `CoordinatorReplica`.
+ * rebuilds it from the committed state.
  */
 export class ClassicGroups {
   readonly #replica: GroupsReplica;

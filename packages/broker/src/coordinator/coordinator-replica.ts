@@ -91,7 +91,7 @@ type DepartedMember = Extract<GroupRecord, { readonly type: "member-left" }>;
 /**
  * One partition of the groups' topic on this broker. Every replica has the state. Only the leader
  * has deadlines and streams, which are not stored: after a failover members reconnect to the next
- * leader with the partitions they own, and nothing moves. Created by `GroupCoordinators`.
+ * leader with the partitions they own, and nothing moves.
  */
 export class CoordinatorReplica {
   readonly partition: number;
@@ -374,7 +374,7 @@ export function snapshotPrefix(group: number): string {
   return `coordinator/${group}`;
 }
 
-/** Removes the snapshot of a replica that does not run. Called by `hostReplicas`. */
+/** Removes the snapshot of a replica that does not run. */
 export function forgetCoordinator(store: KeyValueStore, group: number): Promise<void> {
   return new StateSnapshotStore(store, snapshotPrefix(group)).clear();
 }

@@ -66,8 +66,7 @@ const EARLIEST_MARK = -2;
 
 /**
  * The consumer groups that this broker coordinates. Each group belongs to one partition of an
- * internal topic (the groups' topic), whose leader is the group's coordinator. Created by
- * `hostReplicas`.
+ * internal topic (the groups' topic), whose leader is the group's coordinator.
  */
 export class GroupCoordinators implements GroupCoordinator {
   /** Serves the group requests of Kafka's clients. */

@@ -32,7 +32,7 @@ export type GroupsReplica = ReplicatedStateMachine<
 
 /**
  * The state machine of one partition of the groups' topic. `topics` is the leader's view when it
- * handles a command. Called by `CoordinatorReplica`.
+ * handles a command.
  */
 export function groupsMachine(
   name: string,

@@ -26,10 +26,7 @@ export interface GroupsTopicOptions {
   readonly replicationFactor: number | undefined;
 }
 
-/**
- * Creates, on first use, the internal topic that stores consumer groups and their offsets. Created
- * by `GroupCoordinators`.
- */
+/** Creates, on first use, the internal topic that stores consumer groups and their offsets. */
 export class GroupsTopic {
   readonly #options: GroupsTopicOptions;
   #creation: Promise<void> | undefined;

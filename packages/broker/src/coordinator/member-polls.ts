@@ -40,7 +40,7 @@ const PAUSED_EPOCH = -2;
 /**
  * Serves Kafka's ConsumerGroupHeartbeat, whose members poll for their assignment with every
  * heartbeat. Native members have theirs pushed on a gRPC stream instead. Both kinds use the same
- * commands and may share a group. Created by `CoordinatorReplica`.
+ * commands and may share a group.
  */
 export class MemberPolls {
   readonly #replica: CoordinatorReplica;

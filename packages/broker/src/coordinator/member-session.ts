@@ -44,7 +44,7 @@ const PING_MS_MAX = 3_000;
  *
  * An assignment is pushed whenever the applied state has a later revision than the last one pushed.
  * So every pushed assignment is committed, and one that is lost with its stream is pushed again on
- * the next stream. Created by `GroupCoordinators`.
+ * the next stream.
  */
 export class CoordinatedSession implements MemberSession, AttachedSession {
   readonly #find: ReplicaFinder;

@@ -17,7 +17,7 @@ const RETRY_MS = 1_000;
  * The deadlines of members, kept only in the leader's memory. A member is removed when it sends
  * nothing for its session timeout, keeps revoked partitions beyond its rebalance timeout, or does
  * not return within `reconnectMs` after its connection closed (as by Ctrl-C). A new leader gives
- * every member a full session. Created by `CoordinatorReplica`.
+ * every member a full session.
  */
 export class MemberWatch {
   readonly #replica: GroupsReplica;

@@ -17,10 +17,7 @@ import type { CoordinatorReplica } from "./coordinator-replica.ts";
 
 type CommitCommand = Extract<GroupCommand, { readonly type: "commit-offsets" }>;
 
-/**
- * Commits the valid offsets of a request, and returns an outcome for each partition. Called by
- * `RequestedGroups`.
- */
+/** Commits the valid offsets of a request, and returns an outcome for each partition. */
 export async function commitEach(
   replica: CoordinatorReplica,
   { groupId: id, committer, offsets: all }: CommitEach,

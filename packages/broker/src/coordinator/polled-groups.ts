@@ -42,7 +42,7 @@ export type CoordinatorCall = <T>(
  *
  * `join`, `sync`, `heartbeat` and `leave` serve "classic" groups, whose members assign the
  * partitions themselves. `poll` is the heartbeat in groups whose partitions the coordinator
- * assigns. Created by `GroupCoordinators`.
+ * assigns.
  */
 export class RequestedGroups implements PolledGroups {
   readonly #find: ReplicaFinder;

@@ -39,7 +39,6 @@ interface Offer extends SourceOffer {
  * One attempt to copy a log from other brokers (the sources), in rounds. A round asks every source
  * for an offer: the byte ranges of its segments (extents) that the copy still lacks. It then pulls
  * the extents of one offer. Sources keep no state, so each round may use a different source.
- * Created by `ReplicaCopies`.
  */
 export class CopyAttempt {
   readonly #options: CopyAttemptOptions;

@@ -34,7 +34,7 @@ export type Throttle = "producers" | "disk" | "loop" | "limit";
  * - busy, producers write unhindered: it rises step by step to a small share of the limit.
  * - any other load means that producers are held up: it is halved at each `adjust`.
  *
- * The class has no clock and does no I/O. Created by `CopyPacer`.
+ * The class has no clock and does no I/O.
  */
 export class CopyBudget {
   /** Time that copies have waited, by its cause. */

@@ -19,7 +19,7 @@ export interface SourceLoad {
 
 /**
  * Paces the copies of logs to this broker. They share one rate limit, the budget, which is adjusted
- * at intervals to the worst load among this broker and the sources. Created by `ReplicaCopies`.
+ * at intervals to the worst load among this broker and the sources.
  */
 export class CopyPacer {
   readonly budget: CopyBudget;

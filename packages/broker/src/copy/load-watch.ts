@@ -39,7 +39,7 @@ export function worstLoad(loads: readonly Load[]): Load {
 
 /**
  * Measures this broker's load, so that copies of replicas can slow down in favour of producers. It
- * measures only while `load` keeps being called. Created by `ReplicaCopies`.
+ * measures only while `load` keeps being called.
  */
 export class LoadWatch {
   readonly #time: Time;

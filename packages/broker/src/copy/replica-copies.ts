@@ -38,7 +38,7 @@ interface RunningCopy {
   readonly ended: Promise<unknown>;
 }
 
-/** Copies replicas to this broker, and serves the copies of others. Created by `openCopies`. */
+/** Copies replicas to this broker, and serves the copies of others. */
 export class ReplicaCopies {
   /** Bytes of segments that were received and sent. */
   readonly bytes = { in: 0, out: 0 };

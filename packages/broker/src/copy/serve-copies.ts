@@ -45,8 +45,6 @@ export interface CopySources {
  * - READ: the bytes of one such range, or of a piece of it.
  * - LOAD: how busy this broker is, so that the caller can slow down.
  * - STATE: the partition's state as of the last copied entry.
- *
- * Called by `ReplicaCopies`.
  */
 export function serveCopies(
   sources: CopySources,

@@ -21,7 +21,7 @@ export interface SourceClientOptions extends AskingReplica {
 
 /**
  * Calls the brokers that one replica is copied from (its sources), and polls the load of the source
- * that it last read from. Created by `CopyAttempt`.
+ * that it last read from.
  */
 export class SourceClient implements SourceLoad {
   load: Load = "busy";

@@ -48,8 +48,7 @@ export interface BrokerDirectoryOptions {
  * The data directory of one broker, locked while it is open. Its identity is created with the
  * directory and never changes. It records the highest feature level that it was used at, so that an
  * older release refuses it instead of reporting damage.
- * Layout: meta.json (identity), kv/ (LevelDB), wal/ and groups/ (log store). Created by
- * `openStorage`.
+ * Layout: meta.json (identity), kv/ (LevelDB), wal/ and groups/ (log store).
  */
 export class BrokerDirectory implements IdentityStore {
   readonly path: string;

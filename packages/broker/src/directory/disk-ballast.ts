@@ -39,8 +39,7 @@ export interface DiskBallastOptions {
  * A file of random bytes that is deleted when the disk is completely full.
  * The reserve only limits this broker's own producers. If another program fills the disk,
  * checkpoints have no room, and retention cannot delete segments without a checkpoint. Deleting the
- * ballast gives them that room. The file is created again once there is space. Created by
- * `openStorage`.
+ * ballast gives them that room. The file is created again once there is space.
  */
 export class DiskBallast {
   readonly #fileSystem: FileSystem;

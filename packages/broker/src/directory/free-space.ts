@@ -5,7 +5,7 @@ const CHECK_INTERVAL_MS = 5_000;
 
 /**
  * Free bytes of the disk that holds a directory, for metrics. It polls in the background, so that a
- * scrape never waits for a disk that does not answer. Created by `openStorage`.
+ * scrape never waits for a disk that does not answer.
  */
 export class FreeSpace {
   readonly #fileSystem: Pick<FileSystem, "space">;

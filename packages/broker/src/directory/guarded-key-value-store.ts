@@ -14,7 +14,7 @@ export interface KeyValueGuard {
 
 /**
  * A key-value store that waits for room before it writes, because LevelDB does not recover from a
- * full disk. Created by `openStorage`.
+ * full disk.
  */
 export class GuardedKeyValueStore implements KeyValueStore {
   readonly #inner: KeyValueStore;

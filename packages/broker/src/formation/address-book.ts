@@ -30,7 +30,7 @@ interface Entry {
  * in the metadata, and announced in its hello (the handshake). Any of them may be the only one that
  * works: the registered one may be unreachable from here, and a broker that has moved cannot
  * register until others dial its announced one. An address is kept while it works; otherwise they
- * are tried one after another. Created by `Peers`.
+ * are tried one after another.
  */
 export class AddressBook {
   readonly #self: BrokerId;

@@ -38,7 +38,7 @@ export function refuseForGood(
 /**
  * Admits one data directory for each broker id. This broker's metadata may predate the replacement
  * of a directory, and the broker with the new directory may be its only source of newer metadata.
- * So a hello with a higher `firstEpoch` overrides the metadata. Created by `Peers`.
+ * So a hello with a higher `firstEpoch` overrides the metadata.
  */
 export class DirectoryCheck {
   /** For each registered broker, the hello with the highest `firstEpoch`: its newest directory. */

@@ -25,7 +25,7 @@ export type FormationStep =
  * record at the other seeds, and joins as an ordinary broker.
  *
  * `others` has the status of each broker that answered. `callers` are brokers of an existing
- * cluster that dial this one. Called by `Formation`.
+ * cluster that dial this one.
  */
 export function nextFormationStep(
   self: FormationStatus,

@@ -67,9 +67,7 @@ export interface FormedCluster {
   readonly featureLevel: number;
 }
 
-/**
- * Finds or forms this broker's cluster. A data directory does this once. Created by `startBroker`.
- */
+/** Finds or forms this broker's cluster. A data directory does this once. */
 export class Formation {
   readonly #options: FormationOptions;
   readonly #seedIds: readonly BrokerId[];

@@ -30,7 +30,7 @@ export function olderCopyRefusal(id: BrokerId): string {
  * other, so the earlier ones look like older copies. If all voters of the controller are present
  * and the current ones are no majority, the current ones accept the rest. Older copies still refuse
  * each other until they have registered again, so every majority includes a current voter and keeps
- * its records. Created by `Peers`.
+ * its records.
  */
 export class OlderCopies {
   readonly #self: BrokerId;

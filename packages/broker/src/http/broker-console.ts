@@ -17,7 +17,7 @@ const IS_OFF = "the console is off on this broker: set console.mode, or run `str
 const AWAITS_ENFORCE =
   "the console is off until the cluster enforces access: set console.mode, or run `strata console`";
 
-/** The web console of a broker. Created by `startBroker`. */
+/** The web console of a broker. */
 export class BrokerConsole {
   /** Undefined when the console is off. */
   readonly site: Site | undefined;

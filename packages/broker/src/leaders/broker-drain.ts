@@ -30,7 +30,7 @@ export interface BrokerDrainOptions {
 /**
  * Keeps this broker without leaderships for some time. The deadline is not stored, so a restart
  * ends the drain. If the broker stops and never returns, the drain delays the replacement of its
- * replicas until the deadline at most. Created by `moveLeaderships`.
+ * replicas until the deadline at most.
  */
 export class BrokerDrain implements Drains {
   readonly #options: BrokerDrainOptions;

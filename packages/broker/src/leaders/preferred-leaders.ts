@@ -23,7 +23,7 @@ export interface PreferredLeadersOptions {
 
 /**
  * Gives leaderships back to the preferred leaders, one at a time. Each leader does so for the
- * groups that it leads, from what it knows of the other brokers. Created by `moveLeaderships`.
+ * groups that it leads, from what it knows of the other brokers.
  */
 export class PreferredLeaders {
   readonly #options: PreferredLeadersOptions;

@@ -5,7 +5,7 @@ import { consoleUrlOf } from "../config/console-config.ts";
 import { settingRule } from "../config/setting-rules.ts";
 import type { SettingName } from "../config/settings.ts";
 
-/** What this broker tells clients about its configuration and disk. Called by `ClientPorts`. */
+/** What this broker tells clients about its configuration and disk. */
 export function brokerFacts(
   config: BrokerConfig,
   fileSystem: FileSystem,

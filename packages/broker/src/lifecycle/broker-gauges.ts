@@ -4,10 +4,7 @@ import type { LeaderTable } from "../replicas/leader-table.ts";
 import type { ReplicaRegistry } from "../replicas/replica-registry.ts";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 
-/**
- * Adds metrics that components count themselves; they are read on each scrape. Called by
- * `hostReplicas`.
- */
+/** Adds metrics that components count themselves; they are read on each scrape. */
 export function addBrokerGauges(
   metrics: BrokerMetrics,
   parts: {

@@ -10,7 +10,7 @@ const UNREADY_REASONS: Readonly<Record<Exclude<BrokerPhase, "running">, string>>
   stopping: "the broker is stopping",
 };
 
-/** Health and readiness of the broker, as probes see them. Created by `startBroker`. */
+/** Health and readiness of the broker, as probes see them. */
 export class BrokerStatus implements BrokerHealth {
   #phase: BrokerPhase = "starting";
   #fatalReason: string | undefined;

@@ -59,10 +59,7 @@ export type OpenClientPorts = { readonly client: number } & {
   readonly [Name in ClientListenerName]?: number;
 };
 
-/**
- * All client ports, over one set of services. They start and stop together. Created by
- * `startBroker`.
- */
+/** All client ports, over one set of services. They start and stop together. */
 export class ClientPorts {
   readonly services: Services;
   readonly #ports = new Map<ClientListenerName, ClientPort>();

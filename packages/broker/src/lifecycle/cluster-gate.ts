@@ -41,8 +41,7 @@ export interface StartRestriction {
 /**
  * Stands in for the cluster's services, because the client ports listen before those exist. Until
  * `open` is called, lookups find nothing and requests fail with CLUSTER_NOT_FORMED or
- * COORDINATOR_NOT_AVAILABLE, which clients retry. Afterwards everything passes through. Created by
- * `startBroker`.
+ * COORDINATOR_NOT_AVAILABLE, which clients retry. Afterwards everything passes through.
  */
 export class ClusterGate {
   #services: ClusterServices | undefined;

@@ -33,7 +33,7 @@ export interface OpenController {
  * broker without one fetches the metadata from the voters.
  *
  * The metadata is flushed to disk before a log is created or deleted because of it, so a restart at
- * any point comes to the same decision. Created by `startBroker`.
+ * any point comes to the same decision.
  */
 export class ControllerGroup implements OpenController {
   readonly node: ControllerNode;

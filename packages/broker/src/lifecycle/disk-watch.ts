@@ -16,7 +16,7 @@ const IDLE_CHECK_MS = 250;
  * are separated by a growing pause.
  *
  * A stuck write is measured in checks, not milliseconds. A blocked event loop then does not look
- * like a stuck disk: it runs only one check when it resumes. Created by `moveLeaderships`.
+ * like a stuck disk: it runs only one check when it resumes.
  */
 export class DiskWatch {
   readonly #timers: Timers;

@@ -39,7 +39,7 @@ export interface HostedReplicas {
 
 /**
  * Creates everything that hosts replicas, and starts to exchange leaders, log starts and full disks
- * with the other brokers. Replicas open in `replicas.start`. Called by `startBroker`.
+ * with the other brokers. Replicas open in `replicas.start`.
  */
 export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> {
   const { brokerId, environment, config, storage, peers, leaders, stops, controller } = parts;

@@ -32,7 +32,7 @@ interface LedGroup {
   readonly group: RaftGroup;
 }
 
-/** The leaderships of this broker, and who can take them. Created by `moveLeaderships`. */
+/** The leaderships of this broker, and who can take them. */
 export class LeadershipMoves {
   readonly #parts: JoinedParts;
   readonly #leaderships: LeadershipParts;

@@ -12,8 +12,7 @@ const HAND_OVER_SHARE = 0.4;
 
 /**
  * Moves leaderships away when this broker stops, is drained for maintenance, or has a full or stuck
- * disk. Also returns leaderships to their preferred leaders once those are up again. Called by
- * `hostReplicas`.
+ * disk. Also returns leaderships to their preferred leaders once those are up again.
  */
 export function moveLeaderships(
   parts: JoinedParts,

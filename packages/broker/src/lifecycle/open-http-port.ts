@@ -3,7 +3,7 @@ import type { BrokerConsole } from "../http/broker-console.ts";
 import { type BrokerHealth, brokerPages } from "../http/broker-pages.ts";
 import type { BrokerParts } from "./broker-parts.ts";
 
-/** Opens the port for operators, and resolves with its number. Called by `startBroker`. */
+/** Opens the port for operators, and resolves with its number. */
 export async function openHttpPort(
   parts: Pick<BrokerParts, "environment" | "config" | "metrics" | "stops">,
   health: BrokerHealth,

@@ -13,8 +13,7 @@ import { ownReport, roomBytes } from "./own-report.ts";
 /**
  * Starts this broker's share in repairing and moving replicas. The broker reports its health to the
  * controller, changes the members of the Raft groups that it leads, and deletes the files of
- * replicas that have moved away. While it is the controller, it also plans the repairs. Called by
- * `hostReplicas`.
+ * replicas that have moved away. While it is the controller, it also plans the repairs.
  */
 export function openRepairs(
   parts: JoinedParts,

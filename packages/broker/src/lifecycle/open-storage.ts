@@ -23,7 +23,7 @@ export interface Storage {
 /**
  * Locks the data directory and recovers the logs. Rejects with DIRECTORY_IN_USE,
  * DIRECTORY_UNUSABLE, STORAGE_DAMAGED or UNSUPPORTED_VERSION, and with INVALID_CONFIG when the disk
- * is too small for its reserve. Called by `startBroker`.
+ * is too small for its reserve.
  */
 export async function openStorage(
   environment: Environment,

@@ -27,7 +27,6 @@ export interface UpgradeParts {
  * Starts the parts that raise the cluster's feature level after a rolling upgrade, and returns the
  * operator's interface to them. Every broker stores the upgrade's progress in an `UpgradeNote`,
  * since it may become a voter of the controller. Only the controller raises the level by itself.
- * Called by `startBroker`.
  */
 export async function openUpgrade(
   { environment, storage, peers, stops }: UpgradeParts,

@@ -15,7 +15,7 @@ type Trouble = BrokerReport["troubles"][number];
 
 /**
  * This broker's report on its disk and replicas, from which the controller plans repairs. The
- * caller adds `steps`, the progress of membership changes. Called by `openRepairs`.
+ * caller adds `steps`, the progress of membership changes.
  */
 export function ownReport(
   parts: JoinedParts,

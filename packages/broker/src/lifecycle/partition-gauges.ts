@@ -20,9 +20,7 @@ interface GroupLag {
   readonly records: number;
 }
 
-/**
- * Adds metrics of partitions and groups; they are read on each scrape. Called by `hostReplicas`.
- */
+/** Adds metrics of partitions and groups; they are read on each scrape. */
 export function addPartitionGauges(metrics: BrokerMetrics, parts: PartitionGaugeParts): void {
   const { replicas } = parts;
   metrics.addGauge({

@@ -59,7 +59,6 @@ interface PeersOptions {
 /**
  * A broker's connections to the other brokers, and the Raft groups that use them. A connection
  * begins with a "hello" from each side, which names its cluster, data directory and feature levels.
- * Created by `startBroker`.
  */
 export class Peers {
   readonly hub: PeerHub;

@@ -29,8 +29,7 @@ export interface StoredRecord {
  * Reads a stopped broker's data directory without changing it. Opening LevelDB changes its files,
  * so a copy is opened, under the lock of the original. Rejects with DIRECTORY_IN_USE while a broker
  * has it open, with DIRECTORY_UNUSABLE when it is not a data directory, and with STORAGE_DAMAGED
- * when its checkpoints cannot be read. Called by `run-log.ts` (cli), `runInspect` (cli) and
- * `runVerify` (cli).
+ * when its checkpoints cannot be read.
  */
 export function inspectDataDirectory(
   path: string,

@@ -21,7 +21,7 @@ const PAUSE_MS = 5_000;
 
 const keySetShape = shape.object({ keys: shape.list(shape.object({ kty: shape.text })) });
 
-/** The public keys of an OAuth issuer, loaded when tokens need them. Created by `OAuthIssuer`. */
+/** The public keys of an OAuth issuer, loaded when tokens need them. */
 export class IssuerKeys {
   readonly #source: OAuthConfig["keys"];
   readonly #clock: Clock;

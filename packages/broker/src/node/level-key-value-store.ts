@@ -33,7 +33,7 @@ const PAGE_ENTRIES = 1_000;
 /**
  * A key-value store in a LevelDB directory. LevelDB locks the directory while it is open, also
  * against this process, and the lock ends with the process. It serves as the lock of the whole data
- * directory. Created by `nodeEnvironment` and `inspect-data-directory.ts`.
+ * directory.
  */
 export class LevelKeyValueStore implements KeyValueStore {
   readonly #database: Database;

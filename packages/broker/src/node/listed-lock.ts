@@ -6,8 +6,7 @@ const LOCKED_FILE = / ([\da-f]+):([\da-f]+):(\d+) /g;
 
 /**
  * Whether /proc/locks lists a lock on a file; only Linux has that list. When the file's device is
- * unknown, the inode alone decides. Rejects when the file is missing. Called by
- * `inspectDataDirectory`.
+ * unknown, the inode alone decides. Rejects when the file is missing.
  */
 export async function hasListedLock(path: string): Promise<boolean> {
   const { ino } = await stat(path, { bigint: true });

@@ -23,8 +23,7 @@ export type WriteSome = (bytes: Uint8Array) => number;
  * loses none. Logging must neither end nor block the broker, so while the output fails or its
  * reader is slow, lines wait in memory. Beyond a limit they are dropped, which leaves a "gap".
  *
- * Invariant: the output has whole lines in their order. Created by `nodeEnvironment` and
- * `createPinoLogger`.
+ * Invariant: the output has whole lines in their order.
  */
 export class LogOutput {
   /** Called with the number of dropped lines once the output accepts lines again. */

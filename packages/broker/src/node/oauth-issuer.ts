@@ -14,7 +14,7 @@ const ALGORITHMS = [
 const CLOCK_TOLERANCE_SECONDS = 60;
 const SUBJECT_CHARACTERS_MAX = 255;
 
-/** Checks the JSON Web Tokens of one issuer. Created by `nodeEnvironment`. */
+/** Checks the JSON Web Tokens of one issuer. */
 export class OAuthIssuer implements TokenIssuer {
   readonly #config: OAuthConfig;
   readonly #clock: Clock;

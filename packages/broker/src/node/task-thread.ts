@@ -24,7 +24,6 @@ export function threadModule(name: string): URL {
 
 /**
  * A worker thread that answers tasks. It starts with the first one, and again after it has ended.
- * Created by `ThreadedRecoder` and `ThreadedSieve`.
  */
 export class TaskThread<Task extends object, Answer> {
   readonly #options: TaskThreadOptions;

@@ -20,7 +20,7 @@ export interface RecoderAnswer {
 
 /**
  * Decompresses record batches: for clients that cannot read them, and to check their records. The
- * work runs in a worker thread, which starts with the first batch. Created by `nodeEnvironment`.
+ * work runs in a worker thread, which starts with the first batch.
  */
 export class ThreadedRecoder implements BatchRecoder {
   readonly #thread: TaskThread<RecoderTask, RecoderAnswer>;

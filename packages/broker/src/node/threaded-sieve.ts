@@ -22,9 +22,7 @@ export interface SieveAnswer {
   readonly failure?: { readonly code: ErrorCode; readonly message: string };
 }
 
-/**
- * Runs the sieve of compaction in a worker thread. Created by `nodeEnvironment`.
- */
+/** Runs the sieve of compaction in a worker thread. */
 export class ThreadedSieve implements Sieve {
   readonly #thread: TaskThread<SieveTask, SieveAnswer>;
 

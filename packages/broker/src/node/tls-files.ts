@@ -24,10 +24,7 @@ const FROM_TLS_1_2: SecureContextOptions = {
   secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
 };
 
-/**
- * A listener's certificate, key and authorities, reloaded when the files change. Created by
- * `nodeEnvironment` and `runBroker` (cli).
- */
+/** A listener's certificate, key and authorities, reloaded when the files change. */
 export class TlsFiles {
   readonly #config: TlsConfig;
   readonly #purposes: readonly CertificatePurpose[];

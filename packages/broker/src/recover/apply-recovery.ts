@@ -16,7 +16,7 @@ import type { StoppedDirectory } from "./stopped-directory.ts";
 /**
  * Rewrites one data directory according to the plan for a cluster that has lost its majority. Every
  * step is safe to repeat as long as the broker has not been started. No log is deleted: those that
- * the plan does not keep are set aside (renamed). Called by `recoverCluster`.
+ * the plan does not keep are set aside (renamed).
  */
 export async function applyRecovery(stopped: StoppedDirectory, plan: RecoveryPlan): Promise<void> {
   const { directory } = stopped;

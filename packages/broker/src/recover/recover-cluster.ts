@@ -40,7 +40,6 @@ export function surveyDirectories(
  * Plans a cluster of the surviving directories, and changes those on this machine unless it is a
  * dry run or no recovery is needed. An interrupted call is completed by the next one. Rejects with
  * DIRECTORY_IN_USE, DIRECTORY_UNUSABLE, STORAGE_DAMAGED, CLUSTER_ID_MISMATCH or INVALID_REQUEST.
- * Called by `runRecover` (cli).
  */
 export function recoverCluster(options: {
   readonly directories: readonly LocalDirectory[];

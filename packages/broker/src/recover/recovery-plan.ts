@@ -63,7 +63,7 @@ export interface RecoveryPlan {
  * every machine comes to the same plan. The cluster's new id is a digest of the surveys. That shuts
  * out every directory that was not recovered by this same plan.
  *
- * Throws CLUSTER_ID_MISMATCH or DIRECTORY_UNUSABLE. Called by `recoverCluster`.
+ * Throws CLUSTER_ID_MISMATCH or DIRECTORY_UNUSABLE.
  */
 export function planRecovery(given: readonly DirectorySurvey[]): RecoveryPlan {
   const surveys = given.toSorted((a, b) => a.brokerId - b.brokerId);

@@ -50,7 +50,7 @@ export function isBehindItself(survey: DirectorySurvey, image: MetadataImage): b
   return survey.startNumber <= (startNumberOf(registered.incarnation) ?? 0);
 }
 
-/** The logs of all surveyed directories, by group. Created by `planRecovery`. */
+/** The logs of all surveyed directories, by group. */
 export class SurvivingLogs {
   readonly #image: MetadataImage;
   readonly #logs = new Map<GroupNumber, (LogSurvey & { readonly survey: DirectorySurvey })[]>();

@@ -43,7 +43,7 @@ const BRAKED =
  * After `lostAfterMs` it is "lost", and its replicas are replaced.
  *
  * A new controller times all outages from zero. That may delay a repair, which is cheaper than
- * needless repairs after a failover. Created by `RepairTerm`.
+ * needless repairs after a failover.
  */
 export class HealthWatch implements ClusterHealth {
   readonly #rules: HealthRules;

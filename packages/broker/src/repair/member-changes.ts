@@ -40,7 +40,7 @@ interface MemberChangesOptions {
  * Changes the members of the Raft groups that this broker leads. The controller writes a group's
  * "wanted" replicas into the metadata. Every `ROUND_MS` this class takes one step towards them.
  * Once they are the members, it reports the change to the controller as "settled". It remembers
- * nothing that another leader would need. Created by `openRepairs`.
+ * nothing that another leader would need.
  */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;

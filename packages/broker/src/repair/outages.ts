@@ -11,7 +11,7 @@ interface Outage {
  * has been out for longer than a grace period.
  *
  * A short return does not end an outage. Otherwise a broker in a crash loop would restart its grace
- * period again and again, and never be replaced. Created by `HealthWatch`.
+ * period again and again, and never be replaced.
  */
 export class Outages<Key> {
   readonly #outages = new Map<Key, Outage>();

@@ -15,7 +15,6 @@ interface Report {
 /**
  * Tracks which replicas already run on other brokers, for Raft groups whose members are changing. A
  * leader adds a new replica as a learner only once it runs, since it could not answer before.
- * Created by `MemberChanges`.
  */
 export class ReadyReplicas {
   readonly #channel: GossipChannel;

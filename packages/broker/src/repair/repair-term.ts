@@ -49,7 +49,7 @@ const QUIET_ROUNDS = 10;
 /**
  * The repairs during one term of this broker as the controller. A round asks all brokers for their
  * reports, plans, and commits the "wanted" replicas (the target set) of each group that must
- * change. Calls of `round` and `handle` must not overlap. Created by `Repairer`.
+ * change. Calls of `round` and `handle` must not overlap.
  */
 export class RepairTerm {
   readonly #options: RepairTermOptions;

@@ -19,7 +19,7 @@ const QUEUED_MAX = 100;
 
 /**
  * Runs rounds of repair and the requests of operators, one at a time, while this broker is the
- * controller. Created by `openRepairs`.
+ * controller.
  */
 export class Repairer {
   readonly #options: RepairerOptions;

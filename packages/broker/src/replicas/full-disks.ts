@@ -21,7 +21,7 @@ const ROOMY = new Uint8Array([0]);
  * its reserve is left: space kept for votes and for commands that free space.
  *
  * A leader checks this before it accepts records. Its followers would otherwise use up their
- * reserve, since they store every record that it sends. Created by `hostReplicas`.
+ * reserve, since they store every record that it sends.
  */
 export class FullDisks {
   readonly #channel: GossipChannel;

@@ -50,7 +50,7 @@ const FIRST_RETRY_MS = 100;
 
 /**
  * Copies the logs of this broker's new replicas from other brokers. Copies take up to hours, so
- * they run beside the opening and closing of other replicas. Created by `ReplicaReconciler`.
+ * they run beside the opening and closing of other replicas.
  */
 export class IncomingCopies {
   readonly #options: IncomingCopiesOptions;

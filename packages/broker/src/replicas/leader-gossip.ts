@@ -20,7 +20,7 @@ const DIGEST_MS = 1_000;
 
 /**
  * Publishes to the other brokers which groups this one leads: changes immediately, and the full
- * list every second. Created by `hostReplicas`.
+ * list every second.
  */
 export class LeaderGossip implements Startable {
   readonly name = "leader gossip";

@@ -25,7 +25,7 @@ interface ReportedLeader {
  * The leader of each group, from the latest report of any source. Nothing is stored: the table
  * starts empty, and a wrong entry only costs a redirect.
  * Invariant: only a later term replaces an entry, so delayed messages do not undo newer ones.
- * Bounded by the groups of the cluster: `retain` removes the others. Created by `startBroker`.
+ * Bounded by the groups of the cluster: `retain` removes the others.
  */
 export class LeaderTable implements Leaders {
   readonly #clock: Clock;

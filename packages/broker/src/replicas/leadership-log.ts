@@ -29,7 +29,7 @@ export interface LeadershipLogOptions {
 
 /**
  * Logs changes of leaders: one line for each new controller, and one summary line for each burst of
- * partition leaderships that this broker gains or loses. Created by `hostReplicas`.
+ * partition leaderships that this broker gains or loses.
  */
 export class LeadershipLog {
   readonly #options: LeadershipLogOptions;

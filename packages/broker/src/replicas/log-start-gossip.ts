@@ -38,7 +38,7 @@ export interface DirectGossipChannel extends GossipChannel {
  *
  * A follower normally learns a new log start from a command in the log. With a full disk it may
  * never get that command, because it has no room for the records before it. Bypassing the log is
- * safe: the leader has applied the command, so it is committed. Created by `hostReplicas`.
+ * safe: the leader has applied the command, so it is committed.
  */
 export class LogStartGossip {
   readonly #channel: DirectGossipChannel;

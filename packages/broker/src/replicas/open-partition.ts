@@ -83,7 +83,7 @@ export function snapshotKey(group: GroupNumber): string {
   return `partition/${group}`;
 }
 
-/** Removes the snapshot of a replica that does not run. Called by `hostReplicas`. */
+/** Removes the snapshot of a replica that does not run. */
 export function forgetPartition(keyValue: KeyValueStore, group: GroupNumber): Promise<void> {
   return keyValue.write([{ type: "delete", key: snapshotKey(group) }], { sync: false });
 }

@@ -41,7 +41,7 @@ const OPENINGS_MAX = 1_024;
  * Makes the replicas on this broker match an image of the metadata. It reconciles states instead of
  * handling events, so it works from any state. After a `reconcile` that left no work undone, the
  * next call covers only changed topics; otherwise the cost of each new topic would grow with the
- * number of topics. Created by `ReplicaRegistry`.
+ * number of topics.
  */
 export class ReplicaReconciler {
   readonly running = new Map<GroupNumber, RunningReplica>();

@@ -43,7 +43,7 @@ const MAINTENANCE_MS = 1_000;
 
 /**
  * The replicas on this broker. It runs `ReplicaReconciler` after each change of the metadata and
- * after a failed attempt, one run at a time. Created by `hostReplicas`.
+ * after a failed attempt, one run at a time.
  */
 export class ReplicaRegistry implements ReplicaLookup, Startable {
   readonly name = "replicas";

@@ -20,7 +20,7 @@ export interface ReplicaParts {
   onLedGroupsChange(gained: LedGroup | undefined): void;
 }
 
-/** Opens or creates a replica's log, and adds its Raft group. Called by `ReplicaReconciler`. */
+/** Opens or creates a replica's log, and adds its Raft group. */
 export async function startReplica(
   parts: ReplicaParts,
   wanted: WantedReplica,

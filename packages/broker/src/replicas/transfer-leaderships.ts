@@ -47,7 +47,6 @@ const ROUNDS_PER_TARGET = 10;
 /**
  * Transfers the leaderships of this broker to other replicas, so that clients are redirected
  * instead of waiting for an election. Ends when no other replica can be reached or at the timeout.
- * Called by `LeadershipMoves`.
  */
 export async function transferLeaderships(options: TransferOptions): Promise<TransferOutcome> {
   const { clock, timers } = options;

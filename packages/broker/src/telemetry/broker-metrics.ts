@@ -28,7 +28,7 @@ export interface LabelledSource<Label extends string> extends Omit<GaugeSource, 
 /**
  * The broker's metrics, in their own registry. Labels are methods and error codes, so their number
  * is bounded. No metric is per partition or topic: a thousand histograms would block the event loop
- * at every scrape. Created by `startBroker`.
+ * at every scrape.
  */
 export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetrics {
   readonly registry = new Registry();

@@ -10,7 +10,7 @@ const SLOT_COUNT = 10;
 
 /**
  * The longest delay of the event loop in the last ten seconds. Reading changes nothing, so any
- * number of readers see the same value. Created by `addProcessMetrics`.
+ * number of readers see the same value.
  */
 export class EventLoopDelay {
   readonly #time: Time;

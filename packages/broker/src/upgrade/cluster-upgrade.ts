@@ -42,7 +42,7 @@ export interface BrokerUpgradeOptions {
  * at once.
  *
  * The hold and the start of the waiting time must survive a change of the controller, so each of
- * its voters stores them in a note of its own (`UpgradeNote`). Created by `openUpgrade`.
+ * its voters stores them in a note of its own (`UpgradeNote`).
  */
 export class BrokerUpgrade implements ClusterUpgrade {
   readonly #options: BrokerUpgradeOptions;

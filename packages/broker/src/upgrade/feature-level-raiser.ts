@@ -22,8 +22,7 @@ const EXCHANGE_CHECKS = 10;
 /**
  * Raises the feature level a day after every broker supports the next one. Each voter stores a note
  * of when that day began, which this class keeps up to date. On the controller it also collects the
- * notes, and raises the level once the day is over for a majority and no operator holds it. Created
- * by `openUpgrade`.
+ * notes, and raises the level once the day is over for a majority and no operator holds it.
  */
 export class FeatureLevelRaiser {
   readonly #options: FeatureLevelRaiserOptions;

@@ -15,7 +15,7 @@ export type Build = Shaped<typeof buildShape>;
 /**
  * The feature levels that the registered process of each broker supports. A broker states them in
  * its hello (the peer handshake). Brokers also pass on what they know, because there is no hello
- * from a broker that went away before this one started. Created by `openUpgrade`.
+ * from a broker that went away before this one started.
  */
 export class KnownBuilds {
   readonly #view: ClusterView;

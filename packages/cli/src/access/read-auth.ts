@@ -13,7 +13,6 @@ interface Source extends AuthOptions {
 /**
  * The log-in of a command; undefined for none. Flags go before the environment, and that before the
  * profile: the first that says anything chooses between password and token. Errors: INVALID_CONFIG.
- * Called by `useClient`.
  */
 export async function readAuth(
   flags: AuthOptions,

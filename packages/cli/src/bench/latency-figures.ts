@@ -8,10 +8,7 @@ export interface LatencyFigures {
   readonly maxMs: number;
 }
 
-/**
- * Collects latencies in bounded memory with three significant digits. Created by `benchLatency` and
- * `benchProduce`.
- */
+/** Collects latencies in bounded memory with three significant digits. */
 export class LatencyRecorder {
   readonly #histogram: RecordableHistogram = createHistogram({ figures: 3 });
 

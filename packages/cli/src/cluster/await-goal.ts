@@ -58,7 +58,7 @@ type Poll =
 
 /**
  * Shows the progress towards a goal until it is reached, blocked or superseded. Rejects when the
- * controller stays unreachable. Called by `runChange`.
+ * controller stays unreachable.
  */
 export async function awaitGoal(goal: Goal, parts: WaitParts): Promise<WaitEnd> {
   const { output, signal, clock, timers } = parts;

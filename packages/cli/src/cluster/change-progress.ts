@@ -10,7 +10,7 @@ const RATE_MS_MIN = 3_000;
 
 /**
  * Formats the progress of replica moves from the moves that are left at each poll. The most work
- * that any poll showed counts as the total. Created by `awaitGoal`.
+ * that any poll showed counts as the total.
  */
 export class ChangeProgress {
   #countMax = 0;

@@ -28,7 +28,7 @@ const RIGHT_FLAGS = [
 
 const PATTERNS = "A topic or group is a name, 'prefix*' or '*'. Each flag may be given again.";
 
-/** Adds `strata access`. Called by `createProgram`. */
+/** Adds `strata access`. */
 export function addAccessCommand(program: Command, context: CliContext): void {
   const access = program
     .command("access")

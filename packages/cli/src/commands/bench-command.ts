@@ -27,7 +27,7 @@ export interface BenchLatencyOptions extends BenchTopicOptions {
   readonly seconds: number;
 }
 
-/** Adds `strata bench`. Called by `createProgram`. */
+/** Adds `strata bench`. */
 export function addBenchCommand(program: Command, context: CliContext): void {
   const bench = program
     .command("bench")

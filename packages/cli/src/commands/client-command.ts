@@ -18,10 +18,7 @@ export interface FormatOptions extends ConnectionOptions {
   readonly output: "table" | "json";
 }
 
-/**
- * Adds `--brokers`, `--profile` and the flags for TLS and log-in. Called by `addTopicCommand`,
- * `addConsumeCommand` and others.
- */
+/** Adds `--brokers`, `--profile` and the flags for TLS and log-in. */
 export function withClusterOption(command: Command): Command {
   const options = [
     new Option("--brokers <list>", "brokers to ask, host:port with commas between"),

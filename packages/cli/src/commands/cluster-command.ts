@@ -13,7 +13,7 @@ export interface ClusterHealthOptions extends FormatOptions {
   readonly wait: number;
 }
 
-/** Adds `strata cluster`. Called by `createProgram`. */
+/** Adds `strata cluster`. */
 export function addClusterCommand(program: Command, context: CliContext): void {
   const cluster = program
     .command("cluster")

@@ -18,7 +18,7 @@ Examples:
 The pages are served on 127.0.0.1 until Ctrl-C, and reach the cluster as this command does: the
 brokers' own consoles may be off. The printed address has a key, without which calls are refused.`;
 
-/** Adds `strata console`. Called by `createProgram`. */
+/** Adds `strata console`. */
 export function addConsoleCommand(program: Command, context: CliContext): void {
   withClusterOption(program.command("console"))
     .summary("open the web console of a cluster")

@@ -15,7 +15,7 @@ interface DeletionOptions extends FormatOptions {
   readonly yes?: boolean;
 }
 
-/** Adds `strata topic delete-records`. Called by `addTopicCommand`. */
+/** Adds `strata topic delete-records`. */
 export function addDeleteRecords(topic: Command, context: CliContext): void {
   withFormatOptions(topic.command("delete-records <topic>"))
     .description("Deletes the oldest records of a topic, for good. The topic stays.")

@@ -25,7 +25,7 @@ export interface DlqRedriveOptions extends FormatOptions {
 
 const COUNT_MAX = 1_000_000_000;
 
-/** Adds `strata dlq`. Called by `createProgram`. */
+/** Adds `strata dlq`. */
 export function addDlqCommand(program: Command, context: CliContext): void {
   const dlq = program.command("dlq");
   dlq.summary("show dead letters, send them back");

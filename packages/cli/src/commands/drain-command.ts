@@ -13,7 +13,7 @@ export interface DrainOptions extends FormatOptions {
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-/** Adds `strata cluster drain`. Called by `addClusterCommand`. */
+/** Adds `strata cluster drain`. */
 export function addDrain(cluster: Command, context: CliContext): void {
   const time = new Option("--for <duration>", "how long, as in 30m or 2h; at most 24h");
   withFormatOptions(cluster.command("drain"))

@@ -20,7 +20,7 @@ const OFF = new Set(["", "0", "false", "no"]);
 /**
  * A command whose flags can also be set by environment variables, as can those of its subcommands.
  * The command line wins. A switch (a flag that takes no value) is on unless its variable is empty,
- * 0, false or no. Created by `createProgram`.
+ * 0, false or no.
  */
 export class EnvironmentCommand extends Command {
   override createCommand(name?: string): EnvironmentCommand {

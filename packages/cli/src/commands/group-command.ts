@@ -11,7 +11,7 @@ import type { CliContext } from "./cli-context.ts";
 import { formatCounted } from "../output/figures.ts";
 import { addResetOffsets } from "./reset-offsets-command.ts";
 
-/** Adds `strata group` with the alias `strata groups`. Called by `createProgram`. */
+/** Adds `strata group` with the alias `strata groups`. */
 export function addGroupCommand(program: Command, context: CliContext): void {
   const group = program.command("group").alias("groups");
   group.summary("show consumer groups, delete them, reset their offsets");

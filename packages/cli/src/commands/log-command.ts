@@ -15,10 +15,7 @@ export interface LogExportOptions {
   readonly setAside?: boolean;
 }
 
-/**
- * Adds `strata log`, which reads the data directory of a broker that is stopped. Called by
- * `createProgram`.
- */
+/** Adds `strata log`, which reads the data directory of a broker that is stopped. */
 export function addLogCommand(program: Command, context: CliContext): void {
   const log = program
     .command("log")

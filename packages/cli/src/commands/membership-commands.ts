@@ -22,7 +22,7 @@ export interface ReplaceOptions extends FormatOptions {
   readonly acceptLoss?: boolean;
 }
 
-/** Adds `strata cluster add`, `decommission` and `replace`. Called by `addClusterCommand`. */
+/** Adds `strata cluster add`, `decommission` and `replace`. */
 export function addMembershipCommands(cluster: Command, context: CliContext): void {
   addAdd(cluster, context);
   addDecommission(cluster, context);

@@ -2,10 +2,7 @@ import { InvalidArgumentError } from "commander";
 import { isEncodingName } from "../records/encoding-name.ts";
 import { LineSet } from "../records/line-set.ts";
 
-/**
- * A commander parser for a whole number in [min, max]. Called by `addBenchCommand`,
- * `addClusterCommand` and others.
- */
+/** A commander parser for a whole number in [min, max]. */
 export function wholeNumber(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);

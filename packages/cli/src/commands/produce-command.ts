@@ -47,7 +47,7 @@ the heading: comma, semicolon, tab or |. --lines counts a row as the line in whi
 A byte order mark determines the encoding of the input. Without one, and without --encoding, bytes
 are stored unchanged.`;
 
-/** Adds `strata produce`. Called by `createProgram`. */
+/** Adds `strata produce`. */
 export function addProduceCommand(program: Command, context: CliContext): void {
   const produce = withClusterOption(program.command("produce <topic>"))
     .summary("write lines or rows of CSV as records")

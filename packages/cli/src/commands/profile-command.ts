@@ -5,7 +5,7 @@ import type { CliContext } from "./cli-context.ts";
 import { addressList } from "./option-parsers.ts";
 import { withTlsOptions } from "./tls-options.ts";
 
-/** Adds `strata profile`. Called by `createProgram`. */
+/** Adds `strata profile`. */
 export function addProfileCommand(program: Command, context: CliContext): void {
   const profile = program
     .command("profile")

@@ -9,7 +9,7 @@ const LIMITS = ["produce", "fetch", "requests", "connections"] as const;
 const count = wholeNumber(1, 1_000_000_000);
 const load = () => import("../access/run-quota.ts");
 
-/** Adds `strata quota`. Called by `createProgram`. */
+/** Adds `strata quota`. */
 export function addQuotaCommand(program: Command, context: CliContext): void {
   const quota = program
     .command("quota")

@@ -22,7 +22,7 @@ Stop all brokers first, and name every data directory that is left: the others c
 again. Where they are on several machines, take a survey on each, then run the command on each with
 all of the surveys. An interrupted command is completed by running it again.`;
 
-/** Adds `strata cluster recover`. Called by `addClusterCommand`. */
+/** Adds `strata cluster recover`. */
 export function addRecover(cluster: Command, context: CliContext): void {
   const survey = new Option(
     "--survey",

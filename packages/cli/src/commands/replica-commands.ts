@@ -17,7 +17,7 @@ export interface RepairsOptions extends FormatOptions {
   readonly now?: boolean;
 }
 
-/** Adds `strata cluster move`, `rebalance` and `repairs`. Called by `addClusterCommand`. */
+/** Adds `strata cluster move`, `rebalance` and `repairs`. */
 export function addReplicaCommands(cluster: Command, context: CliContext): void {
   addMove(cluster, context);
   addRebalance(cluster, context);

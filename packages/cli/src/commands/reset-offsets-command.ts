@@ -27,7 +27,7 @@ Examples:
 The group must have no members. Without --topic the command resets every partition with a committed
 offset. An offset outside of a partition becomes its nearest end.`;
 
-/** Adds `strata group reset-offsets`. Called by `addGroupCommand`. */
+/** Adds `strata group reset-offsets`. */
 export function addResetOffsets(group: Command, context: CliContext): void {
   withFormatOptions(group.command("reset-offsets <group>"))
     .description(

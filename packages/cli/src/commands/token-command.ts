@@ -14,7 +14,7 @@ export interface TokenOptions extends FormatOptions {
 const CENTURY_MS = 36_500 * 86_400_000;
 const load = () => import("../access/run-token.ts");
 
-/** Adds `strata token`. Called by `createProgram`. */
+/** Adds `strata token`. */
 export function addTokenCommand(program: Command, context: CliContext): void {
   const token = program
     .command("token")

@@ -26,7 +26,7 @@ import { collect, collectSetting, wholeNumber } from "./option-parsers.ts";
 const PARTITIONS_MAX = 2_000;
 const REPLICAS_MAX = 7;
 
-/** Adds `strata topic`. Called by `createProgram`. */
+/** Adds `strata topic`. */
 export function addTopicCommand(program: Command, context: CliContext): void {
   const topic = program
     .command("topic")

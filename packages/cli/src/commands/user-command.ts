@@ -12,7 +12,7 @@ import type { FormatOptions } from "./client-command.ts";
 const load = () => import("../access/run-user.ts");
 const GENERATED = "Without a flag for it, a password is generated and printed once.";
 
-/** Adds `strata user`. Called by `createProgram`. */
+/** Adds `strata user`. */
 export function addUserCommand(program: Command, context: CliContext): void {
   const user = program
     .command("user")

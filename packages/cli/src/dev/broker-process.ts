@@ -28,7 +28,7 @@ export interface BrokerProgram {
 /**
  * One broker, as a child process of the supervisor (`strata dev`). The child is detached, so that
  * Ctrl-C in the terminal reaches only the supervisor. If the supervisor dies, the IPC channel
- * closes and the broker stops by itself. Created by `DevCluster`.
+ * closes and the broker stops by itself.
  */
 export class BrokerProcess {
   readonly plan: BrokerPlan;

@@ -25,7 +25,7 @@ export interface DevClusterOptions {
 
 const BROKERS_DEFAULT = 3;
 
-/** Broker processes on loopback over one data directory. Created by `runDev`. */
+/** Broker processes on loopback over one data directory. */
 export class DevCluster {
   readonly directory: DevDirectory;
   readonly #options: DevClusterOptions;

@@ -35,10 +35,7 @@ export type ClusterRun = Shaped<typeof clusterRun>;
 /** Address on which the supervisor's brokers listen. */
 export const LOOPBACK = "127.0.0.1";
 
-/**
- * The files of a `strata dev` cluster, all in one directory. Created by `clusterAddresses` and
- * `runDev`.
- */
+/** The files of a `strata dev` cluster, all in one directory. */
 export class DevDirectory {
   readonly path: string;
 

@@ -4,7 +4,7 @@ import { type BrokerPlan, type ClusterPlan, LOOPBACK } from "./dev-directory.ts"
 
 /**
  * Default ports of a broker, 10 apart from the next broker's. Broker 1 gets 9092, where Kafka's
- * clients expect it. Called by `clusterAddresses` and `DevCluster`.
+ * clients expect it.
  */
 export function usualPorts(id: number): Required<BrokerPlan> {
   return {

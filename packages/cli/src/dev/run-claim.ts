@@ -19,8 +19,7 @@ function isAlive(pid: number): boolean {
 /**
  * The running cluster of a directory; undefined when there is none. The run file names the
  * processes: the supervisor (`strata dev`) and its brokers. While broker processes exist but none
- * answers, they are starting or stopping, and the call waits. Called by `clusterAddresses` and
- * `runDev`.
+ * answers, they are starting or stopping, and the call waits.
  */
 export async function findRunning(
   directory: DevDirectory,

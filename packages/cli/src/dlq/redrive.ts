@@ -37,7 +37,7 @@ const POLL_MS = 500;
 /**
  * Sends dead letters back unchanged to their original partitions, up to the end that the topic has
  * at the start. Progress is committed through a consumer group: an interrupted redrive can
- * continue, and two concurrent ones share the work. Called by `runDlqRedrive`.
+ * continue, and two concurrent ones share the work.
  */
 export async function redrive(client: Stratalog, options: RedriveOptions): Promise<RedriveResult> {
   const state = await describeDeadLetters(client, options.topic, options.signal);

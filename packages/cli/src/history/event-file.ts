@@ -14,7 +14,7 @@ const NEWLINE = 0x0a;
 /**
  * Reads a repository's file changes from `NAME.jsonl` or `NAME.jsonl.gz`, and the expected trees
  * beside that file. Errors: INVALID_REQUEST when the file cannot be read, or a line is invalid or
- * out of sequence. Called by `readBundledHistory` and `loadHistory`.
+ * out of sequence.
  */
 export async function readEventFile(path: string): Promise<History> {
   const match = /^(.+)\.jsonl(?:\.gz)?$/.exec(basename(path));

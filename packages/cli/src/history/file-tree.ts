@@ -4,7 +4,7 @@ import { contentOf, type FileEvent } from "./file-event.ts";
 /** Mode and blob of each file by path. */
 export type FileTree = ReadonlyMap<string, { readonly mode: string; readonly blob: string }>;
 
-/** The tree after the first `endSeq` events of a history. Created by `stepHistory`. */
+/** The tree after the first `endSeq` events of a history. */
 export class FileTreeFold {
   /** Exclusive: later events are ignored. */
   readonly endSeq: number;

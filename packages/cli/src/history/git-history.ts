@@ -20,7 +20,7 @@ function git(folder: string, args: readonly string[]): Promise<string | undefine
 /**
  * The file changes of a repository's main line up to HEAD, and the tree of HEAD. Undefined when git
  * is not installed, the folder is not the root of a repository, the clone is shallow, or nothing is
- * committed. Called by `readOwnHistory`.
+ * committed.
  */
 export async function readGitHistory(folder: string): Promise<History | undefined> {
   const pathInRepo = await git(folder, ["rev-parse", "--show-prefix"]);

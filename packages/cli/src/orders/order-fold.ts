@@ -4,7 +4,6 @@ import type { Orders, OrderState } from "./order-state.ts";
 /**
  * Rebuilds orders from their events in the order of a replay. Order matters for each key only, so
  * partitions may be interleaved in any way. A missing, repeated or misplaced event is a fault.
- * Created by `stepReplay`.
  */
 export class OrderFold {
   readonly #orders = new Map<string, OrderState>();

@@ -15,7 +15,7 @@ interface OpenOrder {
 /**
  * An endless stream of order events, determined by the seed. Each event places an order or advances
  * an open one. The generator tracks each order's state without reading its own events, so a replay
- * of the events can be checked against `orders`. Created by `runTour`.
+ * of the events can be checked against `orders`.
  */
 export class OrderGenerator {
   readonly #random: Random;

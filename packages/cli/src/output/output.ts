@@ -20,7 +20,7 @@ const PROGRESS_COLUMNS = 79;
 const TAB = Uint8Array.of(0x09);
 const LINE_FEED = Uint8Array.of(0x0a);
 
-/** The process's own streams. Created by `main`. */
+/** The process's own streams. */
 export class ProcessOutput implements Output {
   readonly #onBroken: () => void;
   #progressLength = 0;

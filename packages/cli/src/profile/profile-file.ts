@@ -32,10 +32,7 @@ export interface Profiles {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/**
- * Path of a user's profiles: `stratalog/profiles.json` under XDG_CONFIG_HOME, else ~/.config.
- * Called by `listProfiles`, `addProfile` and others.
- */
+/** Path of a user's profiles: `stratalog/profiles.json` under XDG_CONFIG_HOME, else ~/.config. */
 export function profilePath(environment: Environment): string {
   const home = environment["XDG_CONFIG_HOME"];
   const folder = home === undefined || home === "" ? join(homedir(), ".config") : home;

@@ -9,7 +9,7 @@ const MARK_MIN = 0xef;
 /**
  * Converts an input to UTF-8 and removes its byte order mark. The encoding is the named one, else
  * the one of the mark. Bytes without either pass unchanged. Errors: INVALID_REQUEST for bytes that
- * are invalid in the encoding. Called by `runProduce`.
+ * are invalid in the encoding.
  */
 export async function* utf8Of(
   chunks: AsyncIterable<Uint8Array>,

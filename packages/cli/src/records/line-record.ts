@@ -16,7 +16,7 @@ export interface LineFormat {
 
 /**
  * Converts a line into a record; `number` counts from 1. Errors: INVALID_REQUEST with the line's
- * number. Called by `recordReader`.
+ * number.
  */
 export function parseLineRecord(
   line: Uint8Array,

@@ -4,10 +4,7 @@ interface LineRange {
   readonly to: number;
 }
 
-/**
- * Lines of an input, counted from 1 and written as `cut` writes them: `3,7-9,12-`. Created by
- * `lineSet` and `runProduce`.
- */
+/** Lines of an input, counted from 1 and written as `cut` writes them: `3,7-9,12-`. */
 export class LineSet {
   readonly #ranges: readonly LineRange[];
 

@@ -10,10 +10,7 @@ const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 /** Limit on the ranges in a suggested `--lines` option, which must be short enough to copy. */
 const RANGES_MAX = 10;
 
-/**
- * Sends lines and keeps their outcomes, so that a second run can leave out the stored ones. Created
- * by `runProduce`.
- */
+/** Sends lines and keeps their outcomes, so that a second run can leave out the stored ones. */
 export class SentLines {
   readonly #producer: Pick<Producer, "bufferedBytes" | "enqueue">;
   readonly #failedLines: number[] = [];

@@ -15,7 +15,7 @@ export interface AckGap {
 /**
  * Remembers where each record of the tour was stored, by its sequence: its number among all
  * generated events. After `watch` it also measures gaps: times in which a partition acknowledged
- * nothing. Invariant: a sequence is acknowledged at most once. Created by `runTour`.
+ * nothing. Invariant: a sequence is acknowledged at most once.
  */
 export class AckLedger {
   readonly #entries: (LedgerEntry | undefined)[] = [];

@@ -2,7 +2,7 @@ import type { ConsumedRecord } from "@stratalog/client";
 
 /**
  * The records that all members of a consumer group received. A group delivers at least once: a
- * record may come again after partitions move, but none may be skipped. Created by `runTour`.
+ * record may come again after partitions move, but none may be skipped.
  */
 export class DeliveryLedger {
   readonly #nextOffsets = new Map<number, bigint>();

@@ -5,10 +5,7 @@ import type { TourContext } from "./tour-context.ts";
 
 const TICK_MS = 10;
 
-/**
- * Sends the generator's events in order and records their acknowledgements. Created by
- * `stepCluster`, `stepKill` and `stepOrders`.
- */
+/** Sends the generator's events in order and records their acknowledgements. */
 export class OrderLoad {
   readonly #context: TourContext;
   readonly #window: SendWindow;

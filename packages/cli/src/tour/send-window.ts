@@ -7,8 +7,7 @@ const WAIT_MS = 1;
 
 /**
  * Sends with a bounded number of records in flight. The first failure ends the tour: the outcome of
- * that record is unknown, and with it the expected result of a replay. Created by `OrderLoad` and
- * `stepHistory`.
+ * that record is unknown, and with it the expected result of a replay.
  */
 export class SendWindow {
   readonly #context: Pick<TourContext, "producer" | "signal">;

@@ -9,7 +9,7 @@ const CATCH_UP_MS_MAX = 60_000;
 
 /**
  * Step 3: two consumers share a topic; one leaves, and the other gets its partitions. Resolves to
- * the one that stays. Called by `runSteps`.
+ * the one that stays.
  */
 export async function stepGroup(context: TourContext): Promise<TourMember> {
   const { acks, deliveries, report } = context;

@@ -10,7 +10,7 @@ import type { TourContext } from "./tour-context.ts";
 
 /**
  * Step 7: sends a repository's file changes as records keyed by path, rebuilds the file tree from a
- * replay, and compares it with git's tree. Called by `runSteps`.
+ * replay, and compares it with git's tree.
  */
 export async function stepHistory(context: TourContext): Promise<void> {
   const { log, plan, report } = context;

@@ -12,8 +12,7 @@ const RECOVERY_MS_MAX = 40_000;
 
 /**
  * Step 4: `kill -9` of a broker that leads many partitions, while writes go to every partition.
- * In a tie the consumer group's coordinator is preferred. Resolves to the broker killed. Called by
- * `runSteps`.
+ * In a tie the consumer group's coordinator is preferred. Resolves to the broker killed.
  */
 export async function stepKill(context: TourContext): Promise<number> {
   const { acks, cluster, plan, report } = context;

@@ -20,7 +20,7 @@ const TIME_FRACTION = 0.75;
 
 /**
  * Step 6: replays the orders from offset 0 and compares them with the acknowledgements and the
- * generator's states. Then checks a replay from a time against the full one. Called by `runSteps`.
+ * generator's states. Then checks a replay from a time against the full one.
  */
 export async function stepReplay(context: TourContext): Promise<void> {
   const { acks, generator, report } = context;

@@ -46,10 +46,7 @@ export interface TourContext {
   readonly startMs: number;
 }
 
-/**
- * The tour's group; undefined until its first member has created it. Called by `stepGroup`,
- * `stepKill` and `untilGroupHasAll`.
- */
+/** The tour's group; undefined until its first member has created it. */
 export async function tourGroup({
   log,
   plan,

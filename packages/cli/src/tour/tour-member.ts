@@ -2,10 +2,7 @@ import type { Stratalog } from "@stratalog/client";
 import { formatCount } from "../output/figures.ts";
 import { tourGroup, type TourContext, until } from "./tour-context.ts";
 
-/**
- * One consumer of the tour's group: reads into the delivery ledger until it leaves. Created by
- * `stepGroup`.
- */
+/** One consumer of the tour's group: reads into the delivery ledger until it leaves. */
 export class TourMember {
   readonly name: string;
   /** A client for this member alone, so that the group's description shows `name` as client id. */

@@ -8,7 +8,7 @@ export interface Figure {
   readonly value: string;
 }
 
-/** Prints the tour and counts its comparisons. Created by `runTour`. */
+/** Prints the tour and counts its comparisons. */
 export class TourReport {
   readonly #output: Output;
   readonly #stepCount: number;

@@ -4,7 +4,7 @@ const POOLED_BYTES_MIN = 8 * 1024;
 /**
  * A pool of buffers for batches. Fresh memory is zeroed and paged in before it is written, which
  * costs as much as the encoding. Buffers have the size of a full batch, or a power of two for the
- * smaller batches of many partitions. Created by `producerSettings`.
+ * smaller batches of many partitions.
  */
 export class BatchBuffers {
   readonly #fullBytes: number;

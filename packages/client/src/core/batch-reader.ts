@@ -8,7 +8,7 @@ interface ReadRange {
   readonly to: number;
 }
 
-/** Reads the wanted records of one batch, one by one. Created by `BatchQueue`. */
+/** Reads the wanted records of one batch, one by one. */
 export class BatchReader<Key, Value> {
   readonly #origin: RecordOrigin<Key, Value>;
   readonly #cursor: RecordCursor;

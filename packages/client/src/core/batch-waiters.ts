@@ -20,7 +20,7 @@ const GROWTH_FACTOR = 4;
 
 /**
  * The waiters of a batch's records. It holds no reference per record, because each collection of
- * young objects would visit those. Created by `OpenBatch`.
+ * young objects would visit those.
  */
 export class BatchWaiters {
   readonly #runs: Run[] = [];

@@ -2,8 +2,7 @@ import { CodedError } from "@stratalog/base";
 
 /**
  * The JSON text of a value. Throws SERDE_FAILED for values that JSON would change silently: a Map,
- * a Blob or a promise into `{}`, NaN into null. Bigints become text, or are refused. Called by
- * `json` and `serializePlain`.
+ * a Blob or a promise into `{}`, NaN into null. Bigints become text, or are refused.
  */
 export function jsonForm(value: unknown, bigints: "as text" | "refused"): string {
   if (isPromiseOrStream(value)) throw noJson("a promise or a stream", "await it");

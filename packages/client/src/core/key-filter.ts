@@ -1,7 +1,7 @@
 import { encodeUtf8 } from "@stratalog/base";
 import type { ConsumedRecord } from "./consumed-record.ts";
 
-/** Accepts records whose key equals one of the given keys, byte by byte. Created by `Replay`. */
+/** Accepts records whose key equals one of the given keys, byte by byte. */
 export class KeyFilter {
   /** Keys by length, because the length rules out most keys that do not match. */
   readonly #byLength = new Map<number, Uint8Array[]>();

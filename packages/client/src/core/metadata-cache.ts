@@ -52,7 +52,6 @@ const TOPICS_MAX = 10_000;
 /**
  * What the client knows of brokers, topics and leaders. Older metadata never replaces a known
  * address or topic, and a lower leader epoch never replaces an entry of `leaders`.
- * Created by `Cluster`.
  */
 export class MetadataCache {
   readonly #brokers = new Map<number, string>();

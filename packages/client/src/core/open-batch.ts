@@ -16,7 +16,6 @@ interface OpenBatchOptions {
 
 /**
  * The batch that collects records for one partition. Each record is encoded once, into the batch.
- * Created by `PartitionQueue` and `splitBatch`.
  */
 export class OpenBatch {
   readonly createdMs: number;

@@ -7,7 +7,7 @@ const BATCH_COST_BYTES = 2 * 1024;
  * Limits the partial batches (closed before they were full) on their way to one broker. Keys that
  * spread over many partitions would otherwise fill a busy broker's queue with batches of a few
  * records. Behind the window, records wait in their open batches instead, which grow. Partitions
- * take turns. Full batches pass the window by. Created by `ProducerStream`.
+ * take turns. Full batches pass the window by.
  */
 export class PartialWindow<Queue> {
   /** The queues with a partial batch on its way, and what each counts for. */

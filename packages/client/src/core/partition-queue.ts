@@ -39,8 +39,7 @@ const LASTING_REFUSALS: readonly ErrorCode[] = [
 
 /**
  * The unsent and unacknowledged records of one partition. The open batch collects new records; the
- * lane queues closed batches until they are stored. Created by `ProducerTopic` and
- * `RecordAccumulator`.
+ * lane queues closed batches until they are stored.
  */
 export class PartitionQueue {
   readonly topic: string;

@@ -9,7 +9,7 @@ export function partitionOfKey(key: Uint8Array, partitionCount: number): number 
 
 /**
  * Chooses the partition of records without a key: one at random until a batch for it is closed,
- * then another. Batches stay large and partitions fill evenly. Created by `ProducerTopic`.
+ * then another. Batches stay large and partitions fill evenly.
  */
 export class StickyPartitioner {
   readonly #random: Random;

@@ -53,8 +53,6 @@ const KNOWN_MS = 60 * 60 * 1000;
  *
  * Invariant: `#batches` is in sending order; sequence numbers in it ascend without gaps, except
  * across a batch that was given up, until rule 3 closes the gap.
- *
- * Created by `PartitionQueue`.
  */
 export class ProduceLane {
   readonly #options: LaneOptions;

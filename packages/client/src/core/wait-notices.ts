@@ -15,7 +15,7 @@ const CAUSES_MAX = 1_000;
 
 /**
  * Decides when the client logs what it waits for: after two seconds, once for each cause, and again
- * every five minutes. Created by `WaitLog`.
+ * every five minutes.
  */
 export class WaitNotices {
   readonly #waits = new Map<string, Wait>();

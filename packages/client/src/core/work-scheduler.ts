@@ -4,7 +4,7 @@ import type { Work, WorkWindow } from "./work-window.ts";
 /**
  * A "work" is one record to handle, and a "window" holds the works of one partition. This class
  * decides which works of all partitions start now: the ready ones, oldest first, at most
- * `concurrency` at a time. Created by `HandlerRun`.
+ * `concurrency` at a time.
  */
 export class WorkScheduler<Item> {
   readonly #concurrency: number;

@@ -30,8 +30,6 @@ const WHOLE_PARTITION = "";
  * Invariants: `doneTo` never passes a record that is not done. At most one work of a lane is ready,
  * running or suspended. The window begins at the oldest work that is not done and holds at most
  * `limit` works.
- *
- * Created by `RunLane`.
  */
 export class WorkWindow<Item> {
   readonly #order: WorkOrder;

@@ -34,7 +34,7 @@ const NO_NAME = "brokers.invalid";
 
 /**
  * TLS for every broker; brokers only accept TLS 1.3. `true` trusts Node's authorities. Throws
- * INVALID_CONFIG for text that is no PEM, or a key without its certificate. Called by `connect`.
+ * INVALID_CONFIG for text that is no PEM, or a key without its certificate.
  */
 export function channelSecurity(tls: true | ClientTls): SecurityOf {
   const { ca, cert, key, serverName } = tls === true ? {} : tls;

@@ -252,7 +252,7 @@ export interface GrpcTransportOptions {
   readonly security?: SecurityOf | undefined;
 }
 
-/** The SDK's transport. Called by `connect`. */
+/** The SDK's transport. */
 export function grpcTransport(options: GrpcTransportOptions): TokenTransport {
   return { connect: (address) => new GrpcConnection(address, options) };
 }

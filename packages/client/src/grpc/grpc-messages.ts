@@ -7,8 +7,6 @@ const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
  * Splits the bytes of a gRPC stream into messages. Designed for small answers.
  *
  * Invariant: buffers less than one message of the greatest length.
- *
- * Created by `ProduceCall`.
  */
 export class GrpcMessages {
   readonly #sink: (message: Buffer) => void;

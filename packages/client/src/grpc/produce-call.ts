@@ -46,7 +46,7 @@ const STATUS_OF_HTTP: Readonly<Record<number, Status>> = {
 
 const responseCodec = messageCodec<ProduceStreamResponse>("ProduceStreamResponse");
 
-/** One produce stream in gRPC's wire format. Created by `ProduceChannel`. */
+/** One produce stream in gRPC's wire format. */
 export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> {
   readonly #stream: ClientHttp2Stream;
   readonly #options: ProduceCallOptions;

@@ -52,7 +52,6 @@ interface Dialled {
  * Produce streams to one broker, in gRPC's wire format but without the gRPC library. The library
  * copies each batch twice into new memory, which would double the client's processor time. Here
  * batches go from their own memory to the socket. The streams of a channel share a connection.
- * Created by `grpcTransport`.
  */
 export class ProduceChannel {
   readonly #options: ProduceChannelOptions;

@@ -37,7 +37,6 @@ const QUESTIONS_PER_REQUEST = 1_000;
 /**
  * Asks each partition's leader for an offset. Repeats the questions that fail with a retriable
  * error, for at most the client's request timeout. The results are in the order of the questions.
- * Called by `listOffsets` and `deleteRecords`.
  */
 export async function askLeaders<Question extends LeaderQuestion>(
   cluster: Cluster,

@@ -78,10 +78,7 @@ const HELLO = {
   attemptTimeoutMs: METADATA_TIMEOUT_MS,
 } as const;
 
-/**
- * One client's view of the cluster: connections, metadata, and calls that find their broker.
- * Created by `Stratalog`.
- */
+/** One client's view of the cluster: connections, metadata, and calls that find their broker. */
 export class Cluster {
   readonly cache = new MetadataCache();
   readonly telemetry = new Telemetry();

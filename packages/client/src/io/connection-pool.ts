@@ -3,7 +3,7 @@ import type { Connection, Transport } from "../ports/transport.ts";
 /** Twice the number of brokers that a cluster may have. */
 const CONNECTIONS_MAX = 2_000;
 
-/** One connection per address. Created by `Cluster`. */
+/** One connection per address. */
 export class ConnectionPool {
   readonly #transport: Transport;
   readonly #connections = new Map<string, Connection>();

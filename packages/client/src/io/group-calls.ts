@@ -21,7 +21,7 @@ export interface Coordinator {
   readonly connection: Connection;
 }
 
-/** Finds the broker that coordinates a group. Called by `GroupSession`. */
+/** Finds the broker that coordinates a group. */
 export async function findCoordinator(
   cluster: Cluster,
   groupId: string,

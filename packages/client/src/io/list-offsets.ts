@@ -27,7 +27,7 @@ const PLACE = placeOf(["earliest", "latest"], ["timestamp"]);
 
 /**
  * Looks offsets up at the partitions' leaders, within the client's request timeout. The results are
- * in the order of the questions. Called by `Admin`, `planReset` and others.
+ * in the order of the questions.
  */
 export async function listOffsets(
   cluster: Cluster,

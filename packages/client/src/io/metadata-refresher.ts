@@ -15,7 +15,7 @@ const TOPICS_PER_REQUEST = 1_000;
 
 /**
  * Combines metadata refreshes: at most one request is in flight, and all calls made meanwhile share
- * the next refresh. Created by `Cluster`.
+ * the next refresh.
  */
 export class MetadataRefresher {
   readonly #options: RefresherOptions;

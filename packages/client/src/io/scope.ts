@@ -4,7 +4,7 @@ import { onAbort, raceAbort } from "./abort-watch.ts";
 /**
  * The lifetime of a client, producer or consumer. Every wait in a scope rejects with CLOSED when
  * the scope closes, and with ABORTED when the caller's signal aborts. Closing a parent closes its
- * children. Created by `Consumer`, `GroupMembership` and others.
+ * children.
  */
 export class Scope {
   readonly #what: string;

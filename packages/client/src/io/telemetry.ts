@@ -81,7 +81,7 @@ interface SentBatch {
 
 /**
  * Counts a client's work and publishes events on Node's diagnostics channels. Runs per batch, never
- * per record; a message is built only for channels with subscribers. Created by `Cluster`.
+ * per record; a message is built only for channels with subscribers.
  */
 export class Telemetry {
   readonly #counts = {

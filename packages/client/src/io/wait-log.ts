@@ -3,7 +3,7 @@ import { isAccessError } from "../core/access-errors.ts";
 import type { MetadataCache } from "../core/metadata-cache.ts";
 import { WaitNotices } from "../core/wait-notices.ts";
 
-/** Logs what the client waits for. Created by `Cluster`. */
+/** Logs what the client waits for. */
 export class WaitLog {
   readonly #clock: Clock;
   readonly #logger: Logger;

@@ -16,7 +16,7 @@ const BACKWARD_BYTES_MAX = 4 * BLOCK_BYTES_MAX;
 /** Gets the records of a step that a block has, in the order of their offsets. */
 type Visit = (records: readonly RecordView[], block: RecordBlock) => void;
 
-/** Reads a span step by step, from either end. Created by `RecordScan`. */
+/** Reads a span step by step, from either end. */
 export class PartitionWalk {
   readonly #topic: string;
   /** What is still to read. */

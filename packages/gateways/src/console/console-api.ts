@@ -55,7 +55,7 @@ interface ConsoleApiOptions {
   readonly sender: string;
 }
 
-/** Answers one admitted request of the pages, from body to body. Created by `ConsoleSite`. */
+/** Answers one admitted request of the pages, from body to body. */
 export class ConsoleApi {
   readonly #target: CallTarget;
   readonly #isReadOnly: boolean;

@@ -33,7 +33,7 @@ const HEAD = shape.object({
 /**
  * Answers the console's calls by the methods that gRPC uses, on this broker or on another one. A
  * relayed call carries its caller's identity and address, but no token. The answering broker checks
- * that identity against its own users and rights. Created by `BrokerConsole` (broker).
+ * that identity against its own users and rights.
  */
 export class ConsoleRelay {
   readonly #options: ConsoleRelayOptions;

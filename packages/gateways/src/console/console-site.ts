@@ -45,10 +45,7 @@ const ROUTES = {
 
 type ApiPath = keyof typeof ROUTES;
 
-/**
- * The web console on an HTTP port: its guards, its files and its API. Created by
- * `BrokerConsole` (broker) and `runConsole` (cli).
- */
+/** The web console on an HTTP port: its guards, its files and its API. */
 export class ConsoleSite implements Site {
   readonly #options: ConsoleSiteOptions;
   readonly #files: StaticFiles;

@@ -23,7 +23,7 @@ interface LoadedFile {
 
 /**
  * The files of the pages. Each is read and compressed at its first request, so an unused console
- * costs nothing. Created by `ConsoleSite`.
+ * costs nothing.
  */
 export class StaticFiles {
   readonly #read: (name: string) => Promise<Uint8Array>;

@@ -15,7 +15,7 @@ const UNCOPIED_BYTES_MIN = 16 * 1024;
 /**
  * Writes a response with large batches from their own memory; grpc-js would copy them twice.
  * Returns false for a response that is left to grpc-js. `onWritten` is not called when the stream
- * breaks: its socket may then still be sending the batches. Called by `GuardedCalls`.
+ * breaks: its socket may then still be sending the batches.
  */
 export function tryWriteUncopied(
   stream: CallStream,

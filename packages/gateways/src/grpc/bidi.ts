@@ -8,7 +8,7 @@ import type { CallGuard } from "../sockets/call-guard.ts";
 import type { OpenStream, Serve, StreamHandler } from "./methods/method.ts";
 import { StreamWriter } from "./stream-writer.ts";
 
-/** Adapts a streaming method to grpc-js. Called by `bindMethods`. */
+/** Adapts a streaming method to grpc-js. */
 export function bidi<Request, Response>(
   environment: CallEnvironment,
   identify: Identify,

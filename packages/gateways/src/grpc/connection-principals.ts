@@ -17,7 +17,7 @@ export type IdentifiedCall = Pick<
 /** Finds the principal of a call. Fails with a CodedError. */
 export type Identify = (call: IdentifiedCall) => Principal | Promise<Principal>;
 
-/** The principals of the connections of one listener. Created by `bindMethods`. */
+/** The principals of the connections of one listener. */
 export class ConnectionPrincipals {
   readonly #environment: CallEnvironment;
   readonly #connections = new WeakMap<object, Connection>();

@@ -31,7 +31,7 @@ export interface CallDecoder {
   write(bytes: Uint8Array): readonly Uint8Array[];
 }
 
-/** Reads a field by name, including private ones. Called by `raiseWindows` and `onSession`. */
+/** Reads a field by name, including private ones. */
 export function privateField(owner: object, name: string): unknown {
   // The type hides private fields; callers check the returned value.
   return (owner as Readonly<Record<string, unknown>>)[name];

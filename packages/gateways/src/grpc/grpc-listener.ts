@@ -98,8 +98,7 @@ function serverOptions(limits: ListenerLimits): ServerOptions {
 
 /**
  * The gRPC port for clients: our services, health and reflection. It accepts sockets itself and
- * passes them to grpc-js, so that connections can be counted and bind errors are clear. Created by
- * `createGrpcPort`.
+ * passes them to grpc-js, so that connections can be counted and bind errors are clear.
  */
 export class GrpcListener implements ClientPort {
   readonly #options: GrpcListenerOptions;

@@ -41,10 +41,7 @@ export interface GrpcPortOptions extends Omit<MethodEnvironment, "listener"> {
   readonly metadataTopics?: number;
 }
 
-/**
- * Creates a gRPC listener with all services; `start` binds it. Called by `nodeEnvironment`
- * (broker).
- */
+/** Creates a gRPC listener with all services; `start` binds it. */
 export function createGrpcPort(options: GrpcPortOptions): ClientPort {
   const { clock, timers } = options.steadyTime;
   const { name, logger, metrics, random, host, port, tls, limits, services } = options;

@@ -62,8 +62,7 @@ class GuardedCall extends ServerInterceptingCall {
 
 /**
  * Gives each call a guard, which counts its memory and can pause its reads. A handler finds the
- * guard by the call's metadata, the one object that interceptor and handler share. Created by
- * `createGrpcPort`.
+ * guard by the call's metadata, the one object that interceptor and handler share.
  */
 export class GuardedCalls {
   readonly #clock: Clock;

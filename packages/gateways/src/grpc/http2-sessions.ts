@@ -33,7 +33,7 @@ export interface Http2SessionsOptions {
 
 /**
  * Ends connections that do not complete HTTP/2's settings in time, that have gone silent, or that
- * have reached their maximum age. Created by `GrpcListener`.
+ * have reached their maximum age.
  */
 export class Http2Sessions {
   readonly #options: Http2SessionsOptions;

@@ -44,7 +44,7 @@ interface Http2Server {
  * Raises the receive windows of a server, for which grpc-js has no option, through two private
  * fields. Returns false with a version that lacks them; the server then works, but slower for
  * distant producers. A test checks the installed version. Must be called before the server has
- * listeners. Called by `GrpcListener`.
+ * listeners.
  */
 export function raiseWindows(server: Server, settings: Http2Settings): boolean {
   const options = privateField(server, "commonServerOptions");

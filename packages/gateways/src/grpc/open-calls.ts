@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 
 /**
  * Open calls of a listener, so that it can end streams and long polls when it stops. Bounded by the
- * listener's connections and streams per connection. Created by `createGrpcPort`.
+ * listener's connections and streams per connection.
  */
 export class OpenCalls {
   readonly #open = new Set<OpenCall>();

@@ -8,7 +8,7 @@ const INFLIGHT_MAX = 2;
 
 /**
  * Writes messages as fast as HTTP/2 accepts them, and reports when it accepts more. The stream's
- * own buffer would hold sixteen messages of any size. Created by `bidi`.
+ * own buffer would hold sixteen messages of any size.
  */
 export class StreamWriter<Message> {
   readonly #stream: Writable<Message>;

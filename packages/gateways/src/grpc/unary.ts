@@ -12,7 +12,6 @@ export const CALL_TIMEOUT_MS_MAX = 300_000;
 
 /**
  * Adapts a unary method to grpc-js: decoding errors, deadline, cancellation, status and metrics.
- * Called by `bindMethods`.
  */
 export function unary<Request, Response>(
   environment: CallEnvironment,

@@ -12,7 +12,7 @@ const PAGE_TIMEOUT_MS = 10_000;
 
 /**
  * Checks who sends an HTTP request. The port listens a moment before the services exist, so
- * requests wait for `open`. Refusals are CodedErrors. Created by `startBroker` (broker).
+ * requests wait for `open`. Refusals are CodedErrors.
  */
 export class HttpDoor {
   readonly #services = deferred<Services>();

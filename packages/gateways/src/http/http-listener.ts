@@ -100,7 +100,7 @@ function boundsOf(requestMs: number): ServerOptions {
   };
 }
 
-/** The port for operators: a few pages, and the console. Created by `nodeEnvironment` (broker). */
+/** The port for operators: a few pages, and the console. */
 export class HttpListener {
   readonly #options: HttpListenerOptions;
   readonly #server: Server;

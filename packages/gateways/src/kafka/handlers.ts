@@ -18,7 +18,7 @@ export interface KafkaSettings {
   readonly autoCreateTopics: boolean;
 }
 
-/** The handlers of all APIs that are served. Called by `KafkaPort`. */
+/** The handlers of all APIs that are served. */
 export function kafkaHandlers(settings: KafkaSettings): readonly KafkaHandler[] {
   const handlers = [
     metadataHandler(settings),

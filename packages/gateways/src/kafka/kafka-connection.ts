@@ -50,7 +50,6 @@ interface Answer {
  * One client's connection. Requests are handled one at a time, and answers leave in the order of
  * the requests. Only consecutive requests of a pipelined API (Produce) run concurrently. Their
  * batches keep their order, because each reaches its partition as soon as its request starts.
- * Created by `KafkaPort`.
  */
 export class KafkaConnection {
   readonly client: KafkaClient;

@@ -74,10 +74,7 @@ const LOGGED_CHARACTERS_MAX = 500;
 /** Spreads the ends of connections that were opened together. */
 const AGE_JITTER = 0.1;
 
-/**
- * The port for Kafka's clients: Kafka's protocol over the same services as gRPC. Created by
- * `nodeEnvironment` (broker).
- */
+/** The port for Kafka's clients: Kafka's protocol over the same services as gRPC. */
 export class KafkaPort implements ClientPort {
   readonly #options: KafkaPortOptions;
   readonly #environment: KafkaEnvironment;

@@ -22,7 +22,7 @@ const MEMBER_READ_AHEAD_BYTES = 8 * 1024 * 1024;
  *
  * Answers leave in order, so that wait would also delay an urgent request: one that is never
  * slowed, such as a heartbeat or a commit. An urgent request therefore hurries the requests before
- * it, and the user pays the debt later. Created by `KafkaConnection`.
+ * it, and the user pays the debt later.
  */
 export class QuotaGate {
   readonly #quotas: Services["quotas"];

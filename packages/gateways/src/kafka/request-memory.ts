@@ -3,7 +3,7 @@ import type { CallGuard } from "../sockets/call-guard.ts";
 /**
  * Counts the requests of one connection against the memory limits. The guard has two accounts for
  * them. "Request bytes" wait for the client, which is disconnected as stalled when it takes too
- * long. "State bytes" wait for the broker, without a time limit. Created by `KafkaConnection`.
+ * long. "State bytes" wait for the broker, without a time limit.
  */
 export class RequestMemory {
   readonly #guard: CallGuard;

@@ -42,7 +42,7 @@ interface OpenCall {
 /**
  * A client's connection to a broker in the same process. It carries the messages of the gRPC
  * contract without a socket: `port.carry` stands for one trip over the network. Every failure is a
- * CodedError. Created by `LocalPort`.
+ * CodedError.
  */
 export class LocalConnection {
   readonly #port: ConnectionPort;

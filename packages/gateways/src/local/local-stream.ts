@@ -33,8 +33,7 @@ const REQUESTS_QUEUED_MAX = 16;
 
 /**
  * A stream between a client and a broker in the same process; this object is both ends. Messages
- * pass through the codec, so that they arrive as they would over gRPC. Created by
- * `LocalConnection`.
+ * pass through the codec, so that they arrive as they would over gRPC.
  */
 export class LocalStream implements OpenStream<unknown> {
   readonly peer: string;

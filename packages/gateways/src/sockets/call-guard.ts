@@ -21,8 +21,6 @@ type Hold = "request" | "answers" | "state";
  * Controls one call: when its next message is read, and how much memory it holds.
  * Invariant: the held bytes are taken from the budgets of its connection and of all calls; `close`
  * releases them.
- *
- * Created by `GuardedCalls`.
  */
 export class CallGuard {
   readonly gate = new ReadGate(() => {

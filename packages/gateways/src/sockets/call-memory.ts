@@ -17,7 +17,7 @@ const CROWDED_STALLED_MS = 1_000;
 
 /**
  * The memory budgets of all client calls. Ends the calls of stalled clients, and does so sooner
- * while their connection or the broker is at its limit. Created by `ClientPorts` (broker).
+ * while their connection or the broker is at its limit.
  */
 export class CallMemory {
   readonly total: ByteBudget;

@@ -11,9 +11,7 @@ export interface ConnectionBounds {
   readonly connectionsPerAddress: number;
 }
 
-/**
- * Counts a listener's connections and refuses those above the limits. Created by `GrpcListener`.
- */
+/** Counts a listener's connections and refuses those above the limits. */
 export class ConnectionCounter {
   readonly #bounds: ConnectionBounds;
   readonly #log: RefusalLog;

@@ -1,7 +1,6 @@
 /**
  * Pauses the reading of a call's messages. `pause()` of a stream is not enough: its buffer would
- * still take sixteen messages of any size. An unread message stays in HTTP/2's window. Created by
- * `CallGuard`.
+ * still take sixteen messages of any size. An unread message stays in HTTP/2's window.
  */
 export class ReadGate {
   readonly #onResume: () => void;

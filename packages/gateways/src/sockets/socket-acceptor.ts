@@ -20,10 +20,7 @@ export interface SocketAcceptorOptions {
 /** Most TLS handshakes at a time. Each costs processor time for a signature. */
 export const HANDSHAKES_MAX = 256;
 
-/**
- * Accepts and counts sockets, and performs the TLS handshake. The caller binds its server. Created
- * by `GrpcListener`.
- */
+/** Accepts and counts sockets, and performs the TLS handshake. The caller binds its server. */
 export class SocketAcceptor {
   readonly server: Server;
   readonly #handshakes = new Set<Socket>();

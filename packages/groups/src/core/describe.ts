@@ -48,7 +48,7 @@ export interface GroupView {
   readonly offsets: readonly OffsetFields[];
 }
 
-/** The group's state in Kafka's words. Called by `GroupCoordinators` (broker). */
+/** The group's state in Kafka's words. */
 export function groupStateName(group: Group): GroupStateName {
   if (group.members.size === 0) return "empty";
   if (group.assignmentEpoch < group.groupEpoch) return "assigning";
@@ -69,7 +69,6 @@ export function describeGroup(group: Group): GroupView {
 
 /**
  * Partitions with the topic names that the group knows. Partitions of deleted topics are omitted.
- * Called by `CoordinatedSession` (broker).
  */
 export function namedPartitions(
   group: Group,

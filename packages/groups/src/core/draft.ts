@@ -5,7 +5,7 @@ import { replayGroups } from "./replay.ts";
 
 /**
  * Collects the records of a command and applies each one at once, so that later steps of the
- * handler see it. Created by `handleJoin`, `handleReport` and others.
+ * handler see it.
  */
 export class Draft {
   readonly records: GroupRecord[] = [];

@@ -61,10 +61,7 @@ export interface GroupResponses {
 /** The response to any command. */
 export type GroupResponse = GroupResponses[GroupCommand["type"]];
 
-/**
- * Returns the records that a command adds to this state, or a refusal. Changes nothing. Called by
- * `groupsMachine` (broker).
- */
+/** Returns the records that a command adds to this state, or a refusal. Changes nothing. */
 export function handleGroupCommand(
   state: GroupsState,
   command: GroupCommand,

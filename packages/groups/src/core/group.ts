@@ -116,7 +116,7 @@ export interface GroupsState {
   readonly groups: PersistentMap<GroupId, Group>;
 }
 
-/** Whether a member subscribes to a topic. Called by `rebalance.ts`. */
+/** Whether a member subscribes to a topic. */
 export function wantsTopic(
   member: Subscription,
   name: string,

@@ -26,8 +26,7 @@ export interface RebalanceCause extends GroupContext {
 
 /**
  * Adapts a group to its members and topics. Adds to `draft` the records of a new epoch, of new
- * targets (the partitions that each member should own), and of the first steps towards them. Called
- * by `handleJoin`, `handleExpireMember` and others.
+ * targets (the partitions that each member should own), and of the first steps towards them.
  */
 export function rebalance(draft: Draft, groupId: GroupId, change: RebalanceCause): void {
   const group = draft.group(groupId);

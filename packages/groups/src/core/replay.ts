@@ -12,7 +12,6 @@ type RecordOf<T extends GroupRecord["type"]> = Extract<GroupRecord, { readonly t
  * state, which means that the log is damaged.
  *
  * Brokers of different releases replay the same log, so the effect of a record must never change.
- * Used by `groupsMachine` (broker), `Draft` and `groupsFormat`.
  */
 export function replayGroups(state: GroupsState, record: GroupRecord): GroupsState {
   const { groupId } = record;

@@ -57,10 +57,7 @@ function recordsOfGroup(group: Group): readonly GroupRecord[] {
   return records;
 }
 
-/**
- * The committed offsets, sorted by topic and partition. Called by `GroupCoordinators` (broker) and
- * `describeGroup`.
- */
+/** The committed offsets, sorted by topic and partition. */
 export function offsetFields(group: Group): readonly OffsetFields[] {
   return [...group.offsets]
     .toSorted(([a], [b]) => comparePartitionKeys(a, b))

@@ -85,7 +85,7 @@ export const CHECKPOINT_KEYS = { from: PREFIX, to: "log0" } as const;
 /** Key of the WAL's checkpoint. */
 export const WAL_KEY = `${PREFIX}wal`;
 
-/** Key of a group's checkpoint. Called by `GroupReplay`, `putGroup` and others. */
+/** Key of a group's checkpoint. */
 export function groupKey(group: number): string {
   return `${PREFIX}group/${String(group).padStart(GROUP_DIGITS, "0")}`;
 }

@@ -12,7 +12,7 @@ export interface StreamedFrames {
 
 /**
  * Cuts consecutive pieces of a segment into frames and verifies both checksums of each. Frames are
- * views of the pieces; only a frame that crosses the end of a piece is copied. Created by `LogCopy`.
+ * views of the pieces; only a frame that crosses the end of a piece is copied.
  */
 export class FrameStream {
   readonly #group: number;

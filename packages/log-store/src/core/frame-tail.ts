@@ -7,7 +7,7 @@ const SLACK_MAX = 1024;
 /**
  * The newest frames (Raft entries) of a log in memory, without a gap up to the log's last frame.
  * Followers, tailing consumers and the apply loop read from here. Frames that are not yet in a
- * segment exist only here and in the WAL. Created by `GroupState`.
+ * segment exist only here and in the WAL.
  */
 export class FrameTail {
   #frames: (Frame | undefined)[] = [];

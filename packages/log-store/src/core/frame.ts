@@ -36,7 +36,7 @@ export const FRAME_PAYLOAD_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
  * A frame that keeps its encoded header, so that it is encoded once for the wire, the WAL and the
- * segment. Created by `createFrame`, `decodeFrame` and `BatchContent`.
+ * segment.
  */
 export class LogFrame implements Frame {
   readonly kind: FrameKind;

@@ -66,7 +66,7 @@ export interface GroupPlan {
 /**
  * Replays the WAL records of one group over its checkpoint, without payloads. The result is a cut
  * of the segments and a list of entries to append. An entry with a wrong checksum counts as damage
- * only in `finish`, because a later record may still truncate it. Created by `planGroups`.
+ * only in `finish`, because a later record may still truncate it.
  */
 export class GroupReplay {
   readonly #checkpoint: GroupCheckpoint;

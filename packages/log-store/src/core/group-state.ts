@@ -36,8 +36,6 @@ export interface GroupChange {
  *
  * Invariants: commit ≤ lastIndex. Frames above `flushedIndex` are in the tail. A frame at or below
  * it is in a segment with the same content.
- *
- * Created by `openGroupEntry`.
  */
 export class GroupState implements Evictable {
   readonly group: number;

@@ -31,7 +31,7 @@ export interface IndexOwner {
   readonly baseOffset: number;
 }
 
-/** Encodes a block with the rows from number `fromRow` on. Called by `Segment`. */
+/** Encodes a block with the rows from number `fromRow` on. */
 export function encodeIndexBlock(
   owner: IndexOwner,
   index: SparseIndex,
@@ -58,10 +58,7 @@ export function encodeIndexBlock(
   return bytes;
 }
 
-/**
- * The valid rows of an index file; none when it belongs to another segment. Called by
- * `SegmentInspector` and `loadIndex`.
- */
+/** The valid rows of an index file; none when it belongs to another segment. */
 export function decodeIndexFile(owner: IndexOwner, bytes: Uint8Array): LoadedIndex {
   const rows: IndexEntry[] = [];
   let coveredBytes = 0;

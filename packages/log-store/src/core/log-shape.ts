@@ -24,8 +24,6 @@ export type LogBounds = Pick<
  * for the log in memory and one for the frames in its segments.
  *
  * Invariants: firstIndex ≤ lastIndex + 1; firstOffset ≤ nextOffset.
- *
- * Created by `GroupState`, `cutGroup` and `GroupWriter`.
  */
 export class LogShape {
   readonly group: number;

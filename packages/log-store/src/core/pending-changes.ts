@@ -29,7 +29,7 @@ export interface NetChange {
 
 /**
  * Combines changes into one, so that frames that were truncated before they were written are never
- * written. Called by `GroupWriter`.
+ * written.
  */
 export function netChange(changes: readonly PendingChange[]): NetChange {
   let reset: LogReset | undefined;

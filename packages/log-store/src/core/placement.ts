@@ -10,10 +10,7 @@ export interface Placement {
   readonly keptIndex: number;
 }
 
-/**
- * The segments of a group: those of its checkpoint, updated by the WAL's later records. Called by
- * `cutGroup` and `inspectLogs`.
- */
+/** The segments of a group: those of its checkpoint, updated by the WAL's later records. */
 export function placeSegments(
   stored: readonly SegmentFacts[],
   placements: readonly Placement[],

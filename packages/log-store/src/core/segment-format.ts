@@ -46,7 +46,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
 
 /**
  * Decodes the header of a segment file; "later" when a later release wrote it, undefined for
- * damage. Called by `SegmentInspector` and `Segment`.
+ * damage.
  */
 export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader | "later" | undefined {
   if (bytes.length < SEGMENT_HEADER_BYTES || readUint32(bytes, 0) !== MAGIC) return undefined;

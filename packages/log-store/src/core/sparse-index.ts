@@ -15,7 +15,7 @@ const FIRST_CAPACITY = 64;
 /**
  * Sparse index of one segment: a row every few KiB. Values in every column only increase or stay
  * equal, so one table can be searched by Raft index, offset or time. A search returns the row at
- * which a forward scan begins. Created by `Segment`.
+ * which a forward scan begins.
  */
 export class SparseIndex {
   readonly baseIndex: number;

@@ -24,8 +24,6 @@ interface Chunk {
  *
  * After `trim` the used bytes are within the limit, unless the pinned bytes alone exceed it
  * (`isOverloaded`).
- *
- * Created by `createStoreParts`.
  */
 export class TailBudget {
   readonly limitBytes: number;

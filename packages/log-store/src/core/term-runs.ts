@@ -16,8 +16,6 @@ export interface TermRun {
  *
  * Invariants: runs ascend strictly in term and start index. The term just before the first frame is
  * known too, because Raft sends it with the first frame.
- *
- * Created by `LogShape`.
  */
 export class TermRuns {
   #runs: TermRun[];

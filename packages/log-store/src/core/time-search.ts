@@ -9,7 +9,7 @@ export interface TimeQuery {
  * Finds the first batch at or after a timestamp; batches are visited in log order. A timestamp
  * ahead of the broker's clock does not show when a record was written. Such a batch is skipped when
  * the next batch that is not ahead of the clock is older than the searched timestamp. A search for
- * a future time skips no match. Created by `GroupReader`.
+ * a future time skips no match.
  */
 export class TimeSearch<Batch> {
   readonly #query: TimeQuery;

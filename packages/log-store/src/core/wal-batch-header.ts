@@ -67,7 +67,7 @@ export function encodeWalBatchHeader(header: WalBatchHeader): Uint8Array {
 
 /**
  * Decodes the header at a position of a file; "later" when a later release wrote it, undefined when
- * there is no valid header of this file number. Called by `scanWalFile`.
+ * there is no valid header of this file number.
  */
 export function decodeWalBatchHeader(
   bytes: Uint8Array,

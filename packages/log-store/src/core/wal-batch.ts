@@ -25,7 +25,7 @@ interface BatchEntry {
   readonly payload: Uint8Array;
 }
 
-/** The records of all groups that one group commit writes. Created by `WalWriter`. */
+/** The records of all groups that one group commit writes. */
 export class WalBatch implements RecordSink {
   readonly batch: number;
   /** Called in order after the batch is synced. */

@@ -77,9 +77,7 @@ export type WalRecord =
   | { readonly type: "membership"; readonly group: number; readonly membership: StoredMembership }
   | { readonly type: "drop"; readonly group: number; readonly replicaEpoch: number };
 
-/**
- * Builds a record table. The returned bytes are valid until `clear`. Created by `WalBatch`.
- */
+/** Builds a record table. The returned bytes are valid until `clear`. */
 export class WalRecordTable {
   #bytes: Uint8Array;
   #length = 0;

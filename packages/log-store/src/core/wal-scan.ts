@@ -26,8 +26,7 @@ export interface FoundBatch {
 /**
  * Finds every batch of a WAL file. Where no batch begins, the search continues at the next aligned
  * position: a batch found after damage proves that the damage is not a torn tail. Throws
- * UNSUPPORTED_VERSION at a batch of a later release, which must not be cut like a torn one. Called
- * by `findBatches`.
+ * UNSUPPORTED_VERSION at a batch of a later release, which must not be cut like a torn one.
  */
 export function scanWalFile(bytes: Uint8Array, fileNumber: number): readonly FoundBatch[] {
   const found: FoundBatch[] = [];

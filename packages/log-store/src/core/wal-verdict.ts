@@ -36,7 +36,6 @@ export interface WalMarks {
  * synced. So the header of a later batch, a seal (the batch that a clean stop writes), a mark or a
  * checkpoint proves that earlier batches were durable. A bad or missing batch with such a proof is
  * damage. One without a proof is taken for an interrupted write, and the replay ends before it.
- * Called by `inspectLogs` and `Recovery`.
  */
 export function judgeWal(found: readonly FoundBatch[], marks: WalMarks): WalVerdict {
   const byNumber = new Map<number, FoundBatch>();

@@ -26,8 +26,7 @@ export function splitParts(
 
 /**
  * Collects the parts of one vectored write. Consecutive small parts are copied into one, because
- * thousands of tiny parts cost more than the copy. Large parts are not copied. Created by
- * `encodeFrames` and `WalWriter`.
+ * thousands of tiny parts cost more than the copy. Large parts are not copied.
  */
 export class WriteParts {
   /**

@@ -5,8 +5,7 @@ const SLAB_BYTES = 256 * 1024;
 
 /**
  * Lends memory that begins at a page boundary, as O_DIRECT demands. The memory of WebAssembly is
- * the only such memory in Node. Pages that were never lent take no RAM. Created by
- * `openHandle`.
+ * the only such memory in Node. Pages that were never lent take no RAM.
  */
 export class AlignedMemory {
   readonly #sizeBytes: number;

@@ -32,7 +32,7 @@ export function hasRecords({ kind, payload }: Frame): boolean {
   return kind === "data" && recordCountOf(payload, 0) > 0;
 }
 
-/** Collects the batches of a read until one of its bounds is reached. Created by `GroupReader`. */
+/** Collects the batches of a read until one of its bounds is reached. */
 export class BatchCollector {
   readonly #request: BatchRange;
   readonly #batches: Uint8Array[] = [];

@@ -8,7 +8,7 @@ const BUFFER_BYTES_MAX = 4 * 1024 * 1024;
  * it from the page cache, and V8 collects the whole heap for every 64 MiB of new buffers.
  *
  * Buffers keep their old content. Callers must not use any view of a buffer after giving it back. A
- * buffer that is never given back is garbage-collected. Created by `createStoreParts`.
+ * buffer that is never given back is garbage-collected.
  */
 export class BufferPool {
   readonly #limit: number;

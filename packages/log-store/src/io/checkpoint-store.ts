@@ -37,7 +37,7 @@ export interface StoredCheckpoints {
 
 /**
  * Reads all checkpoints. Rejects with STORAGE_DAMAGED when one does not parse, and with
- * UNSUPPORTED_VERSION when a later release wrote one. Called by `inspectLogs` and `Recovery`.
+ * UNSUPPORTED_VERSION when a later release wrote one.
  */
 export async function readCheckpoints(keyValue: KeyValueStore): Promise<StoredCheckpoints> {
   let wal: WalCheckpoint | undefined;

@@ -18,8 +18,7 @@ const CLOSING_CONCURRENCY = 32;
 /**
  * Makes checkpoints, which free files of the write-ahead log (WAL). It syncs the segments, then
  * stores each group's state in the key-value store, then gives up the obsolete segment and WAL
- * files. Every group with a change in the WAL takes part, so no idle group can pin the WAL. Created
- * by `LogStore`.
+ * files. Every group with a change in the WAL takes part, so no idle group can pin the WAL.
  */
 export class Checkpointer {
   readonly #keyValue: KeyValueStore;

@@ -22,7 +22,7 @@ interface CopySourceParts {
 
 /**
  * Reads the committed bytes of a log's segments for a copy on another broker. Segments are not
- * pinned, so retention can free the disk during a slow copy. Created by `GroupLog`.
+ * pinned, so retention can free the disk during a slow copy.
  */
 export class CopySource {
   readonly #parts: CopySourceParts;

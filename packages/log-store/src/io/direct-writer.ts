@@ -27,8 +27,6 @@ export interface DirectWriterOptions {
  * The order of effects is: write, sync the files, sync their directory, record the place. Only a
  * recorded place counts after a crash, and `cutGroup` removes the bytes and files above it. A failed
  * call is treated like a crash: the writer must not be used again. Callers make one call at a time.
- *
- * Created by `LogCopy`.
  */
 export class DirectWriter {
   readonly #options: DirectWriterOptions;

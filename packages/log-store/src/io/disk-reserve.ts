@@ -23,7 +23,7 @@ const COPIES_PER_BYTE = 2;
  * retention and checkpoints, which free space.
  *
  * Between two checks it counts the written bytes: a fast disk fills a reserve before the next
- * check. Created by `LogStore`.
+ * check.
  */
 export class DiskReserve {
   readonly #fileSystem: FileSystem;

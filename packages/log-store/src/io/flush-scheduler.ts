@@ -37,7 +37,6 @@ const SYNC_BYTES_MAX = 8 * 1024 * 1024;
 /**
  * Decides when frames are written from memory to segments: a group is flushed when it has
  * `flushBytes` pending, about `flushMs` after a change, or, oldest first, while memory is short.
- * Created by `LogStore`.
  */
 export class FlushScheduler {
   readonly #clock: Clock;

@@ -15,7 +15,7 @@ interface UnlinkedFile {
 
 /**
  * Frees the space of removed files in small steps. A disk that discards a gigabyte at once holds up
- * every sync for half a second. The end of the process frees the rest. Created by `NodeFileSystem`.
+ * every sync for half a second. The end of the process frees the rest.
  */
 export class GradualRemover {
   readonly #serial = new Semaphore(1);

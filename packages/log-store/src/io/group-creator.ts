@@ -19,7 +19,6 @@ interface Request {
 /**
  * Creates groups durably: their directories, then their first checkpoints. Concurrent requests
  * share one sync of each, so that a topic of a hundred partitions costs little more than one.
- * Created by `GroupTable`.
  */
 export class GroupCreator {
   readonly #settings: LogStoreSettings;

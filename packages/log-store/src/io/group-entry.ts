@@ -46,7 +46,7 @@ export function groupDirectory(settings: LogStoreSettings, descriptor: GroupDesc
   return `${settings.directory}/groups/${name}`;
 }
 
-/** Creates the parts of a group; does no I/O. Called by `cutGroup`. */
+/** Creates the parts of a group; does no I/O. */
 export function openGroupEntry(
   parts: StoreParts,
   checkpoint: GroupCheckpoint,

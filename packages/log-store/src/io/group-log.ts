@@ -16,7 +16,7 @@ import { TimeFinder } from "./time-finder.ts";
 
 /**
  * One group's log for raft-host (`LogView`), partitions and state machines. Everything except the
- * reads is synchronous. Changes go through `LogStore.write`. Created by `openGroupEntry`.
+ * reads is synchronous. Changes go through `LogStore.write`.
  */
 export class GroupLog {
   readonly descriptor: GroupDescriptor;

@@ -31,7 +31,7 @@ const FETCHED_FRAMES_MAX = 8_192;
  * entries). A frame holds one batch of `span` records, or no batch when `span` is 0.
  *
  * The newest frames are read from memory (`tail`). Older ones are read from the segment files,
- * which are valid up to `flushedIndex`. Created by `GroupLog`.
+ * which are valid up to `flushedIndex`.
  */
 export class GroupReader {
   readonly #state: GroupState;

@@ -27,7 +27,7 @@ export interface RecoveringGroup {
 /**
  * Verifies the segments that a plan keeps and cuts them where the plan says. Rejects with
  * STORAGE_DAMAGED, before anything is changed, when a file is missing, too short or another
- * segment's. Called by `Recovery` and `LogCopy`.
+ * segment's.
  */
 export async function cutGroup(
   parts: StoreParts,
@@ -72,7 +72,7 @@ export async function cutGroup(
 
 /**
  * Removes the files of an unfinished copy of another broker's log, or of a group whose DROP record
- * is durable; returns the changes that remove its keys. Called by `Recovery` and `LogCopy`.
+ * is durable; returns the changes that remove its keys.
  */
 export async function finishDrop(
   { settings }: StoreParts,

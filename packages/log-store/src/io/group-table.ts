@@ -37,10 +37,7 @@ export interface DropOptions {
   readonly keep?: boolean;
 }
 
-/**
- * Creates, lists and removes the groups of a log store, one change per group at a time. Created by
- * `LogStore`.
- */
+/** Creates, lists and removes the groups of a log store, one change per group at a time. */
 export class GroupTable {
   readonly #parts: OpenStoreParts;
   readonly #wal: WalWriter;

@@ -37,8 +37,6 @@ export type FlushOutcome = "taken" | "full";
  * Invariant: `#flushedShape` (bounds and terms) describes exactly the frames in the segments: the
  * log up to the WAL batch of the last flush. After a flush that failed on a full disk the segments
  * may hold more, until the next flush.
- *
- * Created by `openGroupEntry`.
  */
 export class GroupWriter {
   readonly #descriptor: GroupDescriptor;

@@ -14,7 +14,7 @@ interface Entry {
 /**
  * A cache of open files. Above `limit` files, the least recently used idle one is closed. A dirty
  * file is synced before it is closed, because the kernel could otherwise not report a later write
- * error. Created by `createStoreParts`.
+ * error.
  */
 export class HandleCache {
   readonly #fileSystem: FileSystem;

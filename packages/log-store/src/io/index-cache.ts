@@ -5,7 +5,7 @@ export interface IndexHolder {
 
 /**
  * Limits how many sealed segments keep their index in memory; unloads the least recently used one
- * first. Created by `createStoreParts`.
+ * first.
  */
 export class IndexCache {
   readonly #limit: number;

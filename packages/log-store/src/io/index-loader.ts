@@ -6,7 +6,7 @@ import { FileSystemError, isUnreadable } from "../ports/file-system.ts";
 import type { SegmentContext } from "./segment-context.ts";
 import { frameTimestamp, type ScanRange, SegmentScanner } from "./segment-scan.ts";
 
-/** The bytes of an index file; none when it is missing or unreadable. Called by `Segment`. */
+/** The bytes of an index file; none when it is missing or unreadable. */
 export async function readIndexFile(context: SegmentContext, path: string): Promise<Uint8Array> {
   try {
     return await context.readSemaphore.run(() =>
@@ -24,7 +24,7 @@ export async function readIndexFile(context: SegmentContext, path: string): Prom
 
 /**
  * Builds a segment's index from its index file, plus a scan of the frames that the file lacks. The
- * next frame at or after `nextRowPosition` is to get a row. Called by `Segment`.
+ * next frame at or after `nextRowPosition` is to get a row.
  */
 export async function loadIndex(
   context: SegmentContext,

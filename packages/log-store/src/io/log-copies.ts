@@ -17,7 +17,7 @@ const GIVE_WAY_MS_MAX = 100;
 
 /**
  * Manages a store's partial copies: logs that are still being copied from another broker. Calls of
- * `fill` and `discard` for one group run one at a time. Created by `LogStore`.
+ * `fill` and `discard` for one group run one at a time.
  */
 export class LogCopies {
   readonly #parts: CopyParts;

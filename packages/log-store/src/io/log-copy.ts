@@ -61,7 +61,7 @@ interface OpenFiles {
  * store does not list it as a group until `adopt` moves the checkpoint, in one atomic write.
  *
  * Callers make one call at a time. Each may reject with STORAGE_FULL, which ends the use of this
- * object. Created by `LogCopies`.
+ * object.
  */
 export class LogCopy {
   readonly #parts: CopyParts;

@@ -79,8 +79,7 @@ export interface InspectOptions {
 
 /**
  * Verifies every checksum and invariant of a log store's directory. No broker may have it open.
- * Bytes of a segment above its synced size are skipped: a start takes them from the WAL. Called by
- * `inspectDataDirectory` (broker).
+ * Bytes of a segment above its synced size are skipped: a start takes them from the WAL.
  */
 export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
   const { fileSystem, keyValue, directory } = options;

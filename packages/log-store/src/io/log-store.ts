@@ -44,7 +44,6 @@ export interface GroupWrite extends GroupChange {
  * group. Implements raft-host's `GroupLogStorage` port.
  *
  * Open it once per data directory. It must not be used after `close` or after a call of `onFatal`.
- * Created by `openStorage` (broker).
  */
 export class LogStore {
   /** Logs that are being filled from other replicas. */

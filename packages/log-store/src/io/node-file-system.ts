@@ -35,7 +35,7 @@ const DIRECTORY_MODE = 0o700;
 /**
  * The file system of this machine. New files and directories are accessible to their owner alone
  * (0600, 0700); existing ones keep their mode. A symbolic link in place of a file is refused; a
- * directory may be one. Created by `nodeEnvironment` (broker) and `inspectDataDirectory` (broker).
+ * directory may be one.
  */
 export class NodeFileSystem implements FileSystem {
   readonly #remover = new GradualRemover();

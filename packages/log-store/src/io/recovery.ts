@@ -60,7 +60,7 @@ const FRESH: WalCheckpoint = { replayFrom: 1, syncedThrough: 0 };
  * Recovers a data directory: reads checkpoints and WAL, decides which batches are valid, cuts the
  * segments at their checkpoints, writes the rest of the log from the WAL to new segments, syncs
  * them, and makes checkpoints. Takes time in proportion to the WAL; only the headers and sizes of
- * sealed segments are checked. Created by `LogStore`.
+ * sealed segments are checked.
  */
 export class Recovery {
   readonly #parts: StoreParts;

@@ -16,8 +16,7 @@ export function batchesToReplay(
 
 /**
  * Replays the WAL's records, without payloads, into one plan per group. `unknown` are the groups
- * that have records, but neither a checkpoint nor a DROP record. Called by `Recovery` and
- * `inspectLogs`.
+ * that have records, but neither a checkpoint nor a DROP record.
  */
 export async function planGroups(
   stored: StoredCheckpoints,

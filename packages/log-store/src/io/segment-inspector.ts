@@ -22,9 +22,7 @@ export async function readWhole(fileSystem: FileSystem, path: string): Promise<U
   }
 }
 
-/**
- * Verifies the frames of one group's segments against their checkpoints. Created by `inspectLogs`.
- */
+/** Verifies the frames of one group's segments against their checkpoints. */
 export class SegmentInspector {
   readonly #fileSystem: FileSystem;
   readonly #folder: string;

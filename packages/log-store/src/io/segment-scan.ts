@@ -73,7 +73,7 @@ export function factsWith(
   return { ...facts, lastIndex, nextOffset, sizeBytes, maxTimestampMs, hasAllTimes };
 }
 
-/** Reads the frames of a segment file in blocks. Created by `Segment`. */
+/** Reads the frames of a segment file in blocks. */
 export class SegmentScanner {
   readonly #handles: HandleCache;
   readonly #semaphore: Semaphore;

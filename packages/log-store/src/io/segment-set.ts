@@ -13,7 +13,7 @@ const WRITE_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
  * The segments of one group, ascending and without a gap. Callers run methods that change files one
- * at a time. Created by `newGroupEntry` and `cutGroup`.
+ * at a time.
  */
 export class SegmentSet {
   readonly #context: SegmentContext;

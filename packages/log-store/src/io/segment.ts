@@ -46,7 +46,7 @@ export type SearchKey =
  * while it points inside the file. `facts` is what a checkpoint stores about the segment.
  *
  * Invariants: frames [baseIndex, lastIndex] are in [SEGMENT_HEADER_BYTES, sizeBytes). Bytes above
- * that are not part of the segment. Created by `SegmentSet`.
+ * that are not part of the segment.
  */
 export class Segment {
   readonly #context: SegmentContext;

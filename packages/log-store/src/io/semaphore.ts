@@ -1,9 +1,6 @@
 import { assert } from "@stratalog/base";
 
-/**
- * Runs at most `limit` tasks at once; the others wait in order. Created by `Checkpointer`,
- * `FlushScheduler` and others.
- */
+/** Runs at most `limit` tasks at once; the others wait in order. */
 export class Semaphore {
   #limit: number;
   #running = 0;

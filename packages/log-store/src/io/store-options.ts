@@ -84,7 +84,7 @@ export type LogStoreSettings = Required<Omit<LogStoreOptions, "segmentMs">> & {
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Fills in the defaults of the options. Called by `createStoreParts`. */
+/** Fills in the defaults of the options. */
 export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
   return {
     walFileBytes: 64 * MIB,

@@ -15,7 +15,7 @@ export interface UncachedAppenderOptions {
 /**
  * Appends to one file past the page cache. An append begins with the file's last partial block,
  * which it writes again as the kernel would, and ends with zeros up to a whole block. Callers make
- * one call at a time. Created by `openHandle`.
+ * one call at a time.
  */
 export class UncachedAppender {
   readonly #options: UncachedAppenderOptions;

@@ -11,7 +11,7 @@ const CONCURRENCY = 12;
  * Writes large appends once. Before a batch of the write-ahead log (WAL) is written, each group
  * with at least `walBypassBytes` in it writes its frames to its segment and syncs it. The batch then
  * carries only their headers and the segment's new bounds. The frames count once that batch is
- * durable, like all others. Created by `LogStore`.
+ * durable, like all others.
  */
 export class WalBypass {
   readonly #settings: LogStoreSettings;

@@ -34,7 +34,7 @@ export interface WalFile {
 /**
  * The files of the WAL directory. Prepares the next file in the background, from zeros or by
  * recycling an old file under a new file number. Syncing a preallocated file costs half as much as
- * syncing one that grows. Created by `inspectLogs`, `LogStore` and `searchWal`.
+ * syncing one that grows.
  */
 export class WalFiles {
   readonly #fileSystem: FileSystem;

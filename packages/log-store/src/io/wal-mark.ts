@@ -29,7 +29,7 @@ export interface WalMarkOptions {
  * Stores the number of the last synced batch of the write-ahead log (WAL): the mark. Without it,
  * recovery would mistake damage to that batch for an interrupted write. The mark is written within
  * twice `PAUSE_MS` of the last sync, and survives a killed process. After a power cut the mark may
- * be too old, but never too new. Created by `Recovery`.
+ * be too old, but never too new.
  */
 export class WalMark {
   /** The newest valid mark when the file was opened; 0 for none. */

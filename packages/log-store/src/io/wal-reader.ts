@@ -29,7 +29,7 @@ export async function findBatches(
   }
 }
 
-/** The records and payloads of one batch. Created by `Recovery` and `copyTail`. */
+/** The records and payloads of one batch. */
 export class BatchContent {
   readonly records: readonly WalRecord[];
   readonly table: Uint8Array;

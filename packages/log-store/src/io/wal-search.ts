@@ -15,7 +15,6 @@ export interface FoundWal {
  * Reads all files of the WAL. Recovery needs the batches from number `replayFrom` on; the
  * checkpoint and each batch header record that number, and the highest counts. An unreadable file
  * with only older batches is renamed. Any other unreadable file rejects with STORAGE_DAMAGED.
- * Called by `Recovery`.
  */
 export async function searchWal(
   place: { readonly fileSystem: FileSystem; readonly directory: string; readonly logger: Logger },

@@ -48,8 +48,6 @@ export interface WalStats {
  *
  * Invariant: batch n + 1 is written only after batch n is synced, so a batch proves that all
  * earlier ones are durable.
- *
- * Created by `LogStore`.
  */
 export class WalWriter {
   readonly #files: WalFiles;

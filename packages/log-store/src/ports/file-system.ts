@@ -87,7 +87,7 @@ export type FileSystemErrorCode =
   | "POISONED"
   | "OTHER";
 
-/** A file operation that failed. Created by `NodeFileSystem`. */
+/** A file operation that failed. */
 export class FileSystemError extends Error {
   override readonly name = "FileSystemError";
   readonly code: FileSystemErrorCode;

@@ -151,10 +151,7 @@ export const CONTROLLER_RESPONSE_SHAPES: {
   "change-access": shape.object({ revision: shape.integer(1) }),
 };
 
-/**
- * Returns the records that a command adds to this image, or a refusal. Changes nothing. Used by
- * `metadataMachine` (broker) and `TopicService` (services).
- */
+/** Returns the records that a command adds to this image, or a refusal. Changes nothing. */
 export function handleControllerCommand(
   image: MetadataImage,
   command: ControllerCommand,

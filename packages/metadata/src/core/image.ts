@@ -116,7 +116,7 @@ export interface MetadataImage {
 
 /**
  * The image before the first record. Group 0 is the controller's own; its first replicas have epoch
- * 0. Used by `metadataFormat`, `MetadataFollower` (broker) and others.
+ * 0.
  */
 export function emptyImage(): MetadataImage {
   return {

@@ -39,8 +39,7 @@ export interface PlacementRequest {
 
 /**
  * The replicas of each new partition, preferred leader first; undefined when all brokers are
- * fenced. There must be at least `replicationFactor` brokers. Called by `handleAddPartitions` and
- * `handleCreateTopic`.
+ * fenced. There must be at least `replicationFactor` brokers.
  */
 export function placePartitions(
   request: PlacementRequest,

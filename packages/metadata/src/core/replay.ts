@@ -26,7 +26,6 @@ type RecordOf<Type> = Extract<MetadataRecord, { readonly type: Type }>;
  * when the record contradicts the image: then the log is damaged and the process stops.
  *
  * Brokers of different releases replay the same log, so the effect of a record must never change.
- * Used by `MetadataFollower` (broker), `metadataMachine` (broker) and `metadataFormat`.
  */
 export function replayMetadata(image: MetadataImage, record: MetadataRecord): MetadataImage {
   switch (record.type) {

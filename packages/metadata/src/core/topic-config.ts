@@ -204,10 +204,7 @@ export function topicSettingRule(name: string): TopicSettingRule | undefined {
   return RULES.get(name);
 }
 
-/**
- * Why there is no setting of this name, or undefined when there is one. Used by
- * `TopicConfigService` (services).
- */
+/** Why there is no setting of this name, or undefined when there is one. */
 export function checkTopicSettingName(name: string): string | undefined {
   if (RULES.has(name)) return undefined;
   // The list leaves out the settings that only Kafka's tools need: it would be three times as long.

@@ -34,7 +34,7 @@ export interface UpgradeReadiness {
 
 /**
  * Compares the next level with the last report of each broker, reachable or not. A report counts
- * only if it is from the broker's registered incarnation. Called by `KnownBuilds` (broker).
+ * only if it is from the broker's registered incarnation.
  */
 export function upgradeReadiness(
   image: MetadataImage,

@@ -26,8 +26,6 @@ export interface PendingAppend {
  * The leader's proposals in index order. The Raft host bounds their total size.
  *
  * Invariants: indexes and base offsets increase; `bytes` is the sum of the queued appends' sizes.
- *
- * Created by `Appender`.
  */
 export class AppendQueue {
   #appends: PendingAppend[] = [];

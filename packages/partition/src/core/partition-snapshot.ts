@@ -42,7 +42,7 @@ const snapshotShape = shape.object({
 
 /**
  * Snapshots are JSON: they are small (a few hundred bytes per producer), and operators can read
- * them. Called by `PartitionReplica` and `SnapshotKeeper`.
+ * them.
  */
 export function encodePartitionSnapshot(snapshot: PartitionSnapshot): Uint8Array {
   const producers = snapshot.producers.map(([id, { history, seenWallMs }]) => ({

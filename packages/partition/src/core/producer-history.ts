@@ -49,8 +49,7 @@ export function lastSequenceOf(identity: BatchIdentity): number {
 
 /**
  * Whether a batch is the next one of its producer, a duplicate, or neither. An unknown producer may
- * begin with any sequence, because its history may have expired. A new epoch begins at 0. Called by
- * `ProducerTable`.
+ * begin with any sequence, because its history may have expired. A new epoch begins at 0.
  */
 export function checkSequence(
   known: KnownBatches | undefined,

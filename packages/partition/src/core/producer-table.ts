@@ -25,8 +25,6 @@ export interface ProducerEntry {
  *
  * Invariants: a producer's proposed batches follow its committed ones. The committed layer has at
  * most `producersMax` producers.
- *
- * Created by `PartitionReplica`.
  */
 export class ProducerTable {
   readonly #producersMax: number;

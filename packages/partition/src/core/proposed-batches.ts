@@ -7,8 +7,6 @@ import type { KnownBatches, ProducerBatch } from "./producer-history.ts";
  * and dropping one must not scan the others. The append queue bounds them.
  *
  * Invariants: base offsets increase; no two batches begin with the same sequence.
- *
- * Created by `ProducerTable`.
  */
 export class ProposedBatches implements KnownBatches {
   readonly epoch: number;

@@ -39,7 +39,7 @@ const SKEW_MS_MAX = 1_000;
  * Decides which records to delete. Records are never deleted for their age at the first check,
  * because a wall clock that jumps forward makes everything old at once. A second check, up to five
  * minutes later by the monotonic clock, must find them expired too, with no jump of the wall clock
- * in between. Retention by size applies at once. Created by `LogStart`.
+ * in between. Retention by size applies at once.
  */
 export class RetentionWatch {
   #suspicion: Suspicion | undefined;

@@ -47,7 +47,7 @@ interface Reply {
  *
  * The Raft group reports the progress of a proposal: `onDurable` when it is on this broker's disk,
  * `onCommitIndex` when a majority has it, and `onCommitted` when it is applied here. The first two
- * come in any order. Created by `PartitionReplica`.
+ * come in any order.
  */
 export class Appender {
   readonly #state: ReplicaProgress;

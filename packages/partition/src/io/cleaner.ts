@@ -38,7 +38,7 @@ export interface CleanerOptions {
 /**
  * Compacts the replicas of one broker, leaders and followers alike. A sweep gives each log that is
  * due one round, so a large log does not starve the others. Then it asks the other replicas how far
- * they are, which decides when tombstones go. Created by `openCleaner` (broker).
+ * they are, which decides when tombstones go.
  */
 export class Cleaner {
   readonly counts = { rounds: 0, failures: 0, removedBytes: 0 };

@@ -14,7 +14,6 @@ const RETRY_MS = 10;
 /**
  * Queues the throttled produce calls of one partition and retries them in order of arrival, until
  * their timeouts. The queue needs no limit, because the broker limits its unanswered batches.
- * Created by `Appender`.
  */
 export class DelayedAppends {
   readonly #clock: Clock;

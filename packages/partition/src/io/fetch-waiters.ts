@@ -11,7 +11,7 @@ interface Waiter {
 
 /**
  * Fetches that wait for records. Each waits until the partition's running total of committed bytes
- * reaches its target, or until its deadline. Created by `Reader`.
+ * reaches its target, or until its deadline.
  */
 export class FetchWaiters {
   readonly #deadlines: Deadlines;

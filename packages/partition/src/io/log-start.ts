@@ -16,7 +16,7 @@ interface Waiter {
 
 /**
  * Moves the log start (the first readable offset) of all replicas, through their Raft log: when
- * records have expired, and when a user deletes records. Created by `PartitionReplica`.
+ * records have expired, and when a user deletes records.
  */
 export class LogStart {
   readonly #state: ReplicaProgress;

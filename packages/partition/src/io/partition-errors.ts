@@ -10,7 +10,7 @@ function leaderHint(state: ReplicaProgress): ErrorDetails {
   return { ...place, leaderId: replicaIdentity(leader).brokerId };
 }
 
-/** This replica does not lead; the error names the leader if it is known. Called by `Appender`. */
+/** This replica does not lead; the error names the leader if it is known. */
 export function notLeader(state: ReplicaProgress): CodedError {
   const hint = leaderHint(state);
   const whereTo =

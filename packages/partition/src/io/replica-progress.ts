@@ -7,8 +7,6 @@ import type { ReplicaLog } from "../ports/replica-log.ts";
  *
  * Invariants: highWatermark ≤ the end of the log, and ≤ appliedEndOffset. Neither these nor
  * appliedIndex ever decrease.
- *
- * Created by `PartitionReplica`.
  */
 export class ReplicaProgress {
   readonly topic: string;

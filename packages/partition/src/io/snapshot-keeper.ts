@@ -16,7 +16,7 @@ export interface SnapshotPlace {
  * Periodically stores a snapshot of what a replica derives from its log: its offsets and its
  * producers' sequences. A restart then replays only the end of the log. Most snapshots are not
  * synced: losing one costs time at the next start, not state. A snapshot from the leader is
- * synced, because it has the producers of records that this log never held. Created by `PartitionReplica`.
+ * synced, because it has the producers of records that this log never held.
  */
 export class SnapshotKeeper {
   readonly #place: SnapshotPlace | undefined;

@@ -8,7 +8,6 @@ const EMPTY = new Uint8Array(0);
 /**
  * Reads the output of a ByteWriter. A read past the end or of a malformed number does not throw. It
  * returns 0 or no bytes and sets `ok` to false for good, so that a decoder checks once at the end.
- * Created by `decodeRequest`, `decodeResponse` and others.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;
@@ -81,7 +80,7 @@ const INITIAL_BYTES = 256;
 
 /**
  * Appends numbers and bytes to one growing buffer. Varints are unsigned LEB128 of whole numbers
- * below 2^53. Created by `encodeRequest`, `encodeResponse` and others.
+ * below 2^53.
  */
 export class ByteWriter {
   #bytes: Uint8Array;
@@ -141,7 +140,7 @@ export class ByteWriter {
 
 /**
  * A peer sent bytes that are not a message of the protocol. The connection's owner closes it; no
- * part of the message took effect. Created by `decodeRequest`, `decodeResponse` and others.
+ * part of the message took effect.
  */
 export class MalformedMessageError extends Error {
   override readonly name = "MalformedMessageError";

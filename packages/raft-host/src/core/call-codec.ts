@@ -37,7 +37,7 @@ export function encodeRequest(request: CallRequest): readonly Uint8Array[] {
   return [writer.finish(), request.body];
 }
 
-/** Throws MalformedMessageError. Called by `PeerCalls`. */
+/** Throws MalformedMessageError. */
 export function decodeRequest(payload: Uint8Array): CallRequest {
   const reader = new ByteReader(payload);
   const correlation = reader.varint();

@@ -84,7 +84,7 @@ function blockNumber(handshake: Handshake): number {
 
 /**
  * Reads a handshake block from the start of `bytes`. Detects a foreign protocol from the first byte
- * on. Called by `IncomingConnection` and `OutgoingLane`.
+ * on.
  */
 export function decodeHandshake(bytes: Uint8Array): HandshakeDecoding {
   for (const [position, expected] of MAGIC.entries()) {

@@ -49,8 +49,7 @@ export interface MemberPlan {
  * removed last. The step is "settled" when the change is complete.
  *
  * A revision numbers the controller's decisions about the wanted replicas, and each configuration
- * entry carries one. The plan keeps no state, so a new leader continues any change. Called by
- * `MemberSteps`.
+ * entry carries one. The plan keeps no state, so a new leader continues any change.
  */
 export function planMemberStep(view: LeaderView, wanted: WantedMembers): MemberPlan {
   const { confState, revision } = view.membership;

@@ -35,8 +35,6 @@ export type Allocate = (sizeBytes: number) => Uint8Array;
  *
  * Invariant: the memory is at most the scratch buffer, `claimBytesMax`, and twice the received
  * bytes of the current message. A claimed length alone allocates no more.
- *
- * Created by `IncomingConnection`.
  */
 export class MessageAssembler {
   /** Limit of a message's first allocation, when its size is only the sender's claim. */
@@ -161,7 +159,7 @@ const SLAB_BYTES = 64 * 1024;
 /**
  * Collects messages for one vectored write. Headers and small parts share slabs; large parts are
  * passed on uncopied. Slabs are append-only: bytes that were taken do not change until the write
- * has completed. Created by `OutgoingLane`.
+ * has completed.
  */
 export class MessageBatch {
   #chunks: Uint8Array[] = [];

@@ -58,10 +58,7 @@ export interface WireEnds {
   readonly to: BrokerId;
 }
 
-/**
- * The parts of one peer message, for a vectored write. Payloads are not copied. Called by `Outbox`
- * and `SnapshotSender`.
- */
+/** The parts of one peer message, for a vectored write. Payloads are not copied. */
 export function encodeWireMessages(
   messages: readonly WireMessage[],
   codec: FrameCodec,

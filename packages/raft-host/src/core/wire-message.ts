@@ -72,7 +72,7 @@ export interface WireMessage {
 export const LINK_GROUP = groupNumber(0);
 export const NO_FRAMES: readonly Frame[] = [];
 
-/** Whether a message of the Raft core travels in a batch as it is. Called by `HostedGroup`. */
+/** Whether a message of the Raft core travels in a batch as it is. */
 export function isRaftWireMessage(message: Message): message is RaftWireMessage {
   switch (message.type) {
     case "append":

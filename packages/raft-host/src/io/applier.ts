@@ -19,7 +19,7 @@ export interface ApplierOptions {
 
 /**
  * Delivers committed entries to a group's listener, in order and each once. Applies membership
- * changes at their place among them. Created by `HostedGroup`.
+ * changes at their place among them.
  */
 export class Applier {
   readonly #options: ApplierOptions;
@@ -71,8 +71,6 @@ export class Applier {
  * How far one group's committed frames were delivered to its listener.
  *
  * Invariant: frames are delivered in order, without a gap and each once; `index` ≤ commit.
- *
- * Created by `HostedGroup`.
  */
 export class Delivery {
   #index: number;

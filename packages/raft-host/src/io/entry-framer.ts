@@ -24,7 +24,7 @@ export class DivergenceError extends Error {
  * configuration changes) get theirs when they are first written.
  *
  * Every frame passes here on its way into the log. So this class checks that frames follow each
- * other without a gap in index and offset. Created by `GroupStorage`.
+ * other without a gap in index and offset.
  */
 export class EntryFramer {
   readonly #codec: FrameCodec;

@@ -5,10 +5,7 @@ import { PEER_MESSAGE, type PeerLink } from "../ports/peer-link.ts";
 /** Handles one gossip message. A topic here is a kind of message, such as "drained". */
 export type GossipHandler = (from: BrokerId, body: Uint8Array) => void;
 
-/**
- * Messages to every connected broker, best effort: a message may be lost. It is never repeated.
- * Created by `PeerHub`.
- */
+/** Messages to every connected broker, best effort: a message may be lost. It is never repeated. */
 export class Gossip {
   readonly #link: PeerLink;
   readonly #peers: () => Iterable<BrokerId>;

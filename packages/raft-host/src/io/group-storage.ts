@@ -32,8 +32,7 @@ export interface GroupStorageOptions {
 
 /**
  * Turns the storage requests of one group's Raft core (`raft-ts`) into writes, and tracks how far
- * they are durable. Every write but a commit write is pending until `complete`. Created by
- * `HostedGroup`.
+ * they are durable. Every write but a commit write is pending until `complete`.
  */
 export class GroupStorage {
   readonly #options: GroupStorageOptions;

@@ -28,8 +28,7 @@ export interface InboxOptions {
 
 /**
  * Hands each message of another host to its replica here. Link heartbeats go to `Hibernation`: one
- * of them replaces the heartbeats of all idle (hibernating) groups that two hosts share. Created by
- * `RaftHost`.
+ * of them replaces the heartbeats of all idle (hibernating) groups that two hosts share.
  */
 export class Inbox {
   readonly #options: InboxOptions;

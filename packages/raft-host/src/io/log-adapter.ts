@@ -20,7 +20,7 @@ export interface LogAdapterOptions {
 /**
  * One group's log as the core reads it: the frames that the log view has in memory, and runs of
  * frames that were fetched from disk for the core. A fetched run stays until it was read to its end
- * or truncated. Each reader has at most one. Created by `HostedGroup`.
+ * or truncated. Each reader has at most one.
  */
 export class LogAdapter implements LogStorage {
   readonly #options: LogAdapterOptions;
@@ -134,8 +134,6 @@ export interface LogFetch {
  *
  * Invariant: each group and reader has at most one read, running or queued. So the queue is bounded
  * by groups times replicas.
- *
- * Created by `RaftHost`.
  */
 export class FetchQueue {
   readonly #countMax: number;

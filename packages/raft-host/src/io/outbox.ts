@@ -27,7 +27,7 @@ const ROW_BYTES = 24;
 /**
  * Collects the messages of all groups in one turn of the event loop. Sends them as one batch per
  * peer and lane, or a few when they are large. It is empty between turns: messages that the link
- * refuses go to `onUndelivered`. Created by `RaftHost`.
+ * refuses go to `onUndelivered`.
  */
 export class Outbox {
   readonly #options: OutboxOptions;

@@ -59,7 +59,7 @@ const SERVED_COUNT_MAX = 1000;
 /**
  * Requests and responses between brokers. A call ends with the response, an error, its timeout, its
  * signal, or the loss of the connection. Without a response the call may still have taken effect. A
- * broker may call itself. Created by `PeerHub`.
+ * broker may call itself.
  */
 export class PeerCalls {
   readonly #options: PeerCallsOptions;

@@ -45,10 +45,7 @@ export interface PeerListener {
   onPeerDown?(peer: BrokerId, reason: PeerDownReason): void;
 }
 
-/**
- * Owns a broker's peer link. Hands its messages to the Raft host, to calls and to gossip. Created
- * by `Peers` (broker).
- */
+/** Owns a broker's peer link. Hands its messages to the Raft host, to calls and to gossip. */
 export class PeerHub {
   readonly link: PeerLink;
   readonly calls: PeerCalls;

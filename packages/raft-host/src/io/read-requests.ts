@@ -10,7 +10,7 @@ interface Confirmation {
 /**
  * The callers that wait for a quorum to confirm this replica as leader. All callers of one turn
  * (one batch of the host's work) share one confirmation. A number, the context, identifies each
- * confirmation to the Raft core. Created by `HostedGroup`.
+ * confirmation to the Raft core.
  */
 export class ReadRequests {
   readonly #countMax: number;

@@ -22,7 +22,7 @@ interface Transfer {
 /**
  * Sends snapshots in parts on the bulk lane, the connection to a peer for large messages. A
  * transfer pauses while the lane is full. Each group and follower has at most one transfer: the
- * core sends no second snapshot before the first has an outcome. Created by `RaftHost`.
+ * core sends no second snapshot before the first has an outcome.
  */
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
@@ -119,7 +119,7 @@ export interface SnapshotReceiverLimits {
 /**
  * Joins the parts of snapshots. The parts of one snapshot arrive in order. A part that does not
  * follow the previous one belongs to an interrupted transfer: the receiver drops the whole
- * snapshot, and the leader sends it again. Created by `Inbox`.
+ * snapshot, and the leader sends it again.
  */
 export class SnapshotReceiver {
   readonly #limits: SnapshotReceiverLimits;

@@ -48,7 +48,7 @@ const PASS_COUNT_MAX = 4;
  * A group that has work is dirty. At the end of the turn, one drain works off the dirty groups in a
  * few passes. Each pass makes one storage write for all its groups. A group's `responses` are
  * messages that promise stored state, such as a vote: they are held back until the group's writes
- * are durable. Created by `RaftHost`.
+ * are durable.
  */
 export class Turns {
   readonly #options: TurnsOptions;

@@ -13,8 +13,7 @@ export interface DurableWork {
 
 /**
  * Joins the writes of a host's Raft groups into batches, and holds each group's responses back
- * until its batch is durable. Several batches may be in flight; they complete in order. Created by
- * `Turns`.
+ * until its batch is durable. Several batches may be in flight; they complete in order.
  */
 export class WriteBatches {
   readonly #storage: GroupLogStorage;

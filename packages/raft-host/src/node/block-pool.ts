@@ -14,7 +14,7 @@ export function allocate(sizeBytes: number): Uint8Array {
 /**
  * Reuses the message buffers of the copy lanes: the connections that carry segments to new
  * replicas. V8 collects the whole heap for every 64 MiB of new buffers, and producers wait
- * meanwhile. A block that is never given back is garbage-collected. Created by `TcpPeerLink`.
+ * meanwhile. A block that is never given back is garbage-collected.
  */
 export class BlockPool implements CopyMemory {
   readonly #free: ArrayBufferLike[] = [];

@@ -61,7 +61,7 @@ function isPeerMessageKind(kind: number): kind is PeerMessageKind {
 
 /**
  * A connection that was accepted. After its handshake, which has a deadline, it receives one lane
- * (class of traffic) of a peer: control, bulk or copy. Created by `TcpPeerLink`.
+ * (class of traffic) of a peer: control, bulk or copy.
  */
 export class IncomingConnection {
   readonly #options: IncomingOptions;

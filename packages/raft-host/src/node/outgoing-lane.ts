@@ -57,8 +57,6 @@ const UNUSED_PING_INTERVALS = 10;
  * handshake and answers to pings.
  *
  * Invariant: bytes not yet taken by the kernel ≤ the lane's budget plus one message.
- *
- * Created by `OutgoingPeer`.
  */
 export class OutgoingLane {
   readonly #options: OutgoingLaneOptions;

@@ -45,8 +45,7 @@ export interface OutgoingPeerOptions {
  *
  * The peer is up while the control and the bulk lane are open to the same incarnation (run of the
  * peer's process). When one closes, all are closed. The copy lane, which carries segments to new
- * replicas, is dialled for its first message. Its closing leaves the peer up. Created by
- * `TcpPeerLink`.
+ * replicas, is dialled for its first message. Its closing leaves the peer up.
  */
 export class OutgoingPeer {
   readonly address: PeerAddress;

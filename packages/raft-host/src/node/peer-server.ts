@@ -23,10 +23,7 @@ export interface PeerServerOptions extends Pick<TcpPeerLinkOptions, "tls"> {
   readonly accept: (socket: Socket, refusal: string | undefined) => void;
 }
 
-/**
- * Creates a server for peers, encrypted when `tls` is set. It does not listen yet. Called by
- * `TcpPeerLink`.
- */
+/** Creates a server for peers, encrypted when `tls` is set. It does not listen yet. */
 export function createPeerServer(options: PeerServerOptions): PeerServer {
   const { tls, warnings, accept } = options;
   if (tls === undefined) {

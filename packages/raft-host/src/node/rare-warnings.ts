@@ -4,9 +4,7 @@ const QUIET_MS = 60_000;
 /** Different reasons that are logged within a minute: unknown peers may cause any number. */
 const REASONS_MAX = 16;
 
-/**
- * Logs a warning for each reason at once, and then at most once a minute. Created by `TcpPeerLink`.
- */
+/** Logs a warning for each reason at once, and then at most once a minute. */
 export class RareWarnings {
   readonly #logger: Logger;
   readonly #timers: Timers;

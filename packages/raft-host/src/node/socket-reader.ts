@@ -19,7 +19,7 @@ interface Handle {
  * Node does this for sockets that dial (`onread`), but not for those that a server accepts: these
  * get new memory for each 64 KiB, which must be joined afterwards. So this function moves the
  * connection's handle, a private field, into a new socket. When the field is missing, and with TLS,
- * the bytes are copied as they arrive. Called by `IncomingConnection`.
+ * the bytes are copied as they arrive.
  */
 export function readSocket(accepted: Socket, reading: SocketReading): Socket {
   const handle = handleOf(accepted);

@@ -30,7 +30,7 @@ import { DEFAULT_TCP_LIMITS, type TcpLimits, type TcpPeerLinkOptions } from "./t
  * of traffic) and sends on those; it only reads the connections that it accepted. A connected
  * broker that is not in `setPeers` is "unlisted", and is dialled at the address in its hello. No
  * input on a connection can throw out of this class: foreign or malformed bytes close the
- * connection that they came on. Created by `nodeEnvironment` (broker).
+ * connection that they came on.
  */
 export class TcpPeerLink implements PeerLink {
   readonly copyMemory = new BlockPool();

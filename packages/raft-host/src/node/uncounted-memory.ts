@@ -7,7 +7,7 @@ const BUFFER_BYTES_MIN = 32 * 1024;
  * Allocates large messages in memory that V8 does not count. V8 collects the whole heap for every
  * 64 MiB of ordinary buffers, and under load that takes a quarter of a broker's processor time. It
  * ignores shared buffers, although it frees them like others. At `limitBytes` of those the buffers
- * are ordinary again, which brings about the next collection. Created by `IncomingConnection`.
+ * are ordinary again, which brings about the next collection.
  */
 export class UncountedMemory {
   readonly #limitBytes: number;

@@ -14,8 +14,6 @@ interface UnlistedPeer {
  *
  * Invariants: at most `countMax` of them; one data directory per broker id, so that two brokers
  * with the same id do not disconnect each other without end.
- *
- * Created by `TcpPeerLink`.
  */
 export class UnlistedPeers {
   readonly #countMax: number;

@@ -18,9 +18,7 @@ import { NO_REPLICA } from "./types.ts";
  */
 export type CampaignKind = "pre-vote" | "vote" | "forced";
 
-/**
- * The kind of campaign unless a caller asked for another. Called by `tickReplica` and `RaftNode`.
- */
+/** The kind of campaign unless a caller asked for another. */
 export function usualCampaign(state: ReplicaState): CampaignKind {
   return state.options.preVote ? "pre-vote" : "vote";
 }

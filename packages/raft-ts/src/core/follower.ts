@@ -14,7 +14,7 @@ export type LeaderMessage = AppendMessage | HeartbeatMessage | SnapshotMessage;
  */
 export type StepOutcome = "taken" | "proposal-dropped";
 
-/** Handles a message of this term, as follower. Called by `raft-core.ts`. */
+/** Handles a message of this term, as follower. */
 export function stepFollower(state: ReplicaState, message: Message): StepOutcome {
   switch (message.type) {
     case "append":

@@ -18,7 +18,7 @@ import type { Progress } from "./tracker/progress.ts";
 import { becomeFollower } from "./transitions.ts";
 import { NO_REPLICA, type ReplicaId } from "./types.ts";
 
-/** Handles a message of this term, as leader. Called by `raft-core.ts`. */
+/** Handles a message of this term, as leader. */
 export function stepLeader(state: ReplicaState, leader: LeaderRole, message: Message): StepOutcome {
   switch (message.type) {
     case "append-response":

@@ -81,10 +81,7 @@ export interface RaftOptions {
 /** Options with every default filled in. */
 export type ResolvedOptions = Required<RaftOptions>;
 
-/**
- * Fills in defaults. Throws `RangeError` on a value that no replica can run with. Called by
- * `RaftNode`.
- */
+/** Fills in defaults. Throws `RangeError` on a value that no replica can run with. */
 export function resolveOptions(options: RaftOptions): ResolvedOptions {
   const maxBytesPerMessage = options.maxBytesPerMessage ?? 512 * 1024;
   const resolved: ResolvedOptions = {

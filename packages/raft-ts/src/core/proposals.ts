@@ -40,10 +40,7 @@ export type EntryDraft =
   | { readonly type: "normal"; readonly data: EntryData | undefined }
   | { readonly type: "conf-change"; readonly change: ConfChange };
 
-/**
- * Appends drafts to the leader's log, all or none, and sends them. Called by `applying.ts`,
- * `stepLeader` and `RaftNode`.
- */
+/** Appends drafts to the leader's log, all or none, and sends them. */
 export function proposeAsLeader(
   state: ReplicaState,
   leader: LeaderRole,

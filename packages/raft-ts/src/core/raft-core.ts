@@ -15,7 +15,7 @@ import type { ReplicaState } from "./replica-state.ts";
 import { becomeFollower } from "./transitions.ts";
 import { NO_REPLICA } from "./types.ts";
 
-/** One tick of logical time. Called by `RaftNode`. */
+/** One tick of logical time. */
 export function tickReplica(state: ReplicaState): void {
   retryApply(state);
   if (state.role.name === "leader") {

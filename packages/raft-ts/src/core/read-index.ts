@@ -16,7 +16,7 @@ export type ReadIndexResult =
 
 /**
  * Handles a linearizable read that this leader or a follower requested. The answer is the commit
- * index, given once the leader is sure that it still leads. Called by `stepLeader` and `RaftNode`.
+ * index, given once the leader is sure that it still leads.
  */
 export function handleReadRequest(
   state: ReplicaState,

@@ -21,7 +21,6 @@ export interface PendingRead extends ReadRequest {
  * The reads of one leader's term, numbered in their order. A heartbeat carries the number of the
  * newest read, and a voter's response confirms the leader for all reads up to that number. So the
  * quorum's number is computed like a commit index, without a set of acknowledgements per read.
- * Created by `handleReadRequest`.
  */
 export class ReadQueue implements AckedIndexes {
   readonly #progress: ProgressList;

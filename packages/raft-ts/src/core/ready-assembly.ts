@@ -30,8 +30,6 @@ const NOTHING: readonly never[] = [];
  * before it applies, so a Ready may ask it to apply entries that are still unstable (not durable).
  * In asynchronous mode two local workers store and apply independently, so only durable entries may
  * be applied. That is why the log's methods get `!this.#isAsync` as their `allowUnstable`.
- *
- * Created by `RaftNode`.
  */
 export class ReadyAssembly {
   readonly #state: ReplicaState;

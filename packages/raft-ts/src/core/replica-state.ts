@@ -15,7 +15,6 @@ import {
 /**
  * The whole state of one replica, and its outputs until `ready()` hands them out. The rules that
  * change it are in the files beside this one. Only `transitions.ts` writes `role` and `term`.
- * Created by `RaftNode`.
  */
 export class ReplicaState {
   readonly id: ReplicaId;

@@ -10,7 +10,7 @@ const NO_ENTRIES: readonly Entry[] = [];
 
 /**
  * Appends entries of the leader's own term to its log. `false` when that would exceed the
- * uncommitted limit. Called by `proposeAsLeader` and `becomeLeader`.
+ * uncommitted limit.
  */
 export function appendOwn(
   state: ReplicaState,

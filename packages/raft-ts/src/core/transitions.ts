@@ -16,10 +16,7 @@ import { NO_REPLICA, type ReplicaId } from "./types.ts";
  *   leader            x
  */
 
-/**
- * Enters `term`, the current or a later one, as follower of `leader` or without a leader. Called by
- * `stepCandidate`, `learnCommit` and others.
- */
+/** Enters `term`, the current or a later one, as follower of `leader` or without a leader. */
 export function becomeFollower(state: ReplicaState, term: number, leader: ReplicaId): void {
   assert(term >= state.term, () => `term would fall from ${state.term} to ${term}`);
   resetForTerm(state, term);

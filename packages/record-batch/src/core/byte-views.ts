@@ -2,7 +2,7 @@ type ViewClass = new (buffer: ArrayBufferLike, byteOffset: number, length: numbe
 
 /**
  * Makes views of one array, of the class that its `subarray` returns. That method looks up class,
- * buffer and offset at each call, and takes three times as long. Created by `RecordCursor`.
+ * buffer and offset at each call, and takes three times as long.
  */
 export class ByteViews {
   readonly #class: ViewClass;

@@ -36,7 +36,7 @@ export type DecoderLookup = (compression: Compression) => Decoder | undefined;
 
 /**
  * Replaces the records of a batch by the same ones in another codec, and updates length, attributes
- * and checksum. Called by `compressBatch` and `recodeBatch`.
+ * and checksum.
  */
 export function replaceRecords(
   batch: Uint8Array,

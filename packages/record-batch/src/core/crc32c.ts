@@ -73,8 +73,7 @@ export function useNativeCrc32c(implementation: Crc32c): void {
 /**
  * CRC-32C of `bytes[start, end)`, an unsigned 32-bit number. `seed` is the checksum of the
  * preceding bytes, 0 at the beginning: `crc32c(b, 0, n, crc32c(a))` is the checksum of a followed
- * by b. Throws a RangeError for a range outside the array. Called by `patchProducer`,
- * `validateBatch` and others.
+ * by b. Throws a RangeError for a range outside the array.
  */
 export function crc32c(
   bytes: Uint8Array,

@@ -184,7 +184,7 @@ export interface BatchHeader {
 
 /**
  * Reads the header of the batch at `position`. The caller must have checked that its 61 bytes are
- * there. Called by `validateBatch`.
+ * there.
  */
 export function readBatchHeader(bytes: Uint8Array, position: number): BatchHeader {
   return {

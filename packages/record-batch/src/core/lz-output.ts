@@ -3,7 +3,7 @@ const LOOP_BYTES_MAX = 24;
 
 /**
  * Output of a decoder of the LZ77 family: literals from the input, and repetitions of earlier
- * output. It grows up to a limit. Created by `decodeSnappy` and `decodeLz4`.
+ * output. It grows up to a limit.
  */
 export class LzOutput {
   /** Whether an append was refused because of the limit. */

@@ -56,8 +56,7 @@ export function recordsStart(position: number): number {
  * Reads the records of a batch in place, without an object or a view per record until requested.
  * After `next` returned true, the public fields describe the current record; a length of −1 means
  * null. After it returned false, `isCorrupt` shows whether the records ended at the wrong place.
- * Reads past the end of a damaged batch return zeros and result in `isCorrupt`. Created by
- * `openBatchWith`.
+ * Reads past the end of a damaged batch return zeros and result in `isCorrupt`.
  */
 export class RecordCursor {
   offset = -1;

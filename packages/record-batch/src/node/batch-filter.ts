@@ -31,7 +31,7 @@ const NO_BYTES = new Uint8Array(0);
 
 /**
  * Removes records from batches, as compaction does. The others keep their bytes, and a batch keeps
- * its range of offsets, its producer and its sequence. Created by `FrameSieve` (log-store).
+ * its range of offsets, its producer and its sequence.
  */
 export class BatchFilter {
   readonly #rows: Row[] = [];

@@ -11,8 +11,7 @@ const NO_BYTES = new Uint8Array(0);
  * it outside of the event loop.
  *
  * A batch that is corrupt or decompresses to too many bytes becomes a gzip batch with the same
- * fault. So the consumer reads all earlier batches and then reports the usual error. Called by
- * `batchTasks`.
+ * fault. So the consumer reads all earlier batches and then reports the usual error.
  */
 export async function recodeBatch(batch: Uint8Array, plainBytesMax: number): Promise<Uint8Array> {
   const compression = compressionTypeOf(batch, 0);

@@ -35,7 +35,7 @@ const OUTPUT_TOO_LARGE = "-70";
 const WASM_BYTES_MAX = 256 * 1024 * 1024;
 const FIRST_HEAP_BYTES = 1024 * 1024;
 
-/** Zstd with Node's zlib; undefined when it has none. Called by `codecs.ts`. */
+/** Zstd with Node's zlib; undefined when it has none. */
 export function builtInZstd(): Codec | undefined {
   if (!("zstdCompressSync" in zlib)) return undefined;
   const module = zlib as unknown as ZlibWithZstd;

@@ -18,7 +18,7 @@ export interface AccessControl {
   readonly users: UserService;
 }
 
-/** Creates them, once for a broker. Called by `createServices`. */
+/** Creates them, once for a broker. */
 export function createAccessControl(options: {
   readonly metadata: ClusterMetadata;
   readonly controller: Controller;

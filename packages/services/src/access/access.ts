@@ -34,7 +34,7 @@ export interface LogInListener {
 /**
  * Decides what a principal may do, from this broker's copy of the metadata and the table `NEEDS`.
  * Gateways call `admit` for every request. Services call `demand` before they look a name up, so
- * that a refusal is the same whether the name exists or not. Created by `createAccessControl`.
+ * that a refusal is the same whether the name exists or not.
  */
 export class Access {
   readonly #metadata: ClusterMetadata;

@@ -44,7 +44,7 @@ const MESSAGES: Readonly<Record<RefusalEvent, string>> = {
 
 /**
  * Logs who changed something and who was refused, and counts refusals. No line has a secret, a
- * verifier or a part of a record. Created by `createAccessControl`.
+ * verifier or a part of a record.
  */
 export class AuditLog {
   /** Totals since the broker's start. */

@@ -10,7 +10,7 @@ const KEYS_MAX = 10_000;
 
 /**
  * Slows the guessing of passwords, by address and by name. It never locks a user out, because any
- * client could then do that to any user. Created by `LogIns`.
+ * client could then do that to any user.
  */
 export class FailedLogIns {
   readonly #clock: Clock;

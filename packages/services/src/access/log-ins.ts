@@ -38,8 +38,7 @@ export interface LogInsOptions {
 /**
  * Turns credentials into principals, for all gateways. Wrong credentials fail with
  * AUTHENTICATION_FAILED in every mode, the same whether their user exists or not. A broker that has
- * just started may not know a user yet, so it fails with a retriable error instead. Created by
- * `createAccessControl`.
+ * just started may not know a user yet, so it fails with a retriable error instead.
  */
 export class LogIns {
   readonly #options: LogInsOptions;

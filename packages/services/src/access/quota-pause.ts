@@ -5,8 +5,7 @@ export const RECHECK_MS = 500;
 
 /**
  * The pauses of one stream for its user's quota. A pause lasts until the debt at its beginning is
- * paid. Later debt of the user's other streams does not lengthen it, so no stream starves. Created
- * by `Quotas`.
+ * paid. Later debt of the user's other streams does not lengthen it, so no stream starves.
  */
 export class QuotaPause {
   readonly #time: Time;

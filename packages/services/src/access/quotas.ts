@@ -38,7 +38,7 @@ interface Account {
 /**
  * Counts what each user takes of this broker, over all gateways and in every mode. Services charge
  * bytes and gateways charge requests. A gateway slows a client in its protocol's way for as long as
- * `waitMs` says. Created by `createAccessControl`.
+ * `waitMs` says.
  */
 export class Quotas {
   readonly #metadata: ClusterMetadata;

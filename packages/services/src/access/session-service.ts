@@ -19,7 +19,6 @@ export interface Session {
 
 /**
  * SCRAM in two calls to one broker, for gRPC and HTTP. It ends with a token that later calls carry.
- * Created by `createAccessControl`.
  */
 export class SessionService {
   readonly #options: LogInsOptions;

@@ -52,7 +52,6 @@ export interface UserServiceOptions extends LogInsOptions {
 /**
  * Shows and changes users, rights, tokens, quotas and the mode. A change is answered when the
  * brokers in reach have it, so that a client can use a new right at once. Throws CodedErrors.
- * Created by `createAccessControl`.
  */
 export class UserService {
   readonly #options: UserServiceOptions;

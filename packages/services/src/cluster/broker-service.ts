@@ -46,7 +46,7 @@ export interface BrokerServiceOptions {
 
 /**
  * Describes this broker alone. A client that wants all brokers asks each of them. Rejects with
- * CodedErrors. Created by `createServices`.
+ * CodedErrors.
  */
 export class BrokerService {
   readonly #options: BrokerServiceOptions;

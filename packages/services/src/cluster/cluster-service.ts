@@ -89,10 +89,7 @@ export interface ClusterServiceOptions {
   readonly timers: Timers;
 }
 
-/**
- * Brokers and leaders of the cluster as this broker sees them. Throws CodedErrors. Created by
- * `createServices`.
- */
+/** Brokers and leaders of the cluster as this broker sees them. Throws CodedErrors. */
 export class ClusterService {
   readonly #options: ClusterServiceOptions;
   readonly #elections: ElectionWatch;

@@ -11,7 +11,7 @@ export interface ConnectedClient {
 
 /**
  * The clients that are connected to this broker now. A gateway adds its clients only if its
- * protocol tells their software, as Kafka's does. Created by `createServices`.
+ * protocol tells their software, as Kafka's does.
  */
 export class ConnectedClients {
   readonly #clients = new Set<ConnectedClient>();

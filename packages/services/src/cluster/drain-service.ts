@@ -14,7 +14,7 @@ export interface DrainServiceOptions {
 
 /**
  * Drains this broker for maintenance: it gives its leaderships away and takes none back. Throws
- * CodedErrors. Created by `createServices`.
+ * CodedErrors.
  */
 export class DrainService {
   readonly #options: DrainServiceOptions;

@@ -3,10 +3,7 @@ import type { Call } from "../call.ts";
 import type { Leaders } from "../ports/cluster.ts";
 import { waitForChange } from "./metadata-wait.ts";
 
-/**
- * Lets a client wait for the next election, so that it need not ask often to see one soon. Created
- * by `ClusterService`.
- */
+/** Lets a client wait for the next election, so that it need not ask often to see one soon. */
 export class ElectionWatch {
   readonly #leaders: Leaders;
   readonly #timers: Timers;

@@ -35,7 +35,7 @@ export interface RepairServiceOptions {
 
 /**
  * Changes where replicas are. A call resolves when the controller has accepted the change, before
- * anything has moved, and may be repeated. Rejects with CodedErrors. Created by `createServices`.
+ * anything has moved, and may be repeated. Rejects with CodedErrors.
  */
 export class RepairService {
   readonly #options: RepairServiceOptions;

@@ -38,9 +38,7 @@ interface ReplicationSources {
   readonly replicas: Pick<ReplicaLookup, "lookup" | "ledPartitions" | "damagedCount">;
 }
 
-/**
- * Progress of the followers of all partitions that this broker leads. Called by `ClusterService`.
- */
+/** Progress of the followers of all partitions that this broker leads. */
 export function replicationView(sources: ReplicationSources): ReplicationView {
   const { replicas } = sources;
   return {

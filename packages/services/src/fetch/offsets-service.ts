@@ -32,7 +32,7 @@ export type PartitionAnswer<Result> =
 
 /**
  * Finds offsets of partitions, and deletes their oldest records. Answers in the order of the
- * queries. A failed query does not affect the others. Created by `createServices`.
+ * queries. A failed query does not affect the others.
  */
 export class OffsetsService {
   readonly #finder: PartitionFinder;

@@ -10,7 +10,7 @@ const REPETITION = /^[*+?{]$/;
 /**
  * Names and `prefix*` patterns that together cover every name which a regular expression of RE2
  * matches whole: `pay\..+|audit` reaches `pay.*` and `audit`. In doubt the answer is wider, up to
- * `*`. Called by `subscribedBy`.
+ * `*`.
  */
 export function reachOfExpression(expression: string): readonly string[] {
   if (expression.length > EXPRESSION_CHARACTERS_MAX) return ["*"];

@@ -18,9 +18,7 @@ import type {
 } from "../ports/group-coordinator.ts";
 import { GuardedSession } from "./guarded-session.ts";
 
-/**
- * Throws INVALID_GROUP_ID for an invalid name. Called by `GroupService` and `PolledGroupService`.
- */
+/** Throws INVALID_GROUP_ID for an invalid name. */
 export function checkGroupId(groupId: string): void {
   if (isGroupId(groupId)) return;
   const shown = JSON.stringify(groupId.slice(0, 60));
@@ -30,10 +28,7 @@ export function checkGroupId(groupId: string): void {
   );
 }
 
-/**
- * Consumer groups: member sessions, offsets and descriptions. Rejects with CodedErrors. Created by
- * `createServices`.
- */
+/** Consumer groups: member sessions, offsets and descriptions. Rejects with CodedErrors. */
 export class GroupService {
   readonly #access: Access;
   readonly #metadata: ClusterMetadata;

@@ -18,7 +18,7 @@ export interface GuardedSessionOptions {
 
 /**
  * A member's session that checks the rights of its user: at the join, at each commit, and after
- * every change of access. Created by `GroupService`.
+ * every change of access.
  */
 export class GuardedSession implements MemberSession {
   readonly #options: GuardedSessionOptions;

@@ -32,7 +32,7 @@ type Caller = Pick<Call, "principal">;
  * Consumer groups for Kafka's clients, which poll: they send one request per step instead of
  * keeping a stream open. Checks access and passes each call to the coordinator. A member's own
  * mistake, such as an old generation, is returned in the answer; other failures reject with
- * CodedErrors. Created by `createServices`.
+ * CodedErrors.
  */
 export class PolledGroupService {
   readonly #access: Access;

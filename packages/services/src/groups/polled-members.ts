@@ -19,8 +19,7 @@ export interface PolledMember {
 
 /**
  * Takes members without a stream out of their groups when their users lose a right or the log-in.
- * Their partitions would otherwise stay unread until the session timeout. Created by
- * `PolledGroupService`.
+ * Their partitions would otherwise stay unread until the session timeout.
  */
 export class PolledMembers {
   readonly #access: Access;

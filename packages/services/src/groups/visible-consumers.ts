@@ -4,8 +4,7 @@ import type { Base64, ClassicDetails } from "../ports/polled-groups.ts";
 /**
  * A group of Kafka's consumers without the topics that a caller may not see. Subscriptions and
  * assignments are bytes from the clients, in which an assignor's own data may name topics too. So
- * they are written again from `decoded`, the same group as the coordinator has parsed it. Called by
- * `PolledGroupService`.
+ * they are written again from `decoded`, the same group as the coordinator has parsed it.
  */
 export function visibleConsumers(
   group: ClassicDetails,

@@ -42,8 +42,7 @@ export interface RecordsRequest extends AppendOptions {
 
 /**
  * Appends to the partitions that this broker leads. The budget counts the bytes of unanswered
- * batches over all clients; callers check it before they read more requests. Created by
- * `createServices`.
+ * batches over all clients; callers check it before they read more requests.
  */
 export class ProduceService {
   readonly budget: ByteBudget;

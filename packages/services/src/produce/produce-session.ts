@@ -47,7 +47,7 @@ const PRODUCE_SESSION_LIMITS: ProduceSessionLimits = {
  * partition's order is the stream's order. Answers that are ready at the same time leave in one
  * message. Reading stops while the stream or the broker has too much in flight. After `close`
  * answers are dropped; the batches stay in flight and release their bytes when their partitions
- * answer. Created by `produceMethods` (gateways).
+ * answer.
  */
 export class ProduceSession {
   readonly #service: ProduceService;

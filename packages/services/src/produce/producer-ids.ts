@@ -3,7 +3,7 @@ import type { Controller } from "../ports/cluster.ts";
 
 /**
  * Assigns producer ids from blocks that the controller allocates to this broker. No id is assigned
- * twice, even after a crash. Created by `createServices`.
+ * twice, even after a crash.
  */
 export class ProducerIds {
   readonly #brokerId: BrokerId;

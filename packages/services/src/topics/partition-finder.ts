@@ -30,7 +30,7 @@ export interface PartitionFinderOptions {
 
 /**
  * Finds the replica for a request, or throws an error that names the leader. It is the only way to
- * a replica, so access is checked here for every request for records. Created by `createServices`.
+ * a replica, so access is checked here for every request for records.
  */
 export class PartitionFinder {
   readonly #access: Access;

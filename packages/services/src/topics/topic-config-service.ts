@@ -56,10 +56,7 @@ export interface TopicConfigServiceOptions {
   readonly defaults: { readonly config: TopicConfigOverrides };
 }
 
-/**
- * Describes and changes the settings of topics. Rejects with CodedErrors. Created by
- * `createServices`.
- */
+/** Describes and changes the settings of topics. Rejects with CodedErrors. */
 export class TopicConfigService {
   readonly #options: TopicConfigServiceOptions;
 
@@ -152,7 +149,7 @@ export class TopicConfigService {
   }
 }
 
-/** Refuses values that are too long to store. Called by `TopicService` too. */
+/** Refuses values that are too long to store. */
 export function checkSettingSizes(config: TopicConfigOverrides): void {
   const long = Object.keys(config).find((name) => {
     const isReplicaList = topicSettingRule(name)?.kind === "replicas";

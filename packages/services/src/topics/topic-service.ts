@@ -106,7 +106,7 @@ export interface TopicServiceOptions {
 
 /**
  * Changes topics through the controller, and describes them from this broker's copy of the
- * metadata. Rejects with CodedErrors. Created by `createServices`.
+ * metadata. Rejects with CodedErrors.
  */
 export class TopicService {
   readonly #options: TopicServiceOptions;

@@ -24,10 +24,7 @@ interface SettingValue {
   readonly source: SettingSource;
 }
 
-/**
- * All settings of a topic, sorted by name. `defaults` are the broker's. Called by
- * `TopicConfigService` and `TopicService`.
- */
+/** All settings of a topic, sorted by name. `defaults` are the broker's. */
 export function topicSettings(
   topic: Pick<TopicImage, "config" | "replicationFactor">,
   defaults: TopicConfigOverrides,

@@ -49,9 +49,7 @@ export interface TopicDetails {
   readonly config: readonly TopicSetting[];
 }
 
-/**
- * A partition with its leader, as this broker knows it. Called by `metadata-methods.ts` (gateways).
- */
+/** A partition with its leader, as this broker knows it. */
 export function partitionView(
   partition: PartitionImage,
   leader: GroupLeader | undefined,
@@ -77,10 +75,7 @@ export function holdersOf(partition: PartitionImage): readonly BrokerId[] {
   return partition.wanted === undefined ? brokers : [...new Set(brokers)];
 }
 
-/**
- * Whether a topic belongs to the cluster itself. Called by `ClusterService`, `TopicService` and
- * others.
- */
+/** Whether a topic belongs to the cluster itself. */
 export function isInternal(topic: TopicImage): boolean {
   return topic.kind !== "clients";
 }

@@ -11,7 +11,7 @@ export interface SimEvent {
   readonly run: () => void;
 }
 
-/** A binary heap of events, earliest first. Created by `SimKernel`. */
+/** A binary heap of events, earliest first. */
 export class EventHeap {
   readonly #events: SimEvent[] = [];
 

@@ -19,7 +19,7 @@ const TIE_RANGE = 0x1_0000_0000;
 /**
  * One run of a simulated world: virtual time, and events in an order that only the seed decides.
  * Between two events all promises that can settle do so. Code under test may await anything that an
- * event resolves. Created by `runPartitionSimulation`, `runCoreSimulation` and `runRaftSimulation`.
+ * event resolves.
  */
 export class SimKernel implements Clock {
   readonly seed: number;

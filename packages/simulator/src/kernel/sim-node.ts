@@ -7,8 +7,7 @@ export type SimNodeState = "running" | "paused" | "down";
 /**
  * One machine's process in a simulation, with its time, timers and randomness. A crash drops
  * everything that it scheduled. A pause holds due tasks back, and a resume runs them in order, like
- * a stopped process that continues with overdue timers and full sockets. Created by
- * `PartitionCluster`, `CoreReplica` and `RaftCluster`.
+ * a stopped process that continues with overdue timers and full sockets.
  */
 export class SimNode {
   readonly id: number;

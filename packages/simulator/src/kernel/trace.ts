@@ -13,7 +13,7 @@ export interface TraceEvent {
 
 /**
  * The history of a simulation: a digest over all of it, and the last lines for the report of a
- * failure. Created by `SimKernel`.
+ * failure.
  */
 export class Trace {
   readonly #limit: number;

@@ -47,7 +47,7 @@ const ACTIONS: ReadonlySet<MemberStep["type"]> = new Set([
  * sets and numbers each decision with a revision. It also reconciles each broker with its possibly
  * stale view of those decisions: it opens and deletes replicas, asks leaders for the next step, and
  * reports a completed change as "settled". Faults and new decisions are timed to hit half-done
- * steps. Created by `runPartitionSimulation` and `runRaftSimulation`.
+ * steps.
  */
 export class MemberChanges<Member extends ChangingMember> {
   readonly #cluster: ChangingCluster<Member>;

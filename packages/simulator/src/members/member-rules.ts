@@ -10,8 +10,7 @@ const ELECTION_MS = 1500;
 
 /**
  * Records the committed memberships of one group and checks the safety rules of membership changes.
- * A revision is the number of the controller's decision that caused a change. Created by
- * `CommitLedger`.
+ * A revision is the number of the controller's decision that caused a change.
  */
 export class MemberRules {
   readonly #placements: PlacementHistory;

@@ -16,8 +16,7 @@ export interface PlacementVersion {
 
 /**
  * What the controller decides about one group, and how much of it each broker knows. A broker's
- * view may be stale for any time, and never goes back. Created by `PartitionCluster` and
- * `RaftCluster`.
+ * view may be stale for any time, and never goes back.
  */
 export class PlacementHistory {
   /** The replicas that the group was created with. */

@@ -18,10 +18,7 @@ export interface SimLane {
   isBlocked: boolean;
 }
 
-/**
- * One broker's connection to another: its state, and the messages in flight. Created by
- * `SimNetwork`.
- */
+/** One broker's connection to another: its state, and the messages in flight. */
 export class SimConnection {
   readonly from: number;
   readonly to: number;

@@ -23,7 +23,7 @@ export type WireTap = (from: BrokerId, to: BrokerId, kind: number, payload: Uint
 /**
  * The network between simulated brokers. Connections behave like TCP: messages arrive in order per
  * lane, or the connection breaks. A cut path holds messages back until it is open again or the
- * silence has lasted too long. Created by `PartitionCluster` and `RaftCluster`.
+ * silence has lasted too long.
  */
 export class SimNetwork {
   readonly kernel: SimKernel;

@@ -12,10 +12,7 @@ import type {
 import type { SimNode } from "../kernel/sim-node.ts";
 import type { SimNetwork } from "./sim-network.ts";
 
-/**
- * A peer link over the simulated network; each run of a node has one. Created by `RaftCluster` and
- * `startHost`.
- */
+/** A peer link over the simulated network; each run of a node has one. */
 export class SimPeerLink implements PeerLink {
   readonly node: SimNode;
   readonly broker: BrokerId;

@@ -15,7 +15,7 @@ const CLIENT_TIMEOUT_MS = 2500;
 /**
  * A client's connection to a broker; it does not outlive the broker's process. Requests arrive in
  * order. The connection breaks as a whole, and then the client does not learn the results of its
- * pending requests. Created by `SimProducer`.
+ * pending requests.
  */
 export class ClientConnection {
   readonly #kernel: SimKernel;

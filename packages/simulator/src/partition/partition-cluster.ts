@@ -53,10 +53,7 @@ const RESTART_MS = 500;
 /** Codes with which a failed or full disk ends a process. */
 const DISK_FAILURES: ReadonlySet<string> = new Set(["EIO", "POISONED", "ENOSPC", "STORAGE_FULL"]);
 
-/**
- * Brokers with one partition on simulated machines. Checks every rule against them. Created
- * by `runPartitionSimulation`.
- */
+/** Brokers with one partition on simulated machines. Checks every rule against them. */
 export class PartitionCluster implements ChangingCluster<PartitionMember>, PartitionWorld {
   readonly kernel: SimKernel;
   readonly network: SimNetwork;

@@ -31,10 +31,7 @@ export interface PartitionWorld {
 const PROCESS_LIMITS = { committedBytesMax: 600, uncommittedBytesMax: 1500 };
 const REPLICA_LIMITS = { snapshotFrames: 30 };
 
-/**
- * One run of a broker with one partition: its real log store, Raft host and replica. Created by
- * `PartitionCluster`.
- */
+/** One run of a broker with one partition: its real log store, Raft host and replica. */
 export class PartitionProcess {
   readonly store: LogStore;
   readonly cleaner: Cleaner | undefined;

@@ -27,7 +27,7 @@ export function timestampOf({ producer, number }: BatchName): number {
 
 /**
  * Compares the acknowledgements of producers with the partition: each batch is stored once, in the
- * order of sending, and at the acknowledged offset. Created by `PartitionCluster`.
+ * order of sending, and at the acknowledged offset.
  */
 export class RecordLedger {
   /** For each offset, the batch that contains its record. */

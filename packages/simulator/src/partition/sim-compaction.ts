@@ -14,7 +14,7 @@ const KEY_WINDOW = 8;
 const RECORDS_PER_KEY = 6;
 const END_MS = 120_000;
 
-/** The keys, the cleaners and the last checks of a run with compaction. Created by `PartitionCluster`. */
+/** The keys, the cleaners and the last checks of a run with compaction. */
 export class SimCompaction {
   readonly ledger = new ViewLedger();
   readonly policy: CompactionPolicy;

@@ -16,7 +16,7 @@ export interface SimCopyOptions {
 
 /**
  * Copies segments for a new replica, a few pieces from each of several sources, while these compact
- * them. Whatever it does not get is left to Raft. Called by `PartitionProcess`.
+ * them. Whatever it does not get is left to Raft.
  */
 export function simCopy(options: SimCopyOptions): Promise<void> {
   const { member, store, self, sources } = options;

@@ -20,8 +20,7 @@ const IDENTITIES_MAX = 100_000;
 
 /**
  * A producer with the client's real `ProduceLane`: the queue of one partition's batches, which
- * decides their order and sequence numbers. Only its connection to the broker is simulated. Created
- * by `runPartitionSimulation`.
+ * decides their order and sequence numbers. Only its connection to the broker is simulated.
  */
 export class SimProducer {
   readonly #cluster: PartitionCluster;

@@ -15,10 +15,7 @@ const READ_BYTES_MAX = 4000;
 /** Error codes that a reader may get instead of records. */
 const EXPECTED_CODES: ReadonlySet<string> = new Set(["NOT_LEADER", "OFFSET_OUT_OF_RANGE"]);
 
-/**
- * Reads at random offsets from the leader, and compares the records with the committed ones.
- * Created by `runPartitionSimulation`.
- */
+/** Reads at random offsets from the leader, and compares the records with the committed ones. */
 export class SimReader {
   readonly #cluster: PartitionCluster;
   readonly #random: Random;

@@ -4,10 +4,7 @@ import type { PartitionCluster } from "./partition-cluster.ts";
 /** Longest pause between two deletions. */
 const PAUSE_MS = 500;
 
-/**
- * Deletes old records, sometimes all of them, as a topic's retention does. Created by
- * `runPartitionSimulation`.
- */
+/** Deletes old records, sometimes all of them, as a topic's retention does. */
 export class SimRetention {
   readonly #cluster: PartitionCluster;
   readonly #random: Random;

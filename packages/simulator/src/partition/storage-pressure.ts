@@ -6,10 +6,7 @@ const PAUSE_MS = 500;
 /** Most space that a filled disk has left. */
 const FREE_BYTES_MAX = 40_000;
 
-/**
- * Slows down the disks of brokers for a while and, in some runs, fills them. Created by
- * `runPartitionSimulation`.
- */
+/** Slows down the disks of brokers for a while and, in some runs, fills them. */
 export class StoragePressure {
   readonly #cluster: PartitionCluster;
   readonly #random: Random;

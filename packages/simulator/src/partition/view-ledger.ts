@@ -5,7 +5,7 @@ import { must } from "../raft/violation.ts";
 
 /**
  * The full log of a compacted partition. A replica compacts only what it has applied, so the first
- * delivery of an entry has all of its records. Created by `SimCompaction`.
+ * delivery of an entry has all of its records.
  */
 export class ViewLedger {
   /** The last committed record of each key. */

@@ -10,10 +10,7 @@ function ascending(ids: Iterable<ReplicaId>): ReplicaId[] {
   return [...new Set(ids)].sort((a, b) => a - b);
 }
 
-/**
- * The configuration after a committed change; undefined for an invalid change. Called by
- * `CoreLedger` and `CoreWork`.
- */
+/** The configuration after a committed change; undefined for an invalid change. */
 export function modelChange(before: ConfState, change: ConfChange): ConfState | undefined {
   const isJoint = before.votersOutgoing.length > 0;
   const { changes: steps, transition } = change;

@@ -22,7 +22,6 @@ export function digestEntry(digest: number, entry: Entry): number {
 /**
  * The state machine of one replica, with the worker that feeds it. Its state is in memory. It
  * stores a checkpoint occasionally, and always before a configuration change counts as applied.
- * Created by `CoreReplica`.
  */
 export class CoreApplication {
   readonly #world: CoreApplicationWorld;

@@ -24,7 +24,7 @@ export interface CoreDiskWorld {
 /**
  * The disk of one replica. A write passes through three states, each after some time: handed out,
  * written, durable. Its responses follow later, always in order. A crash keeps the durable writes
- * and any prefix of the others. Created by `CoreReplica`.
+ * and any prefix of the others.
  */
 export class CoreDisk {
   readonly #node: SimNode;

@@ -12,10 +12,7 @@ import { MessageBag } from "./message-bag.ts";
 /** Longest time until a sender learns the outcome of its snapshot. */
 const REPORT_MS = 5;
 
-/**
- * One Raft group: cores on their machines, the messages between them, and the rules. Created by
- * `runCoreSimulation`.
- */
+/** One Raft group: cores on their machines, the messages between them, and the rules. */
 export class CoreGroup {
   readonly kernel: SimKernel;
   /** The settings that the seed drew for this run. */

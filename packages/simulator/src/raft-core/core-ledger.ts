@@ -25,7 +25,7 @@ interface ConfigurationAt {
 
 /**
  * All committed entries in order, and the configurations that follow from them. The entries that
- * replicas commit, apply and restore are compared with it. Created by `CoreGroup`.
+ * replicas commit, apply and restore are compared with it.
  */
 export class CoreLedger {
   readonly #entries: Committed[] = [];

@@ -10,10 +10,7 @@ import {
 } from "raft-ts";
 import { must } from "../raft/violation.ts";
 
-/**
- * State of the simulated state machine: a digest over all applied entries. Created by
- * `CoreApplication`.
- */
+/** State of the simulated state machine: a digest over all applied entries. */
 export class FoldedState implements EntryData {
   readonly byteLength = 4;
   readonly digest: number;
@@ -32,7 +29,7 @@ function sizeBytes(entry: Entry): number {
 
 /**
  * One state of a replica's storage: hard state, checkpoint of the state machine, and the log above
- * the compacted prefix. The checkpoint is never below that prefix. Created by `CoreDisk`.
+ * the compacted prefix. The checkpoint is never below that prefix.
  */
 export class CoreLog {
   hardState: HardState = EMPTY_HARD_STATE;

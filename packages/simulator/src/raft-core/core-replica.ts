@@ -32,7 +32,7 @@ export interface Seen {
 /**
  * One machine with a core, its disk and its state machine. In a turn it takes the core's Ready: a
  * batch of things to store, send and apply. The turn follows an input after a short delay, so one
- * Ready may contain the work of several inputs. Created by `CoreGroup`.
+ * Ready may contain the work of several inputs.
  */
 export class CoreReplica {
   readonly id: ReplicaId;

@@ -39,8 +39,6 @@ const IDS_MAX = 64;
  *
  * The ledger holds the group's committed entries. A replica's `disk.handed` is its log with every
  * write that it has handed to its disk; `disk.durable` has only the synced writes.
- *
- * Created by `CoreGroup`.
  */
 export class CoreRules {
   readonly #replicas: Replicas;

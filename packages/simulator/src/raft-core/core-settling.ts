@@ -25,7 +25,7 @@ const CHECK_MS = 20;
 /**
  * The last phase of a run, which repairs all faults. Then a leader must exist, and an entry that it
  * accepts must reach every member in time. Replicas outside of the newest configuration are
- * stopped, as a host would do. Created by `runCoreSimulation`.
+ * stopped, as a host would do.
  */
 export class CoreSettling {
   readonly #group: CoreGroup;

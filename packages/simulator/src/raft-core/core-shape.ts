@@ -76,7 +76,7 @@ const TROUBLE: readonly (readonly [TroubleKind, number])[] = [
 
 /**
  * Draws the shape of a run. Each run omits some kinds of work and of faults: a mix of all would
- * hide the effects of one kind alone. Called by `runCoreSimulation`.
+ * hide the effects of one kind alone.
  */
 export function drawShape(random: Random): CoreShape {
   const pick = <T>(...items: readonly T[]): T => present(items[random.below(items.length)], "item");

@@ -3,10 +3,7 @@ import type { InitialState, LogStorage, ReplicaId, Snapshot, Want } from "raft-t
 import { must } from "../raft/violation.ts";
 import type { CoreDisk } from "./core-disk.ts";
 
-/**
- * The log as a Raft core reads it. Only its end and fetched ranges are in memory. Created by
- * `CoreReplica`.
- */
+/** The log as a Raft core reads it. Only its end and fetched ranges are in memory. */
 export class CoreStorage implements LogStorage {
   readonly #disk: CoreDisk;
   readonly #random: Random;

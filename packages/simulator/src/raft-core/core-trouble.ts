@@ -8,7 +8,6 @@ const SLOW_DISK_MS = { least: 5, most: 60 };
 
 /**
  * Crashes, pauses, cut paths and slow disks for a group, drawn from the seed until it is stopped.
- * Created by `runCoreSimulation`.
  */
 export class CoreTrouble {
   readonly #group: CoreGroup;

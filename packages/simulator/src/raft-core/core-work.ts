@@ -16,10 +16,7 @@ class Payload implements EntryData {
 
 const PAYLOAD_BYTES_MAX = 50;
 
-/**
- * Proposals, reads and changes for a group, drawn from the seed until it is stopped. Created by
- * `runCoreSimulation`.
- */
+/** Proposals, reads and changes for a group, drawn from the seed until it is stopped. */
 export class CoreWork {
   readonly #group: CoreGroup;
   readonly #random: Random;

@@ -10,7 +10,7 @@ interface Known {
 /**
  * Checks log matching when entries are appended. The first log with (index, term) defines the entry
  * and the term before it, and every other log must agree. By induction, logs that share an entry
- * are equal up to it, so complete logs are never compared. Created by `CoreRules`.
+ * are equal up to it, so complete logs are never compared.
  */
 export class EntryRegistry {
   readonly #byIndex: Known[][] = [];

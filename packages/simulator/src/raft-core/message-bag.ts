@@ -24,7 +24,7 @@ const IDS_MAX = 64;
 
 /**
  * Messages in flight, like datagrams: lost, late, duplicated, in any order. A path can be cut in
- * one direction alone. Created by `CoreGroup`.
+ * one direction alone.
  */
 export class MessageBag {
   readonly #kernel: SimKernel;

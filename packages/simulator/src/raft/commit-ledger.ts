@@ -18,8 +18,7 @@ export type DurableWitness = (replica: number, frame: Frame) => boolean;
 
 /**
  * The committed entries of one group. Checks state machine safety: every replica must deliver the
- * same ones. An entry that appears here for the first time must be durable on a majority. Created
- * by `PartitionCluster` and `RaftCluster`.
+ * same ones. An entry that appears here for the first time must be durable on a majority.
  */
 export class CommitLedger {
   readonly placements: PlacementHistory;

@@ -37,7 +37,7 @@ const PAUSE_BETWEEN_MS = 900;
 /**
  * Faults for a cluster, drawn from the seed. Each run excludes some kinds: a mix of all would hide
  * the effects of one kind alone. A change of the kinds or of the draws changes the history of every
- * recorded seed. Created by `runPartitionSimulation` and `runRaftSimulation`.
+ * recorded seed.
  */
 export class FaultPlan<Member extends FaultMember> {
   readonly #cluster: FaultTarget<Member>;

@@ -46,7 +46,6 @@ const USUAL = { walFileBytes: 256 * KIB, walBypassBytes: 300, checkpointInterval
 /**
  * A disk with the real log store on a file system in memory. A crash of the machine is a killed
  * process or a power cut. The seed decides which unsynced sectors and names survive a power cut.
- * Created by `PartitionCluster` and `runRaftSimulation`.
  */
 export class LogStoreDisk implements SimDisk {
   readonly node: SimNode;

@@ -16,7 +16,7 @@ export interface MemoryDiskOptions {
 
 /**
  * A disk with the simplest log storage. The durable state is known exactly at every moment, so that
- * every vote and acknowledgement can be checked against it. Created by `runRaftSimulation`.
+ * every vote and acknowledgement can be checked against it.
  */
 export class MemoryDisk implements SimDisk {
   readonly node: SimNode;

@@ -58,7 +58,7 @@ const KEPT_ENTRIES = 5;
 
 /**
  * Real Raft hosts on simulated machines. Every rule is checked against them. Even groups are state
- * machines with snapshots, odd ones are partitions. Created by `runRaftSimulation`.
+ * machines with snapshots, odd ones are partitions.
  */
 export class RaftCluster {
   readonly kernel: SimKernel;

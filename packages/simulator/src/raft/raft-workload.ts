@@ -8,10 +8,7 @@ const PAUSE_BETWEEN_MS = 6;
 const PAYLOAD_BYTES_MAX = 60;
 const RECORDS_MAX = 4;
 
-/**
- * Proposals and leadership confirmations at the leaders, at random moments. Created by
- * `runRaftSimulation`.
- */
+/** Proposals and leadership confirmations at the leaders, at random moments. */
 export class RaftWorkload {
   readonly #cluster: RaftCluster;
   readonly #random: Random;

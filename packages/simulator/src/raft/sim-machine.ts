@@ -19,7 +19,7 @@ export interface MachineWorld {
 /** The index as a 64-bit float, then the 32-bit digest. */
 const SNAPSHOT_BYTES = 12;
 
-/** Extends a digest by one frame, with FNV-1a. Called by `CommitLedger`. */
+/** Extends a digest by one frame, with FNV-1a. */
 export function digestFrame(digest: number, frame: Frame): number {
   let hash = Math.imul(digest ^ frame.index, 0x01000193) >>> 0;
   hash = Math.imul(hash ^ frame.term, 0x01000193) >>> 0;
@@ -29,7 +29,7 @@ export function digestFrame(digest: number, frame: Frame): number {
 
 /**
  * A listener whose state is a digest of its history. With `hasSnapshots` it creates and restores
- * snapshots. Called by `RaftCluster`.
+ * snapshots.
  */
 export function createMachine(
   world: MachineWorld,

@@ -1,7 +1,4 @@
-/**
- * A run that broke a rule, with its seed and the end of its trace. Created by
- * `runPartitionSimulation`, `runCoreSimulation` and `runRaftSimulation`.
- */
+/** A run that broke a rule, with its seed and the end of its trace. */
 export class SimulationFailure extends Error {
   override readonly name = "SimulationFailure";
   readonly seed: number;

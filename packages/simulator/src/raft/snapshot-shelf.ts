@@ -2,10 +2,7 @@ import type { GroupNumber } from "@stratalog/base";
 import type { SimNode } from "../kernel/sim-node.ts";
 import type { MachineState } from "./sim-machine.ts";
 
-/**
- * The snapshots of one machine's state machines. Each is durable some time after `put`. Created by
- * `LogStoreDisk` and `MemoryDisk`.
- */
+/** The snapshots of one machine's state machines. Each is durable some time after `put`. */
 export class SnapshotShelf {
   readonly #node: SimNode;
   readonly #latencyMs: () => number;

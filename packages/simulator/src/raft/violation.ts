@@ -1,7 +1,4 @@
-/**
- * A simulated history broke a rule: a bug in the code under test, or in the simulator. Created by
- * `SimReader`, `CoreLedger` and others.
- */
+/** A simulated history broke a rule: a bug in the code under test, or in the simulator. */
 export class Violation extends Error {
   override readonly name = "Violation";
 }

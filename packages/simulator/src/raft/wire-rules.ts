@@ -29,7 +29,6 @@ interface Said {
  * Checks the promises of replicas, which are votes and acknowledgements: each must survive a crash.
  * They are compared with the durable bytes when they are sent, so a missing sync is found without a
  * crash. Where a disk does not know its `durable` log, only `checkRecovered` finds a lost promise.
- * Created by `PartitionCluster` and `RaftCluster`.
  */
 export class WireRules {
   readonly #logs: (broker: BrokerId, group: number) => ReplicaLogs;

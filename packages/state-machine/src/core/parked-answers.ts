@@ -23,8 +23,6 @@ interface ParkedEntry {
  *
  * Invariant: indexes grow strictly. All are of one term, because a new term rejects the answers of
  * an older one.
- *
- * Created by `Proposer`.
  */
 export class ParkedAnswers {
   #entries: ParkedEntry[] = [];

@@ -11,7 +11,7 @@ const READY_RETRY_MS = 5;
 /**
  * The leader's side of a state machine: a command's handler decides on records (changes of the
  * state), and the records of several commands form one Raft entry. The answers are parked (held
- * back) until that entry is applied. Created by `ReplicatedStateMachine`.
+ * back) until that entry is applied.
  */
 export class Proposer<State, Command, StateRecord, Response> {
   readonly #options: StateMachineOptions<State, Command, StateRecord, Response>;

@@ -28,7 +28,7 @@ export interface AppliedChange<State, StateRecord> {
  * On the leader `submit` turns commands into records and answers when their entry is applied. Every
  * replica replays committed records in order. Snapshots go to the key-value store; then the log may
  * forget what is in them. Invariant: `state` is the replay of exactly the entries up to
- * `appliedIndex`. Created by `ControllerNode` (broker) and `CoordinatorReplica` (broker).
+ * `appliedIndex`.
  */
 export class ReplicatedStateMachine<State, Command, StateRecord, Response>
   implements GroupListener

@@ -32,8 +32,7 @@ const headShape = shape.exact({
  *   <prefix>/chunk/<nnnnnn> at most 256 KiB each
  *
  * Head and chunks change in one synced batch. The store checks each value's checksum; a chunk that
- * the head promises and that is missing is damage, never an empty state. Created by
- * `ReplicatedStateMachine`, `StoredMetadata` (broker) and others.
+ * the head promises and that is missing is damage, never an empty state.
  */
 export class StateSnapshotStore {
   readonly #store: KeyValueStore;

@@ -19,8 +19,7 @@ const READ_BYTES = 1_048_576;
 
 /**
  * Rebuilds the state of a stopped replica for offline recovery: loads its snapshot and replays all
- * later entries, committed or not. Rejects with STORAGE_DAMAGED or UNSUPPORTED_VERSION. Called by
- * `take-survey.ts` (broker) and `committed-offsets.ts` (broker).
+ * later entries, committed or not. Rejects with STORAGE_DAMAGED or UNSUPPORTED_VERSION.
  */
 export async function replayWholeLog<State, StateRecord>(
   definition: StoredForms<State, StateRecord>,

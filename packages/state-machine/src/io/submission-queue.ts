@@ -6,7 +6,7 @@ export interface Submission<Command, Response> {
   readonly answer: Deferred<Response>;
 }
 
-/** Pending commands. Created by `Proposer`. */
+/** Pending commands. */
 export class SubmissionQueue<Command, Response> {
   readonly #queue: BoundedQueue<Submission<Command, Response>>;
 

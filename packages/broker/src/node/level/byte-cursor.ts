@@ -1,10 +1,7 @@
-/** The bytes do not follow their format. Created by `liveFiles` and `findTableFlaw`. */
+/** The bytes do not follow their format. */
 export class FormatError extends Error {}
 
-/**
- * Reads LevelDB's little-endian integers. Throws FormatError at the end of the bytes. Created by
- * `liveFiles` and `findTableFlaw`.
- */
+/** Reads LevelDB's little-endian integers. Throws FormatError at the end of the bytes. */
 export class ByteCursor {
   readonly #bytes: Uint8Array;
   position: number;

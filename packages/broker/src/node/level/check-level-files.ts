@@ -21,7 +21,7 @@ const NOTHING: LevelCheck = { damage: [], suspicions: [] };
 /**
  * Checks every checksum in the files that LevelDB is about to read, without changing them. LevelDB
  * itself checks a block only when it reads it, and reports neither file nor position. It also
- * deletes a write-ahead log after taking the valid entries from it. Called by `LevelKeyValueStore`.
+ * deletes a write-ahead log after taking the valid entries from it.
  */
 export async function checkLevelFiles(directory: string): Promise<LevelCheck> {
   const names = await namesIn(directory);

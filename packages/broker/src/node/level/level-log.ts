@@ -31,10 +31,7 @@ export function unmaskedCrc(stored: number): number {
   return ((rotated >>> 17) | (rotated << 15)) >>> 0;
 }
 
-/**
- * Reads a log up to its end or its first flaw. A flaw at the very end may be a torn write. Called
- * by `checkLevelFiles`.
- */
+/** Reads a log up to its end or its first flaw. A flaw at the very end may be a torn write. */
 export function readLevelLog(bytes: Uint8Array): LevelLog {
   const records: Uint8Array[] = [];
   let pieces: Uint8Array[] = [];

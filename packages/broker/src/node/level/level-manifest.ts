@@ -26,10 +26,7 @@ const TAGS = {
   previousLog: 9,
 } as const;
 
-/**
- * Replays the edits of a manifest. Throws FormatError when one is not in LevelDB's format. Called
- * by `checkLevelFiles`.
- */
+/** Replays the edits of a manifest. Throws FormatError when one is not in LevelDB's format. */
 export function liveFiles(edits: readonly Uint8Array[]): LevelFiles {
   const tables = new Set<number>();
   let log = 0;

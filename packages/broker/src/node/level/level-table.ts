@@ -19,7 +19,7 @@ interface BlockPlace {
   readonly sizeBytes: number;
 }
 
-/** The first flaw found in a table file, or undefined. Called by `checkLevelFiles`. */
+/** The first flaw found in a table file, or undefined. */
 export function findTableFlaw(
   bytes: Uint8Array,
 ): { readonly position: number; readonly reason: string } | undefined {

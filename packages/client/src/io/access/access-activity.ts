@@ -6,7 +6,7 @@ import type { AccessActivity, AccessRefusal } from "./access-types.ts";
 
 const BROKER_TIMEOUT_MS = 5_000;
 
-/** Asks all brokers at the same time, and combines their answers. Called by `AccessAdmin`. */
+/** Asks all brokers at the same time, and combines their answers. */
 export async function gatherActivity(
   cluster: Cluster,
   signal: AbortSignal | undefined,

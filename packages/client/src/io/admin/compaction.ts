@@ -26,7 +26,7 @@ export interface DescribeCompactionOptions extends AdminCallOptions {
   readonly partitions?: readonly number[];
 }
 
-/** Asks the leaders of a topic's partitions. Called by `Admin`. */
+/** Asks the leaders of a topic's partitions. */
 export async function describeCompaction(
   cluster: Cluster,
   topic: string,

@@ -14,7 +14,7 @@ interface Deletion extends LeaderQuestion {
   readonly before: number | "latest";
 }
 
-/** Deletes records at the partitions' leaders. Called by `Admin`. */
+/** Deletes records at the partitions' leaders. */
 export async function deleteRecords(
   cluster: Cluster,
   topic: string,

@@ -11,7 +11,7 @@ import { publicResult } from "../../core/public-result.ts";
 import type { BrokerDescription, GroupDescription, TopicDescription } from "./admin-types.ts";
 import type { RepairsDescription } from "./repair-types.ts";
 
-/** The public form of a described topic; INTERNAL when the broker sent none. Called by `Admin`. */
+/** The public form of a described topic; INTERNAL when the broker sent none. */
 export function topicDescription(topic: WireTopic | null): TopicDescription {
   if (topic === null) throw new CodedError("INTERNAL", "the broker's answer has no topic");
   return {

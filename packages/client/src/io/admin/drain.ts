@@ -3,7 +3,7 @@ import type { MethodResponse } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
 import type { AdminCallOptions, DrainDescription } from "./admin-types.ts";
 
-/** Asks a broker whether it is drained, and what it still leads. Called by `Admin`. */
+/** Asks a broker whether it is drained, and what it still leads. */
 export async function describeDrain(
   cluster: Cluster,
   brokerId: number,
@@ -14,7 +14,7 @@ export async function describeDrain(
 
 /**
  * Drains a broker: keeps all leaderships away from it for `durationMs`. A duration of 0 ends the
- * drain. Called by `Admin`.
+ * drain.
  */
 export async function changeDrain(
   cluster: Cluster,

@@ -17,10 +17,7 @@ import type {
 
 const RESET_PLACE = placeOf(["earliest", "latest"], ["offset", "timestamp", "shift"]);
 
-/**
- * The lag of a group in every partition that a member owns or that has an offset. Called by
- * `Admin`.
- */
+/** The lag of a group in every partition that a member owns or that has an offset. */
 export async function groupLag(
   cluster: Cluster,
   group: GroupDescription,

@@ -53,7 +53,7 @@ interface Answer {
 
 /**
  * Asks all brokers of a described cluster at the same time. A broker without an answer does not
- * fail the call. Called by `Admin`.
+ * fail the call.
  */
 export async function replicationOf(
   cluster: Cluster,

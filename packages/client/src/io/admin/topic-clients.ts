@@ -6,7 +6,7 @@ const BROKER_TIMEOUT_MS = 2_000;
 
 /**
  * The Kafka clients of a topic, sorted by client id. A broker whose call fails is skipped, since
- * the first release lacks the method. Called by `Admin`.
+ * the first release lacks the method.
  */
 export async function listTopicClients(
   cluster: Cluster,

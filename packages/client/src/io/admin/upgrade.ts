@@ -16,7 +16,7 @@ const ACTIONS = {
   resume: "UPGRADE_ACTION_RESUME",
 } as const;
 
-/** The state of the cluster's upgrade to a new release. Called by `Admin`. */
+/** The state of the cluster's upgrade to a new release. */
 export async function describeUpgrade(
   cluster: Cluster,
   options: AdminCallOptions,
@@ -24,7 +24,7 @@ export async function describeUpgrade(
   return (await findCapableBroker(cluster, options)).upgrade;
 }
 
-/** Finishes, holds or resumes the upgrade. Called by `Admin`. */
+/** Finishes, holds or resumes the upgrade. */
 export async function changeUpgrade(
   cluster: Cluster,
   action: UpgradeAction,

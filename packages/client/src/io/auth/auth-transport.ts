@@ -22,7 +22,7 @@ export interface AuthTransportOptions extends SessionKeeperOptions {
   readonly objectionTo: (address: string) => string | undefined;
 }
 
-/** A transport whose calls and streams carry the token of one user. Called by `connect`. */
+/** A transport whose calls and streams carry the token of one user. */
 export function authTransport(options: AuthTransportOptions): Transport {
   const keeper = new SessionKeeper(options);
   return { connect: (address) => new AuthConnection(address, keeper, options) };

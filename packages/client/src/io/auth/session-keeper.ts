@@ -27,8 +27,7 @@ const UNREPORTED_MS = 2_000;
 
 /**
  * Keeps the token that all connections of one client use. Calls renew it, so an idle client has no
- * timer. Times are wall-clock times, because tokens also age while the machine sleeps. Created by
- * `authTransport`.
+ * timer. Times are wall-clock times, because tokens also age while the machine sleeps.
  */
 export class SessionKeeper {
   readonly #options: SessionKeeperOptions;

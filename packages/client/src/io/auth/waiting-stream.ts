@@ -2,7 +2,7 @@ import type { OutgoingStream } from "../../ports/transport.ts";
 
 /**
  * Stands in for a stream that is opened after a log-in. Until then it reports congestion and keeps
- * the caller's actions in order. Created by `authTransport`.
+ * the caller's actions in order.
  */
 export class WaitingStream<Message> implements OutgoingStream<Message> {
   readonly #cancellation = new AbortController();

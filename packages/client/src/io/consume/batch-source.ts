@@ -12,10 +12,7 @@ export interface OwnedBatch<Key, Value> {
   readonly position: PartitionPosition;
 }
 
-/**
- * The batches of a consumer's partitions, for a `for await` loop or for `Consumer.run`. Created by
- * `Consumer`.
- */
+/** The batches of a consumer's partitions, for a `for await` loop or for `Consumer.run`. */
 export class BatchSource<Key, Value> {
   readonly #queue: BatchQueue<Key, Value>;
   readonly #table: PartitionTable;

@@ -27,10 +27,7 @@ export function innerOffset(given: OffsetCommit): CommitOffset {
 
 const OFFSETS_PER_COMMIT = 10_000;
 
-/**
- * Commits offsets of a group: through the member's session, or by a separate call. Created by
- * `PartitionOwner`.
- */
+/** Commits offsets of a group: through the member's session, or by a separate call. */
 export class Committer {
   readonly #cluster: Cluster;
   readonly #groupId: string;

@@ -14,7 +14,7 @@ export type ConsumerListener = (
 
 const LISTENERS_MAX = 1_000;
 
-/** The events of a consumer. `emit` waits for the listeners. Created by `Consumer`. */
+/** The events of a consumer. `emit` waits for the listeners. */
 export class ConsumerEvents {
   readonly #listeners = {
     assigned: new Set<ConsumerListener>(),

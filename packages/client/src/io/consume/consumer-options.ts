@@ -176,10 +176,7 @@ export interface ConsumerSettings {
   readonly assignor: string;
 }
 
-/**
- * Fills in the defaults of checked options. Throws INVALID_CONFIG for options that contradict.
- * Called by `Consumer`.
- */
+/** Fills in the defaults of checked options. Throws INVALID_CONFIG for options that contradict. */
 export function consumerSettings<Key, Value>(
   options: ConsumerOptions<Key, Value>,
 ): ConsumerSettings {

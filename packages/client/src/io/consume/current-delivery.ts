@@ -21,7 +21,7 @@ interface Reading {
 /**
  * The delivery is the record or batch that the application's `for await` loop was given last. It is
  * done when the loop requests the next one. That advances `position.passed`, the offset that may be
- * committed. A `key` is the name of a partition. Created by `Consumer`.
+ * committed. A `key` is the name of a partition.
  */
 export class CurrentDelivery implements PartitionReader {
   readonly #clock: Clock;

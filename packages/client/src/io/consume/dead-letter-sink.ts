@@ -20,7 +20,7 @@ interface Failure {
   readonly attempts: number;
 }
 
-/** Copies records whose handlers failed to a dead-letter topic. Created by `Consumer`. */
+/** Copies records whose handlers failed to a dead-letter topic. */
 export class DeadLetterSink {
   readonly #cluster: Cluster;
   readonly #options: DeadLetterOptions;

@@ -4,8 +4,7 @@ const BUSY_MS = 500;
 
 /**
  * Lets timers and sockets run between records. Without it, handlers that each block the event loop
- * for a short time would together block it for so long that no heartbeat is sent. Created by
- * `BatchSource`.
+ * for a short time would together block it for so long that no heartbeat is sent.
  */
 export class EventLoopYielder {
   readonly #environment: ClientEnvironment;

@@ -22,7 +22,7 @@ export interface PartitionHost {
 
 /**
  * Applies the coordinator's assignments one after the other: revokes partitions, acknowledges that,
- * then starts reading new ones. Only the newest assignment counts. Created by `PartitionOwner`.
+ * then starts reading new ones. Only the newest assignment counts.
  */
 export class GroupMembership {
   readonly session: GroupSession;

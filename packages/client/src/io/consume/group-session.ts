@@ -52,8 +52,7 @@ const BUSY_MS_MAX = 0xffff_ffff;
 /**
  * A member's session with its group's current coordinator. Sends heartbeats by a timer, so that a
  * slow loop does not lose the membership. A broken stream does not end the membership: the member
- * rejoins with its epoch and its partitions, unless its session timed out meanwhile. Created by
- * `GroupMembership`.
+ * rejoins with its epoch and its partitions, unless its session timed out meanwhile.
  */
 export class GroupSession {
   readonly #cluster: Cluster;

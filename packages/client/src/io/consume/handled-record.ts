@@ -3,10 +3,7 @@ import { onAbort } from "../abort-watch.ts";
 import type { HandlerContext } from "./run-options.ts";
 import type { HeldBatch, RunLane } from "./run-lane.ts";
 
-/**
- * A record that `Consumer.run` passes to its handler, with the state that lasts across retries.
- * Created by `RunLane`.
- */
+/** A record that `Consumer.run` passes to its handler, with the state that lasts across retries. */
 export class HandledRecord<Key, Value> {
   readonly record: ConsumedRecord<Key, Value>;
   /** The state that `Consumer.run` keeps for the record's partition. */
@@ -31,7 +28,7 @@ export class HandledRecord<Key, Value> {
 
 /**
  * The context of one handler call. The signal is created on first use, because most handlers never
- * read it. Created by `HandlerRun`.
+ * read it.
  */
 export class CallContext implements HandlerContext {
   readonly attempt: number;

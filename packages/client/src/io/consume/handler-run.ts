@@ -36,7 +36,7 @@ const STUCK_MS = 1_000;
  * Calls a handler for every record of a consumer's partitions, several at a time, in the configured
  * order. Each partition has a lane, which holds its fetched batches and a window of the records
  * being handled; a "work" is one such record. Invariant: every record before a partition's `passed`
- * offset is done, so that offset may be committed. Created by `Consumer`.
+ * offset is done, so that offset may be committed.
  */
 export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #cluster: Cluster;

@@ -32,7 +32,7 @@ const LEAVE_TIMEOUT_MS = 5_000;
 /**
  * Manages a consumer's partitions: applies the group's assignments and commits the progress of the
  * reader, which is a `for await` loop or `Consumer.run`. Leaves the group when the reader is stuck,
- * that is, has spent `maxPollIntervalMs` on one record. Created by `Consumer`.
+ * that is, has spent `maxPollIntervalMs` on one record.
  */
 export class PartitionOwner {
   readonly #cluster: Cluster;

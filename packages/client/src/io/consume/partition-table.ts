@@ -22,7 +22,7 @@ interface Row {
 /**
  * The assigned partitions of a consumer. Each has a feed, which is its state in the fetcher, and a
  * position. Records before `position.delivered` have reached the application; those before
- * `position.passed` are done and may be committed. Created by `Consumer`.
+ * `position.passed` are done and may be committed.
  */
 export class PartitionTable {
   readonly #fetcher: Fetcher;

@@ -22,8 +22,7 @@ export interface RecordLoopOptions<Key, Value> {
 /**
  * Serves a consumer's `for await` loops, one loop at a time. A delivery is the record or batch that
  * the loop was given last; requesting the next one marks it as done. If a loop ends by `break` or
- * an exception, the delivery is suspended instead, and the next loop begins with it. Created by
- * `Consumer`.
+ * an exception, the delivery is suspended instead, and the next loop begins with it.
  */
 export class RecordLoop<Key, Value> {
   readonly #options: RecordLoopOptions<Key, Value>;

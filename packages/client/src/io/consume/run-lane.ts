@@ -16,7 +16,7 @@ export interface HeldBatch<Key, Value> {
 
 /**
  * One partition in `Consumer.run`. Fetched batches wait here until their records fit into the
- * window, which holds the records that are being handled. Created by `HandlerRun`.
+ * window, which holds the records that are being handled.
  */
 export class RunLane<Key, Value> {
   readonly position: PartitionPosition;

@@ -154,7 +154,7 @@ export interface RunSettings {
   readonly drainTimeoutMs: number;
 }
 
-/** Fills in defaults of checked options. Called by `Consumer`. */
+/** Fills in defaults of checked options. */
 export function runSettings<Key, Value>(
   options: RunOptions<Key, Value>,
   commit: CommitMode,

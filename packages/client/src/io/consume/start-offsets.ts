@@ -26,7 +26,6 @@ export interface StartRules extends ResetRules {
 /**
  * The group's committed offsets. A partition without one follows the reset rule
  * (`autoOffsetReset`), unless it was created after the group: then it starts at its first record.
- * Called by `PartitionOwner`.
  */
 export async function findStartOffsets(
   cluster: Cluster,

@@ -40,10 +40,7 @@ export interface BatchQueueOptions<Key, Value> {
   readonly onData: () => void;
 }
 
-/**
- * The fetched batches of all partitions, checked and decompressed, one after the other. Created by
- * `Consumer` and `Replay`.
- */
+/** The fetched batches of all partitions, checked and decompressed, one after the other. */
 export class BatchQueue<Key, Value> {
   readonly fetcher: Fetcher;
   readonly #options: BatchQueueOptions<Key, Value>;

@@ -31,7 +31,7 @@ const CODECS: readonly Codec[] = ["CODEC_GZIP", "CODEC_SNAPPY", "CODEC_LZ4", "CO
 /**
  * A consume stream to one broker. The broker sends only as many bytes as it has credit for, at
  * first `bufferBytes`. The client returns the credit of bytes that were read, a quarter of the
- * buffer at a time, so that a fast reader never waits. Created by `Fetcher`.
+ * buffer at a time, so that a fast reader never waits.
  */
 export class FetchStream {
   readonly #stream: OutgoingStream<Input<ConsumeRequest>>;

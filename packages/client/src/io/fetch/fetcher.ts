@@ -33,7 +33,7 @@ const SILENT_MS = 2_000;
 /**
  * Reads partitions from their leaders into one queue of batches. A feed is the reading state of one
  * partition; it is "unrouted" until it is subscribed at the leader. A broker pushes only as many
- * bytes as its stream has credit for. Created by `BatchQueue`.
+ * bytes as its stream has credit for.
  */
 export class Fetcher {
   readonly #options: FetcherOptions;

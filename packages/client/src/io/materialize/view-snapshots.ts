@@ -6,7 +6,7 @@ import type { SnapshotStore } from "./snapshot-store.ts";
 /**
  * Saves and loads the snapshots of one view. A snapshot has a state for each key, and a position
  * (the next offset) for each partition. A save writes only the changed keys, together with the
- * positions. Created by `MaterializedView`.
+ * positions.
  */
 export class ViewSnapshots<State> {
   readonly #store: SnapshotStore;

@@ -11,7 +11,7 @@ interface Waiting {
 
 /**
  * Records that cannot enter a batch yet, because their topic is unknown or the buffer is full. One
- * queue per topic keeps the order, and topics do not wait for each other. Created by `RecordAccumulator`.
+ * queue per topic keeps the order, and topics do not wait for each other.
  */
 export class AdmissionQueue {
   readonly #queues = new Map<string, Waiting[]>();

@@ -3,7 +3,6 @@ import { CodedError } from "@stratalog/base";
 /**
  * The promise that `enqueue` returns while a record has to wait. If the application never awaits
  * it, a failure goes to `onUnhandled` instead of ending the process as an unhandled rejection.
- * Created by `Producer`.
  */
 export class Admission extends Promise<void> {
   #isAwaited = false;

@@ -5,7 +5,6 @@ import { type SendResult, StoredPlace } from "./send-waiter.ts";
 /**
  * The waiter of all records that were sent together, with one promise for them. It holds no object
  * per record while they are in flight, because each collection of young objects would copy those.
- * Created by `Producer`.
  */
 export class BatchResults implements RecordWaiter {
   /** Index of the record that is added next. */

@@ -13,7 +13,7 @@ interface Waiting {
 
 /**
  * A producer's buffer memory: the bytes of records that are not stored yet. Invariant: it exceeds
- * the limit by at most one record. Created by `Producer`.
+ * the limit by at most one record.
  */
 export class BufferMemory {
   readonly #limitBytes: number;

@@ -15,7 +15,7 @@ export interface FailedSend {
 /**
  * Retries of partitions whose leader failed or is unknown. A new leader in the metadata ends the
  * wait at once; otherwise the wait grows, so that a cluster that is down gets only a few requests a
- * second. Created by `Sender`.
+ * second.
  */
 export class LeaderSearch {
   readonly #cluster: Cluster;

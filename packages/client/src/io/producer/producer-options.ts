@@ -97,10 +97,7 @@ export interface ProducerSettings {
   readonly buffers: BatchBuffers;
 }
 
-/**
- * Fills in the defaults of checked options. Throws INVALID_CONFIG for options that contradict.
- * Called by `Producer`.
- */
+/** Fills in the defaults of checked options. Throws INVALID_CONFIG for options that contradict. */
 export function producerSettings(
   options: Omit<ProducerOptions, "key" | "value">,
   hooks: Pick<ProducerSettings, "onBatchClosed" | "sendTimeoutMs">,

@@ -48,7 +48,7 @@ const APPENDS_PER_MESSAGE = 1_024;
 
 /**
  * A produce stream to one broker. Combines the batches of a turn of the event loop into few
- * messages. Created by `Sender`.
+ * messages.
  */
 export class ProducerStream {
   readonly window = new PartialWindow<PartitionQueue>();

@@ -5,10 +5,7 @@ import { partitionOfKey, StickyPartitioner } from "../../core/partitioner.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ProducerSettings } from "./producer-options.ts";
 
-/**
- * A topic as a producer sees it: its partitioner and one queue per partition. Created by
- * `RecordAccumulator`.
- */
+/** A topic as a producer sees it: its partitioner and one queue per partition. */
 export class ProducerTopic {
   readonly name: string;
   readonly #cluster: Cluster;

@@ -2,10 +2,7 @@ import type { Timer } from "@stratalog/base";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ClientEnvironment } from "../../ports/environment.ts";
 
-/**
- * Wakes partition queues after a delay; each has at most one pending alarm, the earliest. Created
- * by `Sender`.
- */
+/** Wakes partition queues after a delay; each has at most one pending alarm, the earliest. */
 export class QueueAlarms {
   readonly #environment: ClientEnvironment;
   readonly #wake: (queue: PartitionQueue) => void;

@@ -13,10 +13,7 @@ export interface SendResult {
   readonly offset: bigint;
 }
 
-/**
- * The result of one record. A class, because its constructor is the cheapest way to make one.
- * Created by `BatchResults`.
- */
+/** The result of one record. A class, because its constructor is the cheapest way to make one. */
 export class StoredPlace extends PublicResult implements SendResult {
   readonly topic: string;
   readonly partition: number;
@@ -30,7 +27,7 @@ export class StoredPlace extends PublicResult implements SendResult {
   }
 }
 
-/** Settles the promise of one record. Created by `Producer`. */
+/** Settles the promise of one record. */
 export class SendWaiter implements RecordWaiter {
   readonly #topic: string;
   readonly #resolve: (result: SendResult) => void;

@@ -36,7 +36,7 @@ const UNKNOWN_TOPIC_MS = 5_000;
 /**
  * Sends the batches of the partition queues to their leaders, and retries failed ones. A queue has
  * one open batch, which still takes records, and a lane, which orders and numbers the closed
- * batches. An identity is a producer id with its epoch. Created by `Producer`.
+ * batches. An identity is a producer id with its epoch.
  */
 export class Sender {
   readonly #cluster: Cluster;

@@ -8,8 +8,7 @@ const STALLED_MS = 1_000;
 
 /**
  * Returns the topics of the stalled batches on the streams, which are keyed by broker id. Stops
- * waiting for such a batch when its partition has a new leader or a timeout has passed. Called by
- * `Sender`.
+ * waiting for such a batch when its partition has a new leader or a timeout has passed.
  */
 export function checkStalled(
   cluster: Cluster,

@@ -8,7 +8,7 @@ const BYTES_PER_UNIT_MAX = 3;
 
 /**
  * Encodes texts as UTF-8 into reusable memory, because allocating memory for each text costs more
- * than encoding it. The bytes are valid until `reset`. Created by `RecordAccumulator`.
+ * than encoding it. The bytes are valid until `reset`.
  */
 export class TextScratch {
   readonly #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);

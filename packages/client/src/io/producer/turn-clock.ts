@@ -5,7 +5,7 @@ const RECORDS_PER_READING = 32;
 
 /**
  * The time for records, read once per turn of the event loop and at least every 32 records, because
- * reading two clocks costs more than encoding a small record. Created by `RecordAccumulator`.
+ * reading two clocks costs more than encoding a small record.
  */
 export class TurnClock {
   readonly #clock: Clock;

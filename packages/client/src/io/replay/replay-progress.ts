@@ -26,7 +26,7 @@ export interface ReplayProgress {
 
 const INTERVAL_MS = 1_000;
 
-/** Tracks the progress of a replay and reports it at intervals. Created by `Replay`. */
+/** Tracks the progress of a replay and reports it at intervals. */
 export class ProgressMeter {
   readonly #clock: Clock;
   readonly #intervalMs: number;

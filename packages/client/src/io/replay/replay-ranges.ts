@@ -8,9 +8,7 @@ import { REPLAY_END, type ReplayOptions, type ReplayPoint } from "./replay-optio
 
 type RangeOptions = Pick<ReplayOptions, "topic" | "partitions" | "from" | "to">;
 
-/**
- * The range of each partition that a replay reads. Throws OFFSET_OUT_OF_RANGE. Called by `Replay`.
- */
+/** The range of each partition that a replay reads. Throws OFFSET_OUT_OF_RANGE. */
 export function rangesOf(bounds: readonly ReplayPartition[]): readonly PartitionRange[] {
   const plan = planReplay(bounds);
   if (plan.ok) return plan.ranges;

@@ -27,7 +27,7 @@ const LIFETIME_MS_MAX = 100 * 365 * 86_400_000;
 /** Users, rights and tokens in one page of a list: at most about 2 MiB. */
 const PAGE_ENTRIES = 5_000;
 
-/** The methods of stratalog.v1.AccessService. Called by `contractMethods`. */
+/** The methods of stratalog.v1.AccessService. */
 export function accessMethods({
   sessions,
   users,

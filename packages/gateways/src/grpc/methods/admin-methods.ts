@@ -35,7 +35,7 @@ const MOVED_KEYS =
 const ELECTION_WAIT_MS = { name: "max_wait_ms", absent: 0, min: 0, max: 30_000 };
 const PAGE_TOPICS = { name: "page_size", absent: 1_000, min: 1, max: 1_000 };
 
-/** The methods of stratalog.v1.AdminService. Called by `contractMethods`. */
+/** The methods of stratalog.v1.AdminService. */
 export function adminMethods(
   environment: MethodEnvironment,
 ): ServiceMethods<Contract["AdminService"]> {

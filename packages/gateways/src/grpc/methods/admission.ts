@@ -5,7 +5,7 @@ import { type Answer, type AnyMethod, type Serve, stream, unary } from "./method
 
 /**
  * Puts the checks that all transports share in front of a method: the caller's log-in and quotas.
- * Rights on names are left to the services. Called by `contractMethods`.
+ * Rights on names are left to the services.
  */
 export function withAdmission(
   services: Services,

@@ -4,7 +4,7 @@ import { type ServiceMethods, unary } from "./method.ts";
 
 const STUCK_NAMES_MAX = 100;
 
-/** The methods of stratalog.v1.AdminService for drains. Called by `adminMethods`. */
+/** The methods of stratalog.v1.AdminService for drains. */
 export function drainMethods(
   drains: Services["drains"],
 ): Pick<ServiceMethods<Contract["AdminService"]>, "describeDrain" | "changeDrain"> {

@@ -23,7 +23,7 @@ const COMMITS_INFLIGHT_MAX = 64;
  */
 const QUEUE_LENGTH_MAX = 256;
 
-/** One member's stream to its coordinator. Created by `groupMethods`. */
+/** One member's stream to its coordinator. */
 export class GroupCall implements StreamHandler<GroupSessionRequest> {
   readonly #environment: MethodEnvironment;
   readonly #stream: OpenStream<GroupSessionResponse>;

@@ -32,7 +32,7 @@ const SESSION_TIMEOUT_MS = { ...TIMEOUT_MS, name: "session_timeout_ms", absent: 
 const REBALANCE_TIMEOUT_MS = { ...TIMEOUT_MS, name: "rebalance_timeout_ms", absent: 300_000 };
 const MEMBER_ID = /^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/;
 
-/** Decodes a member's message. Throws INVALID_REQUEST. Called by `GroupCall`. */
+/** Decodes a member's message. Throws INVALID_REQUEST. */
 export function memberMessage(wire: GroupSessionRequest, clientAddress: string): MemberMessage {
   const { join, state, commit, leave, ping } = wire;
   if (join !== undefined) return memberJoin(join, clientAddress);

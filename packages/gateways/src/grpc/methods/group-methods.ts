@@ -18,7 +18,7 @@ import {
   unary,
 } from "./method.ts";
 
-/** The methods of stratalog.v1.GroupService. Called by `contractMethods`. */
+/** The methods of stratalog.v1.GroupService. */
 export function groupMethods(
   environment: MethodEnvironment,
 ): ServiceMethods<Contract["GroupService"]> {

@@ -19,10 +19,7 @@ import {
 import { addressOn } from "../../leader-address.ts";
 import { type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
 
-/**
- * The methods of stratalog.v1.MetadataService. One request may name `topicsMax` topics. Called by
- * `contractMethods`.
- */
+/** The methods of stratalog.v1.MetadataService. One request may name `topicsMax` topics. */
 export function metadataMethods(
   environment: MethodEnvironment,
   topicsMax: number,

@@ -76,10 +76,7 @@ export interface MethodEnvironment {
   readonly services: Services;
 }
 
-/**
- * Adds the leader's address on the client's listener to an error that names a leader. Called by
- * `failure`, `ConsumeCall` and others.
- */
+/** Adds the leader's address on the client's listener to an error that names a leader. */
 export function localized(environment: MethodEnvironment, error: unknown): unknown {
   const { services, listener } = environment;
   return withLeaderAddress(error, services.metadata.image, listener);

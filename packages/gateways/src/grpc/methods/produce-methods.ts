@@ -30,7 +30,7 @@ const SMALL_MESSAGE_BYTES = 16 * 1024;
 const APPENDS = { name: "appends", min: 1, max: 1_024 };
 const RECORDS = { name: "records", min: 1, max: 10_000 };
 
-/** The methods of stratalog.v1.ProduceService. Called by `contractMethods`. */
+/** The methods of stratalog.v1.ProduceService. */
 export function produceMethods(
   environment: MethodEnvironment,
 ): ServiceMethods<Contract["ProduceService"]> {

@@ -21,7 +21,7 @@ type RepairMethods = Pick<
   | "alterReplicationFactor"
 >;
 
-/** The methods of stratalog.v1.AdminService that change replicas. Called by `adminMethods`. */
+/** The methods of stratalog.v1.AdminService that change replicas. */
 export function repairMethods(repairs: Services["repairs"]): RepairMethods {
   return {
     describeRepairs: unary(async (_request, call) => ({

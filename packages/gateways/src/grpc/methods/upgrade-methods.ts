@@ -15,7 +15,7 @@ const COMMANDS: Readonly<Record<UpgradeAction, UpgradeCommand | undefined>> = {
   UPGRADE_ACTION_RESUME: "resume",
 };
 
-/** The methods of stratalog.v1.AdminService for upgrades. Called by `adminMethods`. */
+/** The methods of stratalog.v1.AdminService for upgrades. */
 export function upgradeMethods(
   cluster: Services["cluster"],
 ): Pick<ServiceMethods<Contract["AdminService"]>, "describeUpgrade" | "changeUpgrade"> {

@@ -82,7 +82,7 @@ const deleteHandler = kafkaHandler(deleteAclsApi, "manageAccess", async ({ filte
   }
 });
 
-/** Shows and changes the users' rights as ACLs. Used by `kafkaHandlers`. */
+/** Shows and changes the users' rights as ACLs. */
 export const aclHandlers: readonly KafkaHandler[] = [describeHandler, createHandler, deleteHandler];
 
 /** The ACLs of all users. Throws unless the caller manages access. */

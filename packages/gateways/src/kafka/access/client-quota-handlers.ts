@@ -66,7 +66,7 @@ const alterHandler = kafkaHandler(alterClientQuotasApi, "manageAccess", async (r
   }
 });
 
-/** Shows and changes the users' quotas of bytes. Used by `kafkaHandlers`. */
+/** Shows and changes the users' quotas of bytes. */
 export const clientQuotaHandlers: readonly KafkaHandler[] = [describeHandler, alterHandler];
 
 /** A `strict` filter selects only the types of entities that it names. */

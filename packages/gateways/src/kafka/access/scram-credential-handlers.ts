@@ -70,7 +70,7 @@ const alterHandler = kafkaHandler(
   },
 );
 
-/** Shows and changes the users' passwords. Used by `kafkaHandlers`. */
+/** Shows and changes the users' passwords. */
 export const scramCredentialHandlers: readonly KafkaHandler[] = [describeHandler, alterHandler];
 
 /** Makes all edits of one user, or none. A password for a new name creates the user. */

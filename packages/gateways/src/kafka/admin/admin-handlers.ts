@@ -16,7 +16,7 @@ import {
   listPartitionReassignmentsHandler,
 } from "./reassignment-handlers.ts";
 
-/** The handlers of the APIs for administration. Called by `kafkaHandlers`. */
+/** The handlers of the APIs for administration. */
 export function adminHandlers(settings: KafkaSettings): readonly KafkaHandler[] {
   return [
     createTopicsHandler,

@@ -2,7 +2,7 @@ import { createPartitionsApi } from "@stratalog/kafka-protocol";
 import { kafkaHandler } from "../handler.ts";
 import { answerEach, failure, outcomeOf, limitedBy } from "./resource-calls.ts";
 
-/** Adds partitions to topics. Used by `adminHandlers`. */
+/** Adds partitions to topics. */
 export const createPartitionsHandler = kafkaHandler(
   createPartitionsApi,
   "alterTopic",

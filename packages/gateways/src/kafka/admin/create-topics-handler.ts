@@ -12,7 +12,7 @@ import { SOURCE } from "./setting-codes.ts";
 type Wanted = RequestOf<typeof createTopicsApi>["topics"][number];
 type Created = ResponseTo<typeof createTopicsApi>["topics"][number];
 
-/** Creates topics. Used by `adminHandlers`. */
+/** Creates topics. */
 export const createTopicsHandler = kafkaHandler(
   createTopicsApi,
   "createTopic",

@@ -7,7 +7,7 @@ import { limitedBy } from "./resource-calls.ts";
 /** Stands for the end of the partition. */
 const END = -1;
 
-/** Deletes the first records of partitions. Used by `adminHandlers`. */
+/** Deletes the first records of partitions. */
 export const deleteRecordsHandler = kafkaHandler(
   deleteRecordsApi,
   "deleteRecords",

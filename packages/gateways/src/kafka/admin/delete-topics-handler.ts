@@ -12,7 +12,7 @@ interface Wanted {
   readonly topicId: string;
 }
 
-/** Deletes topics by name or id. Used by `adminHandlers`. */
+/** Deletes topics by name or id. */
 export const deleteTopicsHandler = kafkaHandler(
   deleteTopicsApi,
   "deleteTopic",

@@ -2,7 +2,7 @@ import { describeLogDirsApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { kafkaHandler } from "../handler.ts";
 import { failure } from "./resource-calls.ts";
 
-/** Describes this broker's data directory. Used by `adminHandlers`. */
+/** Describes this broker's data directory. */
 export const describeLogDirsHandler = kafkaHandler(
   describeLogDirsApi,
   "describeCluster",

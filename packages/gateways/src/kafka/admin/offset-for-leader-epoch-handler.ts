@@ -2,7 +2,7 @@ import { KAFKA_ERRORS, offsetForLeaderEpochApi } from "@stratalog/kafka-protocol
 import { lookupErrorOf } from "../error-codes.ts";
 import { kafkaHandler } from "../handler.ts";
 
-/** Finds where leader epochs end. Used by `adminHandlers`. */
+/** Finds where leader epochs end. */
 export const offsetForLeaderEpochHandler = kafkaHandler(
   offsetForLeaderEpochApi,
   "describeTopic",

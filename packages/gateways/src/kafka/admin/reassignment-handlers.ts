@@ -13,7 +13,7 @@ const NOT_MOVING: PartOutcome = {
   errorMessage: "the partition is not moving",
 };
 
-/** Lists the partitions whose replicas change, for whatever reason. Used by `adminHandlers`. */
+/** Lists the partitions whose replicas change, for whatever reason. */
 export const listPartitionReassignmentsHandler = kafkaHandler(
   listPartitionReassignmentsApi,
   "describeCluster",
@@ -37,7 +37,7 @@ export const listPartitionReassignmentsHandler = kafkaHandler(
   },
 );
 
-/** Begins and cancels moves; the replication factor stays. Used by `adminHandlers`. */
+/** Begins and cancels moves; the replication factor stays. */
 export const alterPartitionReassignmentsHandler = kafkaHandler(
   alterPartitionReassignmentsApi,
   "manageCluster",

@@ -93,7 +93,7 @@ const UNNAMED_DEFAULTS = new Set([
   "segment.ms",
 ]);
 
-/** All values of a topic's setting, the one in force first. Called by `describeConfigsHandler`. */
+/** All values of a topic's setting, the one in force first. */
 export function synonymsOf({ name, values }: TopicSettingDetails): readonly Synonym[] {
   return values.flatMap(({ value, source }) => {
     if (source === "default" && UNNAMED_DEFAULTS.has(name)) return [];

@@ -4,7 +4,7 @@ import type { KafkaHandler } from "../handler.ts";
 /** Software names and versions as Kafka allows them. */
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
-/** Lists the served APIs. Called by `kafkaHandlers`. */
+/** Lists the served APIs. */
 export function apiVersionsHandler(others: readonly KafkaHandler[]): KafkaHandler {
   const self: KafkaHandler = {
     api: apiVersionsApi,

@@ -36,7 +36,7 @@ const CREATION_MS_MAX = 5_000;
 /** First version whose answer may have a topic without a name. Requests may from version 10. */
 const NULL_NAME_SINCE = 12;
 
-/** Answers with the brokers and the leaders of partitions. Called by `kafkaHandlers`. */
+/** Answers with the brokers and the leaders of partitions. */
 export function metadataHandler({ autoCreateTopics }: KafkaSettings): KafkaHandler {
   return kafkaHandler(
     metadataApi,

@@ -26,10 +26,7 @@ const STEPS: Readonly<Record<number, MemberPoll["step"]>> = {
 /** Kafka's `memberType` for a member whose partitions the coordinator assigns. */
 const ASSIGNED_MEMBER = 1;
 
-/**
- * Handles joins, heartbeats and leaves in groups whose partitions the coordinator assigns. Used by
- * `groupHandlers`.
- */
+/** Handles joins, heartbeats and leaves in groups whose partitions the coordinator assigns. */
 export const consumerGroupHeartbeatHandler = kafkaHandler(
   consumerGroupHeartbeatApi,
   "joinGroup",
@@ -50,7 +47,7 @@ export const consumerGroupHeartbeatHandler = kafkaHandler(
   },
 );
 
-/** Describes groups whose partitions the coordinator assigns. Used by `groupHandlers`. */
+/** Describes groups whose partitions the coordinator assigns. */
 export const consumerGroupDescribeHandler = kafkaHandler(
   consumerGroupDescribeApi,
   "describeGroup",

@@ -19,7 +19,7 @@ interface Answer {
   readonly port: number;
 }
 
-/** Finds the broker that coordinates a group. Used by `groupHandlers`. */
+/** Finds the broker that coordinates a group. */
 export const findCoordinatorHandler = kafkaHandler(
   findCoordinatorApi,
   "findCoordinator",

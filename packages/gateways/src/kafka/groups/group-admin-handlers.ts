@@ -25,7 +25,7 @@ const PHASES = {
   stable: "Stable",
 } as const;
 
-/** Lists the groups that this broker coordinates. Used by `groupHandlers`. */
+/** Lists the groups that this broker coordinates. */
 export const listGroupsHandler = kafkaHandler(
   listGroupsApi,
   "describeGroup",
@@ -45,7 +45,7 @@ export const listGroupsHandler = kafkaHandler(
   },
 );
 
-/** Describes classic groups. Used by `groupHandlers`. */
+/** Describes classic groups. */
 export const describeGroupsHandler = kafkaHandler(
   describeGroupsApi,
   "describeGroup",
@@ -65,7 +65,7 @@ export const describeGroupsHandler = kafkaHandler(
   },
 );
 
-/** Deletes groups without members. Used by `groupHandlers`. */
+/** Deletes groups without members. */
 export const deleteGroupsHandler = kafkaHandler(
   deleteGroupsApi,
   "deleteGroup",

@@ -15,7 +15,7 @@ import { offsetCommitHandler, offsetDeleteHandler } from "./offset-commit-handle
 import { offsetFetchHandler } from "./offset-fetch-handler.ts";
 import { syncGroupHandler } from "./sync-group-handler.ts";
 
-/** The handlers of all APIs for groups. Used by `kafkaHandlers`. */
+/** The handlers of all APIs for groups. */
 export const groupHandlers: readonly KafkaHandler[] = [
   findCoordinatorHandler,
   joinGroupHandler,

@@ -15,7 +15,7 @@ const NO_PROTOCOL_SINCE = 7;
 
 /**
  * Adds a member to a classic group (one whose leading member assigns the partitions), and waits for
- * the group's next generation. Used by `groupHandlers`.
+ * the group's next generation.
  */
 export const joinGroupHandler = kafkaHandler(joinGroupApi, "joinGroup", async (request, call) => {
   const { version, client, clientId } = call;

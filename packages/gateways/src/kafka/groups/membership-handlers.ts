@@ -9,7 +9,7 @@ const LIST_SINCE = 3;
 
 /**
  * Keeps a member in a classic group. During a rebalance the error code tells the member to join
- * again. Used by `groupHandlers`.
+ * again.
  */
 export const heartbeatHandler = kafkaHandler(heartbeatApi, "joinGroup", async (request, call) => {
   const member = { ...memberIdentity(request), generation: request.generationId };
@@ -21,7 +21,7 @@ export const heartbeatHandler = kafkaHandler(heartbeatApi, "joinGroup", async (r
   }
 });
 
-/** Takes members out of a classic group. Used by `groupHandlers`. */
+/** Takes members out of a classic group. */
 export const leaveGroupHandler = kafkaHandler(leaveGroupApi, "joinGroup", async (request, call) => {
   const isList = call.version >= LIST_SINCE;
   const named = isList ? request.members : [{ memberId: request.memberId, groupInstanceId: null }];

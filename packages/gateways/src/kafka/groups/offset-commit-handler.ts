@@ -9,7 +9,7 @@ interface NamedTopic {
   readonly partitions: readonly { readonly partitionIndex: number }[];
 }
 
-/** Stores how far a group has read. Used by `groupHandlers`. */
+/** Stores how far a group has read. */
 export const offsetCommitHandler = kafkaHandler(
   offsetCommitApi,
   "commitOffsets",
@@ -36,7 +36,7 @@ export const offsetCommitHandler = kafkaHandler(
   },
 );
 
-/** Forgets a group's offsets in topics that no member reads. Used by `groupHandlers`. */
+/** Forgets a group's offsets in topics that no member reads. */
 export const offsetDeleteHandler = kafkaHandler(
   offsetDeleteApi,
   "deleteOffsets",

@@ -18,7 +18,7 @@ const GROUP_ERROR_SINCE = 2;
 /** First version with a list of groups. */
 const LIST_SINCE = 8;
 
-/** Returns the committed offsets of groups. Used by `groupHandlers`. */
+/** Returns the committed offsets of groups. */
 export const offsetFetchHandler = kafkaHandler(
   offsetFetchApi,
   "fetchOffsets",

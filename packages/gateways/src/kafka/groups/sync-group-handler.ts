@@ -4,7 +4,7 @@ import { coordinatorErrorOf, groupErrorOf } from "../error-codes.ts";
 import { kafkaHandler } from "../handler.ts";
 import { fromBase64, memberIdentity, toBase64 } from "./member-fields.ts";
 
-/** Hands over the leader's assignment, and waits for the member's part. Used by `groupHandlers`. */
+/** Hands over the leader's assignment, and waits for the member's part. */
 export const syncGroupHandler = kafkaHandler(syncGroupApi, "joinGroup", async (request, call) => {
   const { groupId, generationId: generation, protocolType, protocolName } = request;
   const sync = {

@@ -40,7 +40,7 @@ interface Session {
 /**
  * The fetch sessions of a listener. A client sends its partitions once and afterwards only what has
  * changed. Each connection has at most one session, which ends with the connection, so abandoned
- * sessions cannot pile up. Created by `fetchHandler`.
+ * sessions cannot pile up.
  */
 export class FetchSessions {
   readonly #byClient = new WeakMap<KafkaClient, Session>();

@@ -3,7 +3,7 @@ import { initProducerIdApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { kafkaErrorOf } from "../error-codes.ts";
 import { kafkaHandler } from "../handler.ts";
 
-/** Assigns ids to idempotent producers. Used by `kafkaHandlers`. */
+/** Assigns ids to idempotent producers. */
 export const initProducerIdHandler = kafkaHandler(
   initProducerIdApi,
   "initProducer",

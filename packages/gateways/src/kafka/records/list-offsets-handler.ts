@@ -17,7 +17,7 @@ const NEWEST_SINCE = 7;
 /** First version that knows OFFSET_NOT_AVAILABLE. */
 const NOT_AVAILABLE_SINCE = 5;
 
-/** Finds offsets by time, and the ends of partitions. Used by `kafkaHandlers`. */
+/** Finds offsets by time, and the ends of partitions. */
 export const listOffsetsHandler = kafkaHandler(
   listOffsetsApi,
   "describeTopic",

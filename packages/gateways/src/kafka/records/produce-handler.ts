@@ -31,7 +31,7 @@ const FAULT_MESSAGES = {
 
 /**
  * Appends batches. Each one reaches the service synchronously, so pipelined requests keep their
- * order. Used by `kafkaHandlers`.
+ * order.
  */
 export const produceHandler = kafkaHandler(
   produceApi,

@@ -37,7 +37,7 @@ interface Surroundings {
  * The user of one connection. It is settled by a log-in with SASL, or else by the first request
  * that needs a user: then it is the certificate's user, or anonymous. From then on the connection
  * counts against that user's quota, and ends when the user loses access. A client that has logged
- * in may do so again as the same user, to renew a token. Created by `KafkaConnection`.
+ * in may do so again as the same user, to renew a token.
  */
 export class ConnectionLogIn {
   readonly #surroundings: Surroundings;

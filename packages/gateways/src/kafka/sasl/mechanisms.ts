@@ -12,7 +12,7 @@ export type SaslStep = (
   { readonly reply: string } & ({ readonly next: SaslStep } | { readonly principal: Principal })
 >;
 
-/** The first step of each mechanism that a client may use. Called by `ConnectionLogIn`. */
+/** The first step of each mechanism that a client may use. */
 export function saslMechanisms(
   logIns: LogIns,
   origin: ClientOrigin,

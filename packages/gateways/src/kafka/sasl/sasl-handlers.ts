@@ -35,12 +35,12 @@ const authenticateHandler = kafkaHandler(saslAuthenticateApi, "connect", async (
   };
 });
 
-/** The handlers of a log-in. Used by `kafkaHandlers`. */
+/** The handlers of a log-in. */
 export const saslHandlers: readonly KafkaHandler[] = [handshakeHandler, authenticateHandler];
 
 /**
  * Handles a bare message: one of SASL that is a frame by itself, as after version 0 of
- * SaslHandshake. Its answer has no place for an error. Used by `KafkaConnection`.
+ * SaslHandshake. Its answer has no place for an error.
  */
 export const bareMessageHandler: KafkaHandler = {
   api: saslAuthenticateApi,
@@ -53,7 +53,7 @@ export const bareMessageHandler: KafkaHandler = {
   },
 };
 
-/** The answer to a bare message, behind its length. Called by `KafkaConnection`. */
+/** The answer to a bare message, behind its length. */
 export function encodeBareMessage(write: ResponseWriter): readonly Uint8Array[] {
   const writer = new MessageWriter();
   write(writer);

@@ -24,7 +24,7 @@ interface Share {
  *    move reduces the sum of the squared share sizes, so this terminates.
  *
  * When all members have the same topics, shares differ by at most one and the number of moves is
- * minimal: a member gives up only what exceeds an even share. Called by `assign`.
+ * minimal: a member gives up only what exceeds an even share.
  */
 export function assignUniform(input: AssignorInput): Targets {
   const shares = keepPrevious(input);

@@ -31,8 +31,7 @@ interface FirstWait {
  *                       ^─────────── join, leave, expiry, new metadata ───────────┘
  *
  * Invariants: members have parked JoinGroups only while preparing, and parked SyncGroups only while
- * completing. A timeout runs while preparing, and while a member owes its SyncGroup. Created by
- * `ClassicGroup`.
+ * completing. A timeout runs while preparing, and while a member owes its SyncGroup.
  */
 export class Barrier {
   readonly groupId: GroupId;

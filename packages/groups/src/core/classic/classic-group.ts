@@ -34,8 +34,7 @@ export interface ClassicCommitter extends MemberIdentity {
  * request that waits is "parked" under its ticket, a number that the caller gives it.
  *
  * Every method handles one event and queues its effects: answers, records and timers. The caller
- * must get them from `takeEffects` and carry them out before the next event. Created by
- * `ClassicGroups` (broker).
+ * must get them from `takeEffects` and carry them out before the next event.
  */
 export class ClassicGroup {
   readonly #barrier: Barrier;

@@ -43,7 +43,7 @@ const classicRecordShape = shape.tagged(classicRecordShapes);
 
 export type ClassicRecord = Shaped<typeof classicRecordShape>;
 
-/** Applies a record of a classic group. Called by `replayGroups`. */
+/** Applies a record of a classic group. */
 export function replayClassic(group: Group, record: ClassicRecord): Group {
   if (record.type === "classic-generation") {
     const { generation, protocolType, protocol, leaderId } = record;
@@ -80,7 +80,7 @@ function withReplaced(
   };
 }
 
-/** The records that create a group's generation. Called by `groupsFormat`. */
+/** The records that create a group's generation. */
 export function classicRecordsOf(group: Group): readonly ClassicRecord[] {
   const { groupId: id, classic } = group;
   if (classic === undefined) return [];

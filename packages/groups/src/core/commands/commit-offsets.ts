@@ -50,8 +50,7 @@ export interface CommitOffsets {
  *
  * A member may commit offsets of partitions that it has owned without interruption since the epoch
  * in the request. So a commit that is in flight during a rebalance is valid for partitions that the
- * member kept, and refused for those that another member owned in between. Called by
- * `handleGroupCommand`.
+ * member kept, and refused for those that another member owned in between.
  */
 export function handleCommitOffsets(
   state: GroupsState,

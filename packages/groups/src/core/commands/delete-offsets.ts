@@ -23,7 +23,7 @@ export interface OffsetsDeleted {
   readonly subscribed: readonly string[];
 }
 
-/** Refuses with GROUP_NOT_FOUND. Called by `handleGroupCommand`. */
+/** Refuses with GROUP_NOT_FOUND. */
 export function handleDeleteOffsets(
   state: GroupsState,
   command: DeleteOffsets,

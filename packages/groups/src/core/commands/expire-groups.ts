@@ -23,7 +23,7 @@ export interface GroupsExpired {
 /** Maximum deletions per run, because a run blocks the coordinator. */
 const EXPIRED_PER_RUN_MAX = 500;
 
-/** Never deletes a group with members. Called by `handleGroupCommand`. */
+/** Never deletes a group with members. */
 export function handleExpireGroups(
   state: GroupsState,
   command: ExpireGroups,

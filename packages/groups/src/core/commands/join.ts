@@ -32,8 +32,7 @@ export interface Joined {
 /**
  * Adds a member to its group, or takes it back. With epoch 0 the member owns nothing, and its
  * former partitions are free at once. With another epoch it claims to still own `owned`. The claim
- * is accepted when all those partitions were assigned to it, and it keeps them. Called by
- * `handleGroupCommand`.
+ * is accepted when all those partitions were assigned to it, and it keeps them.
  */
 export function handleJoin(
   state: GroupsState,

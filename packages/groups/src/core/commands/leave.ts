@@ -24,7 +24,7 @@ export interface ExpireMember extends Leave {
   readonly revision: number;
 }
 
-/** Refuses with UNKNOWN_MEMBER when there is no such member. Called by `handleGroupCommand`. */
+/** Refuses with UNKNOWN_MEMBER when there is no such member. */
 export function handleLeave(
   state: GroupsState,
   command: Leave,

@@ -23,7 +23,7 @@ export interface Report {
  *
  * Only a report on the member's latest assignment frees partitions. An older report may have been
  * sent before the member received that assignment: a partition that the report lacks may be one
- * that the member is about to start. Called by `handleGroupCommand`.
+ * that the member is about to start.
  */
 export function handleReport(
   state: GroupsState,

@@ -13,10 +13,7 @@ export interface StoreClassic {
   readonly record: ClassicRecord;
 }
 
-/**
- * Refuses with GROUP_NOT_EMPTY while the coordinator assigns the group's partitions. Called by
- * `handleGroupCommand`.
- */
+/** Refuses with GROUP_NOT_EMPTY while the coordinator assigns the group's partitions. */
 export function handleStoreClassic(
   state: GroupsState,
   { record }: StoreClassic,

@@ -30,10 +30,7 @@ const CHANGED_PER_RUN_MAX = 1_000;
  */
 const GROUP_SCAN_COST = 0.1;
 
-/**
- * Updates groups for changed topics and deletes the offsets of deleted ones. Called by
- * `handleGroupCommand`.
- */
+/** Updates groups for changed topics and deletes the offsets of deleted ones. */
 export function handleTopicsChanged(
   state: GroupsState,
   command: TopicsChanged,

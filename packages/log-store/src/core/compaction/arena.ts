@@ -7,8 +7,7 @@ type BufferKind = new (sizeBytes: number) => ArrayBufferLike;
 
 /**
  * Memory that is taken piece by piece and freed at once. New buffers for a whole log would start a
- * full collection for every 64 MiB, and producers wait for those. Created by `FrameSieve` and
- * `CleaningRound`.
+ * full collection for every 64 MiB, and producers wait for those.
  */
 export class Arena {
   readonly #kind: BufferKind;

@@ -7,7 +7,7 @@ const LONG_KEY = 0xff;
 
 /**
  * A set of keys in bounded memory. Keys are compared by their bytes, so a collision of hashes costs
- * time and never a record. Open addressing with linear probing. Created by `FrameSieve`.
+ * time and never a record. Open addressing with linear probing.
  */
 export class KeySet {
   readonly #limitBytes: number;

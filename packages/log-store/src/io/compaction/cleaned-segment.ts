@@ -10,8 +10,7 @@ import type { SegmentContext } from "../segment-context.ts";
 
 /**
  * Writes consecutive blocks as a sealed segment with its index, and syncs it. The segment is not
- * part of the log yet, and its name is not durable. A failure leaves no file. Called by
- * `CleaningRound`.
+ * part of the log yet, and its name is not durable. A failure leaves no file.
  */
 export async function writeCleanedSegment(
   context: SegmentContext,

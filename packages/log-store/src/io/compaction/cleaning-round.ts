@@ -53,7 +53,7 @@ interface Replacement {
 /**
  * Sifts segments from the newest to the oldest, and replaces them by what stays: large ones are
  * split, small neighbours merged, and unchanged ones left alone. The log is valid after each
- * replacement, so a round may end anywhere. Created by `LogCleaner`.
+ * replacement, so a round may end anywhere.
  */
 export class CleaningRound {
   readonly #parts: RoundParts;

@@ -4,7 +4,7 @@ import { FrameSieve, type SieveOptions } from "./frame-sieve.ts";
 
 /**
  * A sieve in the caller's thread, for files that no other thread can reach, such as those in
- * memory. Called by `nodeEnvironment` (broker) and by simulations.
+ * memory.
  */
 export function sieveOn(fileSystem: FileSystem, options: SieveOptions): Sieve {
   return new FrameSieve(options, async ({ path, position, endPosition }) => {

@@ -31,7 +31,7 @@ export interface SieveOptions {
   readonly seed: number;
 }
 
-/** The sieve, in the caller's thread. Created by `sieve-thread.ts` (broker) and `sieveOn`. */
+/** The sieve, in the caller's thread. */
 export class FrameSieve implements Sieve {
   readonly #options: SieveOptions;
   readonly #read: BlockReader;

@@ -50,7 +50,6 @@ export interface CleaningRequest {
 
 /**
  * Compacts one log by key. Callers make one call at a time, and none after the store was closed.
- * Created by `LogStore`.
  */
 export class LogCleaner {
   readonly #entry: GroupEntry;

@@ -8,7 +8,6 @@ import { CAN_SKIP_CACHE } from "./node-file-handle.ts";
 /**
  * Reads blocks in the calling thread, so that the reads have its priority and wake no other thread.
  * They bypass the page cache where they can: a round would push out what consumers read.
- * Created by `sieve-thread.ts` (broker).
  */
 export class BlockingReader {
   #memory = new Uint8Array(0);

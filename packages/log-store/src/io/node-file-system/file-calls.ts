@@ -35,7 +35,6 @@ export function mapError(error: unknown, operation: string, path: string): FileS
 /**
  * Runs system calls in the thread pool, or within `allowBlocking` in the calling thread. A trip
  * through the pool costs several times as much as a call that the kernel answers from memory.
- * Created by `NodeFileSystem`.
  */
 export class FileCalls {
   readonly #time: Time;

@@ -35,7 +35,7 @@ const ALIGNED_MEMORY = new AlignedMemory(32 * 1024 * 1024);
 /** Node passes the length of a read as a 32-bit number: a read of 4 GiB would read nothing. */
 const READ_BYTES_MAX = 1024 ** 3;
 
-/** Opens a file of this machine. Called by `NodeFileSystem`. */
+/** Opens a file of this machine. */
 export async function openHandle(
   calls: FileCalls,
   path: string,

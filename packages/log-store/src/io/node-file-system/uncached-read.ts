@@ -5,7 +5,7 @@ import { type AlignedMemory, DIRECT_BLOCK_BYTES } from "../aligned-memory.ts";
 
 /**
  * Fills `target` past the page cache. Resolves with false when that did not work: an ordinary read
- * then fills it, or reports why it cannot. Called by `openHandle`.
+ * then fills it, or reports why it cannot.
  */
 export async function tryUncachedRead(
   path: string,

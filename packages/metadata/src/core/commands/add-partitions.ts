@@ -27,10 +27,7 @@ export interface PartitionsAdded {
   readonly partitionCount: number;
 }
 
-/**
- * Refuses a total that does not grow the topic, or that is above a limit. Called by
- * `handleControllerCommand`.
- */
+/** Refuses a total that does not grow the topic, or that is above a limit. */
 export function handleAddPartitions(
   image: MetadataImage,
   command: AddPartitions,

@@ -57,7 +57,7 @@ export function defaultReplicationFactor(image: MetadataImage): number {
 
 /**
  * Refuses invalid names, counts, replication factors and settings. Repeating the command with the
- * same topic id changes nothing. Called by `handleControllerCommand`.
+ * same topic id changes nothing.
  */
 export function handleCreateTopic(
   image: MetadataImage,

@@ -34,7 +34,7 @@ export const BROKERS_MAX = 1_000;
 
 /**
  * Registers a broker. It stays fenced until a heartbeat shows that it has caught up with the
- * metadata. Called by `handleControllerCommand`.
+ * metadata.
  */
 export function handleRegisterBroker(
   image: MetadataImage,

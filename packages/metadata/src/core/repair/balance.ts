@@ -31,7 +31,7 @@ const LEADER_PASSES: readonly Pass[] = [
 /**
  * Changes that spread healthy groups over racks, then even out the counts of replicas, then those
  * of preferred leaders. Each change narrows a difference and never undoes the work of an earlier
- * stage, so repeated balancing comes to an end. Called by `planRepairs`.
+ * stage, so repeated balancing comes to an end.
  */
 export function balance(
   loads: BrokerLoads,

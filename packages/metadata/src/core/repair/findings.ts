@@ -22,7 +22,7 @@ export interface Finding {
 /**
  * The Raft groups that need other replicas, most urgent first: the controller's group, then groups
  * with a lost or damaged replica, then the rest. Within each class, fewer healthy replicas come
- * first. Findings with a `delay` come last of all. Called by `planRepairs`.
+ * first. Findings with a `delay` come last of all.
  */
 export function findFaults(
   image: MetadataImage,

@@ -14,7 +14,7 @@ const SMALL_SLOT_SHARE = 1 / 8;
 /**
  * Limits concurrent copies of logs. Each broker has `movesMax` slots for incoming copies, and as
  * many for outgoing ones. A repair (of a lost or damaged replica) competes only with other repairs,
- * so that a long copy for balancing does not hold it up. Created by `planRepairs`.
+ * so that a long copy for balancing does not hold it up.
  */
 export class MoveSlots {
   readonly #health: ClusterHealth;

@@ -18,7 +18,7 @@ const LISTED_MAX = 5;
  * The group's present replicas are `set.replicas`. Its intended replicas are those that it is
  * changing to, or the present ones when no change is under way. A present replica leaves only when
  * a new one replaces it or the replication factor falls, so a repair never costs the group a
- * healthy replica. Called by `planRepairs`.
+ * healthy replica.
  */
 export function remedy(loads: BrokerLoads, finding: Finding): ReplicaChange | DeferredChange {
   const { placed, reason, factor, unwanted, delay } = finding;

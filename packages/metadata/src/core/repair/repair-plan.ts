@@ -27,8 +27,7 @@ export interface RepairPlan {
 
 /**
  * Compares the replicas of all groups with what they should be. A plan depends on no earlier one,
- * so a new controller continues where the previous controller stopped. Called by
- * `RepairTerm` (broker).
+ * so a new controller continues where the previous controller stopped.
  */
 export function planRepairs(
   image: MetadataImage,

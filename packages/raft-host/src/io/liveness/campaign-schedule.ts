@@ -30,9 +30,7 @@ const CAMPAIGN_COUNT_MAX = 64;
 const RETRY_MS = 100;
 const ATTEMPT_COUNT_MAX = 6;
 
-/**
- * Campaigns that start before an election timeout. At most one per group. Created by `Elections`.
- */
+/** Campaigns that start before an election timeout. At most one per group. */
 export class CampaignSchedule {
   readonly #options: CampaignScheduleOptions;
   readonly #planned = new Map<GroupNumber, Planned>();

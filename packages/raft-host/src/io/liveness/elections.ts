@@ -62,8 +62,7 @@ const PREFERRED_SPREAD_MS = 200;
 /**
  * Starts elections that need not wait for the election timeout: in new groups, by preferred
  * replicas after a start, and in groups whose leader's process is dead. All begin with a pre-vote,
- * so a wrong guess deposes no leader. `node.leader` is 0 while a replica knows no leader. Created
- * by `RaftHost`.
+ * so a wrong guess deposes no leader. `node.leader` is 0 while a replica knows no leader.
  */
 export class Elections {
   /** Campaigns of replicas here, and campaigns that one of them won. */

@@ -18,7 +18,7 @@ export interface GroupHibernationOptions {
  * Decides when one group may hibernate: go without ticks and heartbeats while it is idle. A leader
  * without pending work asks its followers with each heartbeat. A follower without pending work
  * agrees in its response and hibernates. The leader hibernates once all followers that it can reach
- * have agreed. Created by `HostedGroup`.
+ * have agreed.
  */
 export class GroupHibernation {
   readonly #options: GroupHibernationOptions;

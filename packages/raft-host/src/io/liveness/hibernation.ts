@@ -57,7 +57,7 @@ interface Link {
  *
  * Only liveness depends on this. A follower that wakes up while its leader hibernates asks for
  * votes after its election timeout. The request wakes the leader, and the pre-vote is refused: the
- * leader stays. Created by `RaftHost`.
+ * leader stays.
  */
 export class Hibernation {
   readonly #options: HibernationOptions;

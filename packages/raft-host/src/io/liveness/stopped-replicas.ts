@@ -4,7 +4,7 @@ import { NO_FRAMES, type WireMessage } from "../../core/wire-message.ts";
 /**
  * Replicas of this host that stopped for good. When one stops, the other replicas of its group get
  * a `stopped` notice. Later messages to it are answered with the same notice. So a group does not
- * wait for a stopped leader, and can hibernate without a stopped follower. Created by `RaftHost`.
+ * wait for a stopped leader, and can hibernate without a stopped follower.
  */
 export class StoppedReplicas {
   readonly #send: (to: number, message: WireMessage) => void;
@@ -51,7 +51,7 @@ const LATE_MESSAGES_MS = 1_000;
 
 /**
  * Replicas of one group that stopped for good, according to their hosts. Their hosts still run, so
- * no closed connection reveals it. Created by `HostedGroup`.
+ * no closed connection reveals it.
  */
 export class StoppedPeers {
   /** Until when messages from before the stop may arrive. Most groups never have one. */

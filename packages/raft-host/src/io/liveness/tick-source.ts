@@ -23,7 +23,7 @@ const CATCH_UP_TICKS_MAX = 2;
  * read its sockets, and the replicas would campaign against leaders that are alive. The event loop
  * reads the sockets before the next tick.
  *
- * A host whose groups all hibernate rests: its timer fires once for several ticks. Created by `RaftHost`.
+ * A host whose groups all hibernate rests: its timer fires once for several ticks.
  */
 export class TickSource {
   readonly #options: TickSourceOptions;

@@ -8,8 +8,7 @@ import type { GroupLogStorage } from "../../ports/log-storage.ts";
  * in the cluster's metadata.
  *
  * The replica then commits its whole log, without applying the configuration entries in it. Entries
- * that only other replicas had are lost, and those replicas must never run again. Called by
- * `apply-recovery.ts` (broker).
+ * that only other replicas had are lost, and those replicas must never run again.
  */
 export function forceMembership(
   storage: GroupLogStorage,

@@ -12,8 +12,7 @@ import type { Membership } from "../../ports/membership.ts";
 
 /**
  * The membership that one replica has applied. Until the first change it consists of the founders:
- * the voters that the group was created with. Invariant: its index never decreases. Created by
- * `HostedGroup`.
+ * the voters that the group was created with. Invariant: its index never decreases.
  */
 export class GroupMembers {
   readonly #self: ReplicaId;

@@ -3,7 +3,6 @@ import type { Entry } from "../types.ts";
 /**
  * Indexes of appended configuration entries that are not applied yet, so that a campaign need not
  * scan the log for them. Usually empty. Invariant: ascending, and all above the applied index.
- * Created by `RaftLog`.
  */
 export class ConfigurationIndexes {
   #indexes: number[] = [];

@@ -30,8 +30,6 @@ export interface RaftLogStart {
  * durable) entries after them, and the cursors `committed`, `applying` and `applied`.
  *
  * Invariant: firstIndex - 1 <= applied <= applying <= committed <= lastIndex.
- *
- * Created by `ReplicaState`.
  */
 export class RaftLog {
   readonly storage: LogStorage;

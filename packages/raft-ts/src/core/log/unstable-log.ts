@@ -10,8 +10,7 @@ const NO_ENTRIES: readonly Entry[] = [];
  * confirms them.
  *
  * `entries[i]` has index `offset + i`. `offset` may be below the storage's last index: then the
- * next write truncates. Invariant: offset <= offsetInProgress <= offset + entries.length. Created
- * by `RaftLog`.
+ * next write truncates. Invariant: offset <= offsetInProgress <= offset + entries.length.
  */
 export class UnstableLog {
   #entries: Entry[] = [];

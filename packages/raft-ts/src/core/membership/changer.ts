@@ -15,10 +15,7 @@ export type ChangeOutcome =
   | { readonly ok: true; readonly confState: ConfState; readonly added: readonly ReplicaId[] }
   | { readonly ok: false; readonly reason: ChangeRefusal };
 
-/**
- * The configuration after `change`: in one step, or into or out of a joint configuration. Called by
- * `applyConfChange` and `proposeAsLeader`.
- */
+/** The configuration after `change`: in one step, or into or out of a joint configuration. */
 export function changeConfiguration(confState: ConfState, change: ConfChange): ChangeOutcome {
   switch (changeMode(change)) {
     case "leave-joint":

@@ -17,10 +17,7 @@ export function isJoint(confState: ConfState): boolean {
   return confState.votersOutgoing.length > 0;
 }
 
-/**
- * Whether the replica is a voter of either half. Called by `startTransfer`, `switchConfiguration`
- * and `ReplicaState`.
- */
+/** Whether the replica is a voter of either half. */
 export function isVoter(confState: ConfState, id: ReplicaId): boolean {
   return confState.voters.includes(id) || confState.votersOutgoing.includes(id);
 }

@@ -5,7 +5,6 @@ import { assert } from "../assert.ts";
  * Limited by count and, softly, by bytes: the message that reaches the byte limit is still sent.
  *
  * A ring that starts empty and grows by doubling, since most followers of most groups are idle.
- * Created by `Progress`.
  */
 export class Inflights {
   readonly #maxCount: number;

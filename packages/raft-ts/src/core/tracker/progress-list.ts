@@ -6,8 +6,7 @@ import { Progress, type WindowLimits } from "./progress.ts";
 /**
  * The progress of all replicas of the configuration, in ascending order of id. Searched linearly,
  * since a group has few members. As `AckedIndexes` it provides match indexes. As `Votes` it serves
- * the leader's quorum check, in which a recently active replica counts as a granted vote. Created
- * by `becomeLeader`.
+ * the leader's quorum check, in which a recently active replica counts as a granted vote.
  */
 export class ProgressList implements AckedIndexes, Votes {
   readonly #limits: WindowLimits;

@@ -27,8 +27,6 @@ export interface ProgressStart {
  *   ends.
  *
  * Invariant: match < next. In state snapshot, next === pendingSnapshot + 1.
- *
- * Created by `ProgressList`.
  */
 export class Progress {
   readonly id: ReplicaId;

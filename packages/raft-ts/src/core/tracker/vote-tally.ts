@@ -1,10 +1,7 @@
 import type { Votes } from "../quorum/majority.ts";
 import type { ReplicaId } from "../types.ts";
 
-/**
- * Votes of one election. The first answer of a voter counts. Created by `becomePreCandidate` and
- * `becomeCandidate`.
- */
+/** Votes of one election. The first answer of a voter counts. */
 export class VoteTally implements Votes {
   readonly #votes = new Map<ReplicaId, boolean>();
 
