@@ -1,8 +1,14 @@
 import { type BrokerId, present, type Random } from "@stratalog/base";
-import type { PeerDownReason, PeerMessageKind, LaneResult } from "@stratalog/raft-host";
+import type {
+  Lane,
+  LaneResult,
+  PeerDownReason,
+  PeerHello,
+  PeerMessageKind,
+} from "@stratalog/raft-host";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
+import type { SimNode } from "../kernel/sim-node.ts";
 import { SimConnection, type SimLane, type SimMessage } from "./sim-connection.ts";
-import type { SimPeerLink } from "./sim-peer-link.ts";
 
 export interface SimNetworkOptions {
   /** Minimum and maximum latency of a message. */
@@ -20,6 +26,21 @@ export interface SimNetworkOptions {
 /** Gets every message when it is sent, for checks. */
 export type WireTap = (from: BrokerId, to: BrokerId, kind: number, payload: Uint8Array) => void;
 
+/** A process that listens on the network. */
+export interface NetworkEndpoint {
+  readonly node: SimNode;
+  readonly broker: BrokerId;
+  readonly hello: PeerHello;
+  /** Whether this side dials the peer. */
+  knows(peer: number): boolean;
+  /** Why this side refuses a connection with this hello; undefined accepts it. */
+  check(hello: PeerHello): string | undefined;
+  handleUp(target: NetworkEndpoint): void;
+  handleDown(peer: number, reason: PeerDownReason, problem?: string): void;
+  handleDrained(peer: number, lane: Lane): void;
+  handleMessage(from: BrokerId, lane: Lane, kind: PeerMessageKind, payload: Uint8Array): void;
+}
+
 /**
  * The network between simulated brokers. Connections behave like TCP: messages arrive in order per
  * lane, or the connection breaks. A cut path holds messages back until it is open again or the
@@ -32,7 +53,7 @@ export class SimNetwork {
   readonly #laneBytesMax: number;
   readonly #silentMs: number;
   readonly #redialMs: number;
-  readonly #links = new Map<number, SimPeerLink>();
+  readonly #links = new Map<number, NetworkEndpoint>();
   readonly #connections = new Map<string, SimConnection>();
   /** The cut paths, each with the time of its cut. */
   readonly #cuts = new Map<string, number>();
@@ -48,7 +69,7 @@ export class SimNetwork {
   }
 
   /** A process starts to listen. */
-  attach(link: SimPeerLink): void {
+  attach(link: NetworkEndpoint): void {
     const self = link.node.id;
     this.#links.set(self, link);
     // Brokers that were dialling it before connect now, without waiting for their next attempt.
@@ -56,7 +77,7 @@ export class SimNetwork {
   }
 
   /** A process is gone: the connected brokers detect it. */
-  detach(link: SimPeerLink): void {
+  detach(link: NetworkEndpoint): void {
     const self = link.node.id;
     if (this.#links.get(self) === link) this.#links.delete(self);
     for (const connection of this.#connections.values()) {
@@ -94,7 +115,7 @@ export class SimNetwork {
   }
 
   /** Ends the connections with brokers whose hello `link` no longer accepts. */
-  checkAgain(link: SimPeerLink): void {
+  checkAgain(link: NetworkEndpoint): void {
     const self = link.node.id;
     for (const [id, peer] of this.#links) {
       const isConnected = this.isUp(self, id) || this.isUp(id, self);
@@ -108,7 +129,7 @@ export class SimNetwork {
     return this.#connection(from, to).state === "up";
   }
 
-  send(from: SimPeerLink, to: BrokerId, message: SimMessage): LaneResult {
+  send(from: NetworkEndpoint, to: BrokerId, message: SimMessage): LaneResult {
     const connection = this.#connection(from.node.id, to);
     if (connection.state === "down") return "down";
     const lane = connection.lane(message.lane);
@@ -138,7 +159,7 @@ export class SimNetwork {
     });
   }
 
-  #finishDial(link: SimPeerLink, connection: SimConnection): void {
+  #finishDial(link: NetworkEndpoint, connection: SimConnection): void {
     const target = this.#links.get(connection.to);
     const isReachable =
       !this.#isCut(connection) && !this.#cuts.has(keyOf(connection.to, connection.from));
@@ -160,7 +181,7 @@ export class SimNetwork {
     this.#redial(link, connection);
   }
 
-  #redial(link: SimPeerLink, connection: SimConnection): void {
+  #redial(link: NetworkEndpoint, connection: SimConnection): void {
     const { attempt } = connection;
     link.node.schedule(this.#redialMs, () => {
       if (connection.attempt === attempt) this.dial(connection.from, connection.to);

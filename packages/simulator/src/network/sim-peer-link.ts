@@ -10,10 +10,10 @@ import type {
   LaneResult,
 } from "@stratalog/raft-host";
 import type { SimNode } from "../kernel/sim-node.ts";
-import type { SimNetwork } from "./sim-network.ts";
+import type { NetworkEndpoint, SimNetwork } from "./sim-network.ts";
 
 /** A peer link over the simulated network; each run of a node has one. */
-export class SimPeerLink implements PeerLink {
+export class SimPeerLink implements PeerLink, NetworkEndpoint {
   readonly node: SimNode;
   readonly broker: BrokerId;
   readonly #network: SimNetwork;
@@ -76,7 +76,7 @@ export class SimPeerLink implements PeerLink {
     return this.#handler?.checkHello(hello);
   }
 
-  handleUp(target: SimPeerLink): void {
+  handleUp(target: NetworkEndpoint): void {
     this.#reported.set(target.node.id, "up");
     this.#handler?.onPeerUp(target.broker, target.hello);
   }

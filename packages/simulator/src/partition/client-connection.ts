@@ -1,6 +1,6 @@
 import { CodedError, type Random } from "@stratalog/base";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
-import type { PartitionMember } from "./partition-cluster.ts";
+import type { PartitionMember } from "./partition-process.ts";
 
 /** A client's result for a batch that it sent. */
 export type ProduceAnswer =

@@ -19,7 +19,11 @@ import { LogStoreDisk } from "../raft/log-store-disk.ts";
 import type { LogFacts } from "../raft/sim-disk.ts";
 import { WireRules } from "../raft/wire-rules.ts";
 import { PARTITION_GROUP } from "./partition-names.ts";
-import { PartitionProcess, type PartitionWorld } from "./partition-process.ts";
+import {
+  type PartitionMember,
+  PartitionProcess,
+  type PartitionWorld,
+} from "./partition-process.ts";
 import type { PlantedFault } from "./planted-fault.ts";
 import { RecordLedger } from "./record-ledger.ts";
 import { SimCompaction } from "./sim-compaction.ts";
@@ -34,19 +38,6 @@ export interface PartitionClusterOptions {
   readonly reserveBytes: number;
   readonly fault: PlantedFault | undefined;
   readonly compacts: boolean;
-}
-
-/** One machine. */
-export interface PartitionMember {
-  readonly id: BrokerId;
-  readonly node: SimNode;
-  readonly disk: LogStoreDisk;
-  /** Refuses producers, like a broker with slow disks. */
-  isBusy: boolean;
-  /** Undefined while it starts and while it is down. */
-  process: PartitionProcess | undefined;
-  /** The process is stopping and serves no clients any more. */
-  isStopping: boolean;
 }
 
 const RESTART_MS = 500;

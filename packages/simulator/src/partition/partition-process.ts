@@ -8,11 +8,14 @@ import type { SimNetwork } from "../network/sim-network.ts";
 import type { CommitLedger } from "../raft/commit-ledger.ts";
 import { type SimHost, startHost } from "../raft/sim-host.ts";
 import { must } from "../raft/violation.ts";
-import type { PartitionMember } from "./partition-cluster.ts";
 import { PARTITION_GROUP, snapshotKeyOf } from "./partition-names.ts";
 import { hastyStorage, type PlantedFault, withoutProducers } from "./planted-fault.ts";
 import type { SimCompaction } from "./sim-compaction.ts";
 import { simCopy } from "./sim-copy.ts";
+import type { SimMachine } from "./sim-machine.ts";
+
+/** A machine that runs brokers with one partition. */
+export type PartitionMember = SimMachine<PartitionProcess>;
 
 /** What a process needs from the simulated cluster, and the events that it reports to it. */
 export interface PartitionWorld {

@@ -1,6 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type { PartitionMember } from "./partition-cluster.ts";
-import type { PartitionProcess } from "./partition-process.ts";
+import type { SimMachine } from "./sim-machine.ts";
 
 const LATENCY_MS_MAX = 20;
 const TIMEOUT_MS = 500;
@@ -9,10 +8,10 @@ const TIMEOUT_MS = 500;
  * Runs `answer` in another member's process, after a delay in each direction. Rejects with a
  * CodedError when that process fails or is silent. Never settles once the caller has crashed.
  */
-export function simCall<T>(
-  { node }: PartitionMember,
-  to: PartitionMember,
-  answer: (process: PartitionProcess) => T | Promise<T>,
+export function simCall<Process, T>(
+  { node }: SimMachine,
+  to: SimMachine<Process>,
+  answer: (process: Process) => T | Promise<T>,
 ): Promise<T> {
   const { runNumber } = node;
   const later = (work: () => void): void => {
@@ -22,9 +21,10 @@ export function simCall<T>(
   return new Promise((resolve, reject) => {
     node.schedule(TIMEOUT_MS, () => reject(new CodedError("REQUEST_TIMED_OUT", "no answer")));
     later(() => {
-      if (to.process === undefined || to.isStopping || to.node.state !== "running") return;
-      Promise.resolve(to.process)
-        .then(answer)
+      const { process } = to;
+      if (process === undefined || to.isStopping || to.node.state !== "running") return;
+      Promise.resolve()
+        .then(() => answer(process))
         .then(
           (value) => later(() => resolve(value)),
           (error: unknown) => later(() => reject(CodedError.from(error))),

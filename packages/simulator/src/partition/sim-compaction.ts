@@ -1,11 +1,18 @@
 import { CodedError, encodeUtf8, present, type Random, silentLogger } from "@stratalog/base";
-import { type CompactionPolicy, FileSystemError, sieveOn } from "@stratalog/log-store";
+import {
+  type CompactionPolicy,
+  FileSystemError,
+  type LogStore,
+  sieveOn,
+} from "@stratalog/log-store";
 import { readKeyed } from "@stratalog/log-store/testing";
 import { Cleaner } from "@stratalog/partition";
+import type { SimKernel } from "../kernel/sim-kernel.ts";
+import type { CommitLedger } from "../raft/commit-ledger.ts";
 import { must } from "../raft/violation.ts";
-import type { PartitionCluster, PartitionMember } from "./partition-cluster.ts";
 import { PARTITION_GROUP } from "./partition-names.ts";
 import { simCall } from "./sim-call.ts";
+import type { SimMachine } from "./sim-machine.ts";
 import { ViewLedger } from "./view-ledger.ts";
 
 const SIZES = { blockBytes: 900, stepBytes: 1_500, syncBytes: 1_500 };
@@ -14,17 +21,30 @@ const KEY_WINDOW = 8;
 const RECORDS_PER_KEY = 6;
 const END_MS = 120_000;
 
+/** A machine whose process compacts its log. */
+type CleaningMachine = SimMachine<{
+  readonly store: LogStore;
+  readonly cleaner: Cleaner | undefined;
+}>;
+
+/** The cluster whose partition is compacted. */
+interface CompactedCluster {
+  readonly kernel: SimKernel;
+  readonly members: readonly CleaningMachine[];
+  ledger(): CommitLedger;
+}
+
 /** The keys, the cleaners and the last checks of a run with compaction. */
 export class SimCompaction {
   readonly ledger = new ViewLedger();
   readonly policy: CompactionPolicy;
   copyCount = 0;
-  readonly #cluster: PartitionCluster;
+  readonly #cluster: CompactedCluster;
   readonly #random: Random;
   readonly #cleaners: Cleaner[] = [];
   #recordCount = 0;
 
-  constructor(cluster: PartitionCluster) {
+  constructor(cluster: CompactedCluster) {
     this.#cluster = cluster;
     this.#random = cluster.kernel.random.fork("compaction");
     this.policy = {
@@ -49,7 +69,7 @@ export class SimCompaction {
   }
 
   /** The cleaner of a process. Some are slow or short of memory, so replicas differ. */
-  openCleaner(member: PartitionMember): Cleaner {
+  openCleaner(member: CleaningMachine): Cleaner {
     const { kernel, members } = this.#cluster;
     const warn = ({ error }: { readonly error?: unknown }): void => {
       const isOfDisk =
@@ -99,7 +119,7 @@ export class SimCompaction {
     must(end.isReached, `replicas end with the live records: ${end.problem}`);
   }
 
-  async #difference({ id, process }: PartitionMember): Promise<string> {
+  async #difference({ id, process }: CleaningMachine): Promise<string> {
     const log = process?.store.group(PARTITION_GROUP);
     if (log === undefined) return `${id} is down; `;
     const expected = [...this.ledger.last.values()]

@@ -1,17 +1,25 @@
 import { CodedError, present, replicaIdentity } from "@stratalog/base";
 import type { LogCopy, LogStore } from "@stratalog/log-store";
-import type { PartitionMember } from "./partition-cluster.ts";
+import type { GroupLog } from "@stratalog/log-store/testing";
+import type { PartitionReplica } from "@stratalog/partition";
 import { PARTITION_GROUP, snapshotKeyOf } from "./partition-names.ts";
 import { simCall } from "./sim-call.ts";
+import type { SimMachine } from "./sim-machine.ts";
 
 const OFFERS_MAX = 6;
 const PIECE_BYTES = 900;
 
+/** A machine whose process offers its log and its state for a copy. */
+type CopySource = SimMachine<{
+  readonly replica: PartitionReplica | undefined;
+  logFor(asker: number): GroupLog;
+}>;
+
 export interface SimCopyOptions {
-  readonly member: PartitionMember;
+  readonly member: SimMachine;
   readonly store: LogStore;
   readonly self: number;
-  readonly sources: readonly PartitionMember[];
+  readonly sources: readonly CopySource[];
 }
 
 /**
@@ -38,7 +46,7 @@ export function simCopy(options: SimCopyOptions): Promise<void> {
 
 async function pull(
   { member, self }: SimCopyOptions,
-  source: PartitionMember,
+  source: CopySource,
   copy: LogCopy,
 ): Promise<void> {
   const { origin, extents } = await simCall(member, source, (process) =>
@@ -60,7 +68,7 @@ async function pull(
 
 async function adopt(
   { member, self }: SimCopyOptions,
-  source: PartitionMember,
+  source: CopySource,
   copy: LogCopy,
 ): Promise<void> {
   const end = { index: copy.nextIndex - 1, nextOffset: copy.nextOffset };

@@ -5,7 +5,8 @@ import { baseTimestampOf } from "@stratalog/record-batch/testing";
 import { sparsePauseMs } from "../members/sparse-load.ts";
 import { must } from "../raft/violation.ts";
 import { ClientConnection, type ProduceAnswer } from "./client-connection.ts";
-import type { PartitionCluster, PartitionMember } from "./partition-cluster.ts";
+import type { PartitionCluster } from "./partition-cluster.ts";
+import type { PartitionMember } from "./partition-process.ts";
 import { timestampOf } from "./record-ledger.ts";
 
 const WAITING_BATCHES_MAX = 8;

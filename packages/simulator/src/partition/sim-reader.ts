@@ -4,8 +4,8 @@ import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
 import { baseTimestampOf } from "@stratalog/record-batch/testing";
 import { sparsePauseMs } from "../members/sparse-load.ts";
 import { must, Violation } from "../raft/violation.ts";
-import type { PartitionCluster, PartitionMember } from "./partition-cluster.ts";
-import type { PartitionProcess } from "./partition-process.ts";
+import type { PartitionCluster } from "./partition-cluster.ts";
+import type { PartitionMember, PartitionProcess } from "./partition-process.ts";
 
 const PAUSE_MS = 20;
 /** More reads would queue at a slow disk, in front of the replica's own reads. */

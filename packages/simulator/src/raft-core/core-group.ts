@@ -3,9 +3,8 @@ import type { Message, ReplicaId } from "raft-ts";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
 import { membersOf } from "./configuration-model.ts";
 import { CoreLedger } from "./core-ledger.ts";
-import { CoreReplica } from "./core-replica.ts";
+import { CoreReplica, type ReplicaWorld, type StorageVariant } from "./core-replica.ts";
 import { CoreRules } from "./core-rules.ts";
-import type { CoreSimulationOptions } from "./core-simulation.ts";
 import { type CoreShape, REPLICAS_MAX } from "./core-shape.ts";
 import { MessageBag } from "./message-bag.ts";
 
@@ -13,11 +12,11 @@ import { MessageBag } from "./message-bag.ts";
 const REPORT_MS = 5;
 
 /** One Raft group: cores on their machines, the messages between them, and the rules. */
-export class CoreGroup {
+export class CoreGroup implements ReplicaWorld {
   readonly kernel: SimKernel;
   /** The settings that the seed drew for this run. */
   readonly shape: CoreShape;
-  readonly options: CoreSimulationOptions;
+  readonly options: StorageVariant;
   readonly rules: CoreRules;
   readonly ledger: CoreLedger;
   /** The network: the messages in flight. */
@@ -28,7 +27,7 @@ export class CoreGroup {
   /** Time that a disk takes for one step. */
   diskLatencyMs: { readonly least: number; readonly most: number };
 
-  constructor(kernel: SimKernel, shape: CoreShape, options: CoreSimulationOptions) {
+  constructor(kernel: SimKernel, shape: CoreShape, options: StorageVariant) {
     this.options = options;
     this.kernel = kernel;
     this.shape = shape;

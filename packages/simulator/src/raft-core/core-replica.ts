@@ -10,23 +10,36 @@ import {
   type ReplicaId,
   type StorageAppendMessage,
 } from "raft-ts";
+import type { SimKernel } from "../kernel/sim-kernel.ts";
 import { SimNode } from "../kernel/sim-node.ts";
 import { CoreApplication } from "./core-application.ts";
-import { CoreDisk } from "./core-disk.ts";
-import type { CoreGroup } from "./core-group.ts";
+import { CoreDisk, type DiskMutant } from "./core-disk.ts";
+import type { CoreLedger } from "./core-ledger.ts";
+import type { CoreRules, ObservedReplica, Seen } from "./core-rules.ts";
+import type { CoreShape } from "./core-shape.ts";
 import { CoreStorage } from "./core-storage.ts";
 
 /** One in so many requests to load entries from disk (`Ready.wants`) is never served. */
 const UNSERVED_ONE_IN = 20;
 
-/** The state of a replica at its last check. */
-export interface Seen {
-  term: number;
-  commit: number;
-  /** The last term that it led; 0 for none. */
-  leadsTerm: number;
-  /** Whether its log was checked for leader completeness in `leadsTerm`. */
-  isComplete: boolean;
+/** How the replicas of a run store their logs. */
+export interface StorageVariant {
+  /** A planted fault, to prove that the rules detect it. */
+  readonly mutant?: DiskMutant;
+  /** Whether the replicas wait for their storage (`advance`). Default: asynchronous storage. */
+  readonly isSynchronous?: boolean;
+}
+
+/** What a replica needs from its group. */
+export interface ReplicaWorld {
+  readonly kernel: SimKernel;
+  readonly shape: CoreShape;
+  readonly options: StorageVariant;
+  readonly rules: CoreRules;
+  readonly ledger: CoreLedger;
+  readonly diskLatencyMs: { readonly least: number; readonly most: number };
+  send(message: Message): void;
+  note(what: string, detail: string, numbers: readonly number[]): void;
 }
 
 /**
@@ -34,12 +47,12 @@ export interface Seen {
  * batch of things to store, send and apply. The turn follows an input after a short delay, so one
  * Ready may contain the work of several inputs.
  */
-export class CoreReplica {
+export class CoreReplica implements ObservedReplica {
   readonly id: ReplicaId;
   readonly node: SimNode;
   readonly disk: CoreDisk;
   readonly seen: Seen = { term: 0, commit: 0, leadsTerm: 0, isComplete: false };
-  readonly #group: CoreGroup;
+  readonly #group: ReplicaWorld;
   readonly #random: Random;
   /** Speed of its clock relative to the others. */
   readonly #pace: number;
@@ -51,7 +64,7 @@ export class CoreReplica {
   #openReady: Ready | undefined;
 
   /** A running machine with an empty disk, of a group with this first configuration. */
-  constructor(group: CoreGroup, id: ReplicaId, confState: ConfState) {
+  constructor(group: ReplicaWorld, id: ReplicaId, confState: ConfState) {
     this.id = id;
     this.#group = group;
     this.node = new SimNode(group.kernel, id);

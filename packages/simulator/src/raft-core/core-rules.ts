@@ -3,6 +3,7 @@ import type {
   AppendResponse,
   Entry,
   Message,
+  RaftNode,
   ReadState,
   ReplicaId,
   Snapshot,
@@ -12,15 +13,35 @@ import type {
 } from "raft-ts";
 import { must, Violation } from "../raft/violation.ts";
 import { isAgreed } from "./configuration-model.ts";
-import { digestOf } from "./core-application.ts";
+import { type CoreApplication, digestOf } from "./core-application.ts";
+import type { CoreDisk } from "./core-disk.ts";
 import type { CoreLedger } from "./core-ledger.ts";
-import type { CoreReplica } from "./core-replica.ts";
 import { EntryRegistry } from "./entry-registry.ts";
+
+/** The state of a replica at its last check. */
+export interface Seen {
+  term: number;
+  commit: number;
+  /** The last term that it led; 0 for none. */
+  leadsTerm: number;
+  /** Whether its log was checked for leader completeness in `leadsTerm`. */
+  isComplete: boolean;
+}
+
+/** What the rules read of a replica. */
+export interface ObservedReplica {
+  readonly id: ReplicaId;
+  readonly raft: RaftNode;
+  readonly disk: CoreDisk;
+  readonly application: CoreApplication;
+  readonly seen: Seen;
+  readonly isUp: boolean;
+}
 
 /** The replicas that the rules may look at. */
 export interface Replicas {
-  get(id: ReplicaId): CoreReplica | undefined;
-  values(): Iterable<CoreReplica>;
+  get(id: ReplicaId): ObservedReplica | undefined;
+  values(): Iterable<ObservedReplica>;
 }
 
 /** A granted vote, and the end of the voter's log at that time. */
@@ -58,7 +79,7 @@ export class CoreRules {
   }
 
   /** Checks a replica after an event. */
-  observe(replica: CoreReplica): void {
+  observe(replica: ObservedReplica): void {
     const { raft, seen } = replica;
     const { term, commitIndex } = raft;
     if (term !== seen.term) {
@@ -73,7 +94,7 @@ export class CoreRules {
   }
 
   /** Checks log matching for a write, before the write enters `disk.handed`. */
-  handOut(replica: CoreReplica, work: StorageAppendMessage): void {
+  handOut(replica: ObservedReplica, work: StorageAppendMessage): void {
     this.#registry.check(replica.id, replica.disk.handed, work, this.#leaderOf);
   }
 
@@ -81,7 +102,7 @@ export class CoreRules {
    * Checks a replica that has handed out all of its writes, so that `disk.handed` is its whole log.
    * Leader completeness is checked once per term.
    */
-  settle(replica: CoreReplica): void {
+  settle(replica: ObservedReplica): void {
     const { seen, disk, raft } = replica;
     this.#ledger.checkCommit(replica.id, disk.handed, seen.commit);
     if (seen.leadsTerm !== raft.term || seen.isComplete || raft.role !== "leader") return;
@@ -90,7 +111,7 @@ export class CoreRules {
   }
 
   /** Checks a message that leaves a replica, or returns to it from its own disk. */
-  checkPromise(replica: CoreReplica, message: Message): void {
+  checkPromise(replica: ObservedReplica, message: Message): void {
     const { type } = message;
     if (type === "append-response") this.#checkAcknowledgement(replica, message);
     if (type === "vote-response") this.#checkVote(replica, message);
@@ -100,7 +121,7 @@ export class CoreRules {
     this.#registry.checkSent(replica.id, message.prevTerm, message.entries, this.#leaderOf);
   }
 
-  apply(replica: CoreReplica, entry: Entry): void {
+  apply(replica: ObservedReplica, entry: Entry): void {
     const { id, application, disk } = replica;
     if (entry.index !== application.index + 1) {
       throw new Violation(
@@ -112,7 +133,7 @@ export class CoreRules {
     throw new Violation(`only what is durable here is applied: ${entry.index} at replica ${id}`);
   }
 
-  restore(replica: CoreReplica, snapshot: Snapshot): void {
+  restore(replica: ObservedReplica, snapshot: Snapshot): void {
     const { index, confState } = snapshot;
     must(
       digestOf(snapshot) === this.#ledger.digest(index),
@@ -134,14 +155,14 @@ export class CoreRules {
   }
 
   /** A candidate must have applied every configuration change that it knows to be committed. */
-  #checkCandidate({ id, application, seen, disk }: CoreReplica): void {
+  #checkCandidate({ id, application, seen, disk }: ObservedReplica): void {
     for (let index = application.index + 1; index <= seen.commit; index++) {
       if (disk.handed.entry(index)?.type !== "conf-change") continue;
       throw new Violation(`a candidate knows its voters: ${id} has not applied ${index}`);
     }
   }
 
-  #elected(replica: CoreReplica, term: number): void {
+  #elected(replica: ObservedReplica, term: number): void {
     const { id, seen, application } = replica;
     seen.leadsTerm = term;
     seen.isComplete = false;
@@ -173,7 +194,7 @@ export class CoreRules {
     must(isElected, `a majority elects: replica ${id} leads term ${term} without one`);
   }
 
-  #committed(replica: CoreReplica, commit: number): void {
+  #committed(replica: ObservedReplica, commit: number): void {
     const { id, seen, raft, disk } = replica;
     if (commit < seen.commit) throw new Violation(`commits stay: replica ${id} falls to ${commit}`);
     seen.commit = commit;
@@ -201,7 +222,7 @@ export class CoreRules {
   }
 
   /** Committed entries survive a crash of all replicas. */
-  #checkDurable(replica: CoreReplica, commit: number): void {
+  #checkDurable(replica: ObservedReplica, commit: number): void {
     const { id, raft, application, disk } = replica;
     const term = disk.handed.term(commit);
     const voters = this.#ledger.configurationAt(application.index);
@@ -218,7 +239,7 @@ export class CoreRules {
   }
 
   /** Every response depends on a term that is on the replica's disk. */
-  #checkTerm(replica: CoreReplica, { type, term }: AppendResponse | VoteResponse): void {
+  #checkTerm(replica: ObservedReplica, { type, term }: AppendResponse | VoteResponse): void {
     if (replica.disk.durable.hardState.term >= term) return;
     throw new Violation(`a ${type} rests on a durable term: ${term} of replica ${replica.id}`);
   }
@@ -227,7 +248,7 @@ export class CoreRules {
    * A candidate whose term is not durable yet asks for votes only with a durable log. Otherwise it
    * could lose both in a crash, ask again in the same term, and win by a vote for the longer log.
    */
-  #checkClaim({ id, disk }: CoreReplica, { lastIndex, lastTerm, term }: VoteRequest): void {
+  #checkClaim({ id, disk }: ObservedReplica, { lastIndex, lastTerm, term }: VoteRequest): void {
     const { durable } = disk;
     if (durable.hardState.term >= term || durable.has(lastIndex, lastTerm)) return;
     throw new Violation(
@@ -235,7 +256,7 @@ export class CoreRules {
     );
   }
 
-  #checkVote(replica: CoreReplica, response: VoteResponse): void {
+  #checkVote(replica: ObservedReplica, response: VoteResponse): void {
     this.#checkTerm(replica, response);
     const { to, term, reject } = response;
     if (reject) return;
@@ -257,7 +278,7 @@ export class CoreRules {
     }
   }
 
-  #checkAcknowledgement(replica: CoreReplica, response: AppendResponse): void {
+  #checkAcknowledgement(replica: ObservedReplica, response: AppendResponse): void {
     this.#checkTerm(replica, response);
     const { id, disk } = replica;
     const { durable } = disk;

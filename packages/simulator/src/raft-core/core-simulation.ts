@@ -1,18 +1,14 @@
 import { SimKernel } from "../kernel/sim-kernel.ts";
 import { SimulationFailure } from "../raft/simulation-failure.ts";
-import type { DiskMutant } from "./core-disk.ts";
 import { CoreGroup } from "./core-group.ts";
+import type { StorageVariant } from "./core-replica.ts";
 import { CoreSettling } from "./core-settling.ts";
 import { drawShape } from "./core-shape.ts";
 import { CoreTrouble } from "./core-trouble.ts";
 import { CoreWork } from "./core-work.ts";
 
-export interface CoreSimulationOptions {
+export interface CoreSimulationOptions extends StorageVariant {
   readonly seed: number;
-  /** A planted fault, to prove that the rules detect it. */
-  readonly mutant?: DiskMutant;
-  /** Whether the replicas wait for their storage (`advance`). Default: asynchronous storage. */
-  readonly isSynchronous?: boolean;
 }
 
 export interface CoreSimulationReport {
