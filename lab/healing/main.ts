@@ -18,8 +18,8 @@ import { growth } from "./growth.ts";
 import { kills, VICTIMS } from "./kills.ts";
 import { leaders } from "./leaders.ts";
 import { loss } from "./loss.ts";
+import { runTrial } from "./run-trial.ts";
 import { STEPS } from "./step-watch.ts";
-import { runTrial } from "./trial.ts";
 
 const PARTS = ["loss", "kills", "growth", "leaders"] as const;
 

@@ -10,7 +10,8 @@ export type { BatchRange, BatchRead } from "./io/batch-collector.ts";
 export type { RecoveredGroup } from "./io/group-table.ts";
 export type { LogCopy } from "./io/log-copy.ts";
 export { LogStore } from "./io/log-store.ts";
-export { inspectLogs, type LogReport } from "./io/log-inspector.ts";
+export { inspectLogs } from "./io/log-inspector.ts";
+export type { LogReport } from "./io/log-report.ts";
 export {
   listSetAside,
   readSetAside,

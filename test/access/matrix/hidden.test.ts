@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import { forgedToken, startGuardedBroker } from "./guarded-broker.ts";
 import { questionsAbout } from "./questions.ts";
-import type { Answer, Question } from "./row.ts";
-import { Visitor } from "./visitor.ts";
+import type { Question } from "./row.ts";
+import { type Answer, Visitor } from "./visitor.ts";
 
 const NAME = "payroll";
 /** The count of all changes in the cluster, as JSON and as the last field of protobuf. */

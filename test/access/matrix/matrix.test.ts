@@ -3,8 +3,8 @@ import { grantsOf } from "@stratalog/services/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type GuardedBroker, startGuardedBroker } from "./guarded-broker.ts";
 import { questionsAbout } from "./questions.ts";
-import { type Answer, type Question, type Rule, RULES } from "./row.ts";
-import { Visitor } from "./visitor.ts";
+import { type Question, type Rule, RULES } from "./row.ts";
+import { type Answer, Visitor } from "./visitor.ts";
 
 const NAME = "pay.eu";
 /** By name, by prefix, and for all. */

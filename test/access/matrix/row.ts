@@ -1,5 +1,5 @@
 import { BatchBuilder } from "@stratalog/record-batch";
-import type { Visitor } from "./visitor.ts";
+import type { Answer, Visitor } from "./visitor.ts";
 
 /**
  * The rights that each kind of request takes. They are written here and not read from the product.
@@ -49,13 +49,6 @@ export interface Traits {
 
 export type Row<Request> = readonly [Rule, Request, Traits?];
 export type Rows<Request> = readonly [Row<Request>, ...Row<Request>[]];
-
-export interface Answer {
-  /** Every error code, at any depth. */
-  readonly errors: readonly string[];
-  /** Status, headers without the date, and body: one character for each byte. */
-  readonly wire: string;
-}
 
 /** One request at one listener. */
 export interface Question extends Traits {

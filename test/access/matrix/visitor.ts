@@ -11,10 +11,16 @@ import {
   saslHandshakeApi,
 } from "@stratalog/kafka-protocol";
 import { messageCodec, type ServiceName, serviceDefinition } from "@stratalog/protocol";
-import type { Answer } from "./row.ts";
 
 /** The listeners of one broker on loopback. */
 export type Ports = Readonly<Record<"client" | "kafka" | "http", number>>;
+
+export interface Answer {
+  /** Every error code, at any depth. */
+  readonly errors: readonly string[];
+  /** Status, headers without the date, and body: one character for each byte. */
+  readonly wire: string;
+}
 
 const GRPC_HEAD_BYTES = 5;
 const KAFKA_NAMES = new Map<number, string>(

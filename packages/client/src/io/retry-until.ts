@@ -1,6 +1,6 @@
-import type { CodedError } from "@stratalog/base";
+import type { CodedError, Random } from "@stratalog/base";
 import { type BackoffLimits, backoffMs, waitAfter } from "../core/backoff.ts";
-import type { Cluster } from "./cluster.ts";
+import type { Scope } from "./scope.ts";
 
 /** The outcome of one attempt. `error` is a failure to retry; attempts throw all others. */
 export type Outcome<T> =
@@ -15,6 +15,12 @@ export interface RetryLimits {
   readonly signal: AbortSignal | undefined;
 }
 
+/** What the waits between attempts need. */
+interface RetryContext {
+  readonly environment: { readonly random: Random };
+  readonly scope: Scope;
+}
+
 /** First timeout of one request. */
 const ANSWER_MS = 2_000;
 
@@ -23,7 +29,7 @@ const ANSWER_MS = 2_000;
  * Throws the last failure when the next attempt would begin after the deadline.
  */
 export async function retryUntil<T>(
-  { environment, scope }: Pick<Cluster, "environment" | "scope">,
+  { environment, scope }: RetryContext,
   { backoff, leftMs, signal }: RetryLimits,
   ask: (attempt: number) => Promise<Outcome<T>>,
 ): Promise<T> {

@@ -22,15 +22,40 @@ import {
   toCallStatus,
   toWireError,
 } from "@stratalog/protocol";
-import type { FakeCluster } from "./fake-cluster.ts";
-import { FakeConsumer } from "./fake-consumer.ts";
+import { FakeConsumer, type FakeTopics } from "./fake-consumer.ts";
+import type { FakePartition } from "./fake-partition.ts";
 
 type Unary = (request: never) => object | Promise<object>;
 
-/** One broker of a {@link FakeCluster}. */
+/** The outcome that a test chooses for an append: stored, or a kind of failure. */
+export type AppendFate = "store" | "store-without-answer" | "drop" | "break" | "store-and-break";
+
+/** An append that is about to happen. */
+export interface PendingAppend {
+  readonly brokerId: number;
+  readonly topic: string;
+  readonly partition: number;
+  readonly batch: Uint8Array;
+}
+
+/** The state that the fake brokers share. */
+export interface SharedByBrokers extends FakeTopics {
+  readonly clusterId: string;
+  readonly version: number;
+  readonly configs: ReadonlyMap<string, readonly object[]>;
+  readonly brokers: readonly FakeBroker[];
+  nextProducerId: number;
+  fateOf(append: PendingAppend): AppendFate;
+  createTopic(name: string, partitionCount: number, config: readonly object[]): void;
+  partition(topic: string, partition: number): FakePartition;
+  broker(id: number): FakeBroker;
+  onAppended(): void;
+}
+
+/** One broker of a fake cluster. */
 export class FakeBroker {
   readonly id: number;
-  readonly #cluster: FakeCluster;
+  readonly #cluster: SharedByBrokers;
   #server: Server | undefined;
   #port = 0;
   readonly #consumers = new Set<FakeConsumer>();
@@ -44,7 +69,7 @@ export class FakeBroker {
   /** The group session handler, when a test has one. */
   groupSession: ((call: ServerDuplexStream<unknown, unknown>) => void) | undefined;
 
-  constructor(id: number, cluster: FakeCluster) {
+  constructor(id: number, cluster: SharedByBrokers) {
     this.id = id;
     this.#cluster = cluster;
   }

@@ -1,20 +1,14 @@
 import { present } from "@stratalog/base";
-import { FakeBroker } from "./fake-broker.ts";
+import {
+  type AppendFate,
+  FakeBroker,
+  type PendingAppend,
+  type SharedByBrokers,
+} from "./fake-broker.ts";
 import { FakePartition } from "./fake-partition.ts";
 
-/** The outcome that a test chooses for an append: stored, or a kind of failure. */
-export type AppendFate = "store" | "store-without-answer" | "drop" | "break" | "store-and-break";
-
-/** An append that is about to happen. */
-export interface PendingAppend {
-  readonly brokerId: number;
-  readonly topic: string;
-  readonly partition: number;
-  readonly batch: Uint8Array;
-}
-
 /** In-memory brokers for SDK tests, with real gRPC on loopback. */
-export class FakeCluster {
+export class FakeCluster implements SharedByBrokers {
   readonly topics = new Map<string, FakePartition[]>();
   /** Topic ids by name; a recreated topic has another one. */
   readonly topicIds = new Map<string, string>();

@@ -7,8 +7,6 @@ import {
   toWireError,
 } from "@stratalog/protocol";
 import { endOffsetOf } from "@stratalog/record-batch";
-import type { FakeBroker } from "./fake-broker.ts";
-import type { FakeCluster } from "./fake-cluster.ts";
 import type { FakePartition } from "./fake-partition.ts";
 
 interface Subscription {
@@ -20,17 +18,30 @@ interface Subscription {
   isNew: boolean;
 }
 
+/** The broker that serves a consume stream. */
+interface StreamBroker {
+  readonly id: number;
+  notLeader(partition: FakePartition): CodedError;
+}
+
+/** The topics that consume streams read, and the credit that they share. */
+export interface FakeTopics {
+  readonly topics: ReadonlyMap<string, readonly FakePartition[]>;
+  readonly topicIds: ReadonlyMap<string, string>;
+  grantedBytes: number;
+}
+
 /** The broker's side of one consume stream: pushes one batch at a time, within the credit. */
 export class FakeConsumer {
-  readonly #broker: FakeBroker;
-  readonly #cluster: FakeCluster;
+  readonly #broker: StreamBroker;
+  readonly #cluster: FakeTopics;
   readonly #call: ServerDuplexStream<ConsumeRequest, Input<ConsumeResponse>>;
   readonly #subscriptions = new Map<number, Subscription>();
   #creditBytes = 0;
 
   constructor(
-    broker: FakeBroker,
-    cluster: FakeCluster,
+    broker: StreamBroker,
+    cluster: FakeTopics,
     call: ServerDuplexStream<ConsumeRequest, Input<ConsumeResponse>>,
   ) {
     this.#broker = broker;

@@ -6,17 +6,12 @@ import { apiVersionsHandler } from "./cluster/api-versions-handler.ts";
 import { metadataHandler } from "./cluster/metadata-handler.ts";
 import { groupHandlers } from "./groups/group-handlers.ts";
 import type { KafkaHandler } from "./handler.ts";
+import type { KafkaSettings } from "./kafka-settings.ts";
 import { fetchHandler } from "./records/fetch-handler.ts";
 import { initProducerIdHandler } from "./records/init-producer-id-handler.ts";
 import { listOffsetsHandler } from "./records/list-offsets-handler.ts";
 import { produceHandler } from "./records/produce-handler.ts";
 import { saslHandlers } from "./sasl/sasl-handlers.ts";
-
-/** Settings that only Kafka's clients know. */
-export interface KafkaSettings {
-  /** Whether a topic is created when a client asks for it by name. */
-  readonly autoCreateTopics: boolean;
-}
 
 /** The handlers of all APIs that are served. */
 export function kafkaHandlers(settings: KafkaSettings): readonly KafkaHandler[] {

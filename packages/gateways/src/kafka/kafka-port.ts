@@ -21,10 +21,11 @@ import { type ConnectionBounds, ConnectionCounter } from "../sockets/connection-
 import type { ListenerTls } from "../sockets/listener-tls.ts";
 import { SocketAcceptor } from "../sockets/socket-acceptor.ts";
 import type { KafkaClient } from "./handler.ts";
-import { kafkaHandlers, type KafkaSettings } from "./handlers.ts";
+import { kafkaHandlers } from "./handlers.ts";
 import { KafkaConnection } from "./kafka-connection.ts";
 import type { KafkaEnvironment, KafkaMetrics } from "./kafka-environment.ts";
 import { clientAddress } from "../sockets/client-address.ts";
+import type { KafkaSettings } from "./kafka-settings.ts";
 
 /** Metrics of a listener for Kafka's clients. */
 export interface KafkaPortMetrics extends KafkaMetrics {

@@ -1,5 +1,6 @@
 import { type GroupId, PersistentMap, type TopicId } from "@stratalog/base";
-import { assign, type AssignorMember } from "./assignors/assignor.ts";
+import { assign } from "./assignors/assign.ts";
+import type { AssignorMember } from "./assignors/assignor.ts";
 import { preferredAssignor } from "./assignors/preferred-assignor.ts";
 import type { GroupContext } from "./commands/command-result.ts";
 import type { Draft } from "./draft.ts";

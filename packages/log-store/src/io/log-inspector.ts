@@ -13,60 +13,18 @@ import { judgeWal } from "../core/wal-verdict.ts";
 import type { FileSystem } from "../ports/file-system.ts";
 import { readCheckpoints } from "./checkpoint-store.ts";
 import type { HandleCache } from "./handle-cache.ts";
+import type {
+  LogProblem,
+  SegmentReport,
+  GroupReport,
+  WalFileReport,
+  LogReport,
+} from "./log-report.ts";
 import { planGroups } from "./replay-plans.ts";
 import { readWhole, SegmentInspector } from "./segment-inspector.ts";
 import { WalFiles } from "./wal-files.ts";
 import { decodeMark, MARK_FILE } from "./wal-mark.ts";
 import { BatchContent, findBatches, type StoredBatch } from "./wal-reader.ts";
-
-/** A problem that was found in a data directory. */
-export interface LogProblem {
-  readonly path: string;
-  /** Byte position in the file. */
-  readonly position: number;
-  readonly message: string;
-}
-
-/** One segment file. */
-export interface SegmentReport {
-  readonly path: string;
-  readonly baseIndex: number;
-  readonly lastIndex: number;
-  readonly baseOffset: number;
-  readonly nextOffset: number;
-  readonly sizeBytes: number;
-  readonly frames: number;
-  readonly indexRows: number;
-  readonly isSealed: boolean;
-}
-
-/** One group and its segments. */
-export interface GroupReport {
-  readonly descriptor: GroupDescriptor;
-  readonly firstIndex: number;
-  /** Of the synced segments; the WAL may hold more. */
-  readonly lastIndex: number;
-  readonly logStartOffset: number;
-  readonly segments: readonly SegmentReport[];
-}
-
-/** One WAL file. */
-export interface WalFileReport {
-  readonly path: string;
-  readonly firstBatch: number | undefined;
-  readonly lastBatch: number | undefined;
-  readonly batches: number;
-  readonly isSealed: boolean;
-}
-
-/** Content of a data directory. */
-export interface LogReport {
-  readonly groups: readonly GroupReport[];
-  readonly wal: readonly WalFileReport[];
-  /** Batches that a start would replay. Their content may not be in a segment yet. */
-  readonly batchesToReplay: number;
-  readonly problems: readonly LogProblem[];
-}
 
 /** Input of `inspectLogs`, which changes neither files nor keys. */
 export interface InspectOptions {

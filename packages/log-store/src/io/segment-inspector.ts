@@ -7,7 +7,7 @@ import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import { decodeIndexFile } from "../core/index-file.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
 import type { FileSystem } from "../ports/file-system.ts";
-import type { LogProblem, SegmentReport } from "./log-inspector.ts";
+import type { LogProblem, SegmentReport } from "./log-report.ts";
 
 const WINDOW_BYTES = 4 * 1024 * 1024;
 

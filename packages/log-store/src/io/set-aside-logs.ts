@@ -19,7 +19,7 @@ import {
 } from "../core/segment-format.ts";
 import type { FileHandle, FileSystem } from "../ports/file-system.ts";
 import type { ExtentSink, LogCopy } from "./log-copy.ts";
-import type { LogProblem } from "./log-inspector.ts";
+import type { LogProblem } from "./log-report.ts";
 
 const PIECE_BYTES = 4 * 1024 * 1024;
 const SYNC_BYTES = 32 * 1024 * 1024;

@@ -10,7 +10,7 @@ import { isLearner, memberIds } from "../core/membership/configuration.ts";
 import { describeConfiguration, parseConfChangeSteps } from "./describe/describe-conf-change.ts";
 import { valueOf } from "./script/arguments.ts";
 import type { ScriptCase } from "./script/parse-script.ts";
-import type { ScriptEnvironment } from "./script/run-script.ts";
+import type { ScriptEnvironment } from "./script/script-environment.ts";
 
 const REFUSAL_TEXT: Readonly<Record<ChangeRefusal, string>> = {
   "already-joint": "config is already joint",

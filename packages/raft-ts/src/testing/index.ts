@@ -3,7 +3,7 @@ export { parseScript, type ScriptCase, ScriptSyntaxError } from "./script/parse-
 export {
   rewriteScript,
   runScript,
-  type ScriptEnvironment,
   type ScriptMismatch,
   type ScriptResult,
 } from "./script/run-script.ts";
+export type { ScriptEnvironment } from "./script/script-environment.ts";

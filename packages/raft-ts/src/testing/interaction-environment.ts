@@ -3,6 +3,7 @@ import { campaign } from "./commands/campaign.ts";
 import { compact } from "./commands/compact.ts";
 import { deliverMessages } from "./commands/deliver-msgs.ts";
 import { forgetLeader } from "./commands/forget-leader.ts";
+import type { InteractionCommand } from "./commands/interaction-command.ts";
 import { logLevel } from "./commands/log-level.ts";
 import { processAppendThread } from "./commands/process-append-thread.ts";
 import { processApplyThread } from "./commands/process-apply-thread.ts";
@@ -23,11 +24,8 @@ import { tickHeartbeat } from "./commands/tick-heartbeat.ts";
 import { transferLeadership } from "./commands/transfer-leadership.ts";
 import { ScriptError } from "./script/arguments.ts";
 import type { ScriptCase } from "./script/parse-script.ts";
-import type { ScriptEnvironment } from "./script/run-script.ts";
 import { ScriptCluster } from "./script-cluster.ts";
-
-/** One command: acts on the cluster and writes to its output. */
-export type InteractionCommand = (cluster: ScriptCluster, test: ScriptCase) => void;
+import type { ScriptEnvironment } from "./script/script-environment.ts";
 
 const COMMANDS: ReadonlyMap<string, InteractionCommand> = new Map([
   ["add-nodes", addNodes],

@@ -10,7 +10,7 @@ import {
 import { sortedIds } from "../core/membership/configuration.ts";
 import { parseInteger, ScriptError } from "./script/arguments.ts";
 import type { ScriptCase } from "./script/parse-script.ts";
-import type { ScriptEnvironment } from "./script/run-script.ts";
+import type { ScriptEnvironment } from "./script/script-environment.ts";
 
 const VOTE_RESULT_TEXT: Readonly<Record<VoteResult, string>> = {
   pending: "VotePending",

@@ -13,9 +13,9 @@ import type {
   GroupListing,
   MemberSession,
   CommitRequest,
-  GroupOffset,
   NamedPartitions,
 } from "../ports/group-coordinator.ts";
+import type { GroupOffset } from "../ports/group-offset.ts";
 import { GuardedSession } from "./guarded-session.ts";
 
 /** Throws INVALID_GROUP_ID for an invalid name. */

@@ -6,23 +6,10 @@
 // - coordinator epoch: the Raft term of the coordinator.
 import type { BrokerId, CodedError } from "@stratalog/base";
 import type { ClassicPhase, NamedPartitions } from "@stratalog/groups";
+import type { GroupOffset } from "./group-offset.ts";
 import type { PolledGroups } from "./polled-groups.ts";
 
 export type { NamedPartitions };
-
-/** A committed offset, or one to commit. In answers −1 means that nothing is committed. */
-export interface GroupOffset {
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
-  readonly leaderEpoch?: number;
-  readonly metadata: string;
-  /**
-   * With offset −1: the partition was added after the group began to read the topic, so the group
-   * starts at its first record.
-   */
-  readonly fromFirst?: boolean;
-}
 
 /** A member's first message. Epoch 0 joins; a later epoch resumes. */
 export interface MemberJoin {

@@ -6,13 +6,14 @@ import type {
   JoinAnswer,
   JoinClassic,
   MemberIdentity,
+  NamedPartitions,
   PlainAnswer,
   Subscription,
   SyncAnswer,
   SyncClassic,
   TopicPartitionList,
 } from "@stratalog/groups";
-import type { GroupOffset, NamedPartitions } from "./group-coordinator.ts";
+import type { GroupOffset } from "./group-offset.ts";
 
 export type {
   Base64,

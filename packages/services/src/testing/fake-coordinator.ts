@@ -7,10 +7,10 @@ import type {
   MemberMessage,
   MemberSession,
   CommitRequest,
-  GroupOffset,
   NamedPartitions,
 } from "../ports/group-coordinator.ts";
 
+import type { GroupOffset } from "../ports/group-offset.ts";
 import { fakePolledGroups } from "./fake-polled-groups.ts";
 
 /** A coordinator that records its calls and sends the answers that a test sets. */

@@ -6,12 +6,12 @@ import { WorkScheduler } from "../../core/work-scheduler.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
+import { CallContext } from "./call-context.ts";
 import type { CommitOffset } from "./committer.ts";
 import type { DeadLetterSink } from "./dead-letter-sink.ts";
-import { CallContext, type HandledRecord } from "./handled-record.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
-import { RunLane } from "./run-lane.ts";
+import { type HandledRecord, RunLane } from "./run-lane.ts";
 import type { RecordHandler, RunSettings } from "./run-options.ts";
 
 /** The parts that a run uses. */

@@ -3,8 +3,7 @@ import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { PartitionPosition } from "../../core/positions.ts";
 import { WorkScheduler } from "../../core/work-scheduler.ts";
 import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
-import type { HandledRecord } from "./handled-record.ts";
-import { RunLane } from "./run-lane.ts";
+import { type HandledRecord, RunLane } from "./run-lane.ts";
 
 /** A lane with a window of four records and batches of three; counts the releases of each batch. */
 function laneOf(batchCount: number) {

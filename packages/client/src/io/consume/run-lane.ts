@@ -1,9 +1,9 @@
 import { CodedError, deferred, type Deferred } from "@stratalog/base";
+import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import type { PartitionPosition } from "../../core/positions.ts";
 import { type Work, type WorkOrder, WorkWindow } from "../../core/work-window.ts";
 import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
 import { onAbort } from "../abort-watch.ts";
-import { HandledRecord } from "./handled-record.ts";
 
 /** A batch whose records are being handled. It occupies the fetch buffer until all are done. */
 export interface HeldBatch<Key, Value> {
@@ -12,6 +12,29 @@ export interface HeldBatch<Key, Value> {
   unfinishedCount: number;
   /** Whether no more of its records will enter the window. */
   isTaken: boolean;
+}
+
+/** A record that `Consumer.run` passes to its handler, with the state that lasts across retries. */
+export class HandledRecord<Key, Value> {
+  readonly record: ConsumedRecord<Key, Value>;
+  /** The state that `Consumer.run` keeps for the record's partition. */
+  readonly lane: RunLane<Key, Value>;
+  /** The fetched batch that contains the record. */
+  readonly batch: HeldBatch<Key, Value>;
+  /** Number of calls of its handler. */
+  attempts = 0;
+  /** Start of the last call, monotonic. */
+  startedMs = 0;
+
+  constructor(
+    record: ConsumedRecord<Key, Value>,
+    lane: RunLane<Key, Value>,
+    batch: HeldBatch<Key, Value>,
+  ) {
+    this.record = record;
+    this.lane = lane;
+    this.batch = batch;
+  }
 }
 
 /**

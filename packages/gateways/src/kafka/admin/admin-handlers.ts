@@ -1,5 +1,5 @@
 import type { KafkaHandler } from "../handler.ts";
-import type { KafkaSettings } from "../handlers.ts";
+import type { KafkaSettings } from "../kafka-settings.ts";
 import { alterConfigsHandler, incrementalAlterConfigsHandler } from "./alter-configs-handlers.ts";
 import { createPartitionsHandler } from "./create-partitions-handler.ts";
 import { createTopicsHandler } from "./create-topics-handler.ts";

@@ -1,6 +1,6 @@
 import type { ClientListener } from "@stratalog/metadata";
 import type { BrokerSetting } from "@stratalog/services";
-import type { KafkaSettings } from "../handlers.ts";
+import type { KafkaSettings } from "../kafka-settings.ts";
 
 /** Kafka's names of our brokers' settings. */
 export const KAFKA_NAMES: Readonly<Record<string, readonly string[]>> = {

@@ -4,7 +4,7 @@ import type { SettingsOwner, StoredSettingDetails } from "@stratalog/services";
 import { addressOn } from "../../leader-address.ts";
 import { distinct } from "../distinct.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
-import type { KafkaSettings } from "../handlers.ts";
+import type { KafkaSettings } from "../kafka-settings.ts";
 import { kafkaBrokerSettings } from "./broker-settings.ts";
 import { DONE, failure } from "./resource-calls.ts";
 import { ownerOf, RESOURCE, SOURCE, STORED_SOURCE, synonymsOf, TYPE } from "./setting-codes.ts";

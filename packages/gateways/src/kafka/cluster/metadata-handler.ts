@@ -13,7 +13,7 @@ import { authorizedOperations } from "../access/authorized-operations.ts";
 import { distinct } from "../distinct.ts";
 import { kafkaErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
-import type { KafkaSettings } from "../handlers.ts";
+import type { KafkaSettings } from "../kafka-settings.ts";
 import { visibleTopicName } from "../visible-topic.ts";
 
 type Response = ResponseTo<typeof metadataApi>;

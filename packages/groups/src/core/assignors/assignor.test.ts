@@ -3,7 +3,8 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { SubscribedTopic } from "../group.ts";
 import { type PartitionKey, parsePartitionKey, toPartitionKey } from "../partition-key.ts";
-import { type AssignorMember, assign, type Targets } from "./assignor.ts";
+import { assign } from "./assign.ts";
+import type { AssignorMember, Targets } from "./assignor.ts";
 
 const topicNames = ["a", "b", "c"] as const;
 

@@ -1,8 +1,6 @@
 import type { MemberId, TopicId } from "@stratalog/base";
-import type { AssignorName, SubscribedTopic } from "../group.ts";
+import type { SubscribedTopic } from "../group.ts";
 import type { PartitionKey } from "../partition-key.ts";
-import { assignRange } from "./range.ts";
-import { assignUniform } from "./uniform.ts";
 
 /** One member as input of an assignor. */
 export interface AssignorMember {
@@ -24,8 +22,3 @@ export interface AssignorInput {
  * exactly one set.
  */
 export type Targets = ReadonlyMap<MemberId, ReadonlySet<PartitionKey>>;
-
-/** Computes which partitions each member should own, by the named algorithm. */
-export function assign(name: AssignorName, input: AssignorInput): Targets {
-  return name === "uniform" ? assignUniform(input) : assignRange(input);
-}

@@ -1,9 +1,9 @@
 import type { Snapshot } from "../../core/types.ts";
 import { ScriptData } from "../describe/describe-entry.ts";
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId, parseBoolean, parseInteger, ScriptError } from "../script/arguments.ts";
 import type { ScriptArgument } from "../script/parse-script.ts";
 import { emptySnapshot, type ScriptNodeOptions } from "../script-node.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /**
  * `add-nodes 3 voters=(1,2,3) learners=(4) index=10 content=text option=value …`: replicas with the

@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId, parseInteger } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 import { writeLog } from "./raft-log.ts";
 
 /** `compact 1 11`: the replica drops its log through index 11. Prints the remaining log. */

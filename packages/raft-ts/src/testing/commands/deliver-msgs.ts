@@ -1,8 +1,8 @@
 import type { Message } from "../../core/messages.ts";
 import { MESSAGE_NAMES } from "../describe/describe-message.ts";
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { parseInteger, ScriptError, valueOf } from "../script/arguments.ts";
 import type { Delivery } from "../script-cluster.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /**
  * `deliver-msgs 1 2 drop=(3) type=MsgApp`: delivers, or drops, the pending messages for these

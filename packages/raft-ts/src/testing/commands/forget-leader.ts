@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `forget-leader 2`: the follower forgets its leader. */
 export const forgetLeader: InteractionCommand = (cluster, test) => {

@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { ScriptError } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `log-level none`: prints only errors from now on; any other level prints everything again. */
 export const logLevel: InteractionCommand = (cluster, test) => {

@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { forEachId } from "./for-each-id.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `process-append-thread 1`: the append worker carries out its oldest message. */
 export const processAppendThread: InteractionCommand = (cluster, test) => {

@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { forEachId } from "./for-each-id.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `process-apply-thread 1`: the apply worker carries out its oldest message. */
 export const processApplyThread: InteractionCommand = (cluster, test) => {

@@ -1,7 +1,7 @@
 import type { ConfChangeTransition } from "../../core/types.ts";
 import { parseConfChangeSteps, type ScriptConfChange } from "../describe/describe-conf-change.ts";
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId, parseBoolean, ScriptError, valueOf } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 const TRANSITIONS: ReadonlyMap<string, ConfChangeTransition> = new Map([
   ["auto", "auto"],

@@ -1,6 +1,6 @@
 import { ScriptData } from "../describe/describe-entry.ts";
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId, ScriptError } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `propose 1 text`: one entry. */
 export const propose: InteractionCommand = (cluster, test) => {

@@ -1,9 +1,9 @@
 import type { ReplicaId } from "../../core/types.ts";
 import { NO_LIMIT } from "../../core/types.ts";
 import { describeEntries } from "../describe/describe-entry.ts";
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId } from "../script/arguments.ts";
 import type { ScriptCluster } from "../script-cluster.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `raft-log 1`: the stored log. */
 export const raftLog: InteractionCommand = (cluster, test) => {

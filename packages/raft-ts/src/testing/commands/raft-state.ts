@@ -1,6 +1,6 @@
 import { isVoter } from "../../core/membership/configuration.ts";
 import { ROLE_NAMES } from "../describe/describe-ready.ts";
-import type { InteractionCommand } from "../interaction-environment.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `raft-state`: role, term and leader of every replica, as it sees itself. */
 export const raftState: InteractionCommand = (cluster) => {

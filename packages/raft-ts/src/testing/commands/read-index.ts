@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId, parseInteger, ScriptError } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `read-index 1 7`: the replica asks at which index a read, named 7, may be served. */
 export const readIndex: InteractionCommand = (cluster, test) => {

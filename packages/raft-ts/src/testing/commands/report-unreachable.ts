@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { bareIds, ScriptError } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `report-unreachable 1 2`: reports to replica 1 that a message to 2 was lost. */
 export const reportUnreachable: InteractionCommand = (cluster, test) => {

@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `restart 1`: the replica starts again with its written state only. */
 export const restart: InteractionCommand = (cluster, test) => {

@@ -1,7 +1,7 @@
 import type { SnapshotMessage } from "../../core/messages.ts";
 import { describeMessage } from "../describe/describe-message.ts";
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { bareIds, ScriptError } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /**
  * `send-snapshot 1 3`: sends replica 1's newest state to 3, although replica 1's Raft did not ask

@@ -1,7 +1,7 @@
 import type { ReplicaId } from "../../core/types.ts";
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { bareIds, ScriptError, valueOf } from "../script/arguments.ts";
 import type { ScriptCluster } from "../script-cluster.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /**
  * `stabilize 1 2 [log-level=none]`: these replicas, or all, work until no work is left. Each round

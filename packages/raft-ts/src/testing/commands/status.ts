@@ -1,6 +1,6 @@
 import { describeProgress } from "../describe/describe-ready.ts";
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `status 1`: the leader's state of each replica; nothing for other roles. */
 export const status: InteractionCommand = (cluster, test) => {

@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `tick-election 1`: ticks for the shortest election timeout. */
 export const tickElection: InteractionCommand = (cluster, test) => {

@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { firstId } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `tick-heartbeat 1`: ticks for one heartbeat interval. */
 export const tickHeartbeat: InteractionCommand = (cluster, test) => {

@@ -1,5 +1,5 @@
-import type { InteractionCommand } from "../interaction-environment.ts";
 import { parseInteger, valueOf } from "../script/arguments.ts";
+import type { InteractionCommand } from "./interaction-command.ts";
 
 /** `transfer-leadership from=1 to=2`: asks replica 1 to transfer leadership to 2. */
 export const transferLeadership: InteractionCommand = (cluster, test) => {

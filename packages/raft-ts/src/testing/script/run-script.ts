@@ -3,13 +3,7 @@ import { InteractionEnvironment } from "../interaction-environment.ts";
 import { QuorumEnvironment } from "../quorum-environment.ts";
 import { diffLines, withoutLogLines } from "./compare-output.ts";
 import { needsRulers, parseScript, type ScriptCase } from "./parse-script.ts";
-
-/** Carries out the commands of one script, one after the other. */
-export interface ScriptEnvironment {
-  readonly commands: readonly string[];
-  /** The command's output. */
-  run(test: ScriptCase): string;
-}
+import type { ScriptEnvironment } from "./script-environment.ts";
 
 /** A command whose output is not the expected one. */
 export interface ScriptMismatch {

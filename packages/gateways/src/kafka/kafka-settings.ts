@@ -1,0 +1,5 @@
+/** Settings that only Kafka's clients know. */
+export interface KafkaSettings {
+  /** Whether a topic is created when a client asks for it by name. */
+  readonly autoCreateTopics: boolean;
+}
