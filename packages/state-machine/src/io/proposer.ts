@@ -1,12 +1,24 @@
-import { CodedError, type Decision, type Deferred, refusalError } from "@stratalog/base";
+import {
+  BoundedQueue,
+  CodedError,
+  type Decision,
+  type Deferred,
+  deferred,
+  refusalError,
+} from "@stratalog/base";
 import type { Replication } from "@stratalog/raft-host";
 import { encodeEntry } from "../core/command-entry.ts";
 import { type ParkedAnswer, ParkedAnswers } from "../core/parked-answers.ts";
 import { DEFAULT_LIMITS, type StateMachineLimits, type StateMachineOptions } from "./options.ts";
-import { type Submission, SubmissionQueue } from "./submission-queue.ts";
 
 /** A new leader takes commands only once its first entry is applied. It polls at this interval. */
 const READY_RETRY_MS = 5;
+
+/** One command and the promise of its answer. */
+interface Submission<Command, Response> {
+  readonly command: Command;
+  readonly answer: Deferred<Response>;
+}
 
 /**
  * The leader's side of a state machine: a command's handler decides on records (changes of the
@@ -16,7 +28,7 @@ const READY_RETRY_MS = 5;
 export class Proposer<State, Command, StateRecord, Response> {
   readonly #options: StateMachineOptions<State, Command, StateRecord, Response>;
   readonly #limits: StateMachineLimits;
-  readonly #queue: SubmissionQueue<Command, Response>;
+  readonly #queue: BoundedQueue<Submission<Command, Response>>;
   readonly #parked = new ParkedAnswers();
   readonly #appliedState: () => State;
   /** The state after all proposed entries; undefined when every one is applied. */
@@ -31,7 +43,7 @@ export class Proposer<State, Command, StateRecord, Response> {
   ) {
     this.#options = options;
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
-    this.#queue = new SubmissionQueue(this.#limits.submissionsMax);
+    this.#queue = new BoundedQueue(this.#limits.submissionsMax);
     this.#appliedState = appliedState;
   }
 
@@ -42,9 +54,10 @@ export class Proposer<State, Command, StateRecord, Response> {
   submit(command: Command): Promise<Response> {
     if (this.#isClosed) return Promise.reject(this.#closed());
     if (this.#group?.role !== "leader") return Promise.reject(this.#notLeader());
-    const answer = this.#queue.push(command);
+    const answer = deferred<Response>();
+    const hasRoom = this.#queue.push({ command, answer });
     this.#schedule();
-    return answer;
+    return hasRoom ? answer.promise : Promise.reject(this.#queueFull());
   }
 
   /** Releases the answers of an applied entry. */
@@ -61,14 +74,20 @@ export class Proposer<State, Command, StateRecord, Response> {
   onLeadershipLost(): void {
     this.#speculative = undefined;
     this.#parked.rejectAll();
-    this.#queue.rejectAll(() => this.#notLeader());
+    this.#rejectQueued(() => this.#notLeader());
   }
 
   close(): void {
     this.#isClosed = true;
     this.#speculative = undefined;
     this.#parked.rejectAll();
-    this.#queue.rejectAll(() => this.#closed());
+    this.#rejectQueued(() => this.#closed());
+  }
+
+  #rejectQueued(error: () => CodedError): void {
+    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
+      next.answer.reject(error());
+    }
   }
 
   #schedule(): void {
@@ -84,7 +103,7 @@ export class Proposer<State, Command, StateRecord, Response> {
     const group = this.#group;
     if (this.#isClosed || this.#queue.length === 0) return;
     if (group?.role !== "leader") {
-      this.#queue.rejectAll(() => this.#notLeader());
+      this.#rejectQueued(() => this.#notLeader());
       return;
     }
     if (!group.isLeaderReady) {
@@ -207,6 +226,11 @@ export class Proposer<State, Command, StateRecord, Response> {
       "OUTCOME_UNKNOWN",
       `leadership of ${name} moved while the command was in flight; it may have been carried out`,
     );
+  }
+
+  #queueFull(): CodedError {
+    const message = `${this.#queue.limit} commands wait already; try again a little later`;
+    return new CodedError("THROTTLED", message);
   }
 
   #overloaded(): CodedError {
