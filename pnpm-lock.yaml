@@ -640,36 +640,21 @@ importers:
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
-      '@stratalog/broker':
-        specifier: workspace:*
-        version: link:../broker
       '@stratalog/client':
         specifier: workspace:*
         version: link:../client
-      '@stratalog/groups':
-        specifier: workspace:*
-        version: link:../groups
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../log-store
-      '@stratalog/metadata':
-        specifier: workspace:*
-        version: link:../metadata
       '@stratalog/partition':
         specifier: workspace:*
         version: link:../partition
-      '@stratalog/protocol':
-        specifier: workspace:*
-        version: link:../protocol
       '@stratalog/raft-host':
         specifier: workspace:*
         version: link:../raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
-      '@stratalog/state-machine':
-        specifier: workspace:*
-        version: link:../state-machine
       raft-ts:
         specifier: workspace:*
         version: link:../raft-ts
