@@ -326,6 +326,9 @@ importers:
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
+      '@stratalog/coordinators':
+        specifier: workspace:*
+        version: link:../coordinators
       '@stratalog/gateways':
         specifier: workspace:*
         version: link:../gateways
@@ -368,12 +371,6 @@ importers:
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
-      raft-ts:
-        specifier: workspace:*
-        version: link:../raft-ts
-      re2js:
-        specifier: 'catalog:'
-        version: 2.10.0
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -478,6 +475,30 @@ importers:
       preact:
         specifier: 'catalog:'
         version: 11.3.0
+
+  packages/coordinators:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/groups':
+        specifier: workspace:*
+        version: link:../groups
+      '@stratalog/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@stratalog/raft-host':
+        specifier: workspace:*
+        version: link:../raft-host
+      '@stratalog/services':
+        specifier: workspace:*
+        version: link:../services
+      '@stratalog/state-machine':
+        specifier: workspace:*
+        version: link:../state-machine
+      re2js:
+        specifier: 'catalog:'
+        version: 2.10.0
 
   packages/gateways:
     dependencies:

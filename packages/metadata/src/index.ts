@@ -19,6 +19,7 @@ export {
 } from "./core/feature-level.ts";
 export * from "./core/broker-state.ts";
 export * from "./core/image.ts";
+export { type ClusterView, MetadataView } from "./core/metadata-view.ts";
 export * from "./core/placed-group.ts";
 export * from "./core/replica-set.ts";
 export { type MetadataRecord, metadataRecordShape } from "./core/records.ts";

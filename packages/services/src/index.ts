@@ -28,7 +28,7 @@ export type * from "./ports/group-coordinator.ts";
 export type { GroupOffset } from "./ports/group-offset.ts";
 export type * from "./ports/health.ts";
 export type { Availability } from "./cluster/availability.ts";
-export type * from "./ports/polled-groups.ts";
+export type * from "./ports/kafka-groups.ts";
 export type * from "./ports/repairs.ts";
 export type * from "./ports/replica-lookup.ts";
 export type { ServiceMetrics } from "./ports/service-metrics.ts";

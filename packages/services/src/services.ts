@@ -1,22 +1,22 @@
 import { type BrokerId, ByteBudget, type Clock, type Random, type Timers } from "@stratalog/base";
 import { type AccessControl, createAccessControl } from "./access/access-control.ts";
 import { BrokerService } from "./cluster/broker-service.ts";
+import { ClusterService } from "./cluster/cluster-service.ts";
 import { ConnectedClients } from "./cluster/connected-clients.ts";
 import { DrainService } from "./cluster/drain-service.ts";
 import { ElectionService } from "./cluster/election-service.ts";
-import { ClusterService } from "./cluster/cluster-service.ts";
 import { RepairService } from "./cluster/repair-service.ts";
 import { SettingsService } from "./cluster/settings-service.ts";
 import { FetchService } from "./fetch/fetch-service.ts";
 import { OffsetsService } from "./fetch/offsets-service.ts";
 import { RecodedReads } from "./fetch/recoded-reads.ts";
 import { GroupService } from "./groups/group-service.ts";
-import { PolledGroupService } from "./groups/polled-group-service.ts";
+import { KafkaGroupService } from "./groups/kafka-group-service.ts";
 import type { AccessHost } from "./ports/access-host.ts";
-import type { BrokerFacts } from "./ports/broker-facts.ts";
 import type { BatchRecoder } from "./ports/batch-recoder.ts";
-import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
+import type { BrokerFacts } from "./ports/broker-facts.ts";
 import type { ClusterUpgrade } from "./ports/cluster-upgrade.ts";
+import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
 import type { Drains } from "./ports/drains.ts";
 import type { PreferredElections } from "./ports/elections.ts";
 import type { GroupCoordinator } from "./ports/group-coordinator.ts";
@@ -68,7 +68,7 @@ export interface Services extends AccessControl {
   readonly recodedReads: RecodedReads;
   readonly offsets: OffsetsService;
   readonly groups: GroupService;
-  readonly polledGroups: PolledGroupService;
+  readonly kafkaGroups: KafkaGroupService;
   readonly topics: TopicService;
   readonly topicConfig: TopicConfigService;
   /** For what a gateway refuses before it can ask a service. */
@@ -121,7 +121,7 @@ export function createServices(options: ServicesOptions): Services {
     recodedReads,
     offsets: new OffsetsService(finder),
     groups: new GroupService({ access, metadata, coordinator: options.coordinator }),
-    polledGroups: new PolledGroupService({ access, coordinator: options.coordinator }),
+    kafkaGroups: new KafkaGroupService({ access, coordinator: options.coordinator }),
     topics: new TopicService({ ...topicOptions, topicConfig, finder }),
     topicConfig,
     topicRefusals: refusals,

@@ -12,15 +12,14 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import { type ControllerCommand, LEVEL } from "@stratalog/metadata";
+import { type ClusterView, type ControllerCommand, LEVEL } from "@stratalog/metadata";
+import type { Controller } from "@stratalog/services";
 import {
   CONTROLLER_HEARTBEAT,
   type Heartbeat,
   HEARTBEAT_RELAY,
   heartbeatAnswerShape,
 } from "./broker-sessions.ts";
-import type { ControllerClient } from "./controller-client.ts";
-import type { ClusterView } from "./metadata-view.ts";
 import type { Calls } from "./peer-calls.ts";
 
 /** Registration of a broker with the controller. */
@@ -30,7 +29,7 @@ export type RegistrationFields = Omit<
 >;
 
 export interface BrokerRegistrationOptions {
-  readonly client: ControllerClient;
+  readonly client: Controller;
   readonly view: ClusterView;
   readonly voters: () => readonly BrokerId[];
   readonly calls: Calls;

@@ -17,17 +17,10 @@ import {
   type ControllerResponse,
   type ControllerResponseOf,
 } from "@stratalog/metadata";
+import type { Controller } from "@stratalog/services";
 import { asControllerError, CONTROLLER_RELAY, CONTROLLER_SUBMIT } from "./controller-server.ts";
 import type { ControllerReplica } from "./metadata-machine.ts";
 import type { Calls } from "./peer-calls.ts";
-
-/** Access to the controller from any broker. */
-export interface ControllerClient {
-  submit<C extends ControllerCommand>(
-    command: C,
-    options: { readonly timeoutMs: number },
-  ): Promise<ControllerResponseOf<C>>;
-}
 
 /**
  * Limit of one attempt: a controller that is cut off does not answer, and another may have taken
@@ -68,7 +61,7 @@ export interface ControllerClientOptions {
  * Finds the controller and retries commands that had no effect. Reports an unknown outcome when a
  * command may have had one.
  */
-export class RetryingControllerClient implements ControllerClient {
+export class RetryingControllerClient implements Controller {
   readonly #options: ControllerClientOptions;
   /** The broker that gets the next attempt. */
   #target: BrokerId;

@@ -7,19 +7,23 @@ import type {
   Random,
   Timers,
 } from "@stratalog/base";
+import { type ClusterView, MetadataView } from "@stratalog/metadata";
 import type { GroupListener, Replication } from "@stratalog/raft-host";
-import { ReplicatedStateMachine, StateSnapshotStore } from "@stratalog/state-machine";
+import type { Controller } from "@stratalog/services";
+import {
+  ReplicatedStateMachine,
+  type StateLog,
+  StateSnapshotStore,
+} from "@stratalog/state-machine";
 import { BrokerRegistrar, type RegistrationFields } from "./broker-registration.ts";
 import { BrokerSessions, type BrokerSessionsOptions, serveHeartbeats } from "./broker-sessions.ts";
-import { type ControllerClient, RetryingControllerClient } from "./controller-client.ts";
+import { RetryingControllerClient } from "./controller-client.ts";
 import { serveController } from "./controller-server.ts";
 import { FeatureLevelGate, type FeatureLevelMark } from "./feature-level-gate.ts";
 import { MetadataFeed } from "./metadata-feed.ts";
 import { MetadataFollower } from "./metadata-follower.ts";
 import { type ControllerReplica, leadingMetadataMachine } from "./metadata-machine.ts";
-import { type ClusterView, MetadataView } from "./metadata-view.ts";
 import type { Calls } from "./peer-calls.ts";
-import type { StateLog } from "./state-log.ts";
 
 /** Keys of the snapshot of the controller's replica. */
 export const CONTROLLER_PREFIX = "controller";
@@ -66,7 +70,7 @@ export interface HostedController {
  */
 export class ControllerNode {
   readonly view: ClusterView;
-  readonly client: ControllerClient;
+  readonly client: Controller;
   readonly #options: ControllerNodeOptions;
   readonly #view = new MetadataView();
   readonly #feed: MetadataFeed;

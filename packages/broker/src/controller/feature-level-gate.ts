@@ -1,6 +1,5 @@
 import { type BrokerId, CodedError, type FeatureLevels } from "@stratalog/base";
-import { type MetadataImage, refuseBuild } from "@stratalog/metadata";
-import type { MetadataView } from "./metadata-view.ts";
+import { type MetadataImage, type MetadataView, refuseBuild } from "@stratalog/metadata";
 
 /** Durable record of the highest feature level in a broker's files. */
 export interface FeatureLevelMark {

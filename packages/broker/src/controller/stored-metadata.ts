@@ -6,9 +6,14 @@ import {
   type Timers,
   unreadable,
 } from "@stratalog/base";
-import { emptyImage, LEVEL, metadataFormat, type MetadataImage } from "@stratalog/metadata";
+import {
+  type ClusterView,
+  emptyImage,
+  LEVEL,
+  metadataFormat,
+  type MetadataImage,
+} from "@stratalog/metadata";
 import { StateSnapshotStore } from "@stratalog/state-machine";
-import type { ClusterView } from "./metadata-view.ts";
 
 /** Keys of the metadata that every broker stores. */
 export const STORED_METADATA_PREFIX = "metadata";

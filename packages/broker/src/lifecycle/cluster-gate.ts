@@ -182,10 +182,10 @@ class CoordinatorGate implements GroupCoordinator {
     return this.#use((coordinator) => coordinator.findCoordinator(groupId, options));
   }
 
-  get polled() {
+  get kafkaGroups() {
     const current = this.#current();
     if (current === undefined) throw noCoordinator();
-    return current.polled;
+    return current.kafkaGroups;
   }
 
   openSession(send: Parameters<GroupCoordinator["openSession"]>[0]): MemberSession {

@@ -1,24 +1,23 @@
 import { type BrokerId, CONTROLLER_GROUP, type DirectoryId } from "@stratalog/base";
+import { forgetCoordinator, GroupCoordinators } from "@stratalog/coordinators";
 import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
-import { openCleaner } from "../cleaner/open-cleaner.ts";
-import { replicaCleaning } from "../cleaner/replica-cleaning.ts";
-import { forgetCoordinator } from "../coordinator/coordinator-replica.ts";
-import { GroupCoordinators } from "../coordinator/group-coordinators.ts";
-import { openCopies } from "../copy/open-copies.ts";
-import { FullDisks } from "../replicas/full-disks.ts";
-import { LeaderGossip } from "../replicas/leader-gossip.ts";
-import type { LedGroup } from "../replicas/led-groups.ts";
-import { LeadershipLog } from "../replicas/leadership-log.ts";
-import { LogStartGossip } from "../replicas/log-start-gossip.ts";
-import { forgetPartition, partitionOpener } from "../replicas/open-partition.ts";
-import { ReplicaRegistry } from "../replicas/replica-registry.ts";
 import {
   type Drains,
   type PreferredElections,
   type Repairs,
   underReplicatedCount,
 } from "@stratalog/services";
+import { openCleaner } from "../cleaner/open-cleaner.ts";
+import { replicaCleaning } from "../cleaner/replica-cleaning.ts";
+import { openCopies } from "../copy/open-copies.ts";
+import { FullDisks } from "../replicas/full-disks.ts";
+import { LeaderGossip } from "../replicas/leader-gossip.ts";
+import { LeadershipLog } from "../replicas/leadership-log.ts";
+import type { LedGroup } from "../replicas/led-groups.ts";
+import { LogStartGossip } from "../replicas/log-start-gossip.ts";
+import { forgetPartition, partitionOpener } from "../replicas/open-partition.ts";
+import { ReplicaRegistry } from "../replicas/replica-registry.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 import type { OpenController } from "./controller-group.ts";

@@ -1,7 +1,6 @@
 import type { BrokerId, KeyValueStore, Logger } from "@stratalog/base";
-import type { BuildClaim } from "@stratalog/metadata";
+import type { BuildClaim, ClusterView } from "@stratalog/metadata";
 import type { ControllerNode } from "../controller/controller-node.ts";
-import type { ClusterView } from "../controller/metadata-view.ts";
 import type { Calls } from "../controller/peer-calls.ts";
 import type { Environment } from "../environment.ts";
 import { BrokerUpgrade } from "../upgrade/cluster-upgrade.ts";

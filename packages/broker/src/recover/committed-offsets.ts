@@ -1,4 +1,5 @@
 import type { GroupNumber } from "@stratalog/base";
+import { snapshotPrefix } from "@stratalog/coordinators";
 import {
   emptyGroups,
   type GroupRecord,
@@ -10,7 +11,6 @@ import {
 } from "@stratalog/groups";
 import { frameCodec } from "@stratalog/log-store";
 import { entryPayloadOf, replayWholeLog, StateSnapshotStore } from "@stratalog/state-machine";
-import { snapshotPrefix } from "../coordinator/coordinator-replica.ts";
 import type { SurveyedOffset } from "./directory-survey.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
 

@@ -9,6 +9,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import {
+  type ClusterView,
   controllerGroup,
   emptyImage,
   type MetadataImage,
@@ -17,8 +18,7 @@ import {
   targetReplicas,
 } from "@stratalog/metadata";
 import type { MemberStep, RaftGroup } from "@stratalog/raft-host";
-import type { ControllerClient } from "../controller/controller-client.ts";
-import type { ClusterView } from "../controller/metadata-view.ts";
+import type { Controller } from "@stratalog/services";
 import type { GossipChannel } from "../replicas/leader-gossip.ts";
 import { ReadyReplicas } from "./ready-replicas.ts";
 
@@ -27,7 +27,7 @@ const SUBMIT_TIMEOUT_MS = 5_000;
 
 interface MemberChangesOptions {
   readonly view: ClusterView;
-  readonly client: ControllerClient;
+  readonly client: Controller;
   /** The replica of a group that runs here, the controller's included. */
   raftGroupOf(group: GroupNumber): RaftGroup | undefined;
   readonly channel: GossipChannel;

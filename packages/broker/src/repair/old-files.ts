@@ -1,7 +1,6 @@
 import type { BrokerId, Clock, GroupNumber, Logger, Timer, Timers } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
-import { allGroups, type PlacedGroup, replicaOn } from "@stratalog/metadata";
-import type { ClusterView } from "../controller/metadata-view.ts";
+import { allGroups, type ClusterView, type PlacedGroup, replicaOn } from "@stratalog/metadata";
 
 const INTERVAL_MS = { min: 1_000, max: 10_000 };
 

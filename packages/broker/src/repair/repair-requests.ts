@@ -7,9 +7,13 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import { brokerIdShape, reasonShape, refuseBeforeUpgrade } from "@stratalog/metadata";
+import {
+  brokerIdShape,
+  type ClusterView,
+  reasonShape,
+  refuseBeforeUpgrade,
+} from "@stratalog/metadata";
 import type { Leaders, RepairRequest, Repairs, RepairsView } from "@stratalog/services";
-import type { ClusterView } from "../controller/metadata-view.ts";
 import type { Calls } from "../controller/peer-calls.ts";
 import { jsonCall } from "./json-call.ts";
 

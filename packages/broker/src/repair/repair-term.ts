@@ -7,6 +7,7 @@ import {
 } from "@stratalog/base";
 import {
   allGroups,
+  type ClusterView,
   type ControllerCommand,
   type MetadataImage,
   planRepairs,
@@ -16,10 +17,8 @@ import {
   waitingChange,
   wantCommand,
 } from "@stratalog/metadata";
-import type { RepairRequest, RepairsView } from "@stratalog/services";
+import type { Controller, RepairRequest, RepairsView } from "@stratalog/services";
 import type { RepairConfig } from "../config/broker-config.ts";
-import type { ControllerClient } from "../controller/controller-client.ts";
-import type { ClusterView } from "../controller/metadata-view.ts";
 import type { Calls } from "../controller/peer-calls.ts";
 import { type BrokerReport, REPAIR_REPORT } from "./broker-report.ts";
 import { type HealthRules, HealthWatch, knownBrokers } from "./health-watch.ts";
@@ -31,7 +30,7 @@ export interface RepairTermOptions {
   readonly config: RepairConfig;
   readonly rules: HealthRules;
   readonly view: ClusterView;
-  readonly client: ControllerClient;
+  readonly client: Controller;
   readonly calls: Calls;
   readonly clock: Clock;
   readonly logger: Logger;

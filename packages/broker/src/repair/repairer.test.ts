@@ -1,10 +1,9 @@
 import { encodeJson, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { LEVEL } from "@stratalog/metadata";
+import { type ClusterView, LEVEL } from "@stratalog/metadata";
 import { modelOf } from "@stratalog/metadata/testing";
+import type { Controller } from "@stratalog/services";
 import { expect, test } from "vitest";
-import type { ControllerClient } from "../controller/controller-client.ts";
-import type { ClusterView } from "../controller/metadata-view.ts";
 import type { Calls } from "../controller/peer-calls.ts";
 import { Repairer } from "./repairer.ts";
 
@@ -42,7 +41,7 @@ async function quietController() {
     config: { afterMs: -1, movesMax: 1, bytesPerSecond: 1, keepFilesMs: 0, isBalancing: false },
     rules: { lostAfterMs: 900_000, steadyAfterMs: 0, maintenanceLeftMs: () => 0 },
     view: view as unknown as ClusterView,
-    client: {} as ControllerClient,
+    client: {} as Controller,
     calls: { call } as unknown as Calls,
     clock: time,
     timers: time,

@@ -6,15 +6,19 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import type { BrokerSupport, MetadataImage, UpgradeReadiness } from "@stratalog/metadata";
+import type {
+  BrokerSupport,
+  ClusterView,
+  MetadataImage,
+  UpgradeReadiness,
+} from "@stratalog/metadata";
 import type {
   ClusterUpgrade,
+  Controller,
   UpgradeChange,
   UpgradeCommand,
   UpgradeView,
 } from "@stratalog/services";
-import type { ControllerClient } from "../controller/controller-client.ts";
-import type { ClusterView } from "../controller/metadata-view.ts";
 import type { Calls } from "../controller/peer-calls.ts";
 import type { KnownBuilds } from "./known-builds.ts";
 import { exchangeNotes, type VoterNotes } from "./voter-notes.ts";
@@ -24,7 +28,7 @@ const VIEW_MS = 20;
 
 export interface BrokerUpgradeOptions {
   readonly view: ClusterView;
-  readonly client: ControllerClient;
+  readonly client: Controller;
   readonly calls: Calls;
   /** Voters of the controller. */
   readonly voters: () => readonly BrokerId[];

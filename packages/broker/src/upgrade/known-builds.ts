@@ -1,6 +1,10 @@
 import { type BrokerId, brokerId, FIRST_FEATURE_LEVELS, type Shaped, shape } from "@stratalog/base";
-import { type BuildClaim, type UpgradeReadiness, upgradeReadiness } from "@stratalog/metadata";
-import type { ClusterView } from "../controller/metadata-view.ts";
+import {
+  type BuildClaim,
+  type ClusterView,
+  type UpgradeReadiness,
+  upgradeReadiness,
+} from "@stratalog/metadata";
 import { startNumberOf } from "../directory/incarnation.ts";
 
 /** What one run of a broker's process supports, as brokers tell it to each other. */

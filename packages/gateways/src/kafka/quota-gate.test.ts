@@ -1,6 +1,6 @@
 import { fetchApi, heartbeatApi, produceApi } from "@stratalog/kafka-protocol";
 import { testBatch } from "@stratalog/partition/testing";
-import { fakePolledGroups } from "@stratalog/services/testing";
+import { fakeKafkaGroups } from "@stratalog/services/testing";
 import { expect, it } from "vitest";
 import { QuotaGate } from "./quota-gate.ts";
 import { fetchOfOrders, startSecuredKafkaPort } from "../testing/secured-kafka-port.ts";
@@ -17,7 +17,7 @@ function produce(client: WireClient) {
 /** A port whose user may move one batch a second, and is `debtSeconds` over that. */
 async function startInDebt(rate: "produce" | "fetch", debtSeconds: number) {
   const port = await startSecuredKafkaPort();
-  port.coordinator.polled = fakePolledGroups({ heartbeat: async () => ({ ok: true }) });
+  port.coordinator.kafkaGroups = fakeKafkaGroups({ heartbeat: async () => ({ ok: true }) });
   const principal = await port.secured.user("adm", { quota: { [rate]: BATCH_BYTES } });
   const client = await port.connectAs("adm", "write topic *", "read topic *", "read group *");
   port.services.quotas.charge(principal, rate, (2 + debtSeconds) * BATCH_BYTES);

@@ -204,8 +204,8 @@ describe("a right that is taken away", () => {
       "read group billing",
     );
     const left: string[] = [];
-    coordinator.polled = {
-      ...coordinator.polled,
+    coordinator.kafkaGroups = {
+      ...coordinator.kafkaGroups,
       subscriptionOf: () => ({ topics: ["orders"], prefixes: [] }) as never,
       heartbeat: async () => ({ ok: true }),
       leave: async (_group, [member]) => [{ ok: left.push(`${member?.memberId}`) > 0 } as never],
@@ -214,9 +214,9 @@ describe("a right that is taken away", () => {
         return { ok: true, memberId, memberEpoch: 1, heartbeatIntervalMs: 1, assigned: [] };
       },
     };
-    await services.polledGroups.heartbeat("billing", { memberId: "classic" } as never, call);
+    await services.kafkaGroups.heartbeat("billing", { memberId: "classic" } as never, call);
     const client = { groupId: "billing", clientId: "", clientAddress: "" };
-    await services.polledGroups.poll({ ...client, memberId: "consumer", step: 1 }, call);
+    await services.kafkaGroups.poll({ ...client, memberId: "consumer", step: 1 }, call);
     await secured.user("billing", { revoked: grantsOf("read topic orders") });
     expect(left).toEqual(["consumer"]);
     await secured.user("billing", { isEnabled: false });

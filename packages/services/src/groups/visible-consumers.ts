@@ -1,5 +1,5 @@
 import type { GroupDetails } from "../ports/group-coordinator.ts";
-import type { Base64, ClassicDetails } from "../ports/polled-groups.ts";
+import type { Base64, ClassicDetails } from "../ports/kafka-groups.ts";
 
 /**
  * A group of Kafka's consumers without the topics that a caller may not see. Subscriptions and

@@ -7,7 +7,7 @@
 import type { BrokerId, CodedError } from "@stratalog/base";
 import type { ClassicPhase, NamedPartitions } from "@stratalog/groups";
 import type { GroupOffset } from "./group-offset.ts";
-import type { PolledGroups } from "./polled-groups.ts";
+import type { KafkaGroups } from "./kafka-groups.ts";
 
 export type { NamedPartitions };
 
@@ -173,5 +173,5 @@ export interface GroupCoordinator {
    * Groups for Kafka's clients, which poll. Reading this property throws COORDINATOR_NOT_AVAILABLE
    * until the broker has entered its cluster.
    */
-  readonly polled: PolledGroups;
+  readonly kafkaGroups: KafkaGroups;
 }

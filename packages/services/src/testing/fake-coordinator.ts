@@ -11,14 +11,14 @@ import type {
 } from "../ports/group-coordinator.ts";
 
 import type { GroupOffset } from "../ports/group-offset.ts";
-import { fakePolledGroups } from "./fake-polled-groups.ts";
+import { fakeKafkaGroups } from "./fake-kafka-groups.ts";
 
 /** A coordinator that records its calls and sends the answers that a test sets. */
 export class FakeCoordinator implements GroupCoordinator {
   readonly received: MemberMessage[] = [];
   readonly commits: CommitRequest[] = [];
   /** Answers to members without a stream. */
-  polled = fakePolledGroups({});
+  kafkaGroups = fakeKafkaGroups({});
   closedCount = 0;
   coordinator: BrokerId = brokerId(1);
   /** Answers of sessions. By default joins are welcomed and commits succeed. */

@@ -33,7 +33,7 @@ import {
   produceApi,
 } from "@stratalog/kafka-protocol";
 import { testBatch } from "@stratalog/partition/testing";
-import { fakePolledGroups, grantsOf } from "@stratalog/services/testing";
+import { fakeKafkaGroups, grantsOf } from "@stratalog/services/testing";
 import { expect, it } from "vitest";
 import {
   ALL_TOPICS,
@@ -130,7 +130,7 @@ function askById(client: WireClient, topicId: string) {
 
 it("every answer about a hidden topic stays the same when the topic is deleted", async () => {
   await using port = await startSecuredKafkaPort();
-  port.coordinator.polled = fakePolledGroups({ deleteOffsets: async () => [] });
+  port.coordinator.kafkaGroups = fakeKafkaGroups({ deleteOffsets: async () => [] });
   const client = await port.connectAs("adm", "read group *", "manage group *", "describe cluster");
   const topicId = port.cluster.image.topicIds.get(name)!;
   const ask = async () => ({
@@ -194,7 +194,7 @@ it("a producer is shown its operations, and creates no topic by asking for it", 
 it("a commit stores the topics that may be read, and all offsets leave out hidden ones", async () => {
   await using port = await startSecuredKafkaPort();
   const stored: string[] = [];
-  port.coordinator.polled = fakePolledGroups({
+  port.coordinator.kafkaGroups = fakeKafkaGroups({
     commitEach: async ({ offsets }) => {
       stored.push(...offsets.map(({ topic }) => topic));
       return offsets.map((offset) => ({ ...offset, refusal: undefined }));
@@ -215,7 +215,7 @@ it("a commit stores the topics that may be read, and all offsets leave out hidde
 
 it("a member that loses a topic is refused at its next heartbeat, and can still leave", async () => {
   await using port = await startSecuredKafkaPort();
-  port.coordinator.polled = fakePolledGroups({
+  port.coordinator.kafkaGroups = fakeKafkaGroups({
     subscriptionOf: () => ({ topics: [], pattern: "pay-.*" }),
     poll: async ({ memberId }) => ({
       ok: true,
@@ -242,7 +242,7 @@ it("a member that loses a topic is refused at its next heartbeat, and can still 
 
 it("a join that waits is refused when its user loses the group", async () => {
   await using port = await startSecuredKafkaPort();
-  port.coordinator.polled = fakePolledGroups({
+  port.coordinator.kafkaGroups = fakeKafkaGroups({
     join: (_groupId, _request, signal) =>
       new Promise((_resolve, reject) => {
         signal.addEventListener("abort", () => reject(new Error("aborted")));

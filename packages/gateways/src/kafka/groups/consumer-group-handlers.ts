@@ -33,7 +33,7 @@ export const consumerGroupHeartbeatHandler = kafkaHandler(
   async (request, call) => {
     const nothing = { memberEpoch: 0, heartbeatIntervalMs: 0 };
     try {
-      const answer = await call.services.polledGroups.poll(pollFromWire(request, call), call);
+      const answer = await call.services.kafkaGroups.poll(pollFromWire(request, call), call);
       if (!answer.ok) {
         const { code, message } = answer;
         return { ...nothing, errorCode: groupErrorOf(code), errorMessage: message };
@@ -54,7 +54,7 @@ export const consumerGroupDescribeHandler = kafkaHandler(
   async (request, call) => {
     const groups = distinct(request.groupIds).map(async (groupId): Promise<Described> => {
       try {
-        const classic = await call.services.polledGroups.describeClassic(groupId, call);
+        const classic = await call.services.kafkaGroups.describeClassic(groupId, call);
         if (classic !== undefined) {
           const errorMessage = `the members of group ${groupId} assign the partitions themselves`;
           const errorCode = KAFKA_ERRORS.GROUP_ID_NOT_FOUND;

@@ -52,7 +52,7 @@ export const describeGroupsHandler = kafkaHandler(
   async (request, call) => {
     const groups = distinct(request.groups).map(async (groupId): Promise<DescribedGroup> => {
       try {
-        const details = await call.services.polledGroups.describeClassic(groupId, call);
+        const details = await call.services.kafkaGroups.describeClassic(groupId, call);
         // A group that is unknown or not classic is reported as "Dead", without an error.
         return details === undefined
           ? withoutMembers(groupId, "Dead", KAFKA_ERRORS.NONE)

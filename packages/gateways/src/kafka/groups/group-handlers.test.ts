@@ -13,8 +13,8 @@ import {
   offsetFetchApi,
   syncGroupApi,
 } from "@stratalog/kafka-protocol";
-import type { JoinAnswer, PolledGroups } from "@stratalog/services";
-import { fakePolledGroups, type PolledCall } from "@stratalog/services/testing";
+import type { JoinAnswer, KafkaGroups } from "@stratalog/services";
+import { fakeKafkaGroups, type KafkaGroupsCall } from "@stratalog/services/testing";
 import { describe, expect, it } from "vitest";
 import { BEFORE_TIMEOUTS, startKafkaPort } from "../../testing/running-kafka-port.ts";
 import type { WireClient } from "../../testing/wire-client.ts";
@@ -25,11 +25,11 @@ const moved = new CodedError("NOT_COORDINATOR", "broker 2 coordinates the group"
 
 /** A connection to a port whose coordinator gives these answers. */
 async function connect(
-  answers: Partial<PolledGroups>,
-): Promise<{ readonly client: WireClient; readonly calls: PolledCall[] } & AsyncDisposable> {
+  answers: Partial<KafkaGroups>,
+): Promise<{ readonly client: WireClient; readonly calls: KafkaGroupsCall[] } & AsyncDisposable> {
   const port = await startKafkaPort();
-  const calls: PolledCall[] = [];
-  port.coordinator.polled = fakePolledGroups(answers, calls);
+  const calls: KafkaGroupsCall[] = [];
+  port.coordinator.kafkaGroups = fakeKafkaGroups(answers, calls);
   const client = await port.connect();
   return { client, calls, [Symbol.asyncDispose]: () => port[Symbol.asyncDispose]() };
 }
@@ -245,7 +245,7 @@ it("tools see both types of groups, each where Kafka shows it", async () => {
     members: [],
   } as const;
   await using port = await startKafkaPort();
-  port.coordinator.polled = fakePolledGroups({
+  port.coordinator.kafkaGroups = fakeKafkaGroups({
     describeClassic: (id) => Promise.resolve(id === groupId ? details : undefined),
   });
   port.coordinator.listGroups = () =>

@@ -35,7 +35,7 @@ export const joinGroupHandler = kafkaHandler(joinGroupApi, "joinGroup", async (r
     canSkipAssignment: version >= SKIP_ASSIGNMENT_SINCE,
   };
   try {
-    const answer = await call.services.polledGroups.join(groupId, join, call);
+    const answer = await call.services.kafkaGroups.join(groupId, join, call);
     if (answer.ok) return joinedToWire(answer);
     return failed(groupErrorOf(answer.code), answer.memberId ?? request.memberId, call);
   } catch (error) {

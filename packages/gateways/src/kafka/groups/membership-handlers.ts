@@ -14,7 +14,7 @@ const LIST_SINCE = 3;
 export const heartbeatHandler = kafkaHandler(heartbeatApi, "joinGroup", async (request, call) => {
   const member = { ...memberIdentity(request), generation: request.generationId };
   try {
-    const answer = await call.services.polledGroups.heartbeat(request.groupId, member, call);
+    const answer = await call.services.kafkaGroups.heartbeat(request.groupId, member, call);
     return { errorCode: errorCodeOf(answer) };
   } catch (error) {
     return { errorCode: coordinatorErrorOf(error, call) };
@@ -27,7 +27,7 @@ export const leaveGroupHandler = kafkaHandler(leaveGroupApi, "joinGroup", async 
   const named = isList ? request.members : [{ memberId: request.memberId, groupInstanceId: null }];
   try {
     const members = named.map(memberIdentity);
-    const answers = await call.services.polledGroups.leave(request.groupId, members, call);
+    const answers = await call.services.kafkaGroups.leave(request.groupId, members, call);
     const codes = answers.map(errorCodeOf);
     const [first = KAFKA_ERRORS.NONE] = codes;
     if (!isList) return { errorCode: first };

@@ -28,7 +28,7 @@ export const offsetCommitHandler = kafkaHandler(
     );
     try {
       const commit = { groupId, committer: { ...memberIdentity(request), generation }, offsets };
-      const outcomes = await call.services.polledGroups.commitEach(commit, call);
+      const outcomes = await call.services.kafkaGroups.commitEach(commit, call);
       return { topics: outcomesToWire(topics, outcomes) };
     } catch (error) {
       return { topics: allToWire(topics, coordinatorErrorOf(error, call)) };
@@ -47,7 +47,7 @@ export const offsetDeleteHandler = kafkaHandler(
       partitions: partitions.map(({ partitionIndex }) => partitionIndex),
     }));
     try {
-      const outcomes = await call.services.polledGroups.deleteOffsets(groupId, wanted, call);
+      const outcomes = await call.services.kafkaGroups.deleteOffsets(groupId, wanted, call);
       return { errorCode: KAFKA_ERRORS.NONE, topics: outcomesToWire(topics, outcomes) };
     } catch (error) {
       return { errorCode: coordinatorErrorOf(error, call), topics: [] };

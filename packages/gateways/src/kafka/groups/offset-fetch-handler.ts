@@ -57,7 +57,7 @@ async function fetchGroup(
   const partitions = topics === null ? "all" : partitionsOf(topics);
   const member = { memberId: (memberId ?? "") as MemberId, generation: memberEpoch };
   try {
-    const answer = await call.services.polledGroups.fetchOffsets(
+    const answer = await call.services.kafkaGroups.fetchOffsets(
       { groupId, partitions, ...(memberId === null || memberEpoch < 0 ? {} : { member }) },
       call,
     );

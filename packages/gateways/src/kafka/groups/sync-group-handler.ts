@@ -18,7 +18,7 @@ export const syncGroupHandler = kafkaHandler(syncGroupApi, "joinGroup", async (r
     })),
   };
   try {
-    const answer = await call.services.polledGroups.sync(groupId, sync, call);
+    const answer = await call.services.kafkaGroups.sync(groupId, sync, call);
     if (!answer.ok) return failed(groupErrorOf(answer.code));
     return {
       errorCode: KAFKA_ERRORS.NONE,

@@ -2,7 +2,7 @@ import type { MemberId } from "@stratalog/base";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { GroupCoordinator } from "../ports/group-coordinator.ts";
-import type { MemberPoll, PolledGroups } from "../ports/polled-groups.ts";
+import type { MemberPoll, KafkaGroups } from "../ports/kafka-groups.ts";
 import { reachOfExpression } from "./expression-reach.ts";
 
 /** Members that time out are not reported here, so the longest silent ones are forgotten. */
@@ -21,7 +21,7 @@ export interface PolledMember {
  * Takes members without a stream out of their groups when their users lose a right or the log-in.
  * Their partitions would otherwise stay unread until the session timeout.
  */
-export class PolledMembers {
+export class KafkaMembers {
   readonly #access: Access;
   readonly #coordinator: GroupCoordinator;
   /** In the order of their latest requests. */
@@ -49,25 +49,26 @@ export class PolledMembers {
 
   async #expelIfForbidden(key: string, member: PolledMember): Promise<void> {
     const { groupId, memberId, principal, isClassic } = member;
-    const { polled } = this.#coordinator;
-    const topics = isClassic ? [] : subscribedBy(member, polled);
+    const { kafkaGroups } = this.#coordinator;
+    const topics = isClassic ? [] : subscribedBy(member, kafkaGroups);
     const mayStay =
       !this.#access.isLockedOut(principal) &&
       this.#access.allows(principal, "joinGroup", groupId) &&
       topics.every((topic) => this.#access.allows(principal, "fetch", topic));
     if (mayStay) return;
     this.#members.delete(key);
-    if (isClassic) await polled.leave(groupId, [{ memberId: memberId as MemberId }]);
-    else await polled.poll({ groupId, memberId, clientId: "", clientAddress: "", step: "leave" });
+    if (isClassic) await kafkaGroups.leave(groupId, [{ memberId: memberId as MemberId }]);
+    else
+      await kafkaGroups.poll({ groupId, memberId, clientId: "", clientAddress: "", step: "leave" });
   }
 }
 
 /** A member's topics as names and `prefix*`. A heartbeat leaves out what has not changed. */
 export function subscribedBy(
   poll: Pick<MemberPoll, "groupId" | "memberId" | "topics" | "topicPattern">,
-  polled: PolledGroups,
+  kafkaGroups: KafkaGroups,
 ): readonly string[] {
-  const stored = polled.subscriptionOf(poll.groupId, poll.memberId);
+  const stored = kafkaGroups.subscriptionOf(poll.groupId, poll.memberId);
   const expression = poll.topicPattern ?? stored?.pattern ?? "";
   return [
     ...(poll.topics ?? stored?.topics ?? []),

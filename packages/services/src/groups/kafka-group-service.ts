@@ -19,11 +19,11 @@ import type {
   OffsetsRead,
   PlainAnswer,
   PollAnswer,
-  PolledGroups,
+  KafkaGroups,
   SyncAnswer,
-} from "../ports/polled-groups.ts";
+} from "../ports/kafka-groups.ts";
 import { checkGroupId } from "./group-service.ts";
-import { PolledMembers, subscribedBy } from "./polled-members.ts";
+import { KafkaMembers, subscribedBy } from "./kafka-members.ts";
 import { visibleConsumers } from "./visible-consumers.ts";
 
 type Caller = Pick<Call, "principal">;
@@ -34,21 +34,21 @@ type Caller = Pick<Call, "principal">;
  * mistake, such as an old generation, is returned in the answer; other failures reject with
  * CodedErrors.
  */
-export class PolledGroupService {
+export class KafkaGroupService {
   readonly #access: Access;
   readonly #coordinator: GroupCoordinator;
-  readonly #members: PolledMembers;
+  readonly #members: KafkaMembers;
 
   constructor(options: { readonly access: Access; readonly coordinator: GroupCoordinator }) {
     this.#access = options.access;
     this.#coordinator = options.coordinator;
-    this.#members = new PolledMembers(options.access, options.coordinator);
+    this.#members = new KafkaMembers(options.access, options.coordinator);
   }
 
   /** JoinGroup. Waits for the next generation; the call's signal ends the wait. */
   async join(groupId: string, request: JoinClassicGroup, call: Call): Promise<JoinAnswer> {
-    const answer = await this.#whileAllowed(groupId, call, (polled, signal) =>
-      polled.join(groupId, request, signal),
+    const answer = await this.#whileAllowed(groupId, call, (kafkaGroups, signal) =>
+      kafkaGroups.join(groupId, request, signal),
     );
     if (answer.ok) this.#note(groupId, answer, call, "classic");
     return answer;
@@ -56,8 +56,8 @@ export class PolledGroupService {
 
   /** SyncGroup. Waits for the leader's assignment; the call's signal ends the wait. */
   async sync(groupId: string, request: SyncClassic, call: Call): Promise<SyncAnswer> {
-    return await this.#whileAllowed(groupId, call, (polled, signal) =>
-      polled.sync(groupId, request, signal),
+    return await this.#whileAllowed(groupId, call, (kafkaGroups, signal) =>
+      kafkaGroups.sync(groupId, request, signal),
     );
   }
 
@@ -80,33 +80,33 @@ export class PolledGroupService {
    * to read all that the subscription can reach, so no hidden topic is ever assigned.
    */
   async poll(poll: MemberPoll, call: Caller): Promise<PollAnswer> {
-    const polled = this.#for(poll.groupId, "joinGroup", call);
+    const kafkaGroups = this.#for(poll.groupId, "joinGroup", call);
     if (poll.step !== "leave" && poll.step !== "pause") {
-      for (const topic of subscribedBy(poll, polled))
+      for (const topic of subscribedBy(poll, kafkaGroups))
         this.#access.demand(call.principal, "fetch", topic);
     }
-    const answer = await polled.poll(poll);
+    const answer = await kafkaGroups.poll(poll);
     if (answer.ok) this.#note(poll.groupId, answer, call, "consumer");
     return answer;
   }
 
   /** Commits offsets; each one succeeds or is refused independently. */
   async commitEach(commit: CommitEach, call: Caller): Promise<readonly OffsetOutcome[]> {
-    const polled = this.#for(commit.groupId, "commitOffsets", call);
+    const kafkaGroups = this.#for(commit.groupId, "commitOffsets", call);
     const { allowed: offsets, denied } = this.#byRight(commit.offsets, "fetch", call);
     const refused = denied.map(({ topic, partition }) => deniedOutcome(topic, partition));
     if (offsets.length === 0 && refused.length > 0) return refused;
-    return [...(await polled.commitEach({ ...commit, offsets })), ...refused];
+    return [...(await kafkaGroups.commitEach({ ...commit, offsets })), ...refused];
   }
 
   async fetchOffsets(query: OffsetQuery, call: Caller): Promise<OffsetsRead> {
     const { groupId, partitions, member } = query;
-    const polled = this.#for(groupId, "fetchOffsets", call);
+    const kafkaGroups = this.#for(groupId, "fetchOffsets", call);
     const named =
       partitions === "all" ? undefined : this.#byRight(partitions, "describeTopic", call);
     const offsets = await this.#coordinator.fetchOffsets(groupId, named?.allowed ?? "all");
     // Only after that read is a new coordinator sure to know the member.
-    const code = member && polled.refuseReader(groupId, member);
+    const code = member && kafkaGroups.refuseReader(groupId, member);
     if (code !== undefined) return { ok: false, code };
     return {
       ok: true,
@@ -120,12 +120,12 @@ export class PolledGroupService {
     partitions: readonly NamedPartitions[],
     call: Caller,
   ): Promise<readonly OffsetOutcome[]> {
-    const polled = this.#for(groupId, "deleteOffsets", call);
+    const kafkaGroups = this.#for(groupId, "deleteOffsets", call);
     const { allowed, denied } = this.#byRight(partitions, "fetch", call);
     const refused = denied.flatMap(({ topic, partitions: numbers }) =>
       numbers.map((partition) => deniedOutcome(topic, partition)),
     );
-    return [...(await polled.deleteOffsets(groupId, allowed)), ...refused];
+    return [...(await kafkaGroups.deleteOffsets(groupId, allowed)), ...refused];
   }
 
   /**
@@ -146,9 +146,9 @@ export class PolledGroupService {
   async #whileAllowed<Answer>(
     groupId: string,
     call: Call,
-    wait: (polled: PolledGroups, signal: AbortSignal) => Promise<Answer>,
+    wait: (kafkaGroups: KafkaGroups, signal: AbortSignal) => Promise<Answer>,
   ): Promise<Answer> {
-    const polled = this.#for(groupId, "joinGroup", call);
+    const kafkaGroups = this.#for(groupId, "joinGroup", call);
     const waiting = new AbortController();
     const abort = (): void => waiting.abort();
     const hasLostRight = (): boolean => !this.#access.allows(call.principal, "joinGroup", groupId);
@@ -158,7 +158,7 @@ export class PolledGroupService {
     call.signal.addEventListener("abort", abort);
     if (call.signal.aborted) abort();
     try {
-      return await wait(polled, waiting.signal);
+      return await wait(kafkaGroups, waiting.signal);
     } finally {
       stopListening();
       call.signal.removeEventListener("abort", abort);
@@ -199,10 +199,10 @@ export class PolledGroupService {
   }
 
   /** Checks the group's name and the caller's right, then returns the coordinator's interface. */
-  #for(groupId: string, operation: Operation, { principal }: Caller): PolledGroups {
+  #for(groupId: string, operation: Operation, { principal }: Caller): KafkaGroups {
     checkGroupId(groupId);
     this.#access.demand(principal, operation, groupId);
-    return this.#coordinator.polled;
+    return this.#coordinator.kafkaGroups;
   }
 }
 

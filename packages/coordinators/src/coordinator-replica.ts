@@ -20,11 +20,13 @@ import type {
   TopicsFollowed,
   TopicsView,
 } from "@stratalog/groups";
-import { LEVEL, type MetadataImage } from "@stratalog/metadata";
+import { type ClusterView, LEVEL, type MetadataImage } from "@stratalog/metadata";
 import type { Replication } from "@stratalog/raft-host";
-import { ReplicatedStateMachine, StateSnapshotStore } from "@stratalog/state-machine";
-import type { ClusterView } from "../controller/metadata-view.ts";
-import type { StateLog } from "../controller/state-log.ts";
+import {
+  ReplicatedStateMachine,
+  type StateLog,
+  StateSnapshotStore,
+} from "@stratalog/state-machine";
 import { ClassicGroups } from "./classic-groups.ts";
 import { type GroupsReplica, groupsMachine, topicsView } from "./groups-machine.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";

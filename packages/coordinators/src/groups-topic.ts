@@ -8,16 +8,15 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import { GROUPS_TOPIC } from "@stratalog/groups";
-import { type TopicImage, topicByName } from "@stratalog/metadata";
-import type { ControllerClient } from "../controller/controller-client.ts";
-import type { ClusterView } from "../controller/metadata-view.ts";
+import { type ClusterView, topicByName, type TopicImage } from "@stratalog/metadata";
+import type { Controller } from "@stratalog/services";
 
 const POLL_MS = 50;
 const RETRY_MS = 250;
 
 export interface GroupsTopicOptions {
   readonly view: ClusterView;
-  readonly client: ControllerClient;
+  readonly client: Controller;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;

@@ -18,30 +18,30 @@ import {
   toPartitionKey,
 } from "@stratalog/groups";
 import { topicByName, type MetadataImage } from "@stratalog/metadata";
-import type { ControllerClient } from "../controller/controller-client.ts";
-import type { StateLog } from "../controller/state-log.ts";
-import type { HostedReplica } from "../replicas/hosting.ts";
+import type { GroupListener, RaftGroup } from "@stratalog/raft-host";
 import type {
+  CommitRequest,
+  Controller,
   CoordinatorMessage,
   GroupCoordinator,
   GroupDetails,
   GroupListing,
+  GroupOffset,
   Leaders,
   MemberSession,
-  CommitRequest,
-  GroupOffset,
   NamedPartitions,
 } from "@stratalog/services";
+import type { StateLog } from "@stratalog/state-machine";
 import { classicAsGroup, classicDetails, classicListing } from "./classic-view.ts";
 import { asCoordinatorError, notCoordinator } from "./coordinator-errors.ts";
 import { CoordinatorReplica, type CoordinatorReplicaContext } from "./coordinator-replica.ts";
 import { GroupsTopic } from "./groups-topic.ts";
+import { KafkaGroupRouter } from "./kafka-group-router.ts";
 import { CoordinatedSession } from "./member-session.ts";
-import { RequestedGroups } from "./polled-groups.ts";
 
 export interface GroupCoordinatorsOptions extends CoordinatorReplicaContext {
   readonly brokerId: BrokerId;
-  readonly client: ControllerClient;
+  readonly client: Controller;
   readonly leaders: Pick<Leaders, "leaderOf">;
   /** Partitions of the groups' topic, fixed when it is created. Default of the configuration: 8. */
   readonly partitionCount: number;
@@ -59,6 +59,15 @@ interface OpenedPlace {
   readonly log: StateLog;
 }
 
+/** An open replica. Its Raft group is created with `listener`, and then passed to `attach`. */
+export interface HostedCoordinator {
+  readonly listener: GroupListener;
+  /** The group delivers committed frames after this index. */
+  readonly appliedIndex: number;
+  attach(group: RaftGroup): void;
+  close(reason: "stop" | "deleted"): Promise<void>;
+}
+
 const REQUEST_TIMEOUT_MS = 10_000;
 const LEADER_POLL_MS = 25;
 /** The offset that Kafka's clients commit to reset a group to the first record. */
@@ -70,7 +79,7 @@ const EARLIEST_MARK = -2;
  */
 export class GroupCoordinators implements GroupCoordinator {
   /** Serves the group requests of Kafka's clients. */
-  readonly polled: RequestedGroups;
+  readonly kafkaGroups: KafkaGroupRouter;
   readonly #options: GroupCoordinatorsOptions;
   readonly #topic: GroupsTopic;
   readonly #replicas = new Map<number, CoordinatorReplica>();
@@ -78,7 +87,7 @@ export class GroupCoordinators implements GroupCoordinator {
   constructor(options: GroupCoordinatorsOptions) {
     this.#options = options;
     this.#topic = new GroupsTopic(options);
-    this.polled = new RequestedGroups({
+    this.kafkaGroups = new KafkaGroupRouter({
       find: (groupId) => this.#find(groupId),
       call: (groupId, replica, answer) => this.#withTimeout(groupId, replica, answer),
       view: options.view,
@@ -87,7 +96,7 @@ export class GroupCoordinators implements GroupCoordinator {
   }
 
   /** Opens a replica of one partition of the groups' topic for its Raft group. */
-  async openReplica(place: OpenedPlace): Promise<HostedReplica> {
+  async openReplica(place: OpenedPlace): Promise<HostedCoordinator> {
     const { partition, group } = place.partition;
     const replica = await CoordinatorReplica.open(this.#options, {
       partition,

@@ -3,23 +3,33 @@ import {
   type AssignorName,
   type Group,
   isIdlePoll,
-  type Member,
   keysOf,
+  type Member,
   partitionsByTopic,
   type Poll,
   type Polled,
   REBALANCE_TIMEOUT_MS,
 } from "@stratalog/groups";
-import { LEVEL } from "@stratalog/metadata";
+import { type ClusterView, LEVEL } from "@stratalog/metadata";
 import type { MemberPoll, PollAnswer, PollRefusalCode } from "@stratalog/services";
-import type { ClusterView } from "../controller/metadata-view.ts";
 import { assignorChoice } from "./assignor-choice.ts";
+import type { ClassicGroups } from "./classic-groups.ts";
 import { levelTooLow } from "./coordinator-errors.ts";
-import type { CoordinatorReplica } from "./coordinator-replica.ts";
+import type { GroupsReplica } from "./groups-machine.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";
 import { type PollTiming, pollTimingOf } from "./poll-timing.ts";
 import { afterAnswer, type SentAssignment, withUnsentFree } from "./sent-assignment.ts";
 import { checkTopicPattern } from "./topic-pattern.ts";
+
+/** The partition of the groups' topic that members poll. */
+interface PolledReplica {
+  readonly machine: GroupsReplica;
+  readonly classic: Pick<ClassicGroups, "find">;
+  readonly featureLevel: number;
+  /** Renews a member's session. */
+  touch(groupId: GroupId, memberId: MemberId): void;
+  checkAssignor(groupId: GroupId, wanted: AssignorName | undefined): void;
+}
 
 /** What the leader remembers of a member that polls. */
 interface PollingMember {
@@ -43,13 +53,13 @@ const PAUSED_EPOCH = -2;
  * commands and may share a group.
  */
 export class MemberPolls {
-  readonly #replica: CoordinatorReplica;
+  readonly #replica: PolledReplica;
   readonly #view: ClusterView;
   readonly #defaultTiming: PollTiming;
   readonly #members = new Map<MemberKey, PollingMember>();
 
   constructor(
-    replica: CoordinatorReplica,
+    replica: PolledReplica,
     options: { readonly pollTiming: PollTiming; readonly view: ClusterView },
   ) {
     this.#replica = replica;

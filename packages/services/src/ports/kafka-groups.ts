@@ -146,7 +146,7 @@ export interface ClassicDetails {
  * All methods reject with NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE, like the
  * `GroupCoordinator`. A member's own mistake is returned in the answer.
  */
-export interface PolledGroups {
+export interface KafkaGroups {
   /** Waits for the next generation. `signal` ends the wait. */
   join(groupId: string, request: JoinClassicGroup, signal: AbortSignal): Promise<JoinAnswer>;
   /** Waits for the leader's assignment. `signal` ends the wait. */

@@ -58,15 +58,15 @@ export class ClassicMember {
 
   async leave(): Promise<void> {
     this.kill();
-    await this.#polled.leave(this.#groupId, [{ memberId: this.memberId }]);
+    await this.#kafkaGroups.leave(this.#groupId, [{ memberId: this.memberId }]);
   }
 
-  get #polled() {
+  get #kafkaGroups() {
     const found = this.#cluster.brokers.find(({ coordinators }) => {
       return coordinators.leads(this.#groupId);
     });
     if (found === undefined) throw new CodedError("COORDINATOR_NOT_AVAILABLE", "nobody leads");
-    return found.coordinators.polled;
+    return found.coordinators.kafkaGroups;
   }
 
   async #member(): Promise<void> {
@@ -79,13 +79,13 @@ export class ClassicMember {
       return { memberId: member.memberId, assignment: own.join() as Base64 };
     });
     const request = { memberId, generation, assignments };
-    const synced = await this.#polled.sync(this.#groupId, request, this.#process.signal);
+    const synced = await this.#kafkaGroups.sync(this.#groupId, request, this.#process.signal);
     if (!synced.ok) return this.#refused(synced.code);
     this.owned = synced.assignment.split(",").filter(Boolean).map(Number);
     for (;;) {
       await this.#sleep(HEARTBEAT_MS);
       if (this.#process.signal.aborted) return;
-      const answer = await this.#polled.heartbeat(this.#groupId, this.committer);
+      const answer = await this.#kafkaGroups.heartbeat(this.#groupId, this.committer);
       if (!answer.ok) return this.#refused(answer.code);
     }
   }
@@ -103,7 +103,7 @@ export class ClassicMember {
       ...this.#changes,
       memberId: this.memberId,
     };
-    const answer = await this.#polled.join(this.#groupId, request, this.#process.signal);
+    const answer = await this.#kafkaGroups.join(this.#groupId, request, this.#process.signal);
     if (!answer.ok) {
       this.memberId = answer.memberId ?? this.memberId;
       this.#refused(answer.code);

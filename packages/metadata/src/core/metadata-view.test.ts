@@ -1,5 +1,5 @@
 import type { ClusterId } from "@stratalog/base";
-import { emptyImage } from "@stratalog/metadata";
+import { emptyImage } from "./image.ts";
 import { describe, expect, it } from "vitest";
 import { MetadataView } from "./metadata-view.ts";
 

@@ -1,5 +1,5 @@
 import type { ClusterId } from "@stratalog/base";
-import { emptyImage, type MetadataImage } from "@stratalog/metadata";
+import { emptyImage, type MetadataImage } from "./image.ts";
 
 /** The cluster's metadata as one broker knows it: committed, but possibly a little old. */
 export interface ClusterView {

@@ -144,9 +144,9 @@ describe("a group", () => {
     await early.join();
     expect(early.heard).toMatchObject([{ type: "fenced", error: { code: "GROUP_NOT_EMPTY" } }]);
     await cluster.run(FIRST_WAITS_MS);
-    const { polled } = leader().coordinators;
+    const { kafkaGroups } = leader().coordinators;
     const commit = { groupId: GROUP, committer: classic!.committer, offsets: [offset(1, 41)] };
-    expect(await soon(polled.commitEach(commit))).toMatchObject([{ refusal: undefined }]);
+    expect(await soon(kafkaGroups.commitEach(commit))).toMatchObject([{ refusal: undefined }]);
     await soon(classic!.leave());
     const member = new FakeMember(cluster, GROUP, 2);
     await member.join();
@@ -212,7 +212,7 @@ describe("offsets", () => {
   it("are committed or refused each by itself", async () => {
     const [member] = start({});
     await cluster.run(FIRST_WAITS_MS);
-    const { polled } = leader().coordinators;
+    const { kafkaGroups } = leader().coordinators;
     const offsets = [
       offset(0, 5),
       offset(9, 1),
@@ -222,7 +222,7 @@ describe("offsets", () => {
       offset(0, 6),
     ];
     const committer = member!.committer;
-    const outcomes = await soon(polled.commitEach({ groupId: GROUP, committer, offsets }));
+    const outcomes = await soon(kafkaGroups.commitEach({ groupId: GROUP, committer, offsets }));
     expect(outcomes.map(({ refusal }) => refusal)).toEqual([
       undefined,
       "UNKNOWN_TOPIC_OR_PARTITION",
@@ -238,10 +238,10 @@ describe("offsets", () => {
   });
 
   it("are taken from members and, without members, from anybody", async () => {
-    const { polled } = leader().coordinators;
+    const { kafkaGroups } = leader().coordinators;
     const refusalOf = async (committer: typeof BY_HAND) => {
       const commit = { groupId: GROUP, committer, offsets: [offset(0, 5)] };
-      return (await soon(polled.commitEach(commit)))[0]?.refusal;
+      return (await soon(kafkaGroups.commitEach(commit)))[0]?.refusal;
     };
     expect(await refusalOf(BY_HAND)).toBeUndefined();
     expect(await refusalOf({ memberId: "x" as MemberId, generation: 3 })).toBe("UNKNOWN_MEMBER");
@@ -256,9 +256,11 @@ describe("offsets", () => {
   });
 
   it("are forgotten by a commit of a negative one until the feature level can store that", async () => {
-    const { polled } = leader().coordinators;
+    const { kafkaGroups } = leader().coordinators;
     const commit = async (...offsets: ReturnType<typeof offset>[]) => {
-      const outcomes = soon(polled.commitEach({ groupId: GROUP, committer: BY_HAND, offsets }));
+      const outcomes = soon(
+        kafkaGroups.commitEach({ groupId: GROUP, committer: BY_HAND, offsets }),
+      );
       expect((await outcomes).map(({ refusal }) => refusal)).toEqual(offsets.map(() => undefined));
     };
     await commit(offset(0, -2));
@@ -269,20 +271,20 @@ describe("offsets", () => {
   });
 
   it("are deleted, but not those of topics that a member reads", async () => {
-    const { polled } = leader().coordinators;
+    const { kafkaGroups } = leader().coordinators;
     const wanted = [{ topic: "orders", partitions: [0, 9] }];
-    await expect(soon(polled.deleteOffsets(GROUP, wanted))).rejects.toMatchObject({
+    await expect(soon(kafkaGroups.deleteOffsets(GROUP, wanted))).rejects.toMatchObject({
       code: "GROUP_NOT_FOUND",
     });
     const offsets = [offset(0, 5), offset(1, 6)];
-    await soon(polled.commitEach({ groupId: GROUP, committer: BY_HAND, offsets }));
+    await soon(kafkaGroups.commitEach({ groupId: GROUP, committer: BY_HAND, offsets }));
     const member = new FakeMember(cluster, GROUP, 1);
     await member.join();
-    const kept = await soon(polled.deleteOffsets(GROUP, wanted));
+    const kept = await soon(kafkaGroups.deleteOffsets(GROUP, wanted));
     expect(kept[0]?.refusal).toBe("GROUP_SUBSCRIBED_TO_TOPIC");
     member.leave();
     await cluster.run(20);
-    const outcomes = await soon(polled.deleteOffsets(GROUP, wanted));
+    const outcomes = await soon(kafkaGroups.deleteOffsets(GROUP, wanted));
     expect(outcomes.map(({ refusal }) => refusal)).toEqual([
       undefined,
       "UNKNOWN_TOPIC_OR_PARTITION",

@@ -25,7 +25,9 @@ function offsetOf(partition: number, offset: number, metadata = "", topic = "ord
 }
 
 async function refusalsOf(committer: CommitEach["committer"], offsets: CommitEach["offsets"]) {
-  const outcomes = await soon(leader().polled.commitEach({ groupId: GROUP, committer, offsets }));
+  const outcomes = await soon(
+    leader().kafkaGroups.commitEach({ groupId: GROUP, committer, offsets }),
+  );
   return outcomes.map(({ refusal }) => refusal);
 }
 

@@ -132,7 +132,7 @@ it("a member that changes its subscription twice in a row gets the last one", as
 it("a member may take as long to give partitions up as it has asked for", async () => {
   const slow = new PollingMember(cluster, GROUP, 1, { rebalanceTimeoutMs: 3_600_000 });
   await slow.poll();
-  const known = leader().coordinators.polled.subscriptionOf(GROUP, slow.memberId);
+  const known = leader().coordinators.kafkaGroups.subscriptionOf(GROUP, slow.memberId);
   expect(known?.rebalanceTimeoutMs).toBe(3_600_000);
 });
 
@@ -265,7 +265,7 @@ it("commits are taken in the member's epoch", async () => {
   await heartbeats([member]);
   const refusalOf = async (committer: typeof member.committer) => {
     const offsets = [{ topic: "orders", partition: 0, offset: 5, metadata: "" }];
-    const outcomes = leader().coordinators.polled.commitEach({
+    const outcomes = leader().coordinators.kafkaGroups.commitEach({
       groupId: GROUP,
       committer,
       offsets,

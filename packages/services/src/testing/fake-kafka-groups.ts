@@ -1,14 +1,14 @@
-import type { PolledGroups } from "../ports/polled-groups.ts";
+import type { KafkaGroups } from "../ports/kafka-groups.ts";
 
-/** The calls of a test's {@link PolledGroups}, by name. */
-export type PolledCall = readonly [name: keyof PolledGroups, ...args: readonly unknown[]];
+/** The calls of a test's {@link KafkaGroups}, by name. */
+export type KafkaGroupsCall = readonly [name: keyof KafkaGroups, ...args: readonly unknown[]];
 
 /** Groups for members without a stream that give the answers that a test sets, and record calls. */
-export function fakePolledGroups(
-  answers: Partial<PolledGroups>,
-  calls: PolledCall[] = [],
-): PolledGroups {
-  const answer = (name: keyof PolledGroups) => {
+export function fakeKafkaGroups(
+  answers: Partial<KafkaGroups>,
+  calls: KafkaGroupsCall[] = [],
+): KafkaGroups {
+  const answer = (name: keyof KafkaGroups) => {
     return (...args: readonly unknown[]): Promise<never> => {
       calls.push([name, ...args]);
       const given = answers[name] as ((...given: readonly unknown[]) => Promise<never>) | undefined;

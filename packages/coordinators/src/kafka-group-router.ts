@@ -9,7 +9,7 @@ import {
   type SyncAnswer,
   type SyncClassic,
 } from "@stratalog/groups";
-import { LEVEL } from "@stratalog/metadata";
+import { type ClusterView, LEVEL } from "@stratalog/metadata";
 import type {
   ClassicDetails,
   CommitEach,
@@ -19,9 +19,8 @@ import type {
   OffsetOutcome,
   OffsetRefusalCode,
   PollAnswer,
-  PolledGroups,
+  KafkaGroups,
 } from "@stratalog/services";
-import type { ClusterView } from "../controller/metadata-view.ts";
 import { classicDetails, CONSUMERS } from "./classic-view.ts";
 import { topicsOfSubscription } from "./consumer-protocol.ts";
 import { levelTooLow } from "./coordinator-errors.ts";
@@ -44,7 +43,7 @@ export type CoordinatorCall = <T>(
  * partitions themselves. `poll` is the heartbeat in groups whose partitions the coordinator
  * assigns.
  */
-export class RequestedGroups implements PolledGroups {
+export class KafkaGroupRouter implements KafkaGroups {
   readonly #find: ReplicaFinder;
   readonly #call: CoordinatorCall;
   readonly #view: ClusterView;

@@ -51,7 +51,7 @@ export class PollingMember {
     const isFirst = this.memberEpoch === 0;
     const isFull = isFirst || this.#isAnswerLost;
     const plainStep = isFirst ? "join" : this.memberEpoch;
-    const answer = found!.coordinators.polled.poll({
+    const answer = found!.coordinators.kafkaGroups.poll({
       groupId: this.#groupId,
       memberId: this.memberId,
       clientId: "polling",

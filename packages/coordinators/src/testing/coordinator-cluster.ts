@@ -16,13 +16,12 @@ import {
   emptyImage,
   handleControllerCommand,
   LEVEL,
+  MetadataView,
   replayMetadata,
 } from "@stratalog/metadata";
+import type { Controller } from "@stratalog/services";
 import { FakeRaftCluster, type FakeRaftGroup } from "@stratalog/state-machine/testing";
-import type { ControllerClient } from "../../controller/controller-client.ts";
-import { MetadataView } from "../../controller/metadata-view.ts";
-import type { HostedReplica } from "../../replicas/hosting.ts";
-import { GroupCoordinators } from "../group-coordinators.ts";
+import { GroupCoordinators, type HostedCoordinator } from "../group-coordinators.ts";
 
 /** Retention of unused groups. */
 export const OFFSETS_RETENTION_MS = 3_600_000;
@@ -40,7 +39,7 @@ export interface CoordinatorBroker {
   readonly store: MemoryKeyValueStore;
   readonly hosted: Map<
     GroupNumber,
-    { readonly replica: HostedReplica; readonly raft: FakeRaftGroup }
+    { readonly replica: HostedCoordinator; readonly raft: FakeRaftGroup }
   >;
 }
 
@@ -157,7 +156,7 @@ export class CoordinatorCluster {
   }
 
   #broker(id: number, store = new MemoryKeyValueStore()): CoordinatorBroker {
-    const client: ControllerClient = {
+    const client: Controller = {
       // `change` returns the handler's response to this command.
       submit: (command) => Promise.resolve(this.change(command) as never),
     };

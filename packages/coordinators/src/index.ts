@@ -1,0 +1,2 @@
+export { forgetCoordinator, snapshotPrefix } from "./coordinator-replica.ts";
+export { GroupCoordinators } from "./group-coordinators.ts";
