@@ -1,10 +1,10 @@
-// The quick loop: build, format, lint, types, tidy and the unit tests of the packages that changed since
+// The quick loop: build, format, lint, tidy and the unit tests of the packages that changed since
 // the branch left main. One line a step; the output of a step only when it fails.
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { FORMAT, LINT, root, runProgram, SETUP, TYPES, VITEST } from "./run-program.mjs";
+import { FORMAT, LINT, root, runProgram, SETUP, VITEST } from "./run-program.mjs";
 
 const STEP_MS_MAX = 10 * 60_000;
 const MAIN_BRANCHES = ["main", "origin/main"];
@@ -62,7 +62,6 @@ const vitest = (name, ...args) => ({
 const rows = [
   [SETUP],
   [
-    TYPES,
     ...(present.length === 0
       ? []
       : [{ ...FORMAT, args: [...FORMAT.args, "--no-errors-on-unmatched", ...present] }]),

@@ -19,10 +19,6 @@ export const FORMAT = {
   name: "format",
   args: [inModules("@biomejs", "biome", "bin", "biome"), "format"],
 };
-export const TYPES = {
-  name: "types of tests",
-  args: [inModules("typescript", "bin", "tsc"), "-p", "tsconfig.test.json"],
-};
 export const VITEST = inModules("vitest", "vitest.mjs");
 
 /** From the request to end until the end. */

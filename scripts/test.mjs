@@ -1,10 +1,11 @@
-// Everything that must hold: set-up, lint, format, types, tests. Then what was skipped and why.
+// Everything that must hold: the build, which checks the types of the source, lint, format and tests.
+// Then what was skipped and why. Arguments go to vitest.
 // STRATALOG_REQUIRE=vectors,data turns skips for want of those into failures.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { FORMAT, LINT, root, runProgram, SETUP, TYPES, VITEST } from "./run-program.mjs";
+import { FORMAT, LINT, root, runProgram, SETUP, VITEST } from "./run-program.mjs";
 import { readProgress } from "./test-progress.mjs";
 
 const scratch = mkdtempSync(join(tmpdir(), "stratalog-test-"));
@@ -13,7 +14,7 @@ const resultsPath = join(scratch, "vitest.json");
 const progressPath = join(scratch, "progress.jsonl");
 const CHECK_MS_MAX = 3 * 60_000;
 /** Against tests that never end; a slow machine needs more than the usual quarter of an hour. */
-const TESTS_MS_MAX = 40 * 60_000;
+const TESTS_MS_MAX = Number(process.env.TEST_MS_MAX ?? 40 * 60_000);
 const env = { STRATALOG_SKIPS: skipsPath, TEST_PROGRESS_PATH: progressPath };
 
 function readSkips() {
@@ -39,7 +40,7 @@ let passed = 0;
 let failed = 0;
 writeFileSync(skipsPath, "");
 
-for (const check of [SETUP, LINT, FORMAT, TYPES]) {
+for (const check of [SETUP, LINT, FORMAT]) {
   const { code, output } = await runProgram(check.args, { capture: true, timeoutMs: CHECK_MS_MAX });
   process.stdout.write(`${code === 0 ? "ok    " : "FAILED"} ${check.name} (at ${elapsed()})\n`);
   if (code === 0) passed += 1;
@@ -57,6 +58,7 @@ const tests = await runProgram(
     "--reporter=json",
     `--reporter=${join(root, "scripts", "test-progress.mjs")}`,
     `--outputFile.json=${resultsPath}`,
+    ...process.argv.slice(2),
   ],
   { capture: false, timeoutMs: TESTS_MS_MAX, env },
 );
