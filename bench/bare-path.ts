@@ -4,9 +4,7 @@
  * The canonical workload's bytes (see canonical.ts) go through three brokers, and in turn through
  * three Node processes that only pass them on over plain sockets, write and sync them: into one
  * file that is overwritten round and round, into that and a growing file, or into growing files
- * only. No gRPC, no Raft, no records, no offsets, nothing to read them with. A target that these
- * miss is out of reach on the machine, whatever the log does; where they do not, the distance is
- * the log's own.
+ * only. No gRPC, no Raft, no records, no offsets, nothing to read them with.
  */
 import { toolOptions } from "../scripts/tool-options.ts";
 import { BareCluster, type BareStorage } from "./bare-path/bare-cluster.ts";

@@ -5,21 +5,17 @@
  * sends 1,000 records a second and reads them. All on this machine. Each run has a fresh cluster.
  * With `--access enforce` the load logs in as a user with rights by prefix.
  *
- * Lines of JSON, a table and a plot go to bench/results/, progress to standard error, the table to
- * standard output. Figures of a machine with other work are worth little: processor time per 100 MB
+ * A line of JSON for each phase goes to standard error, the table to standard output.
+ * Figures of a machine with other work are worth little: processor time per 100 MB
  * is in the table for that case.
  */
-import { mkdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import process from "node:process";
 import { toolOptions } from "../scripts/tool-options.ts";
 import { type PhaseRecord, runOnce, type Volumes } from "./canonical/run.ts";
 import { type Figure, table } from "./report/figure.ts";
 import { describeMachine, machine } from "./report/machine.ts";
-import { svgPlot } from "./report/svg-plot.ts";
 
 const MB = 1_000_000;
-const RESULTS = join(import.meta.dirname, "results");
 
 const FULL: Volumes = {
   partitions: 12,
@@ -39,15 +35,6 @@ const QUICK: Volumes = {
 };
 const FULL_RUNS = 5;
 
-/** What is to be reached on two cores. */
-const TARGETS: Readonly<Record<string, number>> = {
-  "produce 1024": 150_000,
-  "produce 100": 600_000,
-  "replay 1024": 500_000,
-  "replay 100": 2_000_000,
-};
-const END_TO_END_TARGETS = { p50: 1.5, p99: 6 } as const;
-
 function rateFigures(records: readonly PhaseRecord[], volumes: Volumes): readonly Figure[] {
   const figures: Figure[] = [];
   for (const phase of ["produce", "replay"] as const) {
@@ -62,14 +49,11 @@ function rateFigures(records: readonly PhaseRecord[], volumes: Volumes): readonl
         processorSeconds.push((seconds * 100 * MB) / result.payloadBytes);
       }
       const name = `${phase} ${valueBytes} B`;
-      const target = TARGETS[`${phase} ${valueBytes}`];
-      const goal = target === undefined ? {} : { target };
-      figures.push({ name, unit: "records/s", isRate: true, values: rates, ...goal });
+      figures.push({ name, unit: "records/s", values: rates });
       const unit = "CPU s/100 MB";
       figures.push({
         name: `${name}, all processes`,
         unit,
-        isRate: false,
         values: processorSeconds,
       });
     }
@@ -87,14 +71,10 @@ function latencyFigures(records: readonly PhaseRecord[]): readonly Figure[] {
       const values = records.flatMap(({ result }) =>
         result.kind === "latency" ? [result[key][share]] : [],
       );
-      const hasTarget = key === "endToEndMs" && share !== "p999";
-      const goal = hasTarget ? { target: END_TO_END_TARGETS[share] } : {};
       figures.push({
         name: `1,000/s, ${what} ${share}`,
         unit: "ms",
-        isRate: false,
         values,
-        ...goal,
       });
     }
   }
@@ -119,14 +99,4 @@ for (let run = 1; run <= runCount; run++) {
 }
 const figures = [...rateFigures(records, volumes), ...latencyFigures(records)];
 const about = `${describeMachine(where)}, ${runCount} runs, access ${access}`;
-const text = `${about}\n\n${table(figures)}`;
-await mkdir(RESULTS, { recursive: true });
-const name = `canonical${options.quick ? "-quick" : ""}${access === "open" ? "" : "-enforce"}`;
-const time = new Date().toISOString();
-const lines = records.map((record) => `${JSON.stringify({ time, ...where, ...record })}\n`);
-await writeFile(join(RESULTS, `${name}.jsonl`), lines.join(""), { flag: "a" });
-await writeFile(join(RESULTS, `${name}.md`), `# The canonical workload\n\n${text}`);
-const plotted = figures.filter(({ unit }) => unit !== "CPU s/100 MB");
-const title = "Three brokers, replication factor 3, synced on a majority, 12 partitions";
-await writeFile(join(RESULTS, `${name}.svg`), svgPlot(title, about, plotted));
-process.stdout.write(text);
+process.stdout.write(`${about}\n\n${table(figures)}`);

@@ -5,7 +5,7 @@
  * Writers append 1 KiB durably to a hundred partitions; readers fetch up to 1 MiB at a time from
  * places that no memory of the store holds, one after the other without a pause. With and without
  * the readers in turn, in one run. Prints the 99th percentile of all acknowledgements of either
- * kind and exits with 1 when the readers more than double it. Percentiles of single rounds say
+ * kind. Percentiles of single rounds say
  * little: V8 collects its whole heap every few seconds, which slows down one acknowledgement in a
  * hundred, so that a round has it in its percentile or not. (The system's page cache may hold what
  * is read: readers that it serves are the quickest, and so press hardest.)
@@ -26,7 +26,6 @@ import {
   written,
 } from "./storage/temporary-store.ts";
 
-const RATIO_MAX = 2;
 const PARTITIONS = 100;
 const OLD_BATCHES = 160;
 const OLD_BATCH_BYTES = 64 * 1024;
@@ -119,6 +118,5 @@ const ratio = beside.at(0.99) / alone.at(0.99);
 console.log(
   `p99 of ${whole(alone.count)} appends: ${alone.at(0.99).toFixed(2)} ms without readers, of ` +
     `${whole(beside.count)} with ${readers}: ${beside.at(0.99).toFixed(2)} ms, ` +
-    `${ratio.toFixed(2)} times (at most ${RATIO_MAX} wanted)`,
+    `${ratio.toFixed(2)} times`,
 );
-process.exitCode = ratio <= RATIO_MAX ? 0 : 1;

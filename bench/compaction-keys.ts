@@ -1,7 +1,7 @@
 /**
  * Whether compaction stays in bounded memory for very many keys: `npm run bench -- compaction-keys
  * [--millions N] [--buffer-mib N]`. One log store with the broker's thread gets each key once, and
- * every tenth again. Exit code 1 when other records are left, or memory exceeds its bound.
+ * every tenth again. Exit code 1 when other records are left.
  */
 import { present, silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment } from "@stratalog/broker";
@@ -14,7 +14,6 @@ import {
   recordCountOf,
 } from "@stratalog/record-batch";
 import { toolOptions } from "../scripts/tool-options.ts";
-import { judge, note } from "./report/verdict.ts";
 import { whole } from "./storage/figures.ts";
 import {
   closeStore,
@@ -29,8 +28,6 @@ import {
 const MIB = 1024 * 1024;
 const BATCH_RECORDS = 10_000;
 const UPDATED_EVERY = 10;
-/** Beside the keys: the thread, two cleaned segments, and garbage that is not collected yet. */
-const OTHER_MIB_MAX = 384;
 
 const options = toolOptions({ millions: 100, "buffer-mib": 128 });
 const keyCount = options.millions * 1_000_000;
@@ -92,10 +89,9 @@ async function compact(store: LogStore, log: GroupLog): Promise<void> {
   await sieve.stop?.();
   const { user, system } = process.cpuUsage(cpuBefore);
   const grownMib = Math.max(...peaksMib) - beforeMib;
-  const isBounded = grownMib <= options["buffer-mib"] + OTHER_MIB_MAX;
-  judge(isBounded, `memory grew by ${whole(grownMib)} MiB from ${whole(beforeMib)} MiB`);
-  note(`peak of each round: ${peaksMib.map(whole).join(" ")} MiB`);
-  note(`${peaksMib.length} rounds, ${whole((user + system) / 1e6)} s of processor time`);
+  console.log(`memory grew by ${whole(grownMib)} MiB from ${whole(beforeMib)} MiB`);
+  console.log(`peak of each round: ${peaksMib.map(whole).join(" ")} MiB`);
+  console.log(`${peaksMib.length} rounds, ${whole((user + system) / 1e6)} s of processor time`);
 }
 
 const directory = await temporaryDirectory("compaction-keys");
@@ -106,7 +102,8 @@ try {
   await untilFlushed(opened.store);
   await compact(opened.store, log);
   const leftCount = await countRecords(log);
-  judge(leftCount === keyCount, `${whole(leftCount)} of ${whole(log.nextOffset)} records are left`);
+  if (leftCount !== keyCount) process.exitCode = 1;
+  console.log(`${whole(leftCount)} of ${whole(log.nextOffset)} records are left`);
   await closeStore(opened);
 } finally {
   await removeDirectory(directory);

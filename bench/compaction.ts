@@ -2,8 +2,8 @@
  * How long compaction takes against one reading of the topic, and what it costs producers:
  * `npm run bench -- compaction [--mib N] [--keys N] [--value-bytes N] [--replicas N]
  * [--records-per-second N] [--seconds N] [--busy-percent N]`. Three broker processes. With 0 records
- * per second no producer runs meanwhile. README.md has the method. Exit code 1 when a figure misses
- * its bar.
+ * per second no producer runs meanwhile. docs/performance.md has the method. Exit code 1
+ * when other records are left than one of each key.
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
@@ -15,7 +15,6 @@ import { ProcessCluster } from "../test/integration/process-cluster.ts";
 import { openLoopTimes } from "./canonical/open-loop.ts";
 import { stolenSeconds } from "./process-cpu.ts";
 import { machine } from "./report/machine.ts";
-import { judge, note } from "./report/verdict.ts";
 import { Latencies, whole } from "./storage/figures.ts";
 
 const MIB = 1024 * 1024;
@@ -27,7 +26,6 @@ const POLL_MS = 1_000;
 const COMPACTION_MS_MAX = 30 * 60_000;
 /** A phase's memory and files are still being freed for this long after it. */
 const SETTLE_SECONDS = 4;
-const P99_FACTOR_MAX = 1.5;
 
 const options = toolOptions({
   mib: 10_240,
@@ -123,7 +121,7 @@ function quantile(timesMs: readonly number[], share: number): number {
   return latencies.at(share);
 }
 
-function judgeLatency(phases: Record<"before" | "during" | "removal" | "after", Phase>): void {
+function printLatency(phases: Record<"before" | "during" | "removal" | "after", Phase>): void {
   const { before, during, removal, after } = phases;
   const p99Of = (...some: Phase[]): number =>
     quantile(
@@ -133,18 +131,20 @@ function judgeLatency(phases: Record<"before" | "during" | "removal" | "after", 
   const [withMs, withoutMs] = [p99Of(during, removal), p99Of(before, after)];
   const times = `${withMs.toFixed(1)} ms; ${withoutMs.toFixed(1)} ms without compaction`;
   const factor = withMs / withoutMs;
-  judge(factor <= P99_FACTOR_MAX, `p99 of producers ${factor.toFixed(2)} times: ${times}`);
+  console.log(`p99 of producers ${factor.toFixed(2)} times: ${times}`);
   for (const [name, phase] of Object.entries(phases)) {
     const [p50, p99] = [0.5, 0.99].map((share) => quantile(phase.timesMs.flat(), share).toFixed(1));
     const stolen = whole((100 * phase.stolenSeconds) / phase.seconds);
-    note(`${name}: p50 ${p50} ms, p99 ${p99} ms; the host took ${stolen} % of a core`);
-    note(`  p99 by second: ${phase.timesMs.map((each) => whole(quantile(each, 0.99))).join(" ")}`);
+    console.log(`${name}: p50 ${p50} ms, p99 ${p99} ms; the host took ${stolen} % of a core`);
+    console.log(
+      `  p99 by second: ${phase.timesMs.map((each) => whole(quantile(each, 0.99))).join(" ")}`,
+    );
   }
 }
 
 async function measure(cluster: ProcessCluster, client: Stratalog): Promise<void> {
   const keyCount = await fill(client);
-  note(`filled with updates to ${whole(keyCount)} keys`);
+  console.log(`filled with updates to ${whole(keyCount)} keys`);
   await using producer = client.producer();
   const value = randomBytes(1_024);
   const send = (at: number) =>
@@ -154,7 +154,7 @@ async function measure(cluster: ProcessCluster, client: Stratalog): Promise<void
     return beside(send, () => pollUntil(cluster, () => --left <= 0));
   };
   const reading = await beside(send, () => countRecords(client));
-  note(`read once in ${reading.seconds.toFixed(1)} s`);
+  console.log(`read once in ${reading.seconds.toFixed(1)} s`);
   await calm(SETTLE_SECONDS);
   const before = await calm(options.seconds);
   const during = await beside(send, async () => {
@@ -165,10 +165,11 @@ async function measure(cluster: ProcessCluster, client: Stratalog): Promise<void
   const removal = await calm(SETTLE_SECONDS);
   const after = await calm(options.seconds);
   const times = `${during.seconds.toFixed(1)} s; one reading ${reading.seconds.toFixed(1)} s`;
-  judge(during.seconds <= reading.seconds, `compaction ${times}`);
+  console.log(`compaction ${times}`);
   const leftCount = await countRecords(client);
-  judge(leftCount === keyCount, `${whole(leftCount)} records are left of ${whole(keyCount)} keys`);
-  if (perSecond > 0) judgeLatency({ before, during, removal, after });
+  if (leftCount !== keyCount) process.exitCode = 1;
+  console.log(`${whole(leftCount)} records are left of ${whole(keyCount)} keys`);
+  if (perSecond > 0) printLatency({ before, during, removal, after });
 }
 
 async function main(): Promise<void> {

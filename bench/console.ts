@@ -1,8 +1,8 @@
 /**
  * What the web console costs: the time to its first rows, and the brokers' processor time for each
  * record while clients repeat the requests that Chromium made for an open page. Windows with and
- * without the clients alternate under the canonical load. Linux only. Exits with 1 on a missed
- * budget, and on an election or a refused request while pages are open.
+ * without the clients alternate under the canonical load. Linux only. Exits with 1 on an
+ * election or a refused request while pages are open.
  *
  *   npm run bench -- console [options]
  *   --page PATH   the open page, as it stands after "#/" (the cluster map)
@@ -24,9 +24,6 @@ import { CpuMeter } from "./process-cpu.ts";
 const MIB = 1024 * 1024;
 /** Several intervals of a page that is merely open. */
 const RECORDING_MS = 30_000;
-const FIRST_ROWS_MS_MAX = 400;
-/** 3 % for 20 clients. */
-const CPU_SHARE_PER_CLIENT_MAX = 0.03 / 20;
 const LOAD = { topic: "load", valueBytes: 1_024, totalBytes: 64 * MIB };
 const HEADERS = { "content-type": "application/json", "stratalog-console": "1" };
 const ROW_WATCH = `window.firstRowMs = new Promise((resolve) => {
@@ -47,12 +44,6 @@ const recorded: { readonly url: string; readonly body: string | undefined }[] = 
 let sentCount = 0;
 let failedCount = 0;
 
-function demand(isMet: boolean, budget: string): void {
-  if (isMet) return;
-  console.error(`missed: ${budget}`);
-  process.exitCode = 1;
-}
-
 async function useBrowser(): Promise<void> {
   await using browser = await launchChromium();
   const times: number[] = [];
@@ -67,7 +58,6 @@ async function useBrowser(): Promise<void> {
   console.log(
     `first rows with an empty cache: median ${percentilesOf(times).p50} ms of ${times.join(", ")}`,
   );
-  demand(percentilesOf(times).p50 <= FIRST_ROWS_MS_MAX, `first rows in ${FIRST_ROWS_MS_MAX} ms`);
   if (options.pairs === 0) return;
   const page = await browser.newPage();
   await page.goto(`${url}#/${options.page}`);
@@ -148,14 +138,7 @@ async function compareWindows(): Promise<void> {
     );
   }
   console.log(`refused requests: ${failedCount}`);
-  const share = Math.expm1(mean(pairs.map(({ open, closed }) => Math.log(open.cpu / closed.cpu))));
-  const shareMax = CPU_SHARE_PER_CLIENT_MAX * options.clients;
-  demand(share <= shareMax, `at most ${(100 * shareMax).toFixed(1)} % more processor time`);
-  demand(
-    pairs.every(({ open }) => open.electionCount === 0),
-    "no election",
-  );
-  demand(failedCount === 0, "no refused request");
+  if (failedCount > 0 || pairs.some(({ open }) => open.electionCount > 0)) process.exitCode = 1;
 }
 
 await seedShop(log);

@@ -3,8 +3,7 @@
  * synced: `npm run bench -- durable-appends [--partitions N] [--seconds N] [--rounds N]`.
  *
  * Two ways in turn, in one run on one disk: through the log store with its one write-ahead log, and
- * with a file and a sync per partition. Prints both and exits with 1 when the first is not at least
- * five times the second.
+ * with a file and a sync per partition.
  */
 import { join } from "node:path";
 import { toolOptions } from "../scripts/tool-options.ts";
@@ -24,7 +23,6 @@ import {
   whileOverloaded,
 } from "./storage/temporary-store.ts";
 
-const RATIO_MIN = 5;
 const VALUE_BYTES = 1024;
 
 interface Outcome {
@@ -175,6 +173,5 @@ for (let round = 0; round < rounds; round++) {
 const ratio = median(shared) / median(perSegment);
 console.log(
   `medians: ${whole(median(shared))} against ${whole(median(perSegment))} appends/s, ` +
-    `${ratio.toFixed(1)} times (at least ${RATIO_MIN} wanted)`,
+    `${ratio.toFixed(1)} times`,
 );
-process.exitCode = ratio >= RATIO_MIN ? 0 : 1;

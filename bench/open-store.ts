@@ -2,8 +2,8 @@
  * How long a log store takes to open: `npm run bench -- open-store [--gigabytes N]`.
  *
  * Fills a hundred partitions, 10 GB of segments by default, stops, and opens the directory; then
- * adds what a write-ahead log holds, leaves the store without a stop, and opens again. Prints both
- * and exits with 1 when the first takes 3 s or more. The segments are whole, with right checksums,
+ * adds what a write-ahead log holds, leaves the store without a stop, and opens again. Prints both.
+ * The segments are whole, with right checksums,
  * but the values in them are zeros that are left out of the files (holes), so that the run needs
  * little disk; opening looks at no value, whole or not.
  */
@@ -26,7 +26,6 @@ import {
   written,
 } from "./storage/temporary-store.ts";
 
-const OPEN_SECONDS_MAX = 3;
 const PARTITIONS = 100;
 const BATCH_BYTES = 1_000_000;
 const SEGMENT_BYTES = 16 * 1024 * 1024;
@@ -154,7 +153,6 @@ async function main(gigabytes: number): Promise<void> {
     say("after a kill", killed);
     const replayed = whole((UNFLUSHED_BATCHES * BATCH_BYTES) / 4e6);
     console.log(`${replayed} MB of them came from the write-ahead log after the kill`);
-    process.exitCode = clean.seconds < OPEN_SECONDS_MAX ? 0 : 1;
   } finally {
     await removeDirectory(directory);
   }

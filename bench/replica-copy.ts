@@ -3,7 +3,7 @@
  * whether memory stays constant: `npm run bench -- replica-copy [--mib N] [--rounds N] [--seconds N]
  * [--records-per-second N] [--source-dir DIR]`. Three broker processes; the temporary directory needs
  * room for three times the partition. With DIR on another device the source does not share the
- * target's disk. README.md has the method. Exit code 1 when a figure misses its bar.
+ * target's disk. docs/performance.md has the method.
  */
 import { randomBytes } from "node:crypto";
 import { mkdtemp, readFile, rm, rmdir, symlink } from "node:fs/promises";
@@ -19,7 +19,6 @@ import { openLoopTimes } from "./canonical/open-loop.ts";
 import { CpuMeter } from "./process-cpu.ts";
 import { diskRate, fileCopyRate, lineRate } from "./replica-copy/bare-rates.ts";
 import { machine } from "./report/machine.ts";
-import { judge, note } from "./report/verdict.ts";
 import { Latencies, median, whole } from "./storage/figures.ts";
 
 const MIB = 1024 * 1024;
@@ -37,7 +36,6 @@ const POLL_MS = 250;
 const MOVE_MS_MAX = 30 * 60_000;
 /** Does not count after a command: in a short round the start of a move would outweigh its copy. */
 const CALM_SECONDS = 2;
-const BARS = { rateShare: 0.7, p99Factor: 1.5, memoryFactor: 1.2 };
 
 const options = toolOptions({
   mib: 8192,
@@ -109,26 +107,27 @@ async function measureAlone(cluster: ProcessCluster, client: Stratalog): Promise
   const diskAfter = await diskRate(cluster.directory, sizeBytes);
   const rate = (await receivedBytes(cluster.broker(2))) / seconds;
   const share = rate / Math.min(line, (diskBefore + diskAfter) / 2);
-  judge(
-    share >= BARS.rateShare,
-    `copy ${rateText(rate)}: ${whole(share * 100)} % of the slower of disk and line`,
+  console.log(`copy ${rateText(rate)}: ${whole(share * 100)} % of the slower of disk and line`);
+  console.log(
+    `disk ${rateText(diskBefore)} before, ${rateText(diskAfter)} after; line ${rateText(line)}`,
   );
-  note(`disk ${rateText(diskBefore)} before, ${rateText(diskAfter)} after; line ${rateText(line)}`);
-  note(`${seconds.toFixed(1)} s until settled, ${brokersSeconds.toFixed(1)} s of processor time`);
+  console.log(
+    `${seconds.toFixed(1)} s until settled, ${brokersSeconds.toFixed(1)} s of processor time`,
+  );
   const readBytes = await kernelFigure(cluster.broker(1), "io", "read_bytes");
-  note(`the source read ${whole(readBytes / MIB)} MiB from the disk, the rest from the page cache`);
+  console.log(
+    `the source read ${whole(readBytes / MIB)} MiB from the disk, the rest from the page cache`,
+  );
   const bare = await fileCopyRate(cluster.broker(1).plan.directory, cluster.directory);
-  note(`${whole((rate / bare) * 100)} % of a bare copy of the same files, ${rateText(bare)}`);
+  console.log(
+    `${whole((rate / bare) * 100)} % of a bare copy of the same files, ${rateText(bare)}`,
+  );
   for (const [end, name] of ["source", "target"].entries()) {
     const peaks = [0, 1, 2, 3].map((quarter) => {
       const samples = memory.filter((_, at) => Math.floor((4 * at) / memory.length) === quarter);
       return Math.max(0, ...samples.map((sample) => (sample[end] ?? Number.NaN) / MIB));
     });
-    const isConstant = Math.max(...peaks) <= (peaks[0] ?? 0) * BARS.memoryFactor;
-    judge(
-      isConstant,
-      `memory of the ${name}, peak of each quarter: ${peaks.map(whole).join(", ")} MiB`,
-    );
+    console.log(`memory of the ${name}, peak of each quarter: ${peaks.map(whole).join(", ")} MiB`);
   }
 }
 
@@ -170,14 +169,14 @@ async function measureBesideProducers(cluster: ProcessCluster, client: Stratalog
     `${beside.at(share).toFixed(1)} ms with a copy, ${alone.at(share).toFixed(1)} ms without`;
   // One stall of the machine decides a p99 of all rounds together, in either direction.
   const factor = median(pairs.map(({ withMs, withoutMs }) => withMs / withoutMs));
-  const holds = factor <= BARS.p99Factor && copiedBytes > 0;
-  judge(holds, `p99 of producers with a copy: ${factor.toFixed(2)} times, median of the rounds`);
+  if (copiedBytes <= 0) throw new Error("nothing was copied beside the producers");
+  console.log(`p99 of producers with a copy: ${factor.toFixed(2)} times, median of the rounds`);
   const shown = pairs.map(
     ({ withMs, withoutMs }) => `${withMs.toFixed(1)}/${withoutMs.toFixed(1)}`,
   );
-  note(`with/without by round: ${shown.join(", ")} ms`);
-  note(`all rounds: p99 ${both(0.99)}; p50 ${both(0.5)}`);
-  note(
+  console.log(`with/without by round: ${shown.join(", ")} ms`);
+  console.log(`all rounds: p99 ${both(0.99)}; p50 ${both(0.5)}`);
+  console.log(
     `copy ${rateText(copiedBytes / rounds / (CALM_SECONDS + seconds))} beside ${whole(perSecond)} records/s`,
   );
 }

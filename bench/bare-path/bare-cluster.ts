@@ -15,10 +15,9 @@ const WINDOW_MESSAGES = 96;
 /**
  * ring: one file that is overwritten round and round, so nothing is kept. ring and segment: also a
  * growing file, as behind a write-ahead log. kept: large messages go to growing files only, with a
- * checksum, and the copies of other nodes past the page cache. ring and partitions: the ring, and
- * a thousand growing files with a checksum.
+ * checksum, and the copies of other nodes past the page cache.
  */
-export type BareStorage = "ring" | "ring and segment" | "kept" | "ring and partitions";
+export type BareStorage = "ring" | "ring and segment" | "kept";
 
 /**
  * Three processes that do nothing but what any replicated log has to do with the same bytes: take

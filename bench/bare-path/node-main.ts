@@ -5,7 +5,6 @@ import process from "node:process";
 import { headerOf, type Message, MessageReader } from "./framing.ts";
 import { GrowingFile } from "./growing-file.ts";
 import { KeptFile } from "./kept-file.ts";
-import { PartitionFiles } from "./partition-files.ts";
 import { SyncedFile } from "./synced-file.ts";
 
 /** Of three. */
@@ -16,8 +15,6 @@ const [directory = "", storage = "", workUs = "0"] = process.argv.slice(2);
 const file = await SyncedFile.create(join(directory, "log"));
 const segment =
   storage === "ring and segment" ? await GrowingFile.create(join(directory, "segment")) : undefined;
-const partitions =
-  storage === "ring and partitions" ? await PartitionFiles.create(directory) : undefined;
 const kept = {
   write: await KeptFile.create(join(directory, "own"), "write"),
   copy: await KeptFile.create(join(directory, "copies"), "appendUncached"),
@@ -70,8 +67,7 @@ function store(kind: "write" | "copy", payload: readonly Uint8Array[], onSynced:
   const target = storage === "kept" && isLarge ? kept[kind] : file;
   target.append(payload, () => {
     work();
-    if (partitions === undefined) onSynced();
-    else partitions.append(payload, onSynced);
+    onSynced();
     segment?.append(payload);
   });
 }

@@ -2,7 +2,7 @@ import type { Stratalog } from "@stratalog/client";
 import { recordPool } from "./records.ts";
 
 /** Records whose results are not there yet, in bytes and in number. */
-export const WINDOW_BYTES = 24 * 1024 * 1024;
+const WINDOW_BYTES = 24 * 1024 * 1024;
 const WINDOW_COUNT = 90_000;
 /** Records of one call: what a program has at hand when it reads a file or a table. */
 export const CALL_COUNT = 500;

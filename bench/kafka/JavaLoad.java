@@ -1,4 +1,3 @@
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -41,7 +40,7 @@ public record JavaLoad(String bootstrap, String topic, int valueBytes, int recor
     // Nothing is compressed, so the content of a value does not matter.
     var values = new byte[1_000][valueBytes];
     Arrays.stream(values).forEach(new Random(1)::nextBytes);
-    try (var producer = openProducer()) {
+    try (var producer = openProducer(5)) {
       long startNs = System.nanoTime();
       for (int at = 0; at < recordCount; at++) send(producer, at, values[at % values.length]);
       producer.flush();
@@ -57,7 +56,7 @@ public record JavaLoad(String bootstrap, String topic, int valueBytes, int recor
     var timesMs = new double[recordCount];
     var reading = CompletableFuture.runAsync(
         () -> read((value, at) -> timesMs[at] = msSince(ByteBuffer.wrap(value).getLong())));
-    try (var producer = openProducer()) {
+    try (var producer = openProducer(0)) {
       long startNs = System.nanoTime();
       for (int at = 0; at < recordCount; at++) {
         LockSupport.parkNanos(startNs + at * NS_PER_MS - System.nanoTime());
@@ -68,9 +67,10 @@ public record JavaLoad(String bootstrap, String topic, int valueBytes, int recor
     return timesMs;
   }
 
-  private KafkaProducer<byte[], byte[]> openProducer() {
+  private KafkaProducer<byte[], byte[]> openProducer(int lingerMs) {
     var settings = Map.<String, Object>of(
-        "bootstrap.servers", bootstrap, "acks", "all", "batch.size", 256 * 1024, "linger.ms", 5);
+        "bootstrap.servers", bootstrap, "acks", "all", "batch.size", 256 * 1024,
+        "linger.ms", lingerMs);
     var bytes = new ByteArraySerializer();
     var producer = new KafkaProducer<>(settings, bytes, bytes);
     producer.partitionsFor(topic);
@@ -85,7 +85,7 @@ public record JavaLoad(String bootstrap, String topic, int valueBytes, int recor
     });
   }
 
-  /** Reads every record of the topic. Returns the elapsed time and this thread's CPU time, in ms. */
+  /** Reads every record of the topic. Returns the elapsed time in ms. */
   private double[] read(ObjIntConsumer<byte[]> onValue) {
     var settings =
         Map.<String, Object>of("bootstrap.servers", bootstrap, "auto.offset.reset", "earliest");
@@ -93,14 +93,11 @@ public record JavaLoad(String bootstrap, String topic, int valueBytes, int recor
     try (var consumer = new KafkaConsumer<>(settings, bytes, bytes)) {
       var numbers = IntStream.range(0, consumer.partitionsFor(topic).size());
       consumer.assign(numbers.mapToObj(number -> new TopicPartition(topic, number)).toList());
-      var threads = ManagementFactory.getThreadMXBean();
-      long startCpuNs = threads.getCurrentThreadCpuTime();
       long startNs = System.nanoTime();
       for (int at = 0; at < recordCount; ) {
         for (var found : consumer.poll(Duration.ofSeconds(1))) onValue.accept(found.value(), at++);
       }
-      double cpuMs = (double) (threads.getCurrentThreadCpuTime() - startCpuNs) / NS_PER_MS;
-      var timesMs = new double[] {msSince(startNs), cpuMs};
+      var timesMs = new double[] {msSince(startNs)};
       // A plain close waits half a second for the last fetch.
       consumer.close(CloseOptions.timeout(Duration.ZERO));
       return timesMs;

@@ -18,12 +18,16 @@ const KAFKA_JVM = [
   "-XX:InitiatingHeapOccupancyPercent=35",
 ];
 
-export function startKafka(jars: string): Promise<ApacheKafka> {
+export function startKafka(
+  jars: string,
+  more: Readonly<Record<string, number>> = {},
+): Promise<ApacheKafka> {
   // Files that were deleted later would be deleted during another target's turn.
   const settings = {
     ...SETTINGS,
     "log.segment.delete.delay.ms": 100,
     "auto.create.topics.enable": "false",
+    ...more,
   };
   return ApacheKafka.start(jars, { brokers: 3, jvmFlags: KAFKA_JVM, settings });
 }

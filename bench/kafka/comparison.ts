@@ -3,12 +3,11 @@ import type { Measured } from "./workload.ts";
 
 /** What one client got from one target in one step. */
 export interface Sample {
-  readonly client: string;
   readonly target: string;
   readonly measured: Measured;
 }
 
-/** A Markdown table of one client's samples: a column for each target, medians with their spread. */
+/** A Markdown table of samples: a column for each target, medians with their spread. */
 export function comparison(samples: readonly Sample[]): string {
   const targets = [...new Set(samples.map(({ target }) => target))];
   const figures = [...new Set(samples.flatMap(({ measured }) => Object.keys(measured)))];

@@ -26,10 +26,7 @@ export class LoadClient implements Disposable {
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
   }
 
-  /**
-   * Returns milliseconds: those of each record for `latency`, else those of the whole step. After a
-   * replay the Java client adds the processor time of its consumer's thread.
-   */
+  /** Returns milliseconds: those of each record for `latency`, else those of the whole step. */
   async run({ phase, bootstrap, topic, valueBytes, recordCount }: Step): Promise<number[]> {
     this.#child.stdin.write(`${phase} ${bootstrap} ${topic} ${valueBytes} ${recordCount}\n`);
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), STEP_MS_MAX);

@@ -4,17 +4,13 @@
  *
  * The clients are java, kafkajs and platformatic. The first one and Apache Kafka need Java 17 and
  * Maven, and are left out without them; `--alone` leaves out Apache Kafka. Progress goes to standard
- * error and the tables to standard output. A comparison with Apache Kafka also replaces its
- * client's section of bench/results/kafka.md.
+ * error and the tables to standard output.
  */
 import { spawnSync } from "node:child_process";
-import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
 import { describeMachine, machine } from "../report/machine.ts";
-import { bareReplaySeconds } from "./bare-replay.ts";
 import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "./clusters.ts";
 import { comparison, type Sample } from "./comparison.ts";
 import { measureLatency, measureRates } from "./workload.ts";
@@ -25,15 +21,6 @@ const CLIENTS = [
   { name: "kafkajs", largeCount: 50_000, smallCount: 80_000 },
   { name: "platformatic", largeCount: 80_000, smallCount: 120_000 },
 ];
-
-/** Replaces the section with the same heading, so that other clients keep their figures. */
-async function saveSection(heading: string, body: string): Promise<void> {
-  const path = join(import.meta.dirname, "../results/kafka.md");
-  const sections = (await readFile(path, "utf8")).split(/\n(?=## )/);
-  const at = sections.findIndex((section) => section.startsWith(heading));
-  sections[at === -1 ? sections.length : at] = heading + body;
-  await writeFile(path, sections.join("\n"));
-}
 
 const options = toolOptions({
   runs: 5,
@@ -54,16 +41,14 @@ await using kafka = jars === undefined || options.alone ? undefined : await star
 const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
 const targets = targetsOf(stratalog, kafka);
-const samples: Sample[] = [];
-
-/** Runs below 1 only compile code. */
-function note(run: number, sample: Sample): void {
-  console.error(JSON.stringify({ run, ...sample }));
-  if (run >= 1) samples.push(sample);
-}
-
 for (const [at, { name, largeCount, smallCount }] of clients.entries()) {
   using client = startClient(name, jars);
+  const samples: Sample[] = [];
+  /** Runs below 1 only compile code. */
+  const note = (run: number, sample: Sample): void => {
+    console.error(JSON.stringify({ run, client: name, ...sample }));
+    if (run >= 1) samples.push(sample);
+  };
   const large = { valueBytes: 1_024, recordCount: largeCount };
   const small = { valueBytes: 100, recordCount: smallCount };
   // The brokers are warm after the first client.
@@ -74,20 +59,13 @@ for (const [at, { name, largeCount, smallCount }] of clients.entries()) {
         ...(await measureRates(client, target, large)),
         ...(await measureRates(client, target, small)),
       };
-      note(run, { client: name, target: target.name, measured });
+      note(run, { target: target.name, measured });
     }
   }
   const paced = { ...large, recordCount: 2 * options["latency-seconds"] * 1_000 };
   for (const target of paced.recordCount > 0 ? targets : []) {
     const measured = await measureLatency(client, target, paced);
-    note(1, { client: name, target: target.name, measured });
+    note(1, { target: target.name, measured });
   }
-  const heading = `## ${name}\n\n`;
-  const body = [
-    `${describeMachine(where)}, ${options.runs} runs\n`,
-    comparison(samples.filter((sample) => sample.client === name)),
-    `Bare replay: ${(await bareReplaySeconds()).toFixed(2)} CPU s/100 MB.\n`,
-  ].join("\n");
-  console.log(heading + body);
-  if (kafka !== undefined) await saveSection(heading, body);
+  console.log(`${name}: ${describeMachine(where)}, ${options.runs} runs\n\n${comparison(samples)}`);
 }

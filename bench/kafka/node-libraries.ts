@@ -4,6 +4,8 @@ import kafkajs from "kafkajs";
 
 /** Both libraries wait for their last fetch when they close, by default for 5 s. */
 const FETCH_WAIT_MS = 100;
+/** As in the Java client. By default both libraries commit after every fetch. */
+const COMMIT_INTERVAL_MS = 5_000;
 
 /** A record as both libraries take it. */
 export interface Message {
@@ -41,6 +43,7 @@ export function kafkajsClient(brokers: string[], topic: string): TopicClient {
       const consumer = kafka.consumer({ groupId: randomUUID(), maxWaitTimeInMs: FETCH_WAIT_MS });
       await consumer.subscribe({ topic, fromBeginning: true });
       await consumer.run({
+        autoCommitInterval: COMMIT_INTERVAL_MS,
         eachBatch: ({ batch }) => {
           for (const message of batch.messages) onValue(message.value);
           return Promise.resolve();
@@ -68,6 +71,7 @@ export function platformaticClient(bootstrapBrokers: string[], topic: string): T
         ...connection,
         groupId: randomUUID(),
         maxWaitTime: FETCH_WAIT_MS,
+        autocommit: COMMIT_INTERVAL_MS,
       });
       const stream = await consumer.consume({ topics: [topic], mode: "earliest" });
       stream.on("data", (message) => onValue(message.value));

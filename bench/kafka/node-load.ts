@@ -3,14 +3,24 @@ import { EventEmitter, once } from "node:events";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { openLoop } from "../canonical/open-loop.ts";
-import { CALL_COUNT, windowCountOf } from "../canonical/produce-load.ts";
+import { windowCountOf } from "../canonical/produce-load.ts";
 import { recordPool } from "../canonical/records.ts";
 import type { Step } from "./load-client.ts";
-import { kafkajsClient, platformaticClient, type TopicClient } from "./node-libraries.ts";
+import {
+  kafkajsClient,
+  platformaticClient,
+  type Message,
+  type TopicClient,
+} from "./node-libraries.ts";
 
 type Load = Pick<Step, "topic" | "valueBytes" | "recordCount">;
 
 const EMPTY = Buffer.alloc(0);
+/**
+ * Neither library merges calls, so a call is as large as the Java client's batches: 256 KiB for
+ * each of 12 partitions with records of 1 KiB.
+ */
+const CALL_COUNT = 3_000;
 
 async function produce(client: TopicClient, load: Load): Promise<number[]> {
   const { topic, valueBytes, recordCount } = load;
@@ -61,13 +71,29 @@ async function latency(client: TopicClient, load: Load): Promise<number[]> {
     if (timesMs.length === recordCount) progress.emit("done");
   });
   await using producer = await client.producer();
+  const send = gathering((messages) => producer.send(messages));
   await openLoop({ count: recordCount, perSecond: 1_000 }, (at) => {
     const value = Buffer.alloc(valueBytes);
     value.writeDoubleLE(performance.now());
-    return producer.send([{ topic, key: Buffer.from(`customer-${at}`), value }]);
+    return send({ topic, key: Buffer.from(`customer-${at}`), value });
   });
   await done;
   return timesMs;
+}
+
+/**
+ * Records that arrive during a call go together in the next one. With a request for each record
+ * the libraries fall seconds behind.
+ */
+function gathering(
+  sendAll: (messages: Message[]) => Promise<unknown>,
+): (message: Message) => Promise<unknown> {
+  const waiting: Message[] = [];
+  let lastCall: Promise<unknown> = Promise.resolve();
+  return (message) => {
+    if (waiting.push(message) === 1) lastCall = lastCall.then(() => sendAll(waiting.splice(0)));
+    return lastCall;
+  };
 }
 
 const clientOf = process.argv[2] === "kafkajs" ? kafkajsClient : platformaticClient;

@@ -30,18 +30,15 @@ export async function measureRates(
   const load = { bootstrap: target.bootstrap, topic: topic.name, ...volume };
   const run = (phase: Step["phase"]) => measureStep(client, target.meter, { phase, ...load });
   const produce = await run("produce");
-  // The first replay competes with the writes that producing left behind.
-  const first = await run("replay");
+  // The first replay competes with the writes that producing left behind: it does not count.
+  await run("replay");
   const replays: StepFigures[] = [];
   while (replays.length < replayCount) replays.push(await run("replay"));
-  const limits = replays.flatMap(({ clientLimit }) => clientLimit ?? []);
   const size = `${volume.valueBytes} B`;
   return {
     [`produce ${size}, records/s`]: produce.rate,
     [`produce ${size}, brokers' CPU s/100 MB`]: produce.cpuSeconds,
-    [`first replay ${size}, records/s`]: first.rate,
     [`replay ${size}, records/s`]: median(replays.map(({ rate }) => rate)),
-    ...(limits.length > 0 && { [`replay ${size}, client's limit, records/s`]: median(limits) }),
     [`replay ${size}, brokers' CPU s/100 MB`]: median(replays.map(({ cpuSeconds }) => cpuSeconds)),
   };
 }
@@ -49,8 +46,6 @@ export async function measureRates(
 interface StepFigures {
   /** Records per second. */
   readonly rate: number;
-  /** The rate if the client's thread never waited, for a broker or for a core. */
-  readonly clientLimit: number | undefined;
   /** The brokers' processor time per 100 MB. */
   readonly cpuSeconds: number;
 }
@@ -58,11 +53,10 @@ interface StepFigures {
 async function measureStep(client: LoadClient, meter: CpuMeter, step: Step): Promise<StepFigures> {
   const { recordCount, valueBytes } = step;
   const before = await meter.read();
-  const [elapsedMs = 0, threadMs] = await client.run(step);
+  const [elapsedMs = 0] = await client.run(step);
   const { brokersSeconds } = CpuMeter.between(before, await meter.read());
   return {
     rate: (recordCount * 1000) / elapsedMs,
-    clientLimit: threadMs === undefined ? undefined : (recordCount * 1000) / threadMs,
     cpuSeconds: (brokersSeconds * 1e8) / (recordCount * valueBytes),
   };
 }
@@ -76,11 +70,6 @@ export async function measureLatency(
   const { bootstrap } = target;
   await using topic = await temporaryTopic(target);
   const timesMs = await client.run({ phase: "latency", bootstrap, topic: topic.name, ...volume });
-  return latencyFigures(timesMs);
-}
-
-/** The percentiles of the second half of the times. */
-export function latencyFigures(timesMs: readonly number[]): Measured {
   const { p50, p99 } = percentilesOf(timesMs.slice(timesMs.length / 2));
   return { "1,000/s, end to end p50, ms": p50, "1,000/s, end to end p99, ms": p99 };
 }

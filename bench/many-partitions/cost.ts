@@ -30,7 +30,7 @@ export async function idlePercent(cluster: ProcessCluster, durationMs: number): 
   return (100 * cpuSeconds) / seconds;
 }
 
-/** A figure of one value, of which less is better. */
-export function costFigure(name: string, value: number, unit: string, target?: number): Figure {
-  return { name, unit, isRate: false, values: [value], ...(target !== undefined && { target }) };
+/** A figure of one value. */
+export function costFigure(name: string, value: number, unit: string): Figure {
+  return { name, unit, values: [value] };
 }

@@ -2,7 +2,6 @@ import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "@stratalog/client";
 import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import type { Figure } from "../report/figure.ts";
-import { bareFilesMs, pooledFilesMs } from "./bare-files.ts";
 import { costFigure, costOf, idlePercent } from "./cost.ts";
 
 /** Long enough for a checkpoint, which syncs the new segments, to begin and end. */
@@ -19,7 +18,7 @@ export async function* creationFigures(
   const create = (name: string) =>
     costOf(cluster, () => client.admin().createTopic({ name, partitions }));
   const perReplica = (name: string, cpuSeconds: number): Figure =>
-    costFigure(name, (1000 * cpuSeconds) / (3 * partitions), "CPU ms/replica", 1);
+    costFigure(name, (1000 * cpuSeconds) / (3 * partitions), "CPU ms/replica");
   // A new broker fills its first files of the write-ahead log.
   await delay(IDLE_MS);
   const emptyPercent = await idlePercent(cluster, IDLE_MS);
@@ -35,13 +34,10 @@ export async function* creationFigures(
     "create, record and checkpoint",
     made.cpuSeconds + sent.cpuSeconds + laterSeconds,
   );
-  yield costFigure("bare files", bareFilesMs(cluster.directory, partitions), "CPU ms/replica");
-  const pooledMs = await pooledFilesMs(cluster.directory, partitions);
-  yield costFigure("bare files, through Node's thread pool", pooledMs, "CPU ms/replica");
   await producer.sendBatch({ topic: "first", records });
   await delay(IDLE_MS);
   const percent = await idlePercent(cluster, IDLE_MS);
-  yield costFigure("idle, 10 to 20 s after a record to each", percent, "% of a core", 2);
+  yield costFigure("idle, 10 to 20 s after a record to each", percent, "% of a core");
   // Fresh brokers are no baseline: their code is not compiled yet.
   await client.admin().deleteTopic("first");
   await delay(2 * IDLE_MS);

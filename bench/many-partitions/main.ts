@@ -3,7 +3,7 @@
  * processes with default settings, replication factor 3; each part has a fresh cluster. Linux only.
  *
  *   create    processor time to make a topic, a first record to each partition, the idle cost
- *   produce   records of 1 KiB to 12 partitions and to many, in turn with bare programs
+ *   produce   records of 1 KiB to 12 partitions and to many in turn
  *   topics    topics of one partition: their list, restarts of a broker, resident memory
  *
  * Options: --partitions 1000, --topics 10000, --rounds 3 and --megabytes 512 (of `produce`).

@@ -1,15 +1,12 @@
 import { connect } from "@stratalog/client";
 import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { BareCluster } from "../bare-path/bare-cluster.ts";
-import { produceLoad, WINDOW_BYTES } from "../canonical/produce-load.ts";
+import { produceLoad } from "../canonical/produce-load.ts";
 import { quietMachine } from "../kafka/target.ts";
 import type { Figure } from "../report/figure.ts";
-import { bareDiskRate } from "./bare-disk.ts";
 import { secondsOf } from "./cost.ts";
 
 const FEW_PARTITIONS = 12;
 const VALUE_BYTES = 1_024;
-const TARGET_PERCENT = 80;
 
 /** The canonical produce load, on 12 partitions and on many in turn. A first round warms up. */
 export async function* throughputFigures(
@@ -25,32 +22,22 @@ export async function* throughputFigures(
     const load = { ...to, valueBytes: VALUE_BYTES, totalBytes };
     return totalBytes / (await secondsOf(() => produceLoad(client, load)));
   };
-  await using bareFew = await BareCluster.start("kept");
-  await using bareMany = await BareCluster.start("ring and partitions");
-  const stream = async (bare: BareCluster): Promise<number> =>
-    totalBytes / (await secondsOf(() => bare.stream(totalBytes)));
-  const bareLoad = { partitions, totalBytes, batchBytes: Math.ceil(WINDOW_BYTES / partitions) };
   const few = side("few, by key", () => produce({ topic: "few" }));
   const others = [
     side("many, in full batches", () => produce({ topic: "many", partitionsInTurn: partitions })),
     side("many, by key", () => produce({ topic: "many" })),
-    side("few, bare path", () => stream(bareFew)),
-    side("1,000, bare path", () => stream(bareMany)),
   ];
-  const disk = (["once", "twice"] as const).map((way) =>
-    side(`many, bare disk, written ${way}`, () => bareDiskRate(cluster.directory, way, bareLoad)),
-  );
   for (const { measure } of [few, ...others]) await measure();
   for (let round = 0; round < options.rounds; round++) {
-    for (const { measure, rates } of [few, ...others, ...disk]) {
+    for (const { measure, rates } of [few, ...others]) {
       await quietMachine();
       rates.push((await measure()) / VALUE_BYTES);
     }
   }
-  yield { name: few.name, unit: "records/s", isRate: true, values: few.rates };
-  for (const { name, rates } of [...others, ...disk]) {
+  yield { name: few.name, unit: "records/s", values: few.rates };
+  for (const { name, rates } of others) {
     const values = rates.map((rate, round) => (100 * rate) / (few.rates[round] ?? Number.NaN));
-    yield { name, unit: "% of few", isRate: true, values, target: TARGET_PERCENT };
+    yield { name, unit: "% of few", values };
   }
 }
 

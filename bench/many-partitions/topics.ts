@@ -31,11 +31,11 @@ export async function* topicFigures(
     const { length } = await client.admin().listTopics();
     if (length !== topicCount) throw new Error(`the list has ${length} topics`);
   };
-  yield await timed("list the topics, right after those records", list, 2);
+  yield await timed("list the topics, right after those records", list);
   yield costFigure("idle with the topics", await rest(cluster), "% of a core");
-  yield await timed("list the topics, at rest", list, 2);
+  yield await timed("list the topics, at rest", list);
   const values = await Promise.all(cluster.brokers.map(residentMiB));
-  yield { name: "resident memory of a broker", unit: "MiB", isRate: false, values };
+  yield { name: "resident memory of a broker", unit: "MiB", values };
   const stops: number[] = [];
   const starts: number[] = [];
   for (let round = 0; round < rounds; round++) {
@@ -44,16 +44,16 @@ export async function* topicFigures(
     starts.push(await secondsOf(() => broker.start()));
     await rest(cluster);
   }
-  yield { name: "stop a broker", unit: "s", isRate: false, values: stops };
-  yield { name: "start it, until ready", unit: "s", isRate: false, values: starts, target: 10 };
+  yield { name: "stop a broker", unit: "s", values: stops };
+  yield { name: "start it, until ready", unit: "s", values: starts };
   const broker = cluster.broker(3);
   await broker.kill();
-  yield await timed("start it after kill -9", () => broker.start(), 10);
+  yield await timed("start it after kill -9", () => broker.start());
   yield await timed("a record to each topic after that", sendToEach);
 }
 
-async function timed(name: string, work: () => Promise<unknown>, target?: number): Promise<Figure> {
-  return costFigure(name, await secondsOf(work), "s", target);
+async function timed(name: string, work: () => Promise<unknown>): Promise<Figure> {
+  return costFigure(name, await secondsOf(work), "s");
 }
 
 /** Waits until the brokers rest, for at most a minute. Returns their last use of a core. */

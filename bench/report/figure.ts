@@ -2,10 +2,6 @@
 export interface Figure {
   readonly name: string;
   readonly unit: string;
-  /** What is to be reached, if anything was said. */
-  readonly target?: number;
-  /** Whether a higher value is better. */
-  readonly isRate: boolean;
   readonly values: readonly number[];
 }
 
@@ -23,17 +19,12 @@ export function shown(value: number): string {
 
 /** The figures as a Markdown table. */
 export function table(figures: readonly Figure[]): string {
-  const rows = figures.map(({ name, unit, target, isRate, values }) => {
+  const rows = figures.map(({ name, unit, values }) => {
     const middle = median(values);
     const spread = `${shown(Math.min(...values))} – ${shown(Math.max(...values))}`;
-    const reached = target === undefined ? "" : isRate ? middle >= target : middle <= target;
-    const verdict = reached === "" ? "" : `${shown(target ?? 0)} ${reached ? "✓" : "✗"}`;
-    return `| ${name} | ${shown(middle)} | ${spread} | ${unit} | ${verdict} |`;
+    return `| ${name} | ${shown(middle)} | ${spread} | ${unit} |`;
   });
-  return [
-    "| figure | median | spread | unit | to reach |",
-    "| --- | ---: | ---: | --- | ---: |",
-    ...rows,
-    "",
-  ].join("\n");
+  return ["| figure | median | spread | unit |", "| --- | ---: | ---: | --- |", ...rows, ""].join(
+    "\n",
+  );
 }

@@ -1,96 +1,82 @@
 /**
- * The canonical workload on Stratalog, Apache Kafka and the bare path in turn:
- * `npm run bench -- versus-kafka [--runs 5] [--warm-runs 4] [--latency-seconds 5]`.
+ * Stratalog with its SDK beside Apache Kafka with its Java client, kafkajs and @platformatic/kafka:
+ * `npm run bench -- versus-kafka`. It needs Java 17, Maven and Linux. Progress goes to standard
+ * error, and the table for docs/performance.md to standard output.
  *
- * Each system has its own client: the SDK, and Kafka's Java client. It needs Java 17, Maven and
- * Linux. `--kafka-port N --kafka-pids A,B,C` uses a cluster that runs on this machine instead of
- * starting one. The tables go to standard output and to bench/results/versus-kafka.md.
+ *   --minutes 11        no run begins that would end later; the first one always does
+ *   --runs 5            at most
+ *   --warm-seconds 150  load on Kafka alone, before one run of all sides that does not count
+ *   --scale 1           multiplies the numbers of records; 0.01 shows whether the program works
  */
-import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
-import { BareCluster } from "../bare-path/bare-cluster.ts";
 import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "../kafka/clusters.ts";
 import { comparison, type Sample } from "../kafka/comparison.ts";
 import { LoadClient } from "../kafka/load-client.ts";
-import type { Measured } from "../kafka/workload.ts";
-import { median } from "../report/figure.ts";
 import { describeMachine, machine } from "../report/machine.ts";
-import { bareSide, clusterSide, type Side } from "./sides.ts";
+import { type Counts, PAUSE_SETTINGS, type Side, side, whilePaused } from "./sides.ts";
 
-/** Stratalog's figure as a multiple of Kafka's, synced and not synced. Below 1 it is a maximum. */
-const AIMS = [
-  ["produce 1024 B, records/s", 2, 1.2],
-  ["produce 100 B, records/s", 1.2, 1.2],
-  ["replay 1024 B, records/s", 1.5, 1.5],
-  ["replay 100 B, records/s", 1.5, 1.5],
-  ["1,000/s, end to end p99, ms", 0.5, 0.5],
-] as const;
+/** The canonical volumes, and smaller ones that take the libraries for Node about as long. */
+const FULL: Counts = { large: 390_000, small: 1_500_000, paced: 8_000 };
+const LIBRARY: Counts = { large: 100_000, small: 250_000, paced: 8_000 };
 
-function verdicts(samples: readonly Sample[]): string {
-  const rows = AIMS.map(([figure, ...aims]) => {
-    const of = (side: string): number =>
-      median(samples.flatMap((one) => (one.target === side ? (one.measured[figure] ?? []) : [])));
-    const cells = ["Kafka, synced", "Kafka, not synced"].map((side, at) => {
-      const [ratio, aim] = [of("Stratalog") / of(side), aims[at] ?? 0];
-      const isReached = aim < 1 ? ratio <= aim : ratio >= aim;
-      const bare = (of("bare path") / of(side)).toFixed(2);
-      return `${ratio.toFixed(2)} (aim ${aim}${isReached ? "" : `: missed; bare path ${bare}`})`;
-    });
-    return `| ${figure} | ${cells.join(" | ")} |\n`;
-  });
-  return `| Stratalog, times Kafka | synced | not synced |\n| --- | --- | --- |\n${rows.join("")}`;
-}
-
-const options = toolOptions({
-  runs: 5,
-  "warm-runs": 4,
-  "latency-seconds": 5,
-  "kafka-port": Number,
-  "kafka-pids": String,
+const options = toolOptions({ minutes: 11, runs: 5, "warm-seconds": 150, scale: 1 });
+const scaled = ({ large, small, paced }: Counts): Counts => ({
+  large: Math.ceil(large * options.scale),
+  small: Math.ceil(small * options.scale),
+  paced: Math.ceil(paced * options.scale),
 });
-const where = machine();
+
 const jars = await kafkaJars();
-await using started = options["kafka-port"] === undefined ? await startKafka(jars) : undefined;
-const kafka = started ?? {
-  bootstrap: `127.0.0.1:${options["kafka-port"]}`,
-  brokers: (options["kafka-pids"]?.split(",") ?? []).map((pid) => ({ pid: Number(pid) })),
-};
+await using kafka = await startKafka(jars, PAUSE_SETTINGS);
 const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
-await using bare = await BareCluster.start("kept");
+const [ours, synced, notSynced] = targetsOf(stratalog, kafka);
+if (!ours || !synced || !notSynced) throw new Error("a cluster is missing");
+
 const program = join(import.meta.dirname, "sdk-load.ts");
 using sdk = new LoadClient(process.execPath, ["--import", "tsx", program, ...stratalog.addresses]);
 using java = startClient("java", jars);
-const clusters = targetsOf(stratalog, kafka).map((one, at) =>
-  clusterSide(at === 0 ? sdk : java, one),
-);
-const sides = [...clusters, bareSide("bare path", bare)];
-const samples: Sample[] = [];
+using kafkajs = startClient("kafkajs");
+using platformatic = startClient("platformatic");
 
-/** Runs below 1 only compile code, which Kafka's two kinds of topics share. */
-async function alternate(warmRuns: number, step: (side: Side) => Promise<Measured>): Promise<void> {
-  for (let run = 1 - warmRuns; run <= options.runs; run++) {
-    const taking = run >= 0 ? sides : clusters.filter(({ name }) => name !== "Kafka, synced");
-    for (const side of run % 2 === 0 ? taking.toReversed() : taking) {
-      const sample = { client: "", target: side.name, measured: await step(side) };
-      console.error(JSON.stringify({ run, ...sample }));
-      if (run >= 1) samples.push(sample);
-    }
+const sdkSide = whilePaused(kafka.brokers, side("Stratalog, SDK", sdk, ours, scaled(FULL)));
+const javaSide = side("Kafka, Java", java, notSynced, scaled(FULL));
+const sides = [
+  sdkSide,
+  side("Kafka synced, Java", java, synced, scaled(FULL)),
+  javaSide,
+  side("Kafka, kafkajs", kafkajs, notSynced, scaled(LIBRARY)),
+  side("Kafka, @platformatic/kafka", platformatic, notSynced, scaled(LIBRARY)),
+];
+
+/** Run 0 only compiles code. */
+async function runSides(run: number, taking: readonly Side[]): Promise<Sample[]> {
+  const samples: Sample[] = [];
+  for (const { name, measure } of taking) {
+    const measured = await measure();
+    samples.push({ target: name, measured });
+    const seconds = Math.round(process.uptime());
+    console.error(JSON.stringify({ run, seconds, side: name, measured }));
   }
+  return samples;
 }
 
-await alternate(options["warm-runs"], (side) => side.rates());
-const pacedCount = 2 * options["latency-seconds"] * 1_000;
-if (pacedCount > 0) await alternate(options["warm-runs"], (side) => side.latency(pacedCount));
-const text = [
-  "# Beside Apache Kafka\n",
-  `${describeMachine(where)}, ${options.runs} runs ([method](../README.md#beside-apache-kafka))\n`,
-  comparison(samples),
-  verdicts(samples),
-].join("\n");
-await writeFile(join(import.meta.dirname, "../results/versus-kafka.md"), text);
-console.log(text);
+// Three JVMs on two cores compile for minutes, and reach a third of their rate meanwhile.
+const warmUntilSeconds = process.uptime() + options["warm-seconds"];
+while (process.uptime() < warmUntilSeconds) await runSides(0, [javaSide]);
+await runSides(0, [sdkSide, ...sides]);
+
+const samples: Sample[] = [];
+let runCount = 0;
+while (runCount < options.runs) {
+  const startSeconds = process.uptime();
+  runCount++;
+  samples.push(...(await runSides(runCount, runCount % 2 === 0 ? sides.toReversed() : sides)));
+  const runSeconds = process.uptime() - startSeconds;
+  if (process.uptime() + runSeconds > options.minutes * 60) break;
+}
+console.log(`${describeMachine(machine())}, ${runCount} runs\n\n${comparison(samples)}`);

@@ -1,61 +1,57 @@
-import type { BareCluster } from "../bare-path/bare-cluster.ts";
-import { openLoopTimes } from "../canonical/open-loop.ts";
+import type { ChildProcess } from "node:child_process";
 import type { LoadClient } from "../kafka/load-client.ts";
-import { quietMachine, type Target } from "../kafka/target.ts";
-import { latencyFigures, type Measured, measureLatency, measureRates } from "../kafka/workload.ts";
-import { bareReplayRate } from "./bare-replay.ts";
+import type { Target } from "../kafka/target.ts";
+import { type Measured, measureLatency, measureRates } from "../kafka/workload.ts";
 
-/** One column of the table. */
+/** A cluster with a client: one column of the table. */
 export interface Side {
   readonly name: string;
-  rates(): Promise<Measured>;
-  /** The first half of the records does not count. */
-  latency(recordCount: number): Promise<Measured>;
+  readonly measure: () => Promise<Measured>;
 }
 
-/** The volumes of the canonical workload. */
-const LARGE = { valueBytes: 1_024, recordCount: 390_000 };
-const SMALL = { valueBytes: 100, recordCount: 1_500_000 };
-/** A record's key and framing in a batch. */
-const RECORD_OVERHEAD_BYTES = 24;
-const REPLAY_COUNT = 1;
+/** Records of one run: of 1 KiB, of 100 B, and those sent at 1,000 a second. */
+export interface Counts {
+  readonly large: number;
+  readonly small: number;
+  readonly paced: number;
+}
 
-export function clusterSide(client: LoadClient, target: Target): Side {
+const REPLAY_COUNT = 1;
+const PAUSE_MS_MAX = 600_000;
+
+/** With these, Kafka's brokers go on after a pause with the same leaders and replicas in sync. */
+export const PAUSE_SETTINGS = {
+  "broker.session.timeout.ms": PAUSE_MS_MAX,
+  "controller.quorum.fetch.timeout.ms": PAUSE_MS_MAX,
+  "replica.lag.time.max.ms": PAUSE_MS_MAX,
+  "replica.socket.timeout.ms": PAUSE_MS_MAX,
+};
+
+/** Produce and replay in both sizes, then latency, each on a new topic. */
+export function side(name: string, client: LoadClient, target: Target, counts: Counts): Side {
+  const large = { valueBytes: 1_024, recordCount: counts.large };
+  const small = { valueBytes: 100, recordCount: counts.small };
   return {
-    name: target.name,
-    rates: async () => ({
-      ...(await measureRates(client, target, LARGE, REPLAY_COUNT)),
-      ...(await measureRates(client, target, SMALL, REPLAY_COUNT)),
+    name,
+    measure: async () => ({
+      ...(await measureRates(client, target, large, REPLAY_COUNT)),
+      ...(await measureRates(client, target, small, REPLAY_COUNT)),
+      ...(await measureLatency(client, target, { ...large, recordCount: counts.paced })),
     }),
-    latency: (recordCount) => measureLatency(client, target, { ...LARGE, recordCount }),
   };
 }
 
-/** The bare path knows no records: its rates are those of as many bytes. */
-export function bareSide(name: string, cluster: BareCluster): Side {
+/** Stops `processes` during the side's turn: a JVM goes on compiling long after its load. */
+export function whilePaused(processes: readonly ChildProcess[], { name, measure }: Side): Side {
   return {
     name,
-    async rates() {
-      await quietMachine();
-      const totalBytes = LARGE.valueBytes * LARGE.recordCount;
-      const startMs = performance.now();
-      await cluster.stream(totalBytes);
-      const produced = (totalBytes * 1000) / (performance.now() - startMs);
-      const replayed = await bareReplayRate();
-      const measured: Measured = {};
-      for (const { valueBytes } of [LARGE, SMALL]) {
-        const recordBytes = valueBytes + RECORD_OVERHEAD_BYTES;
-        measured[`produce ${valueBytes} B, records/s`] = produced / recordBytes;
-        measured[`replay ${valueBytes} B, records/s`] = replayed / recordBytes;
+    measure: async () => {
+      for (const one of processes) one.kill("SIGSTOP");
+      try {
+        return await measure();
+      } finally {
+        for (const one of processes) one.kill("SIGCONT");
       }
-      return measured;
-    },
-    async latency(count) {
-      await quietMachine();
-      const payload = new Uint8Array(LARGE.valueBytes);
-      return latencyFigures(
-        await openLoopTimes({ count, perSecond: 1_000 }, () => cluster.write(payload)),
-      );
     },
   };
 }
