@@ -1,17 +1,17 @@
 import { type BrokerId, shape, type Timers } from "@stratalog/base";
+import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import { waitForChange } from "@stratalog/services";
-import type { Calls } from "../controller/peer-calls.ts";
 import type { StoredMetadata } from "../controller/stored-metadata.ts";
-import { jsonCall } from "../repair/json-call.ts";
 
 const WAIT_MS = 1_000;
 
 /** Peer call that is answered when the broker has a revision of the access state on its disk. */
-const ACCESS_STORED = jsonCall(
-  "access.stored",
-  shape.object({ revision: shape.integer(0) }),
-  shape.object({}),
-);
+const ACCESS_STORED = declareCall({
+  method: "access.stored",
+  callers: "members",
+  request: jsonBody(shape.object({ revision: shape.integer(0) })),
+  answer: jsonBody(shape.object({})),
+});
 
 /** Resolves when each of the brokers has stored `revision`, has failed, or has taken too long. */
 export async function spreadAccess(
@@ -20,7 +20,7 @@ export async function spreadAccess(
   revision: number,
 ): Promise<void> {
   await Promise.allSettled(
-    brokers.map((broker) => ACCESS_STORED.ask(calls, broker, { revision }, WAIT_MS)),
+    brokers.map((broker) => ACCESS_STORED.ask(calls, broker, { revision }, { timeoutMs: WAIT_MS })),
   );
 }
 

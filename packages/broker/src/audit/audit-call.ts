@@ -1,7 +1,6 @@
 import { type GroupNumber, type Shaped, shape } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
-import type { RaftHost } from "@stratalog/raft-host";
-import { jsonCall } from "../repair/json-call.ts";
+import { declareCall, jsonBody, type RaftHost } from "@stratalog/raft-host";
 import { answeredIndex, sampleAt, sampleShape } from "./log-sample.ts";
 
 const count = shape.integer(0);
@@ -19,7 +18,12 @@ export type AuditQuestion = Shaped<typeof questionShape>;
 export type AuditAnswer = Shaped<typeof answerShape>;
 
 /** Asks a broker about the logs that it leads. Other groups get no answer. */
-export const AUDIT = jsonCall("replicas.audit", shape.list(questionShape), shape.list(answerShape));
+export const AUDIT = declareCall({
+  method: "replicas.audit",
+  callers: "members",
+  request: jsonBody(shape.list(questionShape)),
+  answer: jsonBody(shape.list(answerShape)),
+});
 
 /** Answers one log after the other, so that the reads stay out of the way of consumers. */
 export async function answerAudit(

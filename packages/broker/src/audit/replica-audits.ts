@@ -194,7 +194,9 @@ export class ReplicaAudits {
       asked.set(group, [group, open]);
       questions.push({ group, replica, indexes: open.audit.indexes });
     }
-    for (const answer of await AUDIT.ask(hub.calls, leader, questions, CALL_TIMEOUT_MS)) {
+    for (const answer of await AUDIT.ask(hub.calls, leader, questions, {
+      timeoutMs: CALL_TIMEOUT_MS,
+    })) {
       const [group, open] = asked.get(answer.group) ?? [];
       if (group === undefined || open === undefined || this.#isStopped) continue;
       const verdict = await open.audit.judge(answer);

@@ -1,8 +1,8 @@
 import { shape } from "@stratalog/base";
 import { Cleaner, type CompactionStatus } from "@stratalog/partition";
+import { declareCall, jsonBody } from "@stratalog/raft-host";
 import { LoadWatch } from "../copy/load-watch.ts";
 import type { JoinedParts } from "../lifecycle/broker-parts.ts";
-import { jsonCall } from "../repair/json-call.ts";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 import { CleanerPace } from "./cleaner-pace.ts";
 
@@ -10,13 +10,16 @@ const ASK_TIMEOUT_MS = 5_000;
 const count = shape.integer(0);
 
 /** Asks how far a broker has compacted its replicas of some groups. */
-const REPORTS = jsonCall(
-  "cleaner.reports",
-  shape.list(count),
-  shape.list(
-    shape.object({ group: count, replica: count, cleanOffset: count, placed: shape.list(count) }),
+const REPORTS = declareCall({
+  method: "cleaner.reports",
+  callers: "members",
+  request: jsonBody(shape.list(count)),
+  answer: jsonBody(
+    shape.list(
+      shape.object({ group: count, replica: count, cleanOffset: count, placed: shape.list(count) }),
+    ),
   ),
-);
+});
 
 /** Sets up compaction with its budget, its call and its metrics. */
 export function openCleaner(parts: JoinedParts): Cleaner {
@@ -37,7 +40,7 @@ export function openCleaner(parts: JoinedParts): Cleaner {
     backoffMs: config.cleaner.backoffMs,
     hasCurrentPolicies: () =>
       view.image.brokers.get(parts.brokerId)?.incarnation === peers.incarnation,
-    ask: (broker, groups) => REPORTS.ask(calls, broker, groups, ASK_TIMEOUT_MS),
+    ask: (broker, groups) => REPORTS.ask(calls, broker, groups, { timeoutMs: ASK_TIMEOUT_MS }),
   });
   REPORTS.serve(calls, (groups) => cleaner.reports(groups));
   stops.add("cleaner", async () => {

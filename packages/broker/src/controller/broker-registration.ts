@@ -3,9 +3,7 @@ import {
   type BrokerId,
   type Clock,
   CodedError,
-  decodeJson,
   deferred,
-  encodeJson,
   type ErrorCode,
   type Logger,
   present,
@@ -13,14 +11,9 @@ import {
   type Timers,
 } from "@stratalog/base";
 import { type ClusterView, type ControllerCommand, LEVEL } from "@stratalog/metadata";
+import type { Calls } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
-import {
-  CONTROLLER_HEARTBEAT,
-  type Heartbeat,
-  HEARTBEAT_RELAY,
-  heartbeatAnswerShape,
-} from "./broker-sessions.ts";
-import type { Calls } from "./peer-calls.ts";
+import { CONTROLLER_HEARTBEAT, type Heartbeat, HEARTBEAT_RELAY } from "./broker-sessions.ts";
 
 /** Registration of a broker with the controller. */
 export type RegistrationFields = Omit<
@@ -177,17 +170,14 @@ export class BrokerRegistrar {
     const { isStopping, timeoutMs } = options;
     const { brokerId: id } = present(this.#fields, "registration");
     const heartbeat: Heartbeat = { brokerId: id, brokerEpoch: this.#brokerEpoch, isStopping };
-    const body = encodeJson(heartbeat);
     // Any voter can be asked first: a hint in its error, or the next voter in turn, leads to the
     // controller.
     for (let attempt = 0; ; attempt++) {
       try {
-        const method = this.#isRelayed ? HEARTBEAT_RELAY : CONTROLLER_HEARTBEAT;
-        const answer = await calls.call(this.#controller, method, body, { timeoutMs });
-        const decoded = decodeJson(answer, heartbeatAnswerShape);
-        if (!decoded.ok) throw new CodedError("UNSUPPORTED_VERSION", decoded.reason);
+        const call = this.#isRelayed ? HEARTBEAT_RELAY : CONTROLLER_HEARTBEAT;
+        const answer = await call.ask(calls, this.#controller, heartbeat, { timeoutMs });
         this.#silent = undefined;
-        const { status, accessRevision = 0 } = decoded.value;
+        const { status, accessRevision = 0 } = answer;
         if (view.image.access.revision >= accessRevision)
           this.accessConfirmedMs = clock.monotonicMs();
         return status;

@@ -4,24 +4,17 @@ import {
   type BrokerId,
   type Clock,
   CodedError,
-  decodeJson,
-  encodeJson,
   type Logger,
-  type Shaped,
   shape,
+  type Shaped,
   type Timer,
   type Timers,
 } from "@stratalog/base";
 import type { ControllerCommand } from "@stratalog/metadata";
+import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import { asControllerError, controllerOf, notVoter } from "./controller-server.ts";
 import type { ControllerReplica } from "./metadata-machine.ts";
-import type { Calls } from "./peer-calls.ts";
 
-/** Peer call for a broker's heartbeat to the controller. */
-export const CONTROLLER_HEARTBEAT = "controller.heartbeat";
-
-/** Peer call that passes a heartbeat on, for a broker that cannot reach the controller. */
-export const HEARTBEAT_RELAY = "controller.heartbeat-relay";
 const RELAY_TIMEOUT_MS = 3_000;
 
 const heartbeatShape = shape.object({
@@ -33,11 +26,31 @@ const heartbeatShape = shape.object({
 export type Heartbeat = Shaped<typeof heartbeatShape>;
 
 /** The controller's answer to a heartbeat. */
-export const heartbeatAnswerShape = shape.object({
+const heartbeatAnswerShape = shape.object({
   /** stale: the broker must register again. */
   status: shape.oneOf(["ok", "stale"]),
   /** Revision of the controller's access state; absent while that is 0. */
   accessRevision: shape.optional(shape.integer(1)),
+});
+
+const heartbeatBodies = {
+  request: jsonBody(heartbeatShape),
+  answer: jsonBody(heartbeatAnswerShape),
+};
+
+/** Peer call for a broker's heartbeat to the controller. */
+export const CONTROLLER_HEARTBEAT = declareCall({
+  method: "controller.heartbeat",
+  // A guest's heartbeat is answered as stale, which makes it register.
+  callers: "members-and-guests",
+  ...heartbeatBodies,
+});
+
+/** Peer call that passes a heartbeat on, for a broker that cannot reach the controller. */
+export const HEARTBEAT_RELAY = declareCall({
+  method: "controller.heartbeat-relay",
+  callers: "members",
+  ...heartbeatBodies,
 });
 
 const SCAN_MS = 500;
@@ -60,24 +73,19 @@ export interface BrokerSessionsOptions {
 
 /** Hands the heartbeats of brokers to the sessions of the replica that runs here now. */
 export function serveHeartbeats(calls: Calls, current: () => BrokerSessions | undefined): void {
-  const answer = async (from: BrokerId, body: Uint8Array): Promise<Uint8Array> => {
+  const answer = async (heartbeat: Heartbeat, from: BrokerId) => {
     const sessions = current();
     if (sessions === undefined) throw notVoter();
-    const decoded = decodeJson(body, heartbeatShape);
-    if (!decoded.ok) {
-      throw new CodedError("INVALID_REQUEST", `${CONTROLLER_HEARTBEAT}: ${decoded.reason}`);
-    }
-    if (decoded.value.brokerId !== from) calls.demandMember(from);
+    if (heartbeat.brokerId !== from) calls.demandMember(from);
     const { accessRevision } = sessions;
-    const status = await sessions.heartbeat(decoded.value);
-    return encodeJson({ status, ...(accessRevision > 0 && { accessRevision }) });
+    const status = await sessions.heartbeat(heartbeat);
+    return { status, ...(accessRevision > 0 && { accessRevision }) };
   };
-  // A guest's heartbeat is answered as stale, which makes it register.
-  calls.handle(CONTROLLER_HEARTBEAT, "members-and-guests", answer);
-  calls.handle(HEARTBEAT_RELAY, "members", (from, body) => {
+  CONTROLLER_HEARTBEAT.serve(calls, answer);
+  HEARTBEAT_RELAY.serve(calls, (heartbeat, from) => {
     const controller = current()?.otherController;
-    if (controller === undefined) return answer(from, body);
-    return calls.call(controller, CONTROLLER_HEARTBEAT, body, { timeoutMs: RELAY_TIMEOUT_MS });
+    if (controller === undefined) return answer(heartbeat, from);
+    return CONTROLLER_HEARTBEAT.relayTo(controller, { timeoutMs: RELAY_TIMEOUT_MS });
   });
 }
 

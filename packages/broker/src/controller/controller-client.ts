@@ -3,24 +3,21 @@ import {
   type BrokerId,
   type Clock,
   CodedError,
-  decodeJson,
-  encodeJson,
   type ErrorCode,
   present,
   sleep,
   type Timers,
   withTimeout,
 } from "@stratalog/base";
-import {
-  CONTROLLER_RESPONSE_SHAPES,
-  type ControllerCommand,
-  type ControllerResponse,
-  type ControllerResponseOf,
+import type {
+  ControllerCommand,
+  ControllerResponse,
+  ControllerResponseOf,
 } from "@stratalog/metadata";
+import type { Calls } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
 import { asControllerError, CONTROLLER_RELAY, CONTROLLER_SUBMIT } from "./controller-server.ts";
 import type { ControllerReplica } from "./metadata-machine.ts";
-import type { Calls } from "./peer-calls.ts";
 
 /**
  * Limit of one attempt: a controller that is cut off does not answer, and another may have taken
@@ -119,15 +116,8 @@ export class RetryingControllerClient implements Controller {
         throw asControllerError(error, replica);
       }
     }
-    const body = encodeJson(command);
-    const method = this.#isRelayed ? CONTROLLER_RELAY : CONTROLLER_SUBMIT;
-    const answer = await calls.call(this.#target, method, body, { timeoutMs });
-    const decoded = decodeJson<ControllerResponse>(
-      answer,
-      CONTROLLER_RESPONSE_SHAPES[command.type],
-    );
-    if (decoded.ok) return decoded.value;
-    throw new CodedError("UNSUPPORTED_VERSION", `${CONTROLLER_SUBMIT}: ${decoded.reason}`);
+    const call = this.#isRelayed ? CONTROLLER_RELAY : CONTROLLER_SUBMIT;
+    return await call.ask(calls, this.#target, command, { timeoutMs });
   }
 
   #isRepeatable(command: ControllerCommand, failure: CodedError): boolean {

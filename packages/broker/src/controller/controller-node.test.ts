@@ -57,7 +57,7 @@ describe("ControllerNode", () => {
     await registerAll();
     const body = encodeJson(create("orders"));
     const calls = cluster.network.calls(brokerId(9));
-    const answer = calls.call(brokerId(2), CONTROLLER_SUBMIT, body, { timeoutMs: 1_000 });
+    const answer = calls.call(brokerId(2), CONTROLLER_SUBMIT.method, body, { timeoutMs: 1_000 });
     const refused = expect(answer).rejects.toMatchObject({
       code: "NOT_CONTROLLER",
       details: { leaderId: 1 },

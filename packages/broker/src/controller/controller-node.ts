@@ -8,7 +8,7 @@ import type {
   Timers,
 } from "@stratalog/base";
 import { type ClusterView, MetadataView } from "@stratalog/metadata";
-import type { GroupListener, Replication } from "@stratalog/raft-host";
+import type { Calls, GroupListener, Replication } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
 import {
   ReplicatedStateMachine,
@@ -23,7 +23,6 @@ import { FeatureLevelGate, type FeatureLevelMark } from "./feature-level-gate.ts
 import { MetadataFeed } from "./metadata-feed.ts";
 import { MetadataFollower } from "./metadata-follower.ts";
 import { type ControllerReplica, leadingMetadataMachine } from "./metadata-machine.ts";
-import type { Calls } from "./peer-calls.ts";
 
 /** Keys of the snapshot of the controller's replica. */
 export const CONTROLLER_PREFIX = "controller";

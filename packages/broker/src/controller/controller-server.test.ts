@@ -19,7 +19,7 @@ function registration(id: number): object {
   };
 }
 
-it.each([CONTROLLER_SUBMIT, CONTROLLER_RELAY])(
+it.each([CONTROLLER_SUBMIT.method, CONTROLLER_RELAY.method])(
   "%s takes from a guest only its own registration",
   async (method) => {
     const timers = new ManualTime();

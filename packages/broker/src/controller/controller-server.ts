@@ -1,21 +1,27 @@
+import { type BrokerId, CodedError, replicaIdentity } from "@stratalog/base";
 import {
-  type BrokerId,
-  CodedError,
-  decodeJson,
-  encodeJson,
-  replicaIdentity,
-} from "@stratalog/base";
-import { type ControllerCommand, controllerCommandShape } from "@stratalog/metadata";
+  CONTROLLER_RESPONSE_SHAPES,
+  type ControllerCommand,
+  controllerCommandShape,
+  type ControllerResponse,
+} from "@stratalog/metadata";
+import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import type { ControllerReplica } from "./metadata-machine.ts";
-import type { Calls } from "./peer-calls.ts";
+
+const commandCall = {
+  callers: "members-and-guests",
+  request: jsonBody(controllerCommandShape),
+  answer: ({ type }: ControllerCommand) =>
+    jsonBody<ControllerResponse>(CONTROLLER_RESPONSE_SHAPES[type]),
+} as const;
 
 /** Peer call that carries a command to the controller. */
-export const CONTROLLER_SUBMIT = "controller.submit";
+export const CONTROLLER_SUBMIT = declareCall({ ...commandCall, method: "controller.submit" });
 /**
  * Peer call that relays a command through another voter, for a broker that cannot reach the
  * controller.
  */
-export const CONTROLLER_RELAY = "controller.relay";
+export const CONTROLLER_RELAY = declareCall({ ...commandCall, method: "controller.relay" });
 
 const RELAY_TIMEOUT_MS = 3_000;
 
@@ -24,29 +30,20 @@ const RELAY_TIMEOUT_MS = 3_000;
  * `current` returns this broker's replica of the controller, or undefined while it has none.
  */
 export function serveController(calls: Calls, current: () => ControllerReplica | undefined): void {
-  const commandOf = (from: BrokerId, body: Uint8Array): ControllerCommand => {
-    const decoded = decodeJson(body, controllerCommandShape);
-    if (!decoded.ok) {
-      throw new CodedError("INVALID_REQUEST", `${CONTROLLER_SUBMIT}: ${decoded.reason}`);
-    }
-    const command = decoded.value;
+  const replicaFor = (command: ControllerCommand, from: BrokerId): ControllerReplica => {
+    const replica = current();
+    if (replica === undefined) throw notVoter();
     if (command.type !== "register-broker" || command.brokerId !== from) calls.demandMember(from);
-    return command;
+    return replica;
   };
-  calls.handle(CONTROLLER_SUBMIT, "members-and-guests", async (from, body) => {
-    const replica = current();
-    if (replica === undefined) throw notVoter();
-    return submit(replica, commandOf(from, body));
-  });
-  calls.handle(CONTROLLER_RELAY, "members-and-guests", async (from, body) => {
-    const replica = current();
-    if (replica === undefined) throw notVoter();
+  CONTROLLER_SUBMIT.serve(calls, (command, from) => submit(replicaFor(command, from), command));
+  CONTROLLER_RELAY.serve(calls, (command, from) => {
     // The sender is checked here, because the controller sees only the broker that relays.
-    const command = commandOf(from, body);
+    const replica = replicaFor(command, from);
     const leader = controllerOf(replica);
     // With no known leader, the local replica rejects the command with NOT_CONTROLLER.
     if (replica.isLeader || leader === undefined) return submit(replica, command);
-    return calls.call(leader, CONTROLLER_SUBMIT, body, { timeoutMs: RELAY_TIMEOUT_MS });
+    return CONTROLLER_SUBMIT.relayTo(leader, { timeoutMs: RELAY_TIMEOUT_MS });
   });
 }
 
@@ -55,9 +52,12 @@ export function notVoter(): CodedError {
   return new CodedError("NOT_CONTROLLER", "this broker does not vote on the controller");
 }
 
-async function submit(replica: ControllerReplica, command: ControllerCommand): Promise<Uint8Array> {
+async function submit(
+  replica: ControllerReplica,
+  command: ControllerCommand,
+): Promise<ControllerResponse> {
   try {
-    return encodeJson(await replica.submit(command));
+    return await replica.submit(command);
   } catch (error) {
     throw asControllerError(error, replica);
   }

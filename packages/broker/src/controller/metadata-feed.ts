@@ -1,13 +1,4 @@
-import {
-  CodedError,
-  decodeJson,
-  type Deferred,
-  deferred,
-  encodeJson,
-  type Shaped,
-  shape,
-  type Timers,
-} from "@stratalog/base";
+import { type Deferred, deferred, shape, type Shaped, type Timers } from "@stratalog/base";
 import {
   emptyImage,
   type MetadataImage,
@@ -15,16 +6,10 @@ import {
   metadataRecordShape,
   recordsOf,
 } from "@stratalog/metadata";
+import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import type { AppliedChange } from "@stratalog/state-machine";
 import type { FeatureLevelGate } from "./feature-level-gate.ts";
-import type { Calls } from "./peer-calls.ts";
 import type { IndexedImage } from "./stored-metadata.ts";
-
-/**
- * Peer call by which a broker without a controller replica fetches the metadata. "Follower" in this
- * file means such a caller, not a Raft follower.
- */
-export const METADATA_FETCH = "metadata.fetch";
 
 const requestShape = shape.object({
   /** Latest index of the caller; 0: none. */
@@ -41,15 +26,16 @@ const responseShape = shape.object({
 });
 export type MetadataDelta = Shaped<typeof responseShape>;
 
-export function encodeMetadataFetch(request: Shaped<typeof requestShape>): Uint8Array {
-  return encodeJson(request);
-}
-
-export function decodeMetadataDelta(bytes: Uint8Array): MetadataDelta {
-  const decoded = decodeJson(bytes, responseShape);
-  if (decoded.ok) return decoded.value;
-  throw new CodedError("UNSUPPORTED_VERSION", `${METADATA_FETCH}: ${decoded.reason}`);
-}
+/**
+ * Peer call by which a broker without a controller replica fetches the metadata. "Follower" in this
+ * file means such a caller, not a Raft follower.
+ */
+export const METADATA_FETCH = declareCall({
+  method: "metadata.fetch",
+  callers: "members-and-guests",
+  request: jsonBody(requestShape),
+  answer: jsonBody(responseShape),
+});
 
 /** Changes kept for followers. A follower that is further behind gets the whole image. */
 const CHANGES_MAX = 1_000;
@@ -85,7 +71,7 @@ export class MetadataFeed {
   }) {
     this.#gate = options.gate;
     this.#timers = options.timers;
-    options.calls.handle(METADATA_FETCH, "members-and-guests", (_from, body) => this.#answer(body));
+    METADATA_FETCH.serve(options.calls, (request) => this.#answer(request));
   }
 
   get newest(): IndexedImage {
@@ -127,14 +113,9 @@ export class MetadataFeed {
     this.#waiters.clear();
   }
 
-  async #answer(body: Uint8Array): Promise<Uint8Array> {
-    const request = decodeJson(body, requestShape);
-    if (!request.ok) {
-      throw new CodedError("INVALID_REQUEST", `${METADATA_FETCH}: ${request.reason}`);
-    }
-    const { fromIndex, waitMs } = request.value;
+  async #answer({ fromIndex, waitMs }: Shaped<typeof requestShape>): Promise<MetadataDelta> {
     if (this.#newest.index <= fromIndex) await this.#nextChange(waitMs);
-    return encodeJson(this.#delta(fromIndex));
+    return this.#delta(fromIndex);
   }
 
   async #nextChange(waitMs: number): Promise<void> {

@@ -1,13 +1,7 @@
 import { afterPeriod, type BrokerId, type Logger, sleep, type Timers } from "@stratalog/base";
 import { emptyImage, replayMetadata } from "@stratalog/metadata";
-import {
-  decodeMetadataDelta,
-  encodeMetadataFetch,
-  METADATA_FETCH,
-  type MetadataDelta,
-  type MetadataFeed,
-} from "./metadata-feed.ts";
-import type { Calls } from "./peer-calls.ts";
+import type { Calls } from "@stratalog/raft-host";
+import { METADATA_FETCH, type MetadataDelta, type MetadataFeed } from "./metadata-feed.ts";
 
 /** How long a voter holds a fetch while it has no change (a long poll). */
 const WAIT_MS = 5_000;
@@ -112,8 +106,7 @@ export class MetadataFollower {
 
   async #ask(peer: BrokerId, fromIndex: number, waitMs: number): Promise<MetadataDelta> {
     const { calls } = this.#options;
-    const request = encodeMetadataFetch({ fromIndex, waitMs });
     const timeoutMs = fromIndex === 0 ? FIRST_CALL_TIMEOUT_MS : CALL_TIMEOUT_MS;
-    return decodeMetadataDelta(await calls.call(peer, METADATA_FETCH, request, { timeoutMs }));
+    return await METADATA_FETCH.ask(calls, peer, { fromIndex, waitMs }, { timeoutMs });
   }
 }

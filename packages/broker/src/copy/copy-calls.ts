@@ -1,16 +1,15 @@
 // The calls that the receiver of a copy makes to a source. Bodies are JSON, except the answer of
 // `copy.read`, which is the bytes of a segment.
 import {
-  CodedError,
-  decodeJson,
   type GroupNumber,
   groupNumber,
   present,
   type Shape,
-  type Shaped,
   shape,
+  type Shaped,
 } from "@stratalog/base";
 import { parseMembership, type StoredMembership } from "@stratalog/log-store";
+import { declareCall, jsonBody, RAW_BODY } from "@stratalog/raft-host";
 import { LOADS } from "./load-watch.ts";
 
 /** Largest answer of `copy.read`. */
@@ -38,59 +37,59 @@ export interface AskingReplica {
   readonly replicaEpoch: number;
 }
 
-/** A call with JSON in both directions. */
-export interface CopyCall<Request, Answer> {
-  readonly method: string;
-  readonly request: Shape<Request>;
-  readonly answer: Shape<Answer>;
-}
+const offerShape = shape.object({
+  origin: shape.object({ firstIndex: shape.integer(1), firstOffset: count, termBefore: count }),
+  extents: shape.list(shape.object({ ...range, createdMs: count })),
+  leftBytes: count,
+  tombstonesRemovedBelow: count,
+  isLeader: shape.flag,
+  load: shape.oneOf(LOADS),
+});
 
 /**
  * Asks for the source's committed entries from `fromIndex` on. The answer lists them as extents:
  * byte ranges of segment files. `origin` is where the source's log begins. `leftBytes` counts all
  * that remains to copy, which may be more than the listed extents.
  */
-export const OFFER = {
+export const OFFER = declareCall({
   method: "copy.offer",
-  request: shape.object({ ...asker, fromIndex: count }),
-  answer: shape.object({
-    origin: shape.object({ firstIndex: shape.integer(1), firstOffset: count, termBefore: count }),
-    extents: shape.list(shape.object({ ...range, createdMs: count })),
-    leftBytes: count,
-    tombstonesRemovedBelow: count,
-    isLeader: shape.flag,
-    load: shape.oneOf(LOADS),
-  }),
-};
+  callers: "members",
+  request: jsonBody(shape.object({ ...asker, fromIndex: count })),
+  answer: jsonBody(offerShape),
+});
 
 /** Reads a piece of an offered extent. */
-export const READ = { method: "copy.read", request: shape.object({ ...asker, ...range }) };
+export const READ = declareCall({
+  method: "copy.read",
+  callers: "members",
+  request: jsonBody(shape.object({ ...asker, ...range })),
+  answer: RAW_BODY,
+  // A connection of its own, so that large answers do not delay Raft's messages.
+  answerLane: "copy",
+});
 
 /** Asks how busy the source broker is, and for the partition's current size. */
-export const LOAD = {
+export const LOAD = declareCall({
   method: "copy.load",
-  request: shape.object({ ...asker }),
-  answer: shape.object({ load: shape.oneOf(LOADS), sizeBytes: count }),
-};
+  callers: "members",
+  request: jsonBody(shape.object({ ...asker })),
+  answer: jsonBody(shape.object({ load: shape.oneOf(LOADS), sizeBytes: count })),
+});
 
 /** Asks for the state that a replica needs besides its copied entries, which end at `index`. */
-export const STATE = {
+export const STATE = declareCall({
   method: "copy.state",
-  request: shape.object({ ...asker, index: count, nextOffset: count }),
-  answer: shape.object({
-    logStartOffset: count,
-    membership: shape.optional(membership),
-    /** The partition's snapshot, as it is stored. */
-    snapshot: shape.text,
-  }),
-};
+  callers: "members",
+  request: jsonBody(shape.object({ ...asker, index: count, nextOffset: count })),
+  answer: jsonBody(
+    shape.object({
+      logStartOffset: count,
+      membership: shape.optional(membership),
+      /** The partition's snapshot, as it is stored. */
+      snapshot: shape.text,
+    }),
+  ),
+});
 
 /** A source's answer to `copy.offer`. */
-export type SourceOffer = Shaped<typeof OFFER.answer>;
-
-/** Decodes a request or an answer. Throws INVALID_REQUEST. */
-export function decodeBody<T>(method: string, body: Uint8Array, of: Shape<T>): T {
-  const decoding = decodeJson(body, of);
-  if (decoding.ok) return decoding.value;
-  throw new CodedError("INVALID_REQUEST", `a message of ${method} is invalid: ${decoding.reason}`);
-}
+export type SourceOffer = Shaped<typeof offerShape>;

@@ -2,23 +2,13 @@ import {
   type BrokerId,
   CodedError,
   decodeUtf8,
-  encodeJson,
   type GroupNumber,
   type ReplicaIdentity,
 } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
-import type { CopyMemory, PeerHub, RaftGroup } from "@stratalog/raft-host";
+import type { Calls, CopyMemory, PeerCall, RaftGroup } from "@stratalog/raft-host";
 import type { HostedReplica } from "../replicas/hosting.ts";
-import {
-  type AskingReplica,
-  type CopyCall,
-  decodeBody,
-  LOAD,
-  OFFER,
-  PIECE_BYTES_MAX,
-  READ,
-  STATE,
-} from "./copy-calls.ts";
+import { type AskingReplica, LOAD, OFFER, PIECE_BYTES_MAX, READ, STATE } from "./copy-calls.ts";
 import type { Load } from "./load-watch.ts";
 
 /** What a copy needs of a replica that runs here. */
@@ -29,7 +19,7 @@ interface SourceReplica {
 
 /** What a broker serves copies from. */
 export interface CopySources {
-  readonly calls: Pick<PeerHub["calls"], "call" | "handle">;
+  readonly calls: Calls;
   readonly memory: CopyMemory | undefined;
   readonly logs: LogStore;
   /** Whether a broker is registered. For `calls`, a seed is a member even before that. */
@@ -51,16 +41,13 @@ export function serveCopies(
   hooks: { load(): Load; onSent(sizeBytes: number): void },
 ): void {
   const serve = <Request extends AskingReplica, Answer>(
-    call: CopyCall<Request, Answer>,
+    call: PeerCall<Request, Answer>,
     answer: (
       request: Request,
       source: ReturnType<typeof find>,
     ) => NoInfer<Answer> | Promise<NoInfer<Answer>>,
   ): void =>
-    sources.calls.handle(call.method, "members", async (from, body) => {
-      const request = decodeBody(call.method, body, call.request);
-      return encodeJson(await answer(request, find(sources, from, request)));
-    });
+    call.serve(sources.calls, (request, from) => answer(request, find(sources, from, request)));
   serve(OFFER, async ({ fromIndex }, { log, isLeader }) => {
     const offer = { ...(await log.copySource.offer(fromIndex)), isLeader, load: hooks.load() };
     return { ...offer, tombstonesRemovedBelow: log.tombstonesRemovedBelow };
@@ -75,8 +62,7 @@ export function serveCopies(
     const { logStartOffset, membership } = log;
     return { logStartOffset, snapshot: decodeUtf8(snapshot), ...(membership && { membership }) };
   });
-  const read = async (from: BrokerId, body: Uint8Array): Promise<Uint8Array> => {
-    const range = decodeBody(READ.method, body, READ.request);
+  READ.serve(sources.calls, async (range, from) => {
     const sizeBytes = range.endPosition - range.position;
     if (sizeBytes < 1 || sizeBytes > PIECE_BYTES_MAX) {
       const message = `a piece has 1 to ${PIECE_BYTES_MAX} bytes, not ${sizeBytes}`;
@@ -85,9 +71,7 @@ export function serveCopies(
     const piece = await find(sources, from, range).log.copySource.read(range, sources.memory);
     hooks.onSent(sizeBytes);
     return piece;
-  };
-  // The "copy" lane is a connection of its own, so large answers do not delay Raft's messages.
-  sources.calls.handle(READ.method, "members", read, { lane: "copy" });
+  });
 }
 
 function find(sources: CopySources, from: BrokerId, { group, replicaEpoch }: AskingReplica) {

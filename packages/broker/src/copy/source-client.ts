@@ -1,7 +1,7 @@
-import { type BrokerId, type Clock, CodedError, encodeJson } from "@stratalog/base";
+import { type BrokerId, type Clock, CodedError } from "@stratalog/base";
 import type { SegmentRange } from "@stratalog/log-store";
-import type { PeerHub } from "@stratalog/raft-host";
-import { type AskingReplica, type CopyCall, decodeBody, LOAD, READ } from "./copy-calls.ts";
+import type { Calls, PeerCall } from "@stratalog/raft-host";
+import { type AskingReplica, LOAD, READ } from "./copy-calls.ts";
 import type { SourceLoad } from "./copy-pacer.ts";
 import type { Load } from "./load-watch.ts";
 import { PieceLimit } from "./piece-limit.ts";
@@ -14,7 +14,7 @@ const READ_TIMEOUT_MS = 30_000;
 const GROWTH_MS = 1_000;
 
 export interface SourceClientOptions extends AskingReplica {
-  readonly calls: Pick<PeerHub["calls"], "call">;
+  readonly calls: Calls;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
@@ -39,20 +39,14 @@ export class SourceClient implements SourceLoad {
   }
 
   /** Rejects with a CodedError. */
-  async ask<Request, Answer>(
+  ask<Request extends object, Answer>(
     source: BrokerId,
-    { method, answer }: CopyCall<Request, Answer>,
-    request: Omit<Request, keyof AskingReplica>,
+    call: PeerCall<AskingReplica & Request, Answer>,
+    request: Request,
   ): Promise<Answer> {
     const { calls, group, replicaEpoch, signal } = this.#options;
     const options = { timeoutMs: ASK_TIMEOUT_MS, signal };
-    const body = await calls.call(
-      source,
-      method,
-      encodeJson({ group, replicaEpoch, ...request }),
-      options,
-    );
-    return decodeBody(method, body, answer);
+    return call.ask(calls, source, { group, replicaEpoch, ...request }, options);
   }
 
   /** Rejects with a CodedError. */
@@ -62,9 +56,9 @@ export class SourceClient implements SourceLoad {
     const sizeBytes = range.endPosition - range.position;
     const startMs = clock.monotonicMs();
     const options = { timeoutMs: READ_TIMEOUT_MS, signal };
-    const piece = await calls
-      .call(source, READ.method, encodeJson({ group, replicaEpoch, ...range }), options)
-      .finally(() => this.pieceLimit.ended(sizeBytes, clock.monotonicMs() - startMs));
+    const piece = await READ.ask(calls, source, { group, replicaEpoch, ...range }, options).finally(
+      () => this.pieceLimit.ended(sizeBytes, clock.monotonicMs() - startMs),
+    );
     if (piece.length === sizeBytes) return piece;
     throw new CodedError("CORRUPT_BATCH", `broker ${source} sent a piece of another size`);
   }

@@ -1,8 +1,6 @@
-import { brokerId, CodedError, decodeJson, encodeJson, type Shaped, shape } from "@stratalog/base";
+import { brokerId, shape, type Shaped } from "@stratalog/base";
+import { declareCall, EMPTY_BODY, jsonBody } from "@stratalog/raft-host";
 import { formationRecordShape } from "./formation-record.ts";
-
-/** Peer call that asks a broker for its state of formation. */
-export const FORMATION_STATUS = "formation.status";
 
 /** A broker's answer while a cluster forms. */
 const formationStatusShape = shape.object({
@@ -19,13 +17,10 @@ const formationStatusShape = shape.object({
 });
 export type FormationStatus = Shaped<typeof formationStatusShape>;
 
-export function encodeFormationStatus(status: FormationStatus): Uint8Array {
-  return encodeJson(status);
-}
-
-/** Throws UNSUPPORTED_VERSION when the answer has another format. */
-export function decodeFormationStatus(bytes: Uint8Array): FormationStatus {
-  const decoded = decodeJson(bytes, formationStatusShape);
-  if (decoded.ok) return decoded.value;
-  throw new CodedError("UNSUPPORTED_VERSION", `${FORMATION_STATUS}: ${decoded.reason}`);
-}
+/** Peer call that asks a broker for its state of formation. */
+export const FORMATION_STATUS = declareCall({
+  method: "formation.status",
+  callers: "members-and-guests",
+  request: EMPTY_BODY,
+  answer: jsonBody(formationStatusShape),
+});

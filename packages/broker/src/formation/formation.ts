@@ -12,21 +12,15 @@ import {
   type Timers,
 } from "@stratalog/base";
 import { LEVEL, type MetadataImage } from "@stratalog/metadata";
-import type { PeerHello } from "@stratalog/raft-host";
+import type { Calls, PeerHello } from "@stratalog/raft-host";
 import type { Seed } from "../config/broker-config.ts";
-import type { Calls } from "../controller/peer-calls.ts";
 import type { IdentityStore } from "../directory/broker-identity.ts";
 import {
   type FormationRecord,
   loadFormationRecord,
   saveFormationRecord,
 } from "./formation-record.ts";
-import {
-  decodeFormationStatus,
-  encodeFormationStatus,
-  FORMATION_STATUS,
-  type FormationStatus,
-} from "./formation-status.ts";
+import { FORMATION_STATUS, type FormationStatus } from "./formation-status.ts";
 import { nextFormationStep } from "./formation-step.ts";
 
 const POLL_MS = 200;
@@ -90,9 +84,7 @@ export class Formation {
     const own = brokerId(identity.identity.brokerId);
     this.#seedIds = seeds.length === 0 ? [own] : seeds.map((seed) => brokerId(seed.brokerId));
     this.#seedTexts = seeds.map((seed) => `${seed.brokerId}@${seed.host}:${seed.port}`).toSorted();
-    calls.handle(FORMATION_STATUS, "members-and-guests", () =>
-      Promise.resolve(encodeFormationStatus(this.#status())),
-    );
+    FORMATION_STATUS.serve(calls, () => this.#status());
   }
 
   /**
@@ -231,8 +223,7 @@ export class Formation {
     const ask = async (seed: BrokerId): Promise<void> => {
       try {
         const options = { timeoutMs: STATUS_TIMEOUT_MS };
-        const answer = await calls.call(seed, FORMATION_STATUS, new Uint8Array(0), options);
-        const status = decodeFormationStatus(answer);
+        const status = await FORMATION_STATUS.ask(calls, seed, undefined, options);
         if (status.brokerId === seed) statuses.set(seed, status);
       } catch (error) {
         logger.debug({ seed, error }, "a seed does not answer");

@@ -7,12 +7,19 @@ import {
   plain,
   type Site,
 } from "@stratalog/gateways";
+import { declareCall, RAW_BODY } from "@stratalog/raft-host";
 import type { Services } from "@stratalog/services";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { Environment } from "../environment.ts";
 import type { Peers } from "../lifecycle/peers.ts";
 
-const RELAY_METHOD = "console.call";
+/** Peer call that carries a call of the console to another broker. `ConsoleRelay` codes it. */
+const CONSOLE_CALL = declareCall({
+  method: "console.call",
+  callers: "members",
+  request: RAW_BODY,
+  answer: RAW_BODY,
+});
 const IS_OFF = "the console is off on this broker: set console.mode, or run `strata console`";
 const AWAITS_ENFORCE =
   "the console is off until the cluster enforces access: set console.mode, or run `strata console`";
@@ -56,10 +63,10 @@ export class BrokerConsole {
         if (claims.get(peer)?.featureLevels.max === FIRST_FEATURE_LEVELS.max) {
           throw new CodedError("UNSUPPORTED_VERSION", `broker ${peer} runs an earlier release`);
         }
-        return await hub.calls.call(peer, RELAY_METHOD, message, { timeoutMs });
+        return await CONSOLE_CALL.ask(hub.calls, peer, message, { timeoutMs });
       },
     });
-    hub.calls.handle(RELAY_METHOD, "members", (from, message) => relay.answerPeer(from, message));
+    CONSOLE_CALL.serve(hub.calls, (message, from) => relay.answerPeer(from, message));
     this.#relay = relay;
     this.#services = services;
   }

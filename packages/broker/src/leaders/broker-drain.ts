@@ -1,6 +1,6 @@
 import type { BrokerId, Clock, Logger, Timer, Timers } from "@stratalog/base";
+import type { GossipChannel } from "@stratalog/raft-host";
 import type { Drains, DrainView } from "@stratalog/services";
-import type { GossipChannel } from "../replicas/leader-gossip.ts";
 import { DrainedBrokers } from "./drained-brokers.ts";
 
 /** Interval of the reports to other brokers, and of looking for new leaderships. */

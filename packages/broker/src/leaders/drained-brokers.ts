@@ -1,5 +1,5 @@
 import { type BrokerId, type Clock, decodeJson, encodeJson, shape } from "@stratalog/base";
-import type { GossipChannel } from "../replicas/leader-gossip.ts";
+import type { GossipChannel } from "@stratalog/raft-host";
 
 const TOPIC = "drained";
 /** A report expires after this time: the broker may have been restarted, which ends its drain. */

@@ -1,13 +1,17 @@
 import { type BrokerId, type GroupNumber, shape } from "@stratalog/base";
 import { groupShape } from "@stratalog/metadata";
+import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import type { PreferredElections } from "@stratalog/services";
-import type { Calls } from "../controller/peer-calls.ts";
-import { jsonCall } from "../repair/json-call.ts";
 
 const groupsShape = shape.object({ groups: shape.list(groupShape) });
 
 /** Names the groups to hand over; the answer names those that the broker has given up. */
-const GIVE_BACK = jsonCall("leaders.give-back", groupsShape, groupsShape);
+const GIVE_BACK = declareCall({
+  method: "leaders.give-back",
+  callers: "members",
+  request: jsonBody(groupsShape),
+  answer: jsonBody(groupsShape),
+});
 
 /**
  * Serves the elections that an operator asked of another broker, and returns the way to ask. Only
@@ -24,7 +28,7 @@ export function openElections(options: {
   return {
     async giveBack(leader, groups, { timeoutMs }) {
       if (leader === self) return await giveBack(groups);
-      return (await GIVE_BACK.ask(calls, leader, { groups }, timeoutMs)).groups;
+      return (await GIVE_BACK.ask(calls, leader, { groups }, { timeoutMs })).groups;
     },
   };
 }

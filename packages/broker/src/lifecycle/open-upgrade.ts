@@ -1,7 +1,7 @@
 import type { BrokerId, KeyValueStore, Logger } from "@stratalog/base";
 import type { BuildClaim, ClusterView } from "@stratalog/metadata";
+import type { Calls } from "@stratalog/raft-host";
 import type { ControllerNode } from "../controller/controller-node.ts";
-import type { Calls } from "../controller/peer-calls.ts";
 import type { Environment } from "../environment.ts";
 import { BrokerUpgrade } from "../upgrade/cluster-upgrade.ts";
 import { FeatureLevelRaiser } from "../upgrade/feature-level-raiser.ts";

@@ -1,6 +1,6 @@
 import { shape, type Shaped } from "@stratalog/base";
 import { groupShape, replicaShape } from "@stratalog/metadata";
-import { jsonCall } from "./json-call.ts";
+import { declareCall, jsonBody } from "@stratalog/raft-host";
 
 const count = shape.integer(0);
 
@@ -39,8 +39,9 @@ const reportShape = shape.object({
 export type BrokerReport = Shaped<typeof reportShape>;
 
 /** Peer call by which the controller asks a broker for its report. */
-export const REPAIR_REPORT = jsonCall(
-  "repair.report",
-  shape.object({ withSizes: shape.flag }),
-  reportShape,
-);
+export const REPAIR_REPORT = declareCall({
+  method: "repair.report",
+  callers: "members",
+  request: jsonBody(shape.object({ withSizes: shape.flag })),
+  answer: jsonBody(reportShape),
+});

@@ -17,9 +17,8 @@ import {
   type PlacedGroup,
   targetReplicas,
 } from "@stratalog/metadata";
-import type { MemberStep, RaftGroup } from "@stratalog/raft-host";
+import type { GossipChannel, MemberStep, RaftGroup } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
-import type { GossipChannel } from "../replicas/leader-gossip.ts";
 import { ReadyReplicas } from "./ready-replicas.ts";
 
 const ROUND_MS = 100;

@@ -1,6 +1,6 @@
 import { type BrokerId, type Clock, type GroupNumber, replicaIdentity } from "@stratalog/base";
+import type { GossipChannel } from "@stratalog/raft-host";
 import { decodeGroupValues, encodeGroupValues } from "../replicas/group-values.ts";
-import type { GossipChannel } from "../replicas/leader-gossip.ts";
 
 const TOPIC = "ready-replicas";
 /** A report expires after this time: the broker may be gone. */

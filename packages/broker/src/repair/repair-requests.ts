@@ -13,52 +13,56 @@ import {
   reasonShape,
   refuseBeforeUpgrade,
 } from "@stratalog/metadata";
+import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import type { Leaders, RepairRequest, Repairs, RepairsView } from "@stratalog/services";
-import type { Calls } from "../controller/peer-calls.ts";
-import { jsonCall } from "./json-call.ts";
 
 const count = shape.integer(0);
 const brokers = shape.list(brokerIdShape);
 const partitionFields = { topic: shape.text, partition: shape.integer() };
 
 /** Peer call that carries an operator's request to the controller. */
-export const REPAIR_REQUEST = jsonCall<RepairRequest, RepairsView>(
-  "repair.request",
-  shape.tagged({
-    describe: shape.object({}),
-    "repair-now": shape.object({}),
-    rebalance: shape.object({ isDryRun: shape.flag }),
-    move: shape.object({ ...partitionFields, brokers, isDryRun: shape.optional(shape.flag) }),
-    "cancel-move": shape.object(partitionFields),
-  }),
-  shape.object({
-    repairs: shape.list(
-      shape.object({
-        name: shape.text,
-        reason: reasonShape,
-        state: shape.oneOf(["moving", "waiting", "blocked"]),
-        from: brokers,
-        to: brokers,
-        detail: shape.text,
-        copiedBytes: count,
-        totalBytes: count,
-        ageMs: count,
-      }),
-    ),
-    counts: shape.object({ moving: count, waiting: count, blocked: count }),
-    bytesLeft: count,
-    brokers: shape.list(
-      shape.object({
-        brokerId: brokerIdShape,
-        state: shape.oneOf(["up", "away", "lost"]),
-        lostInMs: shape.optional(count),
-        replicaCount: count,
-        replicaBytes: count,
-        movingCount: count,
-      }),
-    ),
-  }),
-);
+export const REPAIR_REQUEST = declareCall<RepairRequest, RepairsView>({
+  method: "repair.request",
+  callers: "members",
+  request: jsonBody(
+    shape.tagged({
+      describe: shape.object({}),
+      "repair-now": shape.object({}),
+      rebalance: shape.object({ isDryRun: shape.flag }),
+      move: shape.object({ ...partitionFields, brokers, isDryRun: shape.optional(shape.flag) }),
+      "cancel-move": shape.object(partitionFields),
+    }),
+  ),
+  answer: jsonBody(
+    shape.object({
+      repairs: shape.list(
+        shape.object({
+          name: shape.text,
+          reason: reasonShape,
+          state: shape.oneOf(["moving", "waiting", "blocked"]),
+          from: brokers,
+          to: brokers,
+          detail: shape.text,
+          copiedBytes: count,
+          totalBytes: count,
+          ageMs: count,
+        }),
+      ),
+      counts: shape.object({ moving: count, waiting: count, blocked: count }),
+      bytesLeft: count,
+      brokers: shape.list(
+        shape.object({
+          brokerId: brokerIdShape,
+          state: shape.oneOf(["up", "away", "lost"]),
+          lostInMs: shape.optional(count),
+          replicaCount: count,
+          replicaBytes: count,
+          movingCount: count,
+        }),
+      ),
+    }),
+  ),
+});
 
 const RETRY_MS = 100;
 /** Limit of one attempt. A controller that is cut off never answers, but its successor would. */
@@ -85,7 +89,8 @@ export function repairsAtController(parts: {
         const controller = leaders.leaderOf(CONTROLLER_GROUP)?.leader;
         try {
           const attemptMs = Math.min(leftMs, ATTEMPT_MS);
-          if (controller) return await REPAIR_REQUEST.ask(calls, controller, request, attemptMs);
+          if (controller)
+            return await REPAIR_REQUEST.ask(calls, controller, request, { timeoutMs: attemptMs });
         } catch (error) {
           const { retriable, code } = CodedError.from(error);
           // An unknown topic is retriable elsewhere, but the controller's answer is final.

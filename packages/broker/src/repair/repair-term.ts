@@ -17,9 +17,9 @@ import {
   waitingChange,
   wantCommand,
 } from "@stratalog/metadata";
+import type { Calls } from "@stratalog/raft-host";
 import type { Controller, RepairRequest, RepairsView } from "@stratalog/services";
 import type { RepairConfig } from "../config/broker-config.ts";
-import type { Calls } from "../controller/peer-calls.ts";
 import { type BrokerReport, REPAIR_REPORT } from "./broker-report.ts";
 import { type HealthRules, HealthWatch, knownBrokers } from "./health-watch.ts";
 import { type RepairFacts, repairsView } from "./repairs-view.ts";
@@ -157,7 +157,7 @@ export class RepairTerm {
       try {
         reports.set(
           broker,
-          await REPAIR_REPORT.ask(calls, broker, { withSizes }, REPORT_TIMEOUT_MS),
+          await REPAIR_REPORT.ask(calls, broker, { withSizes }, { timeoutMs: REPORT_TIMEOUT_MS }),
         );
       } catch (error) {
         logger.debug({ peer: broker, error }, "a broker sent no report");

@@ -2,9 +2,9 @@ import { encodeJson, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { type ClusterView, LEVEL } from "@stratalog/metadata";
 import { modelOf } from "@stratalog/metadata/testing";
+import type { Calls } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
 import { expect, test } from "vitest";
-import type { Calls } from "../controller/peer-calls.ts";
 import { Repairer } from "./repairer.ts";
 
 const BROKER_COUNT = 3;

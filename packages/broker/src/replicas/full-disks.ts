@@ -6,7 +6,7 @@ import {
   type Timer,
   type Timers,
 } from "@stratalog/base";
-import type { GossipChannel } from "./leader-gossip.ts";
+import type { GossipChannel } from "@stratalog/raft-host";
 
 const TOPIC = "disk";
 /** Interval of the messages of a broker with a full disk. */

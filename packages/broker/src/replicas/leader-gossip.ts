@@ -5,14 +5,9 @@ import {
   type Timer,
   type Timers,
 } from "@stratalog/base";
-import { encodeLedGroups, type LedGroup } from "./led-groups.ts";
+import type { GossipChannel } from "@stratalog/raft-host";
 import type { LeaderTable } from "./leader-table.ts";
-
-/** The part of raft-host's `Gossip` used here: best effort, to all connected peers. */
-export interface GossipChannel {
-  broadcast(topic: string, body: Uint8Array): void;
-  on(topic: string, receive: (from: BrokerId, body: Uint8Array) => void): void;
-}
+import { encodeLedGroups, type LedGroup } from "./led-groups.ts";
 
 const TOPIC = "leaders";
 /** Interval of the digest, the full list of led groups. It makes up for lost messages. */

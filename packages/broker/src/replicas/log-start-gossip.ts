@@ -1,6 +1,6 @@
 import type { BrokerId, GroupNumber, ReplicaIdentity } from "@stratalog/base";
+import type { DirectGossipChannel } from "@stratalog/raft-host";
 import { decodeGroupValues, encodeGroupValues, type GroupValue } from "./group-values.ts";
-import type { GossipChannel } from "./leader-gossip.ts";
 
 const TOPIC = "log-start";
 
@@ -25,11 +25,6 @@ interface LogStartHolder {
 export interface LogStartHolders {
   running(): Iterable<LogStartHolder>;
   runningReplica(group: GroupNumber): LogStartHolder | undefined;
-}
-
-/** The part of raft-host's `Gossip` used here. */
-export interface DirectGossipChannel extends GossipChannel {
-  tell(peer: BrokerId, topic: string, body: Uint8Array): void;
 }
 
 /**

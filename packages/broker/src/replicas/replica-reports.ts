@@ -5,8 +5,8 @@ import {
   type Timer,
   type Timers,
 } from "@stratalog/base";
+import type { GossipChannel } from "@stratalog/raft-host";
 import { decodeGroupValues, encodeGroupValues } from "./group-values.ts";
-import type { GossipChannel } from "./leader-gossip.ts";
 
 const TOPIC = "replicas";
 const REPORT_INTERVAL_MS = 1_000;

@@ -12,6 +12,7 @@ import type {
   MetadataImage,
   UpgradeReadiness,
 } from "@stratalog/metadata";
+import type { Calls } from "@stratalog/raft-host";
 import type {
   ClusterUpgrade,
   Controller,
@@ -19,7 +20,6 @@ import type {
   UpgradeCommand,
   UpgradeView,
 } from "@stratalog/services";
-import type { Calls } from "../controller/peer-calls.ts";
 import type { KnownBuilds } from "./known-builds.ts";
 import { exchangeNotes, type VoterNotes } from "./voter-notes.ts";
 

@@ -1,24 +1,9 @@
-import {
-  type BrokerId,
-  CodedError,
-  decodeJson,
-  encodeJson,
-  type Logger,
-  type Shaped,
-  shape,
-} from "@stratalog/base";
-import type { Calls } from "../controller/peer-calls.ts";
+import { type BrokerId, type Logger, shape, type Shaped } from "@stratalog/base";
+import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import { buildShape, type KnownBuilds } from "./known-builds.ts";
 import { type Hold, holdShape, type UpgradeNote } from "./upgrade-note.ts";
 import type { UpgradeWatch } from "./upgrade-watch.ts";
 
-/**
- * Peer call that exchanges notes with the controller's voters. A voter's note says how long it
- * still waits before the feature level may rise, and has an operator's latest decision to hold or
- * resume the rise (`hold`). The call also spreads which levels each broker supports (`builds`). The
- * first release does not answer it.
- */
-const UPGRADE_NOTE = "upgrade.note";
 const TIMEOUT_MS = 1_000;
 
 const requestShape = shape.object({
@@ -30,6 +15,19 @@ const answerShape = shape.object({
   leftMs: shape.optional(shape.integer(0)),
   hold: shape.optional(holdShape),
   builds: shape.list(buildShape),
+});
+
+/**
+ * Peer call that exchanges notes with the controller's voters. A voter's note says how long it
+ * still waits before the feature level may rise, and has an operator's latest decision to hold or
+ * resume the rise (`hold`). The call also spreads which levels each broker supports (`builds`). The
+ * first release does not answer it.
+ */
+const UPGRADE_NOTE = declareCall({
+  method: "upgrade.note",
+  callers: "members",
+  request: jsonBody(requestShape),
+  answer: jsonBody(answerShape),
 });
 
 /** What the controller voters know together. */
@@ -54,19 +52,17 @@ export function serveNote(options: {
   readonly builds: KnownBuilds;
 }): void {
   const { calls, note, watch, builds } = options;
-  calls.handle(UPGRADE_NOTE, "members", async (_from, body) => {
-    const request = decodeJson(body, requestShape);
-    if (!request.ok) throw new CodedError("INVALID_REQUEST", `${UPGRADE_NOTE}: ${request.reason}`);
-    builds.learn(request.value.builds);
+  UPGRADE_NOTE.serve(calls, async (request) => {
+    builds.learn(request.builds);
     watch.check();
-    if (request.value.hold !== undefined) await note.adoptHold(request.value.hold);
+    if (request.hold !== undefined) await note.adoptHold(request.hold);
     const leftMs = watch.leftMs();
     const { hold } = note;
-    return encodeJson({
+    return {
       ...(leftMs !== undefined && { leftMs }),
       ...(hold && { hold }),
       builds: builds.list(),
-    });
+    };
   });
 }
 
@@ -96,17 +92,15 @@ async function askVoters(
   { calls, voters, builds, logger }: ExchangeOptions,
   hold: Hold | undefined,
 ): Promise<readonly Answer[]> {
-  const body = encodeJson({ ...(hold && { hold }), builds: builds.list() });
+  const request = { ...(hold && { hold }), builds: builds.list() };
   const ask = async (voter: BrokerId): Promise<Answer | undefined> => {
     try {
-      const bytes = await calls.call(voter, UPGRADE_NOTE, body, { timeoutMs: TIMEOUT_MS });
-      const decoded = decodeJson(bytes, answerShape);
-      if (decoded.ok) return { voter, ...decoded.value };
-      logger.debug({ voter, reason: decoded.reason }, "a voter's note is not readable");
+      const answer = await UPGRADE_NOTE.ask(calls, voter, request, { timeoutMs: TIMEOUT_MS });
+      return { voter, ...answer };
     } catch (error) {
       logger.debug({ voter, error }, "a voter does not tell its note of the upgrade");
+      return undefined;
     }
-    return undefined;
   };
   const asked = await Promise.all(voters().map(ask));
   const answers = asked.filter((answer) => answer !== undefined);

@@ -1,12 +1,10 @@
 import { assert, type BrokerId, decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
 import { ByteReader, ByteWriter, MalformedMessageError } from "../core/bytes.ts";
+import type { DirectGossipChannel, GossipHandler } from "../ports/gossip-channel.ts";
 import { PEER_MESSAGE, type PeerLink } from "../ports/peer-link.ts";
 
-/** Handles one gossip message. A topic here is a kind of message, such as "drained". */
-export type GossipHandler = (from: BrokerId, body: Uint8Array) => void;
-
 /** Messages to every connected broker, best effort: a message may be lost. It is never repeated. */
-export class Gossip {
+export class Gossip implements DirectGossipChannel {
   readonly #link: PeerLink;
   readonly #peers: () => Iterable<BrokerId>;
   readonly #handlers = new Map<string, GossipHandler>();

@@ -4,29 +4,18 @@ import {
   CodedError,
   type Deferred,
   deferred,
-  type SleepSignal,
   type Timer,
   type Timers,
 } from "@stratalog/base";
 import {
+  type CallResponse,
   decodeRequest,
   decodeResponse,
   encodeRequest,
   encodeResponse,
 } from "../core/call-codec.ts";
-import type { CallResponse } from "../core/call-codec.ts";
+import type { Callers, CallHandler, CallOptions, Calls } from "../ports/calls.ts";
 import { type Lane, PEER_MESSAGE, type PeerLink, type LaneResult } from "../ports/peer-link.ts";
-
-/** Answers the calls of one method. A rejection is sent back as a CodedError. */
-export type CallHandler = (from: BrokerId, body: Uint8Array) => Promise<Uint8Array>;
-
-/** Who may call a method. A guest is a connected broker that is not a member of the cluster. */
-export type Callers = "members" | "members-and-guests";
-
-export interface CallOptions {
-  readonly timeoutMs: number;
-  readonly signal?: SleepSignal;
-}
 
 export interface PeerCallsOptions {
   readonly self: BrokerId;
@@ -61,7 +50,7 @@ const SERVED_COUNT_MAX = 1000;
  * signal, or the loss of the connection. Without a response the call may still have taken effect. A
  * broker may call itself.
  */
-export class PeerCalls {
+export class PeerCalls implements Calls {
   readonly #options: PeerCallsOptions;
   readonly #handlers = new Map<
     string,

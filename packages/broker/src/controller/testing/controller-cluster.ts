@@ -11,11 +11,11 @@ import {
 } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore } from "@stratalog/base/testing";
 import type { BuildClaim } from "@stratalog/metadata";
+import type { Calls } from "@stratalog/raft-host";
 import { FakeRaftCluster, type FakeRaftGroup } from "@stratalog/state-machine/testing";
-import { ControllerNode } from "../controller-node.ts";
 import { openUpgrade, type UpgradeParts } from "../../lifecycle/open-upgrade.ts";
 import type { BrokerUpgrade } from "../../upgrade/cluster-upgrade.ts";
-import type { Calls } from "../peer-calls.ts";
+import { ControllerNode } from "../controller-node.ts";
 import type { FeatureLevelMark } from "../feature-level-gate.ts";
 import { FakeCallNetwork } from "./fake-call-network.ts";
 

@@ -1,5 +1,5 @@
 import { type BrokerId, CodedError, type Timers } from "@stratalog/base";
-import type { Calls } from "../peer-calls.ts";
+import type { Calls } from "@stratalog/raft-host";
 
 type Handler = (from: BrokerId, body: Uint8Array) => Promise<Uint8Array>;
 
