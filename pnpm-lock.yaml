@@ -326,6 +326,9 @@ importers:
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
+      '@stratalog/controller':
+        specifier: workspace:*
+        version: link:../controller
       '@stratalog/coordinators':
         specifier: workspace:*
         version: link:../coordinators
@@ -475,6 +478,27 @@ importers:
       preact:
         specifier: 'catalog:'
         version: 11.3.0
+
+  packages/controller:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/log-store':
+        specifier: workspace:*
+        version: link:../log-store
+      '@stratalog/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@stratalog/raft-host':
+        specifier: workspace:*
+        version: link:../raft-host
+      '@stratalog/services':
+        specifier: workspace:*
+        version: link:../services
+      '@stratalog/state-machine':
+        specifier: workspace:*
+        version: link:../state-machine
 
   packages/coordinators:
     dependencies:

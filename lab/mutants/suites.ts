@@ -75,7 +75,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "rollback",
     planted: PLANTED_IN_ROLLBACK,
     dependsOn: [
-      ...packages("raft-ts", "raft-host", "log-store", "broker"),
+      ...packages("raft-ts", "raft-host", "log-store", "controller", "broker"),
       "test/simulated",
       "lab/mutants",
     ],

@@ -1,6 +1,6 @@
 import type { Mutant } from "../mutant.ts";
 
-const WITNESS = "packages/broker/src/formation/witness.ts";
+const WITNESS = "packages/controller/src/formation/witness.ts";
 const AUDIT = "packages/broker/src/audit/log-audit.ts";
 
 /** Each takes away one cure for disks that go back in time: the suite `rollback`. */
@@ -19,7 +19,7 @@ export const PLANTED_IN_ROLLBACK: readonly Mutant[] = [
   },
   {
     id: "marks are not passed on",
-    path: "packages/broker/src/formation/confirmation-gossip.ts",
+    path: "packages/controller/src/formation/confirmation-gossip.ts",
     find: "...witness.marks,",
     replace: "",
   },
@@ -49,7 +49,7 @@ export const PLANTED_IN_ROLLBACK: readonly Mutant[] = [
   },
   {
     id: "the metadata of a forked controller stays in use",
-    path: "packages/broker/src/lifecycle/controller-group.ts",
+    path: "packages/controller/src/controller-group.ts",
     find: "if (isContradiction(reason))",
     replace: "if (false)",
   },

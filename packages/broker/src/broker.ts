@@ -9,25 +9,27 @@ import {
   type GroupNumber,
   sleep,
 } from "@stratalog/base";
+import {
+  type ControllerGroup,
+  type ControllerNode,
+  Formation,
+  StoredMetadata,
+} from "@stratalog/controller";
 import { HttpDoor } from "@stratalog/gateways";
 import { BrokerAccess } from "./access/broker-access.ts";
 import type { BrokerConfig } from "./config/broker-config.ts";
-import { StoredMetadata } from "./controller/stored-metadata.ts";
 import { countStart } from "./directory/start-count.ts";
 import type { Environment } from "./environment.ts";
-import { Formation } from "./formation/formation.ts";
 import { BrokerConsole } from "./http/broker-console.ts";
 import type { BrokerParts } from "./lifecycle/broker-parts.ts";
 import { BrokerStatus } from "./lifecycle/broker-status.ts";
 import { ClientPorts, type OpenClientPorts } from "./lifecycle/client-port.ts";
 import { ClusterGate } from "./lifecycle/cluster-gate.ts";
-import type { ControllerNode } from "./controller/controller-node.ts";
-import { ControllerGroup } from "./lifecycle/controller-group.ts";
 import { warnOfExposure } from "./lifecycle/exposure-warning.ts";
 import { hostReplicas } from "./lifecycle/host-replicas.ts";
+import { createController, openUpgrade } from "./lifecycle/open-controller.ts";
 import { openHttpPort } from "./lifecycle/open-http-port.ts";
 import { openStorage, type Storage } from "./lifecycle/open-storage.ts";
-import { openUpgrade } from "./lifecycle/open-upgrade.ts";
 import { watchOwnDirectory } from "./lifecycle/own-directory.ts";
 import { Peers } from "./lifecycle/peers.ts";
 import { registrationOf } from "./lifecycle/registration.ts";
@@ -202,7 +204,7 @@ class RunningBroker implements Broker {
     const cluster = await formation.form();
     this.#refuseAfterStop();
     peers.introduce(storage.directory.identity);
-    const controller = new ControllerGroup(parts, cluster);
+    const controller = createController(parts, cluster);
     this.#controller = controller;
     await controller.start();
     const { node } = controller;

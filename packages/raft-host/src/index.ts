@@ -2,6 +2,7 @@ export { declareCall, EMPTY_BODY, jsonBody, type PeerCall, RAW_BODY } from "./io
 export { PeerHub } from "./io/peer-hub.ts";
 export type { GroupFailure } from "./io/host-options.ts";
 export { forceMembership } from "./io/membership/force-membership.ts";
+export { leaderOfRole, observeRole } from "./io/observe-role.ts";
 export { RaftHost } from "./io/raft-host.ts";
 export type { TcpLimits } from "./node/tcp-options.ts";
 export { TcpPeerLink } from "./node/tcp-peer-link.ts";

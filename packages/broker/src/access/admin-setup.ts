@@ -1,7 +1,7 @@
 import type { AccessChange } from "@stratalog/access";
 import { type BrokerId, CodedError, type Logger, sleep, type Timers } from "@stratalog/base";
+import type { ControllerNode } from "@stratalog/controller";
 import { LEVEL } from "@stratalog/metadata";
-import type { ControllerNode } from "../controller/controller-node.ts";
 import { firstAdministrator, restoredAdministrator } from "./admin-changes.ts";
 import type { AdminFile } from "./admin-file.ts";
 

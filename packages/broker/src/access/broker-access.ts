@@ -1,9 +1,14 @@
 import { type AccessState, OPEN_ACCESS } from "@stratalog/access";
 import { type BrokerId, brokerId, type Timer } from "@stratalog/base";
+import type { ControllerNode, StoredMetadata } from "@stratalog/controller";
 import type { AccessHost } from "@stratalog/services";
-import type { ControllerNode } from "../controller/controller-node.ts";
-import type { BrokerParts } from "../lifecycle/broker-parts.ts";
+import type { BrokerConfig } from "../config/broker-config.ts";
+import type { Environment } from "../environment.ts";
 import type { ClusterGate } from "../lifecycle/cluster-gate.ts";
+import type { Storage } from "../lifecycle/open-storage.ts";
+import type { Peers } from "../lifecycle/peers.ts";
+import type { StopStep } from "../lifecycle/stop-order.ts";
+import type { StopSequence } from "../lifecycle/stop-sequence.ts";
 import { firstAdministrator } from "./admin-changes.ts";
 import { type AdminFile, readAdminFile } from "./admin-file.ts";
 import { AdminSetup } from "./admin-setup.ts";
@@ -16,10 +21,14 @@ const WARNING_REPEAT_MS = 60_000;
 /** Admits no client. */
 const LOCKED: AccessState = { ...OPEN_ACCESS, mode: "enforce" };
 
-type Parts = Pick<
-  BrokerParts,
-  "environment" | "config" | "storage" | "storedMetadata" | "peers" | "stops"
->;
+interface Parts {
+  readonly environment: Environment;
+  readonly config: BrokerConfig;
+  readonly storage: Storage;
+  readonly storedMetadata: StoredMetadata;
+  readonly peers: Peers;
+  readonly stops: StopSequence<StopStep>;
+}
 
 /**
  * A broker's side of access control: what its services need from it, `access.admin.file`, and which

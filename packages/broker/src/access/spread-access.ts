@@ -1,7 +1,7 @@
 import { type BrokerId, shape, type Timers } from "@stratalog/base";
+import type { StoredMetadata } from "@stratalog/controller";
 import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import { waitForChange } from "@stratalog/services";
-import type { StoredMetadata } from "../controller/stored-metadata.ts";
 
 const WAIT_MS = 1_000;
 

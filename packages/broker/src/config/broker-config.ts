@@ -1,3 +1,4 @@
+import type { Seed } from "@stratalog/controller";
 import type { ExplainedSetting } from "@stratalog/services";
 
 /** TLS files and rules of a listener. */
@@ -31,13 +32,6 @@ export interface ListenerConfig {
   readonly advertisedPort: number | undefined;
   /** Undefined: not encrypted. */
   readonly tls: TlsConfig | undefined;
-}
-
-/** A broker to ask for the cluster at start, with the address of its peer listener. */
-export interface Seed {
-  readonly brokerId: number;
-  readonly host: string;
-  readonly port: number;
 }
 
 /** The OAuth issuer whose tokens log users in. */

@@ -1,4 +1,4 @@
-import type { Seed } from "./broker-config.ts";
+import type { Seed } from "@stratalog/controller";
 
 const SEED = /^(\d{1,5})@(\[[0-9a-fA-F:]+\]|[A-Za-z0-9._-]+):(\d{1,5})$/;
 

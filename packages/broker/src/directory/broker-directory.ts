@@ -7,11 +7,10 @@ import {
   randomUuid,
   shape,
 } from "@stratalog/base";
+import { type BrokerIdentity, createIncarnation, type IdentityStore } from "@stratalog/controller";
 import { type FileSystem, FileSystemError, makeDurableDirectory } from "@stratalog/log-store";
 import { LEVEL } from "@stratalog/metadata";
 import { crc32c } from "@stratalog/record-batch";
-import type { BrokerIdentity, IdentityStore } from "./broker-identity.ts";
-import { createIncarnation } from "./incarnation.ts";
 import { nextStartNumber } from "./start-count.ts";
 
 const META_FILE = "meta.json";

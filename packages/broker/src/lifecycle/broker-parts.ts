@@ -1,11 +1,10 @@
 import type { BrokerId } from "@stratalog/base";
+import type { OpenController, StoredMetadata } from "@stratalog/controller";
 import type { BrokerAccess } from "../access/broker-access.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
-import type { StoredMetadata } from "../controller/stored-metadata.ts";
 import type { Environment } from "../environment.ts";
 import type { LeaderTable } from "../replicas/leader-table.ts";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
-import type { OpenController } from "./controller-group.ts";
 import type { Storage } from "./open-storage.ts";
 import type { Peers } from "./peers.ts";
 import type { StopStep } from "./stop-order.ts";

@@ -1,4 +1,5 @@
 import { type BrokerId, CONTROLLER_GROUP, type DirectoryId } from "@stratalog/base";
+import type { OpenController } from "@stratalog/controller";
 import { forgetCoordinator, GroupCoordinators } from "@stratalog/coordinators";
 import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
@@ -20,7 +21,6 @@ import { forgetPartition, partitionOpener } from "../replicas/open-partition.ts"
 import { ReplicaRegistry } from "../replicas/replica-registry.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import type { JoinedParts } from "./broker-parts.ts";
-import type { OpenController } from "./controller-group.ts";
 import { moveLeaderships } from "./move-leaderships.ts";
 import { openRepairs } from "./open-repairs.ts";
 import { addPartitionGauges } from "./partition-gauges.ts";

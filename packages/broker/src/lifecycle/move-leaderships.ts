@@ -1,5 +1,5 @@
+import { startNumberOf } from "@stratalog/controller";
 import type { PreferredElections } from "@stratalog/services";
-import { startNumberOf } from "../directory/incarnation.ts";
 import { BrokerDrain } from "../leaders/broker-drain.ts";
 import { PreferredLeaders } from "../leaders/preferred-leaders.ts";
 import { openElections } from "../leaders/requested-elections.ts";

@@ -1,10 +1,10 @@
 import type { GroupNumber } from "@stratalog/base";
+import { EarlierRuns } from "@stratalog/controller";
 import { LogStore } from "@stratalog/log-store";
 import { LEVEL } from "@stratalog/metadata";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { BrokerDirectory } from "../directory/broker-directory.ts";
 import { DiskBallast } from "../directory/disk-ballast.ts";
-import { EarlierRuns } from "../directory/earlier-runs.ts";
 import { FreeSpace } from "../directory/free-space.ts";
 import { GuardedKeyValueStore } from "../directory/guarded-key-value-store.ts";
 import type { Environment } from "../environment.ts";

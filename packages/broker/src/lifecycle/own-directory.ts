@@ -1,9 +1,7 @@
 import { brokerId, CodedError } from "@stratalog/base";
+import { type BrokerIdentity, refuseForGood, type StoredMetadata } from "@stratalog/controller";
 import { brokerStateOf, type MetadataImage } from "@stratalog/metadata";
-import type { StoredMetadata } from "../controller/stored-metadata.ts";
-import type { BrokerIdentity } from "../directory/broker-identity.ts";
 import type { Environment } from "../environment.ts";
-import { refuseForGood } from "../formation/directory-check.ts";
 
 /**
  * Throws DIRECTORY_UNUSABLE if the metadata says that this data directory was replaced or its

@@ -6,14 +6,13 @@ import {
   silentLogger,
 } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
+import { createIncarnation, type EarlierRuns } from "@stratalog/controller";
 import type { LogStore } from "@stratalog/log-store";
 import { emptyImage, type MetadataImage } from "@stratalog/metadata";
 import type { PeerAddress, PeerHello } from "@stratalog/raft-host";
 import { MemoryPeerNetwork, testHello } from "@stratalog/raft-host/testing";
 import { describe, expect, it } from "vitest";
 import { loadBrokerConfig } from "../config/load-broker-config.ts";
-import type { EarlierRuns } from "../directory/earlier-runs.ts";
-import { createIncarnation } from "../directory/incarnation.ts";
 import { Peers } from "./peers.ts";
 
 const [SELF, OTHER] = [brokerId(1), brokerId(2)];

@@ -9,6 +9,17 @@ import {
   type Timer,
   type Timers,
 } from "@stratalog/base";
+import {
+  AddressBook,
+  type BrokerIdentity,
+  ConfirmationGossip,
+  DirectoryCheck,
+  type EarlierRuns,
+  firstEpochOf,
+  OlderCopies,
+  TURN_MS,
+  Witness,
+} from "@stratalog/controller";
 import { frameCodec, type LogStore } from "@stratalog/log-store";
 import {
   type BuildClaim,
@@ -28,14 +39,7 @@ import {
 import { ReplicaAudits } from "../audit/replica-audits.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { advertised } from "../config/listener-config.ts";
-import type { BrokerIdentity } from "../directory/broker-identity.ts";
-import type { EarlierRuns } from "../directory/earlier-runs.ts";
 import type { Environment } from "../environment.ts";
-import { AddressBook, TURN_MS } from "../formation/address-book.ts";
-import { ConfirmationGossip } from "../formation/confirmation-gossip.ts";
-import { DirectoryCheck, firstEpochOf } from "../formation/directory-check.ts";
-import { OlderCopies } from "../formation/older-copies.ts";
-import { Witness } from "../formation/witness.ts";
 
 /**
  * Version of the framed protocol between brokers. It never changes, because released brokers accept

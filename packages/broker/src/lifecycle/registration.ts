@@ -1,6 +1,6 @@
 import { brokerId, type ClusterId, type DirectoryId } from "@stratalog/base";
+import type { RegistrationFields } from "@stratalog/controller";
 import { advertised } from "../config/listener-config.ts";
-import type { RegistrationFields } from "../controller/broker-registration.ts";
 import type { BrokerParts } from "./broker-parts.ts";
 import { advertisedListeners, type OpenClientPorts } from "./client-port.ts";
 

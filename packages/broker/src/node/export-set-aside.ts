@@ -1,4 +1,5 @@
 import type { KeyValueStore } from "@stratalog/base";
+import { loadImage, STORED_METADATA_PREFIX } from "@stratalog/controller";
 import {
   type FileSystem,
   type Frame,
@@ -9,7 +10,6 @@ import {
 } from "@stratalog/log-store";
 import { allGroups } from "@stratalog/metadata";
 import { StateSnapshotStore } from "@stratalog/state-machine";
-import { loadImage, STORED_METADATA_PREFIX } from "../controller/stored-metadata.ts";
 
 /** The files of a partition's replica that was set aside. */
 export interface OldFilesReport {

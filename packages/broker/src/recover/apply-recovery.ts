@@ -1,12 +1,14 @@
 import { CONTROLLER_GROUP, type KeyValueStore, present, replicaNumber } from "@stratalog/base";
+import {
+  CONTROLLER_PREFIX,
+  saveFormationRecord,
+  STORED_METADATA_PREFIX,
+} from "@stratalog/controller";
 import { forgetCoordinator } from "@stratalog/coordinators";
 import type { GroupDescriptor, LogStore } from "@stratalog/log-store";
 import { metadataFormat } from "@stratalog/metadata";
 import { forceMembership } from "@stratalog/raft-host";
 import { StateSnapshotStore } from "@stratalog/state-machine";
-import { CONTROLLER_PREFIX } from "../controller/controller-node.ts";
-import { STORED_METADATA_PREFIX } from "../controller/stored-metadata.ts";
-import { saveFormationRecord } from "../formation/formation-record.ts";
 import { forgetPartition } from "../replicas/open-partition.ts";
 import { rewindCommitted } from "./committed-offsets.ts";
 import type { PlannedGroup, RecoveryPlan } from "./recovery-plan.ts";

@@ -4,8 +4,8 @@ import {
   type ReplicaIdentity,
   replicaNumber,
 } from "@stratalog/base";
+import { startNumberOf } from "@stratalog/controller";
 import { foundersOf, hasReplica, type MetadataImage, type PlacedGroup } from "@stratalog/metadata";
-import { startNumberOf } from "../directory/incarnation.ts";
 import type { DirectorySurvey, LogContent, LogSurvey, SetAsideSurvey } from "./directory-survey.ts";
 
 /** An undamaged log in one of the directories. */

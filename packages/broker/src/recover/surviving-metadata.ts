@@ -5,13 +5,13 @@ import {
   present,
   type TopicId,
 } from "@stratalog/base";
+import type { IndexedImage } from "@stratalog/controller";
 import {
   emptyImage,
   type MetadataImage,
   type PartitionImage,
   replayMetadata,
 } from "@stratalog/metadata";
-import type { IndexedImage } from "../controller/stored-metadata.ts";
 import type { DirectorySurvey, LogSurvey } from "./directory-survey.ts";
 import { compareLogs } from "./surviving-logs.ts";
 

@@ -1,10 +1,13 @@
 import { brokerId, CodedError, CONTROLLER_GROUP, present } from "@stratalog/base";
+import {
+  CONTROLLER_PREFIX,
+  loadImage,
+  metadataMachine,
+  STORED_METADATA_PREFIX,
+} from "@stratalog/controller";
 import type { RecoveredGroup } from "@stratalog/log-store";
 import { recordsOf } from "@stratalog/metadata";
 import { replayWholeLog, StateSnapshotStore } from "@stratalog/state-machine";
-import { CONTROLLER_PREFIX } from "../controller/controller-node.ts";
-import { metadataMachine } from "../controller/metadata-machine.ts";
-import { loadImage, STORED_METADATA_PREFIX } from "../controller/stored-metadata.ts";
 import { nextStartNumber } from "../directory/start-count.ts";
 import { highestCommitted } from "./committed-offsets.ts";
 import type { DirectorySurvey, LogContent, LogSurvey } from "./directory-survey.ts";

@@ -1,10 +1,9 @@
 import { replicaNumber } from "@stratalog/base";
 import { foundersOf } from "@stratalog/metadata";
-import type { RaftHost } from "@stratalog/raft-host";
+import { leaderOfRole, observeRole, type RaftHost } from "@stratalog/raft-host";
 import type { LogHost, ReplicaOpener, RunningReplica } from "./hosting.ts";
 import type { LeaderTable } from "./leader-table.ts";
 import type { LedGroup } from "./led-groups.ts";
-import { leaderOfRole, observeRole } from "./observe-role.ts";
 import { descriptorOf, type WantedReplica } from "./replica-plan.ts";
 
 /** What a replica runs on. */

@@ -9,10 +9,10 @@ import { ManualTime, MemoryKeyValueStore, settle } from "@stratalog/base/testing
 import { emptyImage } from "@stratalog/metadata";
 import { testHello } from "@stratalog/raft-host/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import type { Seed } from "../config/broker-config.ts";
-import { FakeCallNetwork } from "../controller/testing/fake-call-network.ts";
-import type { BrokerIdentity, IdentityStore } from "../directory/broker-identity.ts";
+import { FakeCallNetwork } from "../testing/fake-call-network.ts";
+import type { BrokerIdentity, IdentityStore } from "./broker-identity.ts";
 import { Formation, type FormedCluster } from "./formation.ts";
+import type { Seed } from "./seed.ts";
 
 /** A data directory in memory. */
 class FakeDirectory implements IdentityStore {

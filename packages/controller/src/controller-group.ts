@@ -1,20 +1,22 @@
 import {
+  type BrokerId,
   CodedError,
   CONTROLLER_GROUP,
+  type Logger,
   type ReplicaEpoch,
   type ReplicaIdentity,
   replicaNumber,
   type Timer,
+  type Timers,
 } from "@stratalog/base";
 import { isContradiction, type LogStore } from "@stratalog/log-store";
 import { foundersOf, replicaOn } from "@stratalog/metadata";
-import type { RaftGroup } from "@stratalog/raft-host";
-import { ControllerNode } from "../controller/controller-node.ts";
-import { controllerVoters } from "../controller/controller-voters.ts";
-import { FOUNDING_EPOCH, nextVoterStep, type VoterStep } from "../controller/voter-step.ts";
-import type { FormedCluster } from "../formation/formation.ts";
-import { leaderOfRole, observeRole } from "../replicas/observe-role.ts";
-import type { BrokerParts } from "./broker-parts.ts";
+import { leaderOfRole, observeRole, type RaftGroup, type RaftHost } from "@stratalog/raft-host";
+import type { GroupLeader } from "@stratalog/services";
+import type { ControllerNode } from "./controller-node.ts";
+import type { FormedCluster } from "./formation/formation.ts";
+import type { StoredMetadata } from "./stored-metadata.ts";
+import { FOUNDING_EPOCH, nextVoterStep, type VoterStep } from "./voter-step.ts";
 
 const RETRY_MS = 1_000;
 
@@ -27,6 +29,21 @@ export interface OpenController {
   readonly damagedReplica: ReplicaIdentity | undefined;
 }
 
+export interface ControllerGroupOptions {
+  readonly brokerId: BrokerId;
+  readonly node: ControllerNode;
+  readonly cluster: FormedCluster;
+  readonly storedMetadata: StoredMetadata;
+  readonly logs: LogStore;
+  readonly host: RaftHost;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  /** The replica here has learned who leads the controller. */
+  readonly onLeader: (leader: GroupLeader) => void;
+  /** The controller's only replica is damaged: the broker must stop. */
+  readonly onFatal: (error: Error) => void;
+}
+
 /**
  * Opens and deletes this broker's replica of the controller, the Raft group that holds the
  * cluster's metadata. The metadata itself says which brokers have such a replica (the voters). A
@@ -37,8 +54,7 @@ export interface OpenController {
  */
 export class ControllerGroup implements OpenController {
   readonly node: ControllerNode;
-  readonly #parts: BrokerParts;
-  readonly #cluster: FormedCluster;
+  readonly #options: ControllerGroupOptions;
   #group: RaftGroup | undefined;
   #damagedReplica: ReplicaIdentity | undefined;
   /** Why the running replica has stopped. */
@@ -49,10 +65,9 @@ export class ControllerGroup implements OpenController {
   #retryTimer: Timer | undefined;
   #isStopped = false;
 
-  constructor(parts: BrokerParts, cluster: FormedCluster) {
-    this.#parts = parts;
-    this.#cluster = cluster;
-    this.node = createNode(parts, cluster);
+  constructor(options: ControllerGroupOptions) {
+    this.#options = options;
+    this.node = options.node;
   }
 
   /**
@@ -60,17 +75,23 @@ export class ControllerGroup implements OpenController {
    * with STORAGE_DAMAGED when the only replica of the controller is damaged.
    */
   async start(): Promise<void> {
-    const { storedMetadata, stops } = this.#parts;
-    stops.add("controller changes", () => {
-      this.#isStopped = true;
-      this.#retryTimer?.cancel();
-    });
-    stops.add("controller", () => this.#reconciling.then(() => this.node.stop()));
+    const { storedMetadata } = this.#options;
     storedMetadata.follow(this.node.view);
     storedMetadata.onChange(() => this.#wake());
     const first = this.#reconcile();
     this.#reconciling = first.catch(() => {});
     await first;
+  }
+
+  /** Opens and deletes no replica from now on. Precedes the stop of the Raft host. */
+  stopChanges(): void {
+    this.#isStopped = true;
+    this.#retryTimer?.cancel();
+  }
+
+  /** Stops the node, once a change that is under way has ended. Follows `stopChanges`. */
+  stop(): Promise<void> {
+    return this.#reconciling.then(() => this.node.stop());
   }
 
   get group(): RaftGroup | undefined {
@@ -82,26 +103,29 @@ export class ControllerGroup implements OpenController {
   }
 
   /**
-   * Closes the replica for good. `broker.ts` calls this when the log store or the Raft host reports
-   * that the controller's group has failed here. The failure is fatal if no other broker votes.
+   * Closes the replica for good, after the log store or the Raft host has reported its failure.
+   * That is fatal if no other broker votes.
    */
   handleFailure(reason: string): void {
     if (this.#group === undefined || this.#failure !== undefined) return;
     this.#failure = reason;
-    this.#parts.peers.raftHost.failGroup(CONTROLLER_GROUP, reason);
+    this.#options.host.failGroup(CONTROLLER_GROUP, reason);
     this.#wake();
   }
 
   /** The controller's first voters. Until metadata is stored, `FormedCluster` supplies them. */
   get #founders(): readonly ReplicaIdentity[] {
-    const founders = foundersOf(this.#parts.storedMetadata.image.controller);
+    const founders = foundersOf(this.#options.storedMetadata.image.controller);
     if (founders.length > 0) return founders;
-    return this.#cluster.founders.map((brokerId) => ({ brokerId, replicaEpoch: FOUNDING_EPOCH }));
+    return this.#options.cluster.founders.map((brokerId) => ({
+      brokerId,
+      replicaEpoch: FOUNDING_EPOCH,
+    }));
   }
 
   /** The controller's log in any state, also when it was too damaged to open. */
   get #storedLog(): ReturnType<LogStore["groups"]>[number] | undefined {
-    return this.#parts.storage.logs.groups().find(({ group }) => group === CONTROLLER_GROUP);
+    return this.#options.logs.groups().find(({ group }) => group === CONTROLLER_GROUP);
   }
 
   /** Queues a `#reconcile`, unless one is waiting already. */
@@ -115,25 +139,31 @@ export class ControllerGroup implements OpenController {
   }
 
   #retry(error: CodedError): void {
-    const { environment } = this.#parts;
+    const { timers, logger, onFatal } = this.#options;
     if (this.#isStopped) return;
     if (error.code === "STORAGE_DAMAGED") {
-      environment.onFatal("the controller's replica stopped", error);
+      onFatal(error);
       return;
     }
     const message = "the controller's replica could not be opened or removed; retrying";
-    environment.logger.error({ error }, message);
+    logger.error({ error }, message);
     this.#retryTimer?.cancel();
-    this.#retryTimer = environment.steadyTime.timers.after(RETRY_MS, () => this.#wake());
+    this.#retryTimer = timers.after(RETRY_MS, () => this.#wake());
   }
 
   #nextStep(): VoterStep {
-    const { brokerId: self, storedMetadata, storage } = this.#parts;
+    const { brokerId: self, storedMetadata, logs } = this.#options;
     const { image, isCurrent } = storedMetadata;
     // The first lookup is cheap but finds only an open log. The second scans all logs on disk.
-    const log = storage.logs.group(CONTROLLER_GROUP) ?? this.#storedLog;
+    const log = logs.group(CONTROLLER_GROUP) ?? this.#storedLog;
     const logEpoch = log?.descriptor.replicaEpoch as ReplicaEpoch | undefined;
-    return nextVoterStep({ self, image, isCurrent, isFounder: this.#cluster.isFounder, logEpoch });
+    return nextVoterStep({
+      self,
+      image,
+      isCurrent,
+      isFounder: this.#options.cluster.isFounder,
+      logEpoch,
+    });
   }
 
   async #reconcile(): Promise<void> {
@@ -150,7 +180,7 @@ export class ControllerGroup implements OpenController {
         await this.#delete();
         return this.#reconcile();
       case "join":
-        await this.#parts.storedMetadata.flush();
+        await this.#options.storedMetadata.flush();
         // A crash may have left the state of an earlier replica.
         await this.node.deleteState();
         return this.#open(step.replica);
@@ -168,17 +198,17 @@ export class ControllerGroup implements OpenController {
   }
 
   async #open(self: ReplicaIdentity): Promise<void> {
-    const { storage, peers, leaders } = this.#parts;
+    const { logs, host, onLeader } = this.#options;
     const { replicaEpoch } = self;
     const group = CONTROLLER_GROUP;
-    const log = await storage.logs.createGroup({ group, kind: "controller", replicaEpoch });
+    const log = await logs.createGroup({ group, kind: "controller", replicaEpoch });
     const replica = await this.node.openReplica(log);
     if (this.#isStopped) return;
     const isPreferred =
-      (this.#parts.storedMetadata.image.controller.replicas[0] ?? this.#founders[0])?.brokerId ===
+      (this.#options.storedMetadata.image.controller.replicas[0] ?? this.#founders[0])?.brokerId ===
       self.brokerId;
     this.#damagedReplica = undefined;
-    this.#group = peers.raftHost.addGroup({
+    this.#group = host.addGroup({
       group,
       // Raft starts from the first voters and learns later members from the log. With today's
       // voters here, new replicas with empty logs could elect each other.
@@ -187,7 +217,7 @@ export class ControllerGroup implements OpenController {
       appliedIndex: replica.appliedIndex,
       listener: observeRole(replica.listener, (role) => {
         const leader = leaderOfRole(role);
-        if (leader !== undefined) leaders.learn(group, leader);
+        if (leader !== undefined) onLeader(leader);
       }),
       priority: isPreferred ? "preferred" : "normal",
       // Only in a new cluster: later the preferred leader may be behind the others.
@@ -199,20 +229,20 @@ export class ControllerGroup implements OpenController {
   async #close(): Promise<void> {
     if (this.#group === undefined) return;
     this.#group = undefined;
-    await this.#parts.peers.raftHost.removeGroup(CONTROLLER_GROUP);
+    await this.#options.host.removeGroup(CONTROLLER_GROUP);
     await this.node.closeReplica();
   }
 
   async #delete(): Promise<void> {
-    const { brokerId, storedMetadata, storage, environment } = this.#parts;
+    const { brokerId, storedMetadata, logs, logger } = this.#options;
     await this.#close();
     await storedMetadata.flush();
     await this.node.deleteState();
-    // `setAside` renames the files, and `OldFiles` deletes them later.
-    await storage.logs.dropGroup(CONTROLLER_GROUP, { setAside: true });
+    // `setAside` renames the files, and repair deletes them later.
+    await logs.dropGroup(CONTROLLER_GROUP, { setAside: true });
     this.#failure = undefined;
     if (replicaOn(storedMetadata.image.controller, brokerId) !== undefined) return;
-    environment.logger.info({}, "this broker no longer votes on the controller");
+    logger.info({}, "this broker no longer votes on the controller");
   }
 
   /**
@@ -220,7 +250,7 @@ export class ControllerGroup implements OpenController {
    * Throws STORAGE_DAMAGED when there are none.
    */
   async #giveUp(replica: ReplicaIdentity, reason: string): Promise<void> {
-    const { peers, environment } = this.#parts;
+    const { host, logger } = this.#options;
     if (this.#damagedReplica?.replicaEpoch === replica.replicaEpoch) return;
     if (this.node.voters.every((voter) => voter === replica.brokerId)) {
       throw new CodedError(
@@ -232,37 +262,10 @@ export class ControllerGroup implements OpenController {
     await this.#close();
     if (isContradiction(reason)) this.node.startOver();
     this.#damagedReplica = replica;
-    peers.raftHost.refuseGroup(CONTROLLER_GROUP, replicaNumber(replica));
-    environment.logger.error(
+    host.refuseGroup(CONTROLLER_GROUP, replicaNumber(replica));
+    logger.error(
       { group: CONTROLLER_GROUP, reason },
       "the controller's replica is damaged and stays closed; this broker follows the other voters",
     );
   }
-}
-
-function createNode(parts: BrokerParts, cluster: FormedCluster): ControllerNode {
-  const { brokerId, environment, config, storage, storedMetadata, peers } = parts;
-  const { clusterId, founders, featureLevel } = cluster;
-  const administrator = parts.access.adminFile;
-  return new ControllerNode({
-    brokerId,
-    formation: {
-      clusterId,
-      voters: founders,
-      featureLevel,
-      ...(administrator && { administrator }),
-    },
-    voters: () => controllerVoters(storedMetadata.image, founders),
-    peers: () => [...peers.hub.peersUp().keys()],
-    store: storage.directory.keyValue,
-    calls: peers.hub.calls,
-    ...environment.steadyTime,
-    random: environment.random,
-    logger: environment.logger.child({ part: "controller" }),
-    liveness: config.liveness,
-    featureLevels: environment.featureLevels,
-    // The directory records the highest feature level in use, so that an older release refuses it.
-    levelMark: storage.directory,
-    onFatal: (error) => environment.onFatal("the controller's state cannot be trusted", error),
-  });
 }

@@ -1,9 +1,10 @@
-import { replicaIdentity } from "@stratalog/base";
-import type { GroupListener, GroupRole } from "@stratalog/raft-host";
-import type { GroupLeader } from "@stratalog/services";
+import { type BrokerId, replicaIdentity } from "@stratalog/base";
+import type { GroupListener, GroupRole } from "../ports/raft-group.ts";
 
 /** The leader that a replica knows of, if any. Raft uses the id 0 for "none". */
-export function leaderOfRole(role: GroupRole): GroupLeader | undefined {
+export function leaderOfRole(
+  role: GroupRole,
+): { readonly leader: BrokerId; readonly term: number } | undefined {
   if (role.leader === undefined || role.leader === 0) return undefined;
   return { leader: replicaIdentity(role.leader).brokerId, term: role.term };
 }

@@ -1,7 +1,7 @@
 import { type Shaped, shape } from "@stratalog/base";
 import { type DirectoryRun, HELLO_RUNS_MAX, type PeerHello } from "@stratalog/raft-host";
-import { runShape } from "../directory/earlier-runs.ts";
-import { startNumberOf } from "../directory/incarnation.ts";
+import { runShape } from "./earlier-runs.ts";
+import { startNumberOf } from "./incarnation.ts";
 
 /** A broker's word that its write-ahead log is synced up to a batch, in one of its runs. */
 export const confirmationShape = shape.object({

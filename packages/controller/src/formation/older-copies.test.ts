@@ -4,7 +4,7 @@ import { emptyImage, type MetadataImage } from "@stratalog/metadata";
 import type { PeerHello } from "@stratalog/raft-host";
 import { testHello } from "@stratalog/raft-host/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { createIncarnation } from "../directory/incarnation.ts";
+import { createIncarnation } from "./incarnation.ts";
 import { OlderCopies } from "./older-copies.ts";
 
 const VOTERS = [1, 2, 3].map(brokerId);

@@ -1,7 +1,7 @@
 import { type BrokerId, brokerId } from "@stratalog/base";
 import { brokerStateOf, type MetadataImage } from "@stratalog/metadata";
 import type { PeerAddress, PeerHello } from "@stratalog/raft-host";
-import type { Seed } from "../config/broker-config.ts";
+import type { Seed } from "./seed.ts";
 
 /** Length of a turn, the unit of time in this file: the interval between calls of `turn`. */
 export const TURN_MS = 1_000;

@@ -13,10 +13,10 @@ import { ManualTime, MemoryKeyValueStore } from "@stratalog/base/testing";
 import type { BuildClaim } from "@stratalog/metadata";
 import type { Calls } from "@stratalog/raft-host";
 import { FakeRaftCluster, type FakeRaftGroup } from "@stratalog/state-machine/testing";
-import { openUpgrade, type UpgradeParts } from "../../lifecycle/open-upgrade.ts";
-import type { BrokerUpgrade } from "../../upgrade/cluster-upgrade.ts";
 import { ControllerNode } from "../controller-node.ts";
 import type { FeatureLevelMark } from "../feature-level-gate.ts";
+import type { BrokerUpgrade } from "../upgrade/cluster-upgrade.ts";
+import { startUpgrade } from "../upgrade/start-upgrade.ts";
 import { FakeCallNetwork } from "./fake-call-network.ts";
 
 export const CLUSTER_ID = "00000000-0000-4000-8000-0000000000c1" as ClusterId;
@@ -119,16 +119,16 @@ export class ControllerCluster {
   ): Promise<Required<Pick<ControllerBroker, "upgrade" | "stopUpgrade">>> {
     const { time } = this;
     const clock = { monotonicMs: () => time.monotonicMs(), wallMs: () => this.wallMs() };
-    const steadyTime = { clock: time, timers: time };
-    let stopUpgrade = (): void => {};
-    const parts: UpgradeParts = {
-      environment: { clock, steadyTime, logger: { ...silentLogger, child: () => this.logger } },
-      storage: { directory: { keyValue: store } },
-      peers: { hub: { calls }, claims: this.#claims },
-      stops: { add: (_step, stop) => (stopUpgrade = stop) },
-    };
-    const upgrade = await openUpgrade(parts, node);
-    return { upgrade, stopUpgrade };
+    const { upgrade, stop } = await startUpgrade({
+      node,
+      store,
+      calls,
+      claims: () => this.#claims,
+      clock,
+      timers: time,
+      logger: this.logger,
+    });
+    return { upgrade, stopUpgrade: stop };
   }
 
   /** The time of the brokers' state. */

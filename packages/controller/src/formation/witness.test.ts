@@ -3,9 +3,9 @@ import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import type { DirectoryRun, PeerHello } from "@stratalog/raft-host";
 import { testHello } from "@stratalog/raft-host/testing";
 import { describe, expect, it } from "vitest";
-import { EarlierRuns } from "../directory/earlier-runs.ts";
-import { createIncarnation } from "../directory/incarnation.ts";
 import type { Confirmation } from "./confirmation.ts";
+import { EarlierRuns } from "./earlier-runs.ts";
+import { createIncarnation } from "./incarnation.ts";
 import { Witness } from "./witness.ts";
 
 const [SELF, PEER, THIRD] = [brokerId(1), brokerId(2), brokerId(3)];

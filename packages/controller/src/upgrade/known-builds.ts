@@ -5,7 +5,7 @@ import {
   type UpgradeReadiness,
   upgradeReadiness,
 } from "@stratalog/metadata";
-import { startNumberOf } from "../directory/incarnation.ts";
+import { startNumberOf } from "../formation/incarnation.ts";
 
 /** What one run of a broker's process supports, as brokers tell it to each other. */
 export const buildShape = shape.object({

@@ -1,7 +1,7 @@
 import type { BrokerId, Clock, Logger } from "@stratalog/base";
 import { brokersOf, emptyImage, type MetadataImage } from "@stratalog/metadata";
 import type { PeerHello } from "@stratalog/raft-host";
-import { isOlderCopy } from "../directory/incarnation.ts";
+import { isOlderCopy } from "./incarnation.ts";
 
 /** A refused voter connects again every second; one without a hello for this long is away. */
 const PRESENT_MS = 5_000;

@@ -13,8 +13,7 @@ import {
 } from "@stratalog/base";
 import { LEVEL, type MetadataImage } from "@stratalog/metadata";
 import type { Calls, PeerHello } from "@stratalog/raft-host";
-import type { Seed } from "../config/broker-config.ts";
-import type { IdentityStore } from "../directory/broker-identity.ts";
+import type { IdentityStore } from "./broker-identity.ts";
 import {
   type FormationRecord,
   loadFormationRecord,
@@ -22,6 +21,7 @@ import {
 } from "./formation-record.ts";
 import { FORMATION_STATUS, type FormationStatus } from "./formation-status.ts";
 import { nextFormationStep } from "./formation-step.ts";
+import type { Seed } from "./seed.ts";
 
 const POLL_MS = 200;
 const STATUS_TIMEOUT_MS = 1_000;

@@ -1,9 +1,6 @@
 import { brokerId, type FeatureLevels } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
-import {
-  type ControllerBroker,
-  ControllerCluster,
-} from "../controller/testing/controller-cluster.ts";
+import { type ControllerBroker, ControllerCluster } from "../testing/controller-cluster.ts";
 
 const OLD: FeatureLevels = { min: 1, max: 1 };
 const NEW: FeatureLevels = { min: 1, max: 2 };

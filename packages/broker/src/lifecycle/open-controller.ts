@@ -1,0 +1,76 @@
+import { CONTROLLER_GROUP } from "@stratalog/base";
+import {
+  ControllerGroup,
+  ControllerNode,
+  controllerVoters,
+  type FormedCluster,
+  startUpgrade,
+} from "@stratalog/controller";
+import type { ClusterUpgrade } from "@stratalog/services";
+import type { BrokerParts } from "./broker-parts.ts";
+
+/** Creates the controller on this broker. Its replica opens in `start`. */
+export function createController(parts: BrokerParts, cluster: FormedCluster): ControllerGroup {
+  const { brokerId, environment, storage, storedMetadata, peers, leaders, stops } = parts;
+  const controller = new ControllerGroup({
+    brokerId,
+    node: createNode(parts, cluster),
+    cluster,
+    storedMetadata,
+    logs: storage.logs,
+    host: peers.raftHost,
+    timers: environment.steadyTime.timers,
+    logger: environment.logger,
+    onLeader: (leader) => leaders.learn(CONTROLLER_GROUP, leader),
+    onFatal: (error) => environment.onFatal("the controller's replica stopped", error),
+  });
+  stops.add("controller changes", () => controller.stopChanges());
+  stops.add("controller", () => controller.stop());
+  return controller;
+}
+
+/** Starts this broker's share in raising the cluster's feature level. */
+export async function openUpgrade(
+  parts: BrokerParts,
+  node: ControllerNode,
+): Promise<ClusterUpgrade> {
+  const { environment, storage, peers, stops } = parts;
+  const { upgrade, stop } = await startUpgrade({
+    node,
+    store: storage.directory.keyValue,
+    calls: peers.hub.calls,
+    claims: () => peers.claims,
+    clock: environment.clock,
+    timers: environment.steadyTime.timers,
+    logger: environment.logger.child({ part: "upgrade" }),
+  });
+  stops.add("upgrade", stop);
+  return upgrade;
+}
+
+function createNode(parts: BrokerParts, cluster: FormedCluster): ControllerNode {
+  const { brokerId, environment, config, storage, storedMetadata, peers } = parts;
+  const { clusterId, founders, featureLevel } = cluster;
+  const administrator = parts.access.adminFile;
+  return new ControllerNode({
+    brokerId,
+    formation: {
+      clusterId,
+      voters: founders,
+      featureLevel,
+      ...(administrator && { administrator }),
+    },
+    voters: () => controllerVoters(storedMetadata.image, founders),
+    peers: () => [...peers.hub.peersUp().keys()],
+    store: storage.directory.keyValue,
+    calls: peers.hub.calls,
+    ...environment.steadyTime,
+    random: environment.random,
+    logger: environment.logger.child({ part: "controller" }),
+    liveness: config.liveness,
+    featureLevels: environment.featureLevels,
+    // The directory records the highest feature level in use, so that an older release refuses it.
+    levelMark: storage.directory,
+    onFatal: (error) => environment.onFatal("the controller's state cannot be trusted", error),
+  });
+}
