@@ -20,7 +20,7 @@ import { addTokenCommand } from "./commands/token-command.ts";
 import { addTopicCommand } from "./commands/topic-command.ts";
 import { addUserCommand } from "./commands/user-command.ts";
 
-const VERSION = "0.1.0";
+const VERSION = "0.3.0";
 
 const AFTER_HELP = `
 Examples:
