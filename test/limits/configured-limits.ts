@@ -17,7 +17,7 @@ const ROWS: readonly Row[] = [
     "connection.max.age.ms",
     "streams end with BROKER_NOT_AVAILABLE, the connection is closed; clients open another",
   ],
-  ["connection.keepalive.interval.ms", "the client is asked"],
+  ["connection.keepalive.interval.ms", "the client gets a ping"],
   ["connection.keepalive.timeout.ms", "the connection is closed"],
   ["connection.max.streams", "the call waits at the client"],
   ["connection.max.header.bytes", "the call is refused"],
@@ -38,6 +38,12 @@ const ROWS: readonly Row[] = [
   ],
   ["request.timeout.ms", "the request is answered with what there is, or ends: REQUEST_TIMED_OUT"],
   ["metadata.max.topics", "INVALID_REQUEST"],
+  [
+    "group.max.session.timeout.ms",
+    "INVALID_SESSION_TIMEOUT",
+    "packages/groups/src/core/classic/classic-group.test.ts",
+    "session timeouts that Kafka would not take",
+  ],
   ["peer.max.handshakes", "the connection is closed as it comes"],
   ["peer.handshake.timeout.ms", "the connection is closed"],
   [

@@ -6,7 +6,7 @@ export interface Proof {
   readonly claim: string;
 }
 
-/** A limit that a setting moves; its default and what it bounds come from the schema. */
+/** A limit that a setting moves; its default comes from the schema. */
 export interface ConfiguredLimit {
   readonly setting: string;
   /** What happens beyond it. */

@@ -6,36 +6,34 @@ import { OTHER_LIMITS } from "./other-limits.ts";
 /** A setting as the schema has it. */
 export interface Setting {
   readonly name: string;
-  readonly allowed: string;
   readonly defaultValue: string;
-  readonly meaning: string;
 }
 
 const INTRODUCTION = `# Limits
 
-What bounds clients, strangers and other brokers, and what happens beyond. A broker at a limit
-goes on serving everybody else. Defaults and meanings come from the schema; every row is held to its
-edge by a test (\`test/limits\`). Written by \`npx vitest run test/limits -u\`.
+What bounds clients and other brokers, and what happens beyond. A broker at a limit goes on serving
+all others. A test holds every row to its edge. Generated from the schema and those tests by
+\`npx vitest run test/limits/page.test.ts -u\`.
 `;
 
-const UNBOUNDED = `What thousands of partitions cost in throughput, memory and restart time is
-[measured](../bench/README.md#many-partitions-and-topics).
+const NOTES = `## Many partitions
+
+A broker handles all partitions that get records at one moment in one turn of its event loop. A
+record to each of 10,000 idle partitions at once can stall it long enough to start elections:
+spread such writes over some seconds, or raise \`raft.election.ms\`.
+[Performance](performance.md#many-partitions-and-topics) has what many partitions cost.
 
 ## Without a bound of its own
 
-* Keys and headers of a record in a batch: batches are stored as they come, and a broker neither
-  decompresses one nor walks its records to take it, unless its topic is compacted or bounds
-  timestamps, or its header lacks the largest timestamp.
-  \`max.message.bytes\` bounds all together, and the
-  count of records is in the batch's header. Records of \`Produce\`, which the broker makes a batch of,
-  have the bounds above.
-* Bytes of a compressed batch once it is decompressed: that is the reader's. The SDK stops at 64 MiB,
-  with MESSAGE_TOO_LARGE; \`Fetch\`, which decompresses for its caller, at 16 MiB. A topic that is
-  compacted or bounds timestamps refuses more than 64 MiB. For that, and for too many records,
-  Kafka's clients get RECORD_LIST_TOO_LARGE, which ends the batch: after MESSAGE_TOO_LARGE Java's
-  would send it again.
+* Keys and headers in a batch: \`max.message.bytes\` bounds them together. A broker stores a batch
+  without reading its records, unless its topic is compacted or bounds timestamps, or its header
+  lacks the largest timestamp.
+* The size of a batch after decompression is bounded by its reader: the SDK stops at 64 MiB with
+  MESSAGE_TOO_LARGE, \`Fetch\` at 16 MiB. A topic that is compacted or bounds timestamps refuses
+  more than 64 MiB. For that, and for too many records, Kafka's clients get RECORD_LIST_TOO_LARGE,
+  because Java's would send the batch again after MESSAGE_TOO_LARGE.
 * Frames without a call (resets, settings, pings, what breaks HTTP/2's rules): Node's HTTP/2 bounds
-  them by itself, and there is no setting for it.
+  them, without a setting.
 `;
 
 /** Settings of a broker by name, read from their reference. */
@@ -44,9 +42,9 @@ export function settings(): ReadonlyMap<string, Setting> {
   return new Map(
     rows.map((row) => {
       const cells = row.slice(2, -2).split(" | ");
-      const [name = "", allowed = "", defaultValue = "", meaning = ""] = cells;
+      const [name = "", , defaultValue = ""] = cells;
       const bare = name.replaceAll("`", "");
-      return [bare, { name: bare, allowed, defaultValue, meaning }];
+      return [bare, { name: bare, defaultValue }];
     }),
   );
 }
@@ -66,12 +64,11 @@ function quantity(bound: number, unit: string | undefined): string {
 export function limitsPage(): string {
   const known = settings();
   const configured = CONFIGURED_LIMITS.map(({ setting, beyond }) => {
-    const { allowed = "", defaultValue = "", meaning = "" } = known.get(setting) ?? {};
+    const { defaultValue = "" } = known.get(setting) ?? {};
     const grouped = /^\d+$/.test(defaultValue)
       ? quantity(Number(defaultValue), undefined)
       : defaultValue;
-    const range = allowed.replace("a whole number from ", "").replace(" to ", "–");
-    return [`\`${setting}\``, grouped, range, meaning, beyond];
+    return [`\`${setting}\``, grouped, beyond];
   });
   const fixed = FIXED_LIMITS.map(({ what, bound, unit, code }) => [
     what,
@@ -82,11 +79,13 @@ export function limitsPage(): string {
   return `${INTRODUCTION}
 ## With a setting
 
-${table(["setting", "default", "allowed", "what it bounds", "beyond it"], configured)}
+The [configuration reference](configuration.md) has the meaning and range of each.
+
+${table(["setting", "default", "beyond it"], configured)}
 
 ## Fixed
 
 ${table(["what", "most", "beyond it"], [...fixed, ...others])}
 
-${UNBOUNDED}`;
+${NOTES}`;
 }

@@ -127,6 +127,7 @@ describe("JoinGroup", () => {
     expect(codeOf(join({ memberId: "someone" as MemberId }))).toBe("UNKNOWN_MEMBER");
     expect(codeOf(join({ sessionTimeoutMs: 5_999 }))).toBe("INVALID_SESSION_TIMEOUT");
     expect(codeOf(join({ sessionTimeoutMs: 1_800_001 }))).toBe("INVALID_SESSION_TIMEOUT");
+    expect(codeOf(join({ sessionTimeoutMs: 1_800_000 }))).not.toBe("INVALID_SESSION_TIMEOUT");
   });
 
   it("offers at most 16 protocols, and has names of at most 255 characters", () => {
