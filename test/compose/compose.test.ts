@@ -83,10 +83,10 @@ async function containerOf(cluster: ComposeCluster, service: string): Promise<st
   return (await cluster.compose("ps", "-q", service)).trim();
 }
 
-/** The commands of README's chapter on containers: without TLS, and with it. */
+/** The commands of the guide's section on containers: without TLS, and with it. */
 async function toldCommands(): Promise<readonly (readonly string[])[]> {
-  const readme = await readFile(join(repositoryRoot, "README.md"), "utf8");
-  const [, chapter = ""] = readme.split("## In containers");
+  const guide = await readFile(join(repositoryRoot, "docs/getting-started.md"), "utf8");
+  const [, chapter = ""] = guide.split("## In containers");
   return blocksOf(chapter).map(({ code }) => code.trim().split("\n"));
 }
 
@@ -142,7 +142,7 @@ describe.skipIf(!hasEngine)("docker-compose.yml", () => {
   );
 
   it(
-    "is used as README tells, command by command",
+    "is used as the guide tells, command by command",
     async () => {
       const [commands = []] = await toldCommands();
       expect(commands).toHaveLength(6);
@@ -202,7 +202,7 @@ describe.skipIf(!hasEngine || !canMakeCertificates("compose over TLS"))(
     );
 
     it(
-      "starts as README tells, with certificates from its one command",
+      "starts as the guide tells, with certificates from its one command",
       async () => {
         await cluster.down();
         const [, commands = []] = await toldCommands();

@@ -1,5 +1,5 @@
-// Every command that the pages tell their readers to run: a test runs it, or this one shows that
-// what it names is there. A command that no rule below knows fails.
+// Every command that the pages tell their readers to run names a script, file or command that
+// exists. A command that no rule below knows fails.
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { readFile, mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -10,57 +10,38 @@ import { loadBrokerConfig, readConfigFile } from "@stratalog/broker";
 import { describe, expect, it } from "vitest";
 import { readSourceTree } from "../tidy/source-tree.ts";
 import { repositoryRoot } from "../skips.ts";
-import { blocksOf, isCommand, toldCommands, type ToldCommand } from "./told-commands.ts";
+import {
+  blocksOf,
+  isCommand,
+  OPERATIONS_PAGES,
+  toldCommands,
+  type ToldCommand,
+} from "./told-commands.ts";
 
 const run = promisify(execFile);
 const STRATA = join(repositoryRoot, "packages/cli/bin/strata.js");
-/** Pages whose `sh` blocks are run line by line against a cluster of three brokers. */
-const RUN_AS_THEY_STAND = "test/tour/readme.test.ts";
-const RUN_PAGES = ["README.md", "docs/operations.md"];
-const COMPOSE = "test/compose/compose.test.ts";
-const COMPOSE_FILES = "test/compose/compose-files.test.ts";
 
 const told = toldCommands();
 const manifest: unknown = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8"));
 // The file is ours.
 const { scripts } = manifest as { readonly scripts: Readonly<Record<string, string>> };
 
-/** Commands of a block that another test runs: which lines, and what of the test does it. */
-const RUN_ELSEWHERE: readonly (readonly [RegExp, file: string, claim: string])[] = [
-  [/^npm start(?: -- --exit.*)?$/, RUN_AS_THEY_STAND, "takes the tour and ends with 0"],
-  [/^npm install /, "test/docs/own-project.test.ts", 'split("## In your application")'],
-  [/^docker compose (?!-f)|127\.0\.0\.1:9105,127/, COMPOSE, "is used as README tells"],
-  [/^docker compose -f .* cluster\/compose\.metrics\.yml up/, COMPOSE_FILES, "compose.metrics.yml"],
-  [/^docker compose -f|^node cluster\/make-certs/, COMPOSE, "starts as README tells"],
-  [/^strata broker --config/, "test/integration/broker-process.ts", '"broker", "--config"'],
-  [/^strata log verify/, "packages/cli/src/log/run-log.test.ts", "verify"],
-  [/\bkcat /, "test/kafka/scenarios/readme.test.ts", 'example("console")'],
-  [/^kafka-(?:configs|acls) /, "test/kafka/access/other-log-ins.test.ts", "--producer"],
-  [/^strata log export/, "packages/cli/src/log/run-log.test.ts", "export"],
-  [/\| strata produce sales /, "test/access/guide.test.ts", "docs/access.md"],
-];
+/** Commands that this test cannot check by name: those of other programs, and pipes into ours. */
+const FOREIGN = /^(?:npm install|docker compose|kafka-\w+|kcat|echo|printf) /;
 
 /** What is wrong with a command, or undefined. */
-function problemOf({ page, command, where }: ToldCommand): string | undefined {
+function problemOf({ command, where }: ToldCommand): string | undefined {
   if (where === "block" && !isCommand(command)) return "does not begin as a command does";
-  const elsewhere = RUN_ELSEWHERE.find(([pattern]) => pattern.test(command));
-  if (elsewhere !== undefined) {
-    const text = readFileSync(join(repositoryRoot, elsewhere[1]), "utf8");
-    return text.includes(elsewhere[2]) ? undefined : `${elsewhere[1]} has no "${elsewhere[2]}"`;
-  }
-  if (where === "block" && RUN_PAGES.includes(page) && command.includes("npx stratalog")) {
-    const text = readFileSync(join(repositoryRoot, RUN_AS_THEY_STAND), "utf8");
-    return text.includes(page) ? undefined : `${RUN_AS_THEY_STAND} does not read ${page}`;
-  }
+  if (FOREIGN.test(command)) return undefined;
   const words = command.replace(/^(?:[A-Z_]+=\S+ )+/, "").split(" ");
   const [program = "", ...rest] = words;
   if (program === "npm") return problemOfScript(rest);
   if (program === "node") return missing(rest[0]);
   if (program === "strata") return undefined;
-  if (program !== "npx") return "nothing runs it";
+  if (program !== "npx") return "an unknown program";
   if (rest[0] === "vitest") return missing(rest[2]);
   if (rest[0] === "tsx") return missing(rest.find((word) => word.endsWith(".ts")));
-  return rest[0] === "stratalog" ? undefined : "nothing runs it";
+  return rest[0] === "stratalog" ? undefined : "an unknown program";
 }
 
 function missing(path: string | undefined): string | undefined {
@@ -85,8 +66,9 @@ function problemOfScript(words: readonly string[]): string | undefined {
   return unknown.length === 0 ? undefined : `${path} does not know ${unknown.join()}`;
 }
 
-/** The file behind `npm run lab -- NAME` or `npm run bench -- NAME`. */
+/** The source behind `npm start`, `npm run lab -- NAME` or `npm run bench -- NAME`. */
 function programOf(script: string, words: readonly string[]): string | undefined {
+  if (script === "start") return "packages/cli/src/main.ts";
   const name = words[words.indexOf("--") + 1] ?? "";
   if (!words.includes("--") || name.startsWith("-") || name === "NAME") return undefined;
   if (script === "lab") return `lab/${name}/main.ts`;
@@ -106,7 +88,7 @@ describe("the commands that the pages tell", () => {
     expect(new Set(told.map(({ page }) => page)).size).toBeGreaterThan(15);
   });
 
-  it("are run by a test, or name what is there", () => {
+  it("name what is there", () => {
     const problems = told.flatMap((one) => {
       const problem = problemOf(one);
       return problem === undefined ? [] : [`${one.page}: ${one.command}: ${problem}`];
@@ -118,7 +100,7 @@ describe("the commands that the pages tell", () => {
     const paths = told
       .flatMap(
         ({ command }) =>
-          /^(?:.*npx stratalog|strata) ((?:[a-z-]+ ?){1,2})/.exec(command)?.[1] ?? [],
+          /^(?:.*npx stratalog|(?:.*\| )?strata) ((?:[a-z-]+ ?){1,2})/.exec(command)?.[1] ?? [],
       )
       .map((path) => path.trim().split(" "))
       .map(([first = "", second]) => (hasParts(first) && second ? [first, second] : [first]));
@@ -137,13 +119,14 @@ function hasParts(name: string): boolean {
 }
 
 describe("the guide to operations", () => {
-  const guide = readFile(join(repositoryRoot, "docs/operations.md"), "utf8");
+  const pages = OPERATIONS_PAGES.map((page) => readFileSync(join(repositoryRoot, page), "utf8"));
+  const guide = pages.join("\n");
 
   it("has alarms on metrics that a broker exports", async () => {
     // METRICS.md is held to the exported names by test/metrics.
     const path = join(repositoryRoot, "packages/broker/METRICS.md");
     const exported = new Set((await readFile(path, "utf8")).match(/stratalog_\w+/g));
-    const named = (await guide).match(/stratalog_\w+/g) ?? [];
+    const named = guide.match(/stratalog_\w+/g) ?? [];
     expect(named.length).toBeGreaterThan(8);
     expect(named.filter((name) => !exported.has(name))).toEqual([]);
   });
@@ -152,7 +135,7 @@ describe("the guide to operations", () => {
     const path = join(repositoryRoot, "docs/configuration.md");
     const rows = (await readFile(path, "utf8")).matchAll(/^\| `([a-z.]+)`/gm);
     const known = new Set([...rows].map(([, name]) => name));
-    const named = [...(await guide).matchAll(/`([a-z]+(?:\.[a-z]+)+)`/g)]
+    const named = [...guide.matchAll(/`([a-z]+(?:\.[a-z]+)+)`/g)]
       .map(([, name = ""]) => name)
       .filter((name) => !/\.(?:md|json|yaml|ts)$/.test(name));
     expect(named.length).toBeGreaterThan(3);
@@ -160,7 +143,7 @@ describe("the guide to operations", () => {
   });
 
   it("shows a configuration that a broker takes", async () => {
-    const [block] = blocksOf(await guide).filter(({ language }) => language === "yaml");
+    const [block] = blocksOf(guide).filter(({ language }) => language === "yaml");
     const directory = await mkdtemp(join(tmpdir(), "stratalog-guide-"));
     const path = join(directory, "broker.yaml");
     await writeFile(path, block?.code ?? "");

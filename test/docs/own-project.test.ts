@@ -82,8 +82,8 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
   beforeAll(async () => {
     project = await makeProject("shop");
     await run("npm", ["run", "pack"], { cwd: repositoryRoot });
-    const readme = await readFile(join(repositoryRoot, "README.md"), "utf8");
-    const [, chapter = ""] = readme.split("## In your application");
+    const guide = await readFile(join(repositoryRoot, "docs/getting-started.md"), "utf8");
+    const [, chapter = ""] = guide.split("## In your application");
     const commands = blocksOf(chapter)[0]?.code.trim().split("\n") ?? [];
     expect(commands).toHaveLength(3);
     for (const command of [...commands, "npm install jest"]) {

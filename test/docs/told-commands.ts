@@ -9,6 +9,11 @@ export interface ToldCommand {
   readonly where: "block" | "sentence";
 }
 
+/** The guide to operations, in the order in which its commands build on each other. */
+export const OPERATIONS_PAGES = ["running", "securing", "changing", "recovering"].map(
+  (name) => `docs/${name}.md`,
+);
+
 const SHELLS = new Set(["sh", "console", "bash", "shell", "powershell"]);
 const PROGRAMS = "npm|npx|node|strata|docker|docker-compose|git|kcat";
 const LINE = new RegExp(`^(?:[A-Z_]+=\\S+ )*(?:${PROGRAMS}|echo|printf|kafka-\\w+)\\b`);

@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { OPERATIONS_PAGES } from "../docs/told-commands.ts";
 import { repositoryRoot } from "../skips.ts";
 import { RunningProgram, startStrata } from "./strata-process.ts";
 
@@ -27,8 +28,7 @@ function commandsOf(blocks: readonly CodeBlock[]): readonly string[] {
 }
 
 const blocks = await codeBlocks("README.md");
-const commands = commandsOf(blocks);
-const strataCommands = commands.filter((command) => command.includes("npx stratalog"));
+const firstSteps = await codeBlocks("docs/getting-started.md");
 
 let folder = "";
 let cluster: RunningProgram;
@@ -50,10 +50,13 @@ afterAll(async () => {
 });
 
 describe("the README", () => {
-  it("has the two commands and a command line, and nothing that is not run here", () => {
-    const rest = commands.filter((command) => !strataCommands.includes(command));
-    expect(rest).toEqual(["npm start", "npm test"]);
-    expect(strataCommands.length).toBeGreaterThan(5);
+  it("has the two commands, and nothing that is not run here", () => {
+    expect(commandsOf(blocks)).toEqual(["npm start", "npm test"]);
+  });
+
+  it("has at most 1,300 words", async () => {
+    const text = await readFile(join(repositoryRoot, "README.md"), "utf8");
+    expect(text.match(/\S+/g)?.length).toBeLessThanOrEqual(1_300);
   });
 
   it("names scripts that exist", async () => {
@@ -63,19 +66,16 @@ describe("the README", () => {
     expect(scripts["test"]).toBe("node scripts/test.mjs");
   });
 
-  it("names a command that npx finds", async () => {
+  it("names a command that npx finds, of the manifest's version", async () => {
+    const manifest = await readFile(join(repositoryRoot, "package.json"), "utf8");
+    const { version } = JSON.parse(manifest) as { version: string };
     const { code, stdout } = await new RunningProgram("npx", ["stratalog", "--version"]).finished;
-    expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringMatching(/^\d+\./) });
+    expect({ code, stdout }).toEqual({ code: 0, stdout: `${version}\n` });
   });
 
-  it("shows the first examples as they are", async () => {
-    for (const [name, language] of [
-      ["first.mjs", "js"],
-      ["first.test.ts", "typescript"],
-    ]) {
-      const file = await readFile(join(repositoryRoot, "examples", name!), "utf8");
-      expect(blocks.find((block) => block.language === language)?.text).toBe(file);
-    }
+  it("shows the first program as it is", async () => {
+    const file = await readFile(join(repositoryRoot, "examples/first.mjs"), "utf8");
+    expect(blocks.find(({ language }) => language === "js")?.text).toBe(file);
   });
 
   it("shows a first program that runs on any Node, more than once", async () => {
@@ -98,9 +98,18 @@ describe("the README", () => {
     expect(printed[0]).toBe("0n p-1 { amount: 12 }\n");
     expect(printed[1]).toBe(`${printed[0]}1n p-1 { amount: 12 }\n`);
   });
+});
+
+describe("the guide to getting started", () => {
+  it("shows the first test as it is", async () => {
+    const file = await readFile(join(repositoryRoot, "examples/first.test.ts"), "utf8");
+    expect(firstSteps.find(({ language }) => language === "typescript")?.text).toBe(file);
+  });
 
   it("shows commands that work one after the other", async () => {
-    for (const command of strataCommands) {
+    const commands = commandsOf(firstSteps);
+    expect(commands.length).toBeGreaterThan(5);
+    for (const command of commands) {
       const stdout = await runCommand(command);
       if (/consume|replay/.test(command)) expect(stdout).toContain("/pricing");
     }
@@ -109,7 +118,8 @@ describe("the README", () => {
 
 describe("the guide to operations", () => {
   it("shows commands that work one after the other", async () => {
-    const guide = commandsOf(await codeBlocks("docs/operations.md"));
+    const pages = await Promise.all(OPERATIONS_PAGES.map((page) => codeBlocks(page)));
+    const guide = commandsOf(pages.flat());
     expect(guide.length).toBeGreaterThan(10);
     for (const command of guide) await runCommand(command, folder);
     const restored = await runCommand("npx stratalog replay invoices-restored --json");

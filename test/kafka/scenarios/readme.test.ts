@@ -1,4 +1,4 @@
-// The examples for Kafka's clients in README.md, run as they stand.
+// The examples for Kafka's clients in docs/getting-started.md, run as they stand.
 import { execFile, type ExecFileOptions } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -15,12 +15,13 @@ import { StratalogServer } from "./stratalog-server.ts";
 const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
-  name: "the examples for Kafka's clients in README.md",
+  name: "the examples for Kafka's clients in docs/getting-started.md",
   reason: "they need Python, Java, Maven and kcat: STRATALOG_REQUIRE=kafka-clients",
 });
-const [, section = ""] = readFileSync(join(repositoryRoot, "README.md"), "utf8").split(
-  "\n## Kafka clients\n",
-);
+const [, section = ""] = readFileSync(
+  join(repositoryRoot, "docs/getting-started.md"),
+  "utf8",
+).split("\n## Kafka clients\n");
 const run = promisify(execFile);
 
 let server: StratalogServer;

@@ -13,7 +13,7 @@ export function topicSettingsReference(): string {
 
 \`strata topic create --config\`, \`strata topic alter --set\` and Kafka's tools set them. What Kafka 3 or 4.1 takes is taken, but for two
 values that would promise something false: \`remote.storage.enable=true\`, and a \`min.insync.replicas\` above both 2 and the majority.
-A value that release 0.2.0 refused needs [feature level](operations.md) 3.
+A value that release 0.2.0 refused needs [feature level](changing.md#feature-levels) 3.
 
 ${table(names)}
 
