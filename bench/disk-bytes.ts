@@ -79,7 +79,6 @@ for (let round = 0; round < options.rounds; round++) {
     for (const batchKib of options.border ? [16, 64, 128, 256] : [64, 256]) {
       for (const [target, cluster] of Object.entries(sides)) {
         samples.push({
-          client: "",
           target,
           measured: await measure(cluster, batchKib, partitions, options.seconds),
         });
