@@ -356,6 +356,9 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
+      '@stratalog/replicas':
+        specifier: workspace:*
+        version: link:../replicas
       '@stratalog/services':
         specifier: workspace:*
         version: link:../services
@@ -658,6 +661,30 @@ importers:
       '@node-rs/crc32':
         specifier: 'catalog:'
         version: 1.10.8
+
+  packages/replicas:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/log-store':
+        specifier: workspace:*
+        version: link:../log-store
+      '@stratalog/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@stratalog/partition':
+        specifier: workspace:*
+        version: link:../partition
+      '@stratalog/raft-host':
+        specifier: workspace:*
+        version: link:../raft-host
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+      '@stratalog/services':
+        specifier: workspace:*
+        version: link:../services
 
   packages/services:
     dependencies:

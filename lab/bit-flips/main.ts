@@ -31,7 +31,7 @@ const SCRATCH = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 /** Everything that a broker is made of. */
 const SOURCES = (
   "base record-batch log-store raft-ts raft-host state-machine metadata groups partition broker " +
-  "controller coordinators simulator"
+  "controller replicas coordinators simulator"
 )
   .split(" ")
   .map((name) => `packages/${name}`);

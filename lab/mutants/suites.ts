@@ -52,11 +52,12 @@ export const SUITES: readonly MutantSuite[] = [
   {
     name: "repair",
     planted: PLANTED_IN_REPAIR,
-    dependsOn: [...packages("base", "metadata", "raft-host", "broker"), "lab/mutants"],
+    dependsOn: [...packages("base", "metadata", "raft-host", "replicas", "broker"), "lab/mutants"],
     checks: [
       check("packages/metadata/src/core/replica-changes"),
-      check("packages/broker/src/copy/copy-budget"),
-      check("packages/broker/src/replicas"),
+      check("packages/replicas/src/copy/copy-budget"),
+      check("packages/replicas/src/hosting"),
+      check("packages/broker/src/lifecycle/hosting"),
     ],
   },
   {
@@ -75,7 +76,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "rollback",
     planted: PLANTED_IN_ROLLBACK,
     dependsOn: [
-      ...packages("raft-ts", "raft-host", "log-store", "controller", "broker"),
+      ...packages("raft-ts", "raft-host", "log-store", "controller", "replicas", "broker"),
       "test/simulated",
       "lab/mutants",
     ],

@@ -36,7 +36,13 @@ const SETTINGS = {
 const AGREE_MS_MAX = 30_000;
 /** First the load settles: code is compiled, connections are opened. */
 const WARM_UP_MS = 3_000;
-const SOURCES = ["packages/raft-ts", "packages/raft-host", "packages/log-store", "packages/broker"];
+const SOURCES = [
+  "packages/raft-ts",
+  "packages/raft-host",
+  "packages/log-store",
+  "packages/replicas",
+  "packages/broker",
+];
 
 /** What a run was and what came of it. */
 interface Entry {

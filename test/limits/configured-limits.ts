@@ -63,7 +63,7 @@ const ROWS: readonly Row[] = [
   [
     "log.cleaner.io.max.bytes.per.second",
     "compaction pauses",
-    "packages/broker/src/cleaner/cleaner-pace.test.ts",
+    "packages/replicas/src/cleaner/cleaner-pace.test.ts",
     "bytes/s, 10 ms of work cost",
   ],
 ];

@@ -4,13 +4,13 @@ import type { Mutant } from "../mutant.ts";
 export const PLANTED_IN_REPAIR: readonly Mutant[] = [
   {
     id: "a joiner takes the metadata's list",
-    path: "packages/broker/src/replicas/start-replica.ts",
+    path: "packages/replicas/src/hosting/start-replica.ts",
     find: "foundersOf(partition)",
     replace: "(partition.wanted ?? partition).replicas",
   },
   {
     id: "files are deleted when others are wanted",
-    path: "packages/broker/src/replicas/replica-plan.ts",
+    path: "packages/replicas/src/hosting/replica-plan.ts",
     find: "replicaOn(partition, broker)",
     replace: "replicaOn(partition.wanted ?? partition, broker)",
   },
@@ -28,7 +28,7 @@ export const PLANTED_IN_REPAIR: readonly Mutant[] = [
   },
   {
     id: "the budget of copies never grows back",
-    path: "packages/broker/src/copy/copy-budget.ts",
+    path: "packages/replicas/src/copy/copy-budget.ts",
     find: " + this.#busyLimit / RECOVERY_INTERVALS",
     replace: "",
   },

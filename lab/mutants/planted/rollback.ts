@@ -1,7 +1,7 @@
 import type { Mutant } from "../mutant.ts";
 
 const WITNESS = "packages/controller/src/formation/witness.ts";
-const AUDIT = "packages/broker/src/audit/log-audit.ts";
+const AUDIT = "packages/replicas/src/audit/log-audit.ts";
 
 /** Each takes away one cure for disks that go back in time: the suite `rollback`. */
 export const PLANTED_IN_ROLLBACK: readonly Mutant[] = [

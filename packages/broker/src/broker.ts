@@ -16,6 +16,7 @@ import {
   StoredMetadata,
 } from "@stratalog/controller";
 import { HttpDoor } from "@stratalog/gateways";
+import { LeaderTable, type ReplicaRegistry } from "@stratalog/replicas";
 import { BrokerAccess } from "./access/broker-access.ts";
 import type { BrokerConfig } from "./config/broker-config.ts";
 import { countStart } from "./directory/start-count.ts";
@@ -35,8 +36,6 @@ import { Peers } from "./lifecycle/peers.ts";
 import { registrationOf } from "./lifecycle/registration.ts";
 import { STOP_ORDER, type StopStep } from "./lifecycle/stop-order.ts";
 import { StopSequence } from "./lifecycle/stop-sequence.ts";
-import { LeaderTable } from "./replicas/leader-table.ts";
-import type { ReplicaRegistry } from "./replicas/replica-registry.ts";
 import { BrokerMetrics } from "./telemetry/broker-metrics.ts";
 
 /** A running broker. */

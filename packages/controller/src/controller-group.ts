@@ -27,6 +27,8 @@ export interface OpenController {
   readonly group: RaftGroup | undefined;
   /** The replica that the metadata places here and that cannot run. Repair must replace it. */
   readonly damagedReplica: ReplicaIdentity | undefined;
+  /** The brokers that may vote now. */
+  readonly voters: readonly BrokerId[];
 }
 
 export interface ControllerGroupOptions {
@@ -96,6 +98,10 @@ export class ControllerGroup implements OpenController {
 
   get group(): RaftGroup | undefined {
     return this.#group;
+  }
+
+  get voters(): readonly BrokerId[] {
+    return this.node.voters;
   }
 
   get damagedReplica(): ReplicaIdentity | undefined {
@@ -252,7 +258,7 @@ export class ControllerGroup implements OpenController {
   async #giveUp(replica: ReplicaIdentity, reason: string): Promise<void> {
     const { host, logger } = this.#options;
     if (this.#damagedReplica?.replicaEpoch === replica.replicaEpoch) return;
-    if (this.node.voters.every((voter) => voter === replica.brokerId)) {
+    if (this.voters.every((voter) => voter === replica.brokerId)) {
       throw new CodedError(
         "STORAGE_DAMAGED",
         `the controller's only log is damaged (${reason}): restore the data directory, or see ` +

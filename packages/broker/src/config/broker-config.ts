@@ -1,4 +1,5 @@
 import type { Seed } from "@stratalog/controller";
+import type { RepairConfig } from "@stratalog/replicas";
 import type { ExplainedSetting } from "@stratalog/services";
 
 /** TLS files and rules of a listener. */
@@ -99,20 +100,6 @@ interface LeaderRebalanceConfig {
   readonly isEnabled: boolean;
   /** How long a broker must be up before it gets its leaderships back. */
   readonly delayMs: number;
-}
-
-/** How replicas are replaced and moved. */
-export interface RepairConfig {
-  /** Length of an outage after which replicas are replaced; -1 for never. */
-  readonly afterMs: number;
-  /** Copies into one broker, and out of one, at a time. */
-  readonly movesMax: number;
-  /** Upper bound of all copies into this broker together. */
-  readonly bytesPerSecond: number;
-  /** How long the files of a replica that has moved away are kept. */
-  readonly keepFilesMs: number;
-  /** Whether the controller evens out replicas and preferred leaders by itself. */
-  readonly isBalancing: boolean;
 }
 
 /** Settings of consumer groups. */

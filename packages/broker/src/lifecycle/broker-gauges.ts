@@ -1,7 +1,6 @@
 import type { LogStore } from "@stratalog/log-store";
 import type { RaftHost } from "@stratalog/raft-host";
-import type { LeaderTable } from "../replicas/leader-table.ts";
-import type { ReplicaRegistry } from "../replicas/replica-registry.ts";
+import type { LeaderTable, ReplicaRegistry } from "@stratalog/replicas";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 
 /** Adds metrics that components count themselves; they are read on each scrape. */

@@ -1,9 +1,9 @@
 import type { BrokerId } from "@stratalog/base";
 import type { OpenController, StoredMetadata } from "@stratalog/controller";
+import type { LeaderTable, LocalBroker } from "@stratalog/replicas";
 import type { BrokerAccess } from "../access/broker-access.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { Environment } from "../environment.ts";
-import type { LeaderTable } from "../replicas/leader-table.ts";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 import type { Storage } from "./open-storage.ts";
 import type { Peers } from "./peers.ts";
@@ -29,4 +29,20 @@ export interface BrokerParts {
 /** Parts of a broker that has entered its cluster. */
 export interface JoinedParts extends BrokerParts {
   readonly controller: OpenController;
+}
+
+/** The parts that the package of the replicas takes. */
+export function localBrokerOf(parts: JoinedParts): LocalBroker {
+  const { brokerId, environment, storage, peers, leaders, controller } = parts;
+  return {
+    brokerId,
+    view: controller.node.view,
+    controller,
+    logs: storage.logs,
+    leaders,
+    calls: peers.hub.calls,
+    gossip: peers.hub.gossip,
+    isUp: (broker) => peers.isUp(broker),
+    steadyTime: environment.steadyTime,
+  };
 }

@@ -116,7 +116,8 @@ export class ClientPorts {
 
   /** Resolves when every port listens. The broker must have its metadata. */
   async listening(): Promise<void> {
-    for (const port of this.#ports.values()) if (port instanceof WaitingPort) await port.settled();
+    for (const port of this.#ports.values())
+      if (port instanceof WaitingPort) await port.bindEnded();
   }
 
   setServing(isServing: boolean): void {

@@ -4,27 +4,30 @@ import { forgetCoordinator, GroupCoordinators } from "@stratalog/coordinators";
 import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
 import {
+  forgetPartition,
+  FullDisks,
+  LeaderGossip,
+  LeadershipLog,
+  type LedGroup,
+  LogStartGossip,
+  partitionOpener,
+  replicaCleaning,
+  ReplicaHealth,
+  ReplicaRegistry,
+} from "@stratalog/replicas";
+import {
   type Drains,
   type PreferredElections,
   type Repairs,
   underReplicatedCount,
 } from "@stratalog/services";
-import { openCleaner } from "../cleaner/open-cleaner.ts";
-import { replicaCleaning } from "../cleaner/replica-cleaning.ts";
-import { openCopies } from "../copy/open-copies.ts";
-import { FullDisks } from "../replicas/full-disks.ts";
-import { LeaderGossip } from "../replicas/leader-gossip.ts";
-import { LeadershipLog } from "../replicas/leadership-log.ts";
-import type { LedGroup } from "../replicas/led-groups.ts";
-import { LogStartGossip } from "../replicas/log-start-gossip.ts";
-import { forgetPartition, partitionOpener } from "../replicas/open-partition.ts";
-import { ReplicaRegistry } from "../replicas/replica-registry.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
-import type { JoinedParts } from "./broker-parts.ts";
+import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 import { moveLeaderships } from "./move-leaderships.ts";
+import { openCleaner } from "./open-cleaner.ts";
+import { openCopies } from "./open-copies.ts";
 import { openRepairs } from "./open-repairs.ts";
 import { addPartitionGauges } from "./partition-gauges.ts";
-import { ReplicaHealth } from "./replica-health.ts";
 
 /** The replicas of this broker and the coordinator that runs on them. */
 export interface HostedReplicas {
@@ -87,7 +90,9 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   stops.add("replicas", () => replicas.stop());
   const { drains, elections } = moveLeaderships(parts, { replicas, fullDisks });
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
-  const health = new ReplicaHealth(parts, replicas, cleaner);
+  const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner);
+  health.start();
+  stops.add("replica reports", () => health.stop());
   return { replicas, coordinator, drains, elections, repairs, health };
 }
 

@@ -1,11 +1,14 @@
 import { startNumberOf } from "@stratalog/controller";
+import {
+  BrokerDrain,
+  DiskWatch,
+  LeadershipMoves,
+  type LeadershipParts,
+  openElections,
+  PreferredLeaders,
+} from "@stratalog/replicas";
 import type { PreferredElections } from "@stratalog/services";
-import { BrokerDrain } from "../leaders/broker-drain.ts";
-import { PreferredLeaders } from "../leaders/preferred-leaders.ts";
-import { openElections } from "../leaders/requested-elections.ts";
-import type { JoinedParts } from "./broker-parts.ts";
-import { DiskWatch } from "./disk-watch.ts";
-import { LeadershipMoves, type LeadershipParts } from "./leadership-moves.ts";
+import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 
 /** Share of the stop timeout for handing leaderships over. */
 const HAND_OVER_SHARE = 0.4;
@@ -16,14 +19,15 @@ const HAND_OVER_SHARE = 0.4;
  */
 export function moveLeaderships(
   parts: JoinedParts,
-  { replicas, fullDisks }: Omit<LeadershipParts, "isDrained">,
+  { replicas, fullDisks }: Pick<LeadershipParts, "replicas" | "fullDisks">,
 ): { readonly drains: BrokerDrain; readonly elections: PreferredElections } {
   const { brokerId, environment, config, peers, stops } = parts;
   const { logger, steadyTime, clock: wallClock } = environment;
   const { electionMs } = config.raft;
-  const moves = new LeadershipMoves(parts, {
+  const moves = new LeadershipMoves(localBrokerOf(parts), {
     replicas,
     fullDisks,
+    electionMs,
     isDrained: (broker) => drain.isDrained(broker),
   });
   const drain = new BrokerDrain({
@@ -39,7 +43,7 @@ export function moveLeaderships(
   stops.add("drain", () => drain.stop());
   const stopHandOverMs = config.limits.shutdownTimeoutMs * HAND_OVER_SHARE;
   stops.add("leaderships", async () => {
-    const { stillLed } = await moves.handOver(stopHandOverMs, (broker) => moves.isIn(broker));
+    const { stillLed } = await moves.handOver(stopHandOverMs, (broker) => moves.isLive(broker));
     logger.info({ stillLed }, "leaderships were handed over where another replica could take them");
   });
   watchDisk(parts, moves);
@@ -79,7 +83,7 @@ function returnLeaderships(parts: JoinedParts, moves: LeadershipMoves, drain: Br
   // first topics are still electing leaders.
   const isFirstStart = startNumberOf(peers.incarnation) === 1;
   const preferred = new PreferredLeaders({
-    settleMs: delayMs,
+    stableAfterMs: delayMs,
     firstDelayMs: isFirstStart ? 2 * delayMs : 0,
     brokers: () => moves.otherBrokers(),
     awayGroups: () => (drain.isDrained(brokerId) ? [] : moves.awayGroups()),

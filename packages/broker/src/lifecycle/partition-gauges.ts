@@ -1,6 +1,5 @@
-import type { Group } from "@stratalog/groups";
-import { parsePartitionKey } from "@stratalog/groups";
-import type { ReplicaRegistry } from "../replicas/replica-registry.ts";
+import { type Group, parsePartitionKey } from "@stratalog/groups";
+import type { ReplicaRegistry } from "@stratalog/replicas";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 
 /** Lag is exported per consumer group and topic, but only for this many largest lags. */

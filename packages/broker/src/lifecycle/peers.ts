@@ -36,7 +36,7 @@ import {
   RaftHost,
   type TcpLimits,
 } from "@stratalog/raft-host";
-import { ReplicaAudits } from "../audit/replica-audits.ts";
+import { ReplicaAudits } from "@stratalog/replicas";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { advertised } from "../config/listener-config.ts";
 import type { Environment } from "../environment.ts";

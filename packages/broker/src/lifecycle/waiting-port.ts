@@ -44,7 +44,7 @@ export class WaitingPort implements ClientPort {
   }
 
   /** Resolves when a bind that is under way has ended. */
-  async settled(): Promise<void> {
+  async bindEnded(): Promise<void> {
     await this.#opening;
   }
 

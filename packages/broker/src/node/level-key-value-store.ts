@@ -61,10 +61,10 @@ export class LevelKeyValueStore implements KeyValueStore {
   static async open(directory: string): Promise<LevelKeyValueStore> {
     // The files are checked before LevelDB changes them. The result is used only after the attempt
     // to open: if another process has the directory, its writes may look like damage.
-    const checking = await settled(checkLevelFiles(directory));
+    const checking = await outcomeOf(checkLevelFiles(directory));
     const check = checking.ok ? checking.value : undefined;
     // The directory may exist already. Other errors appear again when LevelDB opens it.
-    await settled(mkdir(directory, { mode: DIRECTORY_MODE }));
+    await outcomeOf(mkdir(directory, { mode: DIRECTORY_MODE }));
     const database: Database = new Level(directory, { keyEncoding: "utf8", valueEncoding: "view" });
     try {
       await database.open();
@@ -209,7 +209,7 @@ function damaged(where: string, cause: unknown): CodedError {
 }
 
 /** The outcome of a promise as a value; never rejects. */
-async function settled<T>(
+async function outcomeOf<T>(
   work: Promise<T>,
 ): Promise<{ ok: true; value: T } | { ok: false; error: unknown }> {
   try {

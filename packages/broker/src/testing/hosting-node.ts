@@ -4,7 +4,6 @@ import {
   type BrokerId,
   brokerId,
   type DirectoryId,
-  encodeUtf8,
   groupNumber,
   machineClock,
   machineRandom,
@@ -19,14 +18,17 @@ import { frameCodec, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { emptyImage, type MetadataImage, type TopicImage } from "@stratalog/metadata";
 import { Deadlines, type PartitionService } from "@stratalog/partition";
 import { type PeerAddress, PeerHub, type PeerLink, RaftHost } from "@stratalog/raft-host";
-import { BatchBuilder } from "@stratalog/record-batch";
+import {
+  forgetPartition,
+  FullDisks,
+  LeaderTable,
+  LogStartGossip,
+  partitionOpener,
+  ReplicaRegistry,
+} from "@stratalog/replicas";
+import { sequencedBatch } from "@stratalog/replicas/testing";
 import { loadBrokerConfig } from "../config/load-broker-config.ts";
 import { LevelKeyValueStore } from "../node/level-key-value-store.ts";
-import { FullDisks } from "../replicas/full-disks.ts";
-import { LeaderTable } from "../replicas/leader-table.ts";
-import { LogStartGossip } from "../replicas/log-start-gossip.ts";
-import { forgetPartition, partitionOpener } from "../replicas/open-partition.ts";
-import { ReplicaRegistry } from "../replicas/replica-registry.ts";
 
 /** An image with one topic, "orders", whose replicas are on these brokers. */
 export function ordersImage(
@@ -185,13 +187,6 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
       if (failures[0] !== undefined) throw failures[0];
     },
   };
-}
-
-/** A batch of one record of producer 9. */
-export function sequencedBatch(value: string, sequence: number): Uint8Array {
-  const builder = new BatchBuilder({ producerId: 9, producerEpoch: 0, baseSequence: sequence });
-  builder.append({ key: null, value: encodeUtf8(value), timestampMs: 1_000 + sequence });
-  return builder.build();
 }
 
 /** Produces to whichever node leads, again and again until it is stored. */

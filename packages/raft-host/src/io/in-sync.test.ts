@@ -32,7 +32,7 @@ describe("the recent commit index", () => {
     leader.propose(RECORD);
     await cluster.time.advanceAsync(2 * ELECTION_MS);
     expect(leader.status().recentCommitIndex).toBe(3);
-    expect(leader.hibernation.isUnanimous).toBe(true);
+    expect(leader.hibernation.isIdleAndInSync).toBe(true);
   });
 });
 

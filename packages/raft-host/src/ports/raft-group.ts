@@ -167,7 +167,7 @@ export interface RaftGroup extends Replication {
   readonly hasCaughtUp: boolean;
   readonly hibernation: {
     /** This replica leads an idle group whose other members are all connected and up to date. */
-    readonly isUnanimous: boolean;
+    readonly isIdleAndInSync: boolean;
   };
   /**
    * Takes at most one safe step towards the wanted replicas. Call it on the leader several times

@@ -44,7 +44,7 @@ export class GroupHibernation {
   }
 
   /** Whether this replica leads, and hibernates with every other member. */
-  get isUnanimous(): boolean {
+  get isIdleAndInSync(): boolean {
     const { node, members } = this.#options;
     if (!this.isHibernating || node.role !== "leader") return false;
     return this.#agreed.length === members.others.length;

@@ -44,11 +44,12 @@ describe("idle groups", () => {
 
   it("are unanimous only on the leader, and only while no member is missing", async () => {
     const cluster = await rested();
-    const isUnanimous = (id: number): boolean => cluster.group(id).group.hibernation.isUnanimous;
-    expect(everyone.map(isUnanimous)).toEqual([true, false, false]);
+    const isIdleAndInSync = (id: number): boolean =>
+      cluster.group(id).group.hibernation.isIdleAndInSync;
+    expect(everyone.map(isIdleAndInSync)).toEqual([true, false, false]);
     cluster.crash(3);
     await cluster.time.advanceAsync(3000);
-    expect([hibernatingCounts(cluster)[0], isUnanimous(1)]).toEqual([1, false]);
+    expect([hibernatingCounts(cluster)[0], isIdleAndInSync(1)]).toEqual([1, false]);
   });
 
   it("keep their leader while they hibernate", async () => {

@@ -1,0 +1,66 @@
+import { type Cleaner, type CompactionStatus } from "@stratalog/partition";
+import { type RunningCleaner, startCleaner } from "@stratalog/replicas";
+import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
+import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+
+/** Starts compaction, with its thread and its metrics. */
+export function openCleaner(parts: JoinedParts): Cleaner {
+  const { environment, config, peers, metrics, stops } = parts;
+  const { view } = parts.controller.node;
+  const sieve = environment.openSieve(environment.fileSystem, config.cleaner.keyBytes);
+  const running = startCleaner(localBrokerOf(parts), {
+    sieve,
+    backoffMs: config.cleaner.backoffMs,
+    budget: config.cleaner,
+    hasCurrentPolicies: () =>
+      view.image.brokers.get(parts.brokerId)?.incarnation === peers.incarnation,
+    logger: environment.logger.child({ part: "cleaner" }),
+  });
+  stops.add("cleaner", async () => {
+    await running.stop();
+    await sieve.stop?.();
+  });
+  addMetrics(metrics, running);
+  return running.cleaner;
+}
+
+function addMetrics(metrics: BrokerMetrics, running: RunningCleaner): void {
+  const { cleaner } = running;
+  const sum = (of: (status: CompactionStatus) => number): number =>
+    [...cleaner.replicas.values()].reduce((total, { log }) => total + of(log.status()), 0);
+  metrics.addGauge({
+    name: "compaction_backlog_bytes",
+    help: "Bytes of compacted topics here that no pass has covered, with the active segments.",
+    read: () => sum(({ dirtyBytes }) => dirtyBytes),
+  });
+  metrics.addGauge({
+    name: "compaction_failing_logs",
+    help: "Logs here whose compaction has failed at least twice in a row.",
+    read: () => cleaner.failingCount,
+  });
+  metrics.addGauge({
+    name: "compaction_progress_ratio",
+    help: "Share of its segments that the running round of compaction has read; 0 between rounds.",
+    read: () => sum(({ progress }) => progress ?? 0),
+  });
+  metrics.addCounter({
+    name: "compaction_removed_bytes",
+    help: "Bytes that compaction has removed.",
+    read: () => cleaner.counts.removedBytes,
+  });
+  metrics.addCounter({
+    name: "compaction_rounds",
+    help: "Completed rounds of compaction. A pass takes several when its keys exceed the buffer.",
+    read: () => cleaner.counts.rounds,
+  });
+  metrics.addCounter({
+    name: "compaction_failures",
+    help: "Rounds of compaction that failed, for example on a full disk. The log says why.",
+    read: () => cleaner.counts.failures,
+  });
+  metrics.addCounter({
+    name: "compaction_throttled_seconds",
+    help: "Time that compaction waited for its budget.",
+    read: () => running.throttledMs() / 1_000,
+  });
+}

@@ -1,0 +1,186 @@
+import {
+  type BrokerId,
+  type GroupNumber,
+  type ReplicaIdentity,
+  replicaIdentity,
+} from "@stratalog/base";
+import type { RaftGroup } from "@stratalog/raft-host";
+import type { DrainView } from "@stratalog/services";
+import { caughtUpFollowers } from "../hosting/follower-progress.ts";
+import type { FullDisks } from "../hosting/full-disks.ts";
+import { nameOf } from "../hosting/replica-plan.ts";
+import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
+import { type TransferOutcome, transferLeaderships } from "../hosting/transfer-leaderships.ts";
+import type { LocalBroker } from "../local-broker.ts";
+import type { AwayGroup } from "./leader-returns.ts";
+import type { BrokerReadiness } from "./stable-brokers.ts";
+
+/** What decides where leaderships go. */
+export interface LeadershipParts {
+  readonly replicas: ReplicaRegistry;
+  readonly fullDisks: FullDisks;
+  /** The election timeout, which bounds the return of one leadership. */
+  readonly electionMs: number;
+  /** Whether a broker is drained. */
+  isDrained(broker: BrokerId): boolean;
+}
+
+/** A group that this broker leads. */
+interface Leadership {
+  /** Name that operators see. */
+  readonly name: string;
+  /** Its voters. */
+  readonly replicas: readonly ReplicaIdentity[];
+  readonly group: RaftGroup;
+}
+
+/** The leaderships of this broker, and who can take them. */
+export class LeadershipMoves {
+  readonly #local: LocalBroker;
+  readonly #leaderships: LeadershipParts;
+
+  constructor(local: LocalBroker, leaderships: LeadershipParts) {
+    this.#local = local;
+    this.#leaderships = leaderships;
+  }
+
+  /** Whether another broker is connected and not fenced (marked as stopping or dead). */
+  isLive(broker: BrokerId): boolean {
+    const { isUp, view } = this.#local;
+    const registration = view.image.brokers.get(broker);
+    return isUp(broker) && registration?.isFenced === false;
+  }
+
+  /** Whether another broker may get leaderships. */
+  mayLead(broker: BrokerId): boolean {
+    const { fullDisks } = this.#leaderships;
+    return this.isLive(broker) && !fullDisks.isFull(broker) && !this.#leaderships.isDrained(broker);
+  }
+
+  /**
+   * The state of each other broker: "ready" if it may lead, "lost" if it is disconnected but not
+   * fenced, else "resting" (fenced, drained or full).
+   */
+  otherBrokers(): readonly BrokerReadiness[] {
+    const { brokerId: self, view } = this.#local;
+    const others = [...view.image.brokers.values()].filter(({ brokerId }) => brokerId !== self);
+    return others.map(({ brokerId, incarnation, isFenced }) => {
+      if (this.mayLead(brokerId)) return { brokerId, incarnation, state: "ready" };
+      const isLost = !isFenced && !this.#local.isUp(brokerId);
+      return { brokerId, incarnation, state: isLost ? "lost" : "resting" };
+    });
+  }
+
+  /** Groups of topics that this broker leads although another one is preferred. */
+  awayGroups(): readonly AwayGroup[] {
+    const self = this.#local.brokerId;
+    const isLive = (broker: BrokerId): boolean => this.isLive(broker);
+    const away: AwayGroup[] = [];
+    for (const { wanted, group } of this.#leaderships.replicas.running()) {
+      // `partition.wanted` is set during a change of replicas, which moves the leadership itself.
+      if (group.role !== "leader" || wanted.partition.wanted !== undefined) continue;
+      const { replicas } = wanted.partition;
+      const preferred = replicas[0]?.brokerId;
+      if (preferred === undefined || preferred === self) continue;
+      const followers = replicas.map(({ brokerId }) => brokerId).filter((id) => id !== self);
+      away.push({
+        group: group.group,
+        term: group.term,
+        preferred,
+        followers,
+        // The progress of followers is costly to read, and is needed of few groups.
+        caughtUp: { has: (broker) => caughtUpFollowers(group, isLive).has(broker) },
+        isCoordinator: wanted.topic.kind === "coordinator",
+      });
+    }
+    return away;
+  }
+
+  /** Asks the preferred leader to take over. Resolves with whether it did. */
+  async giveBack({ group, preferred }: AwayGroup): Promise<boolean> {
+    const isPreferred = ({ brokerId }: ReplicaIdentity): boolean => brokerId === preferred;
+    const { stillLed } = await this.#transfer(
+      () => {
+        const running = this.#leaderships.replicas.runningReplica(group);
+        if (running === undefined || running.wanted.partition.wanted !== undefined) return [];
+        return [{ group: running.group, replicas: votersOf(running.group).filter(isPreferred) }];
+      },
+      this.#leaderships.electionMs,
+      (broker) => this.mayLead(broker),
+    );
+    return stillLed === 0;
+  }
+
+  /**
+   * Hands these groups over at once where the preferred leader is ready, without the delays of the
+   * automatic return. Resolves with those that this broker has given up.
+   */
+  async giveBackNow(groups: readonly GroupNumber[]): Promise<readonly GroupNumber[]> {
+    const wanted = new Set(groups);
+    const ready = this.awayGroups().filter(({ group, preferred, caughtUp }) => {
+      return wanted.has(group) && this.mayLead(preferred) && caughtUp.has(preferred);
+    });
+    const isGivenUp = await Promise.all(ready.map((away) => this.giveBack(away)));
+    return ready.filter((_, at) => isGivenUp[at]).map(({ group }) => group);
+  }
+
+  /** Hands over each group that a broker is ready to lead. */
+  handOverReady(timeoutMs: number): Promise<TransferOutcome> {
+    const groups = (): readonly Leadership[] =>
+      this.#ledGroups().map((led) => ({ ...led, replicas: this.#readyReplicas(led) }));
+    return this.#transfer(groups, timeoutMs, (broker) => this.mayLead(broker));
+  }
+
+  /**
+   * Hands over each group to a broker that is ready to lead it, and where there is none, to any
+   * that `isTarget` allows.
+   */
+  handOver(timeoutMs: number, isTarget: (broker: BrokerId) => boolean): Promise<TransferOutcome> {
+    const groups = (): readonly Leadership[] =>
+      this.#ledGroups().map((led) => {
+        const ready = this.#readyReplicas(led);
+        return ready.length === 0 ? led : { ...led, replicas: ready };
+      });
+    return this.#transfer(groups, timeoutMs, isTarget);
+  }
+
+  /** How many groups this broker leads, and which of them no other broker is ready to take. */
+  describe(): Omit<DrainView, "untilMs"> {
+    const led = this.#ledGroups();
+    const stuck = led.filter((group) => this.#readyReplicas(group).length === 0);
+    return { leaderCount: led.length, stuck: stuck.map(({ name }) => name).toSorted() };
+  }
+
+  #transfer(
+    groups: () => readonly Omit<Leadership, "name">[],
+    timeoutMs: number,
+    isUp: (broker: BrokerId) => boolean,
+  ): Promise<TransferOutcome> {
+    const { steadyTime } = this.#local;
+    return transferLeaderships({ groups, isUp, timeoutMs, ...steadyTime });
+  }
+
+  /** Groups that this broker leads, the controller's included. */
+  #ledGroups(): readonly Leadership[] {
+    const { group: controller } = this.#local.controller;
+    const own = controller?.role === "leader" ? [{ name: "controller", group: controller }] : [];
+    const hosted = [...this.#leaderships.replicas.running()]
+      .filter(({ group }) => group.role === "leader")
+      .map(({ wanted, group }) => ({ name: nameOf(wanted), group }));
+    return [...own, ...hosted].map(({ name, group }) => ({
+      name,
+      group,
+      replicas: votersOf(group),
+    }));
+  }
+
+  /** Replicas that are ready to lead: caught up, and on a broker for which `mayLead` holds. */
+  #readyReplicas({ replicas, group }: Leadership): readonly ReplicaIdentity[] {
+    const caughtUp = caughtUpFollowers(group, (broker) => this.mayLead(broker));
+    return replicas.filter(({ brokerId }) => caughtUp.has(brokerId));
+  }
+}
+
+function votersOf(group: RaftGroup): readonly ReplicaIdentity[] {
+  return group.membership.confState.voters.map(replicaIdentity);
+}

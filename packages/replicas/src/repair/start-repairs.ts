@@ -1,0 +1,105 @@
+import { type BrokerId, type Clock, CONTROLLER_GROUP, type Logger } from "@stratalog/base";
+import type { Controller, Repairs, RepairsView } from "@stratalog/services";
+import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
+import type { LocalBroker } from "../local-broker.ts";
+import { REPAIR_REPORT } from "./broker-report.ts";
+import { MemberChanges } from "./member-changes.ts";
+import { OldFiles } from "./old-files.ts";
+import { ownReport } from "./own-report.ts";
+import type { RepairConfig } from "./repair-config.ts";
+import { REPAIR_REQUEST, repairsAtController } from "./repair-requests.ts";
+import { Repairer } from "./repairer.ts";
+import { missingReplicaCount, repairsView } from "./repairs-view.ts";
+
+export interface RepairOptions {
+  readonly replicas: ReplicaRegistry;
+  readonly client: Controller;
+  readonly config: RepairConfig;
+  /** How long a broker must answer before it takes part in balancing. */
+  readonly steadyAfterMs: number;
+  /** How long a broker's announced maintenance still lasts. */
+  readonly maintenanceLeftMs: (broker: BrokerId) => number;
+  /** Whether the stored metadata has everything committed before this broker started. */
+  readonly isCurrent: () => boolean;
+  /** Free bytes of the data directory's disk. */
+  readonly freeBytes: () => number;
+  /** Free bytes below which producers are refused. */
+  readonly reserveBytes: number;
+  /** Measures the age of files that were set aside. */
+  readonly wallClock: Clock;
+  readonly logger: Logger;
+}
+
+/** A broker's running share in repairs. */
+export interface RunningRepairs {
+  /** Carries the requests of operators to the controller. */
+  readonly requests: Repairs;
+  /** Replicas that are away, damaged or still to be made; 0 unless this broker is the controller. */
+  missingCount(): number;
+  /** Undefined unless this broker is the controller. */
+  describe(): RepairsView | undefined;
+  /** Plans nothing more, and changes no more members. */
+  stopChanges(): void;
+  /** Deletes no more files that were set aside. */
+  stopDeleting(): Promise<void>;
+}
+
+/**
+ * Starts this broker's share in repairing and moving replicas. The broker reports its health to the
+ * controller, changes the members of the Raft groups that it leads, and deletes the files of
+ * replicas that have moved away. While it is the controller, it also plans the repairs.
+ */
+export function startRepairs(local: LocalBroker, options: RepairOptions): RunningRepairs {
+  const { view, calls, leaders, controller } = local;
+  const { replicas, client, config, steadyAfterMs, maintenanceLeftMs, logger } = options;
+  const shared = { view, client, calls, logger, ...local.steadyTime };
+  const members = new MemberChanges({
+    ...shared,
+    channel: local.gossip,
+    raftGroupOf: (group) =>
+      group === CONTROLLER_GROUP ? controller.group : replicas.runningReplica(group)?.group,
+  });
+  const lostAfterMs = config.afterMs < 0 ? Number.POSITIVE_INFINITY : config.afterMs;
+  const repairer = new Repairer({
+    ...shared,
+    config,
+    rules: { lostAfterMs, steadyAfterMs, maintenanceLeftMs },
+    controllerTerm: () =>
+      controller.group?.isLeaderReady === true ? controller.group.term : undefined,
+  });
+  const oldFiles = new OldFiles({
+    ...shared,
+    brokerId: local.brokerId,
+    isCurrent: options.isCurrent,
+    wasLed: (group) => leaders.leaderOf(group) !== undefined,
+    logs: local.logs,
+    keepMs: config.keepFilesMs,
+    needsRoom: () => roomBytes(options) === 0,
+    wallClock: options.wallClock,
+  });
+  REPAIR_REPORT.serve(calls, ({ withSizes }) => ({
+    roomBytes: roomBytes(options),
+    ...ownReport(local, replicas, withSizes),
+    steps: members.steps,
+  }));
+  REPAIR_REQUEST.serve(calls, (request) => repairer.handle(request));
+  return {
+    requests: repairsAtController({ ...shared, leaders }),
+    missingCount: () => (repairer.facts === undefined ? 0 : missingReplicaCount(repairer.facts)),
+    describe: () => (repairer.facts === undefined ? undefined : repairsView(repairer.facts)),
+    stopChanges: () => {
+      members.stop();
+      repairer.stop();
+    },
+    stopDeleting: () => oldFiles.stop(),
+  };
+}
+
+/**
+ * Bytes that new replicas may take. Producers are refused once only the disk's reserve is free. To
+ * stay clear of that point, copies leave twice the reserve free.
+ */
+function roomBytes({ freeBytes, reserveBytes }: RepairOptions): number {
+  const bytes = Math.floor(freeBytes() - 2 * reserveBytes);
+  return bytes > 0 ? Math.min(bytes, Number.MAX_SAFE_INTEGER) : 0;
+}

@@ -1,0 +1,1 @@
+export { sequencedBatch } from "./sequenced-batch.ts";
