@@ -51,7 +51,16 @@ it("the guide leads from open to enforced", async () => {
   }
 
   expect(JSON.parse(await run("strata access status --json"))).toMatchObject({
-    refusals: [{ event: "denied", user: "shop", needs: "read on topic sales" }],
+    refusals: [
+      {
+        event: "denied",
+        user: "shop",
+        needs: "read on topic sales",
+        right: "read",
+        resource: "topic",
+        name: "sales",
+      },
+    ],
   });
   expect(await run("strata access revoke billing --read sales # exit code 3")).toMatch(
     /nothing revoked.*\n {2}still allowed by read on topic sales\*/,

@@ -1,9 +1,10 @@
-import { type AccessMode, ANONYMOUS_USER, GrantIndex, RESOURCES, RIGHTS } from "@stratalog/access";
-import type { AccessRefusal, UserDescription } from "@stratalog/client";
+import type { AccessMode } from "@stratalog/access";
+import type { AccessRefusal } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
 import type { FormatOptions } from "../commands/client-command.ts";
 import { formatTable } from "../output/table.ts";
 import { noteSilent, printResult, timeText, useAccess } from "./access-run.ts";
+import { isGrantedSince, isWithoutFields } from "./granted-since.ts";
 import { unlessDenied } from "./unless-denied.ts";
 
 const MODES: Readonly<Record<AccessMode, string>> = {
@@ -18,6 +19,9 @@ const TITLES = {
   "log-in-failed": "failed log-ins",
 };
 
+const OLDER_BROKERS =
+  "strata: refusals by brokers before 0.3.0 stay in this list after their right was granted";
+
 /** Runs `strata access mode`. */
 export async function setMode(
   mode: AccessMode,
@@ -29,7 +33,7 @@ export async function setMode(
   printResult(context, options, { mode }, [MODES[mode]]);
 }
 
-/** Runs `strata access status`. Refusals that a later grant has settled are left out. */
+/** Runs `strata access status`. Refusals of what was granted since are left out. */
 export async function showAccess(options: FormatOptions, context: CliContext): Promise<void> {
   await useAccess(options, async (access) => {
     const own = await access.describe(context);
@@ -41,13 +45,16 @@ export async function showAccess(options: FormatOptions, context: CliContext): P
     }
     const activity = await access.describeActivity(context);
     const byName = new Map(users.map((user) => [user.name, user]));
-    const refusals = activity.refusals.filter((each) => !isSettled(each, byName.get(each.user)));
+    const refusals = activity.refusals.filter(
+      (each) => !isGrantedSince(each, byName.get(each.user)),
+    );
     if (own.mode === "report" && refusals.every(({ event }) => event !== "reported")) {
       lines.push("mode enforce would refuse nothing that the brokers have seen since their start");
     }
     const json = { ...own, refusals, silentBrokers: activity.silentBrokers };
     printResult(context, options, json, [...lines, ...tablesOf(refusals)]);
     noteSilent(context, activity);
+    if (refusals.some(isWithoutFields)) context.output.note(OLDER_BROKERS);
   });
 }
 
@@ -59,22 +66,4 @@ function tablesOf(refusals: readonly AccessRefusal[]): readonly string[] {
     const headings = ["user", "needs", "times", "last", "from"];
     return rows.length === 0 ? [] : ["", `${title}:`, formatTable(headings, rows)];
   });
-}
-
-/** Whether the user now has what it lacked. A need in unknown words counts as unsettled. */
-function isSettled({ event, needs }: AccessRefusal, user: UserDescription | undefined): boolean {
-  if (user === undefined || !user.isEnabled) return false;
-  if (needs === "a log-in") {
-    return event === "reported" && (user.name !== ANONYMOUS_USER || user.grants.length > 0);
-  }
-  // As in "read on topic payroll", "write on any topic" and "describe on the cluster".
-  const [, wanted, article, kind, name = ""] =
-    /^(\w+) on (any |the )?(\w+) ?(.*)$/.exec(needs) ?? [];
-  const right = RIGHTS.find((each) => each === wanted);
-  const resource = RESOURCES.find((each) => each === kind);
-  if (right === undefined || resource === undefined) return false;
-  const index = new GrantIndex(user.grants);
-  return article === undefined
-    ? index.allows(right, resource, name)
-    : index.allowsAny(right, resource);
 }

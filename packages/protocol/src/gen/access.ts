@@ -116,6 +116,16 @@ export interface AccessRefusal {
   readonly lastMs: number;
   /** Number of refusals. */
   readonly count: number;
+  /**
+   * The right that was missing, as in a grant. Absent when none was, and from brokers before 0.3.0.
+   */
+  readonly right?: string;
+  /** The kind of resource that the right was missing on, as in a grant. */
+  readonly resource?: string;
+  /** Name of the resource. Absent for the cluster, and when the right on any name would do. */
+  readonly name?: string;
+  /** True when the client had no valid user. Absent otherwise, and from brokers before 0.3.0. */
+  readonly needsLogIn?: boolean;
 }
 
 /** What one user takes of a broker. */

@@ -225,6 +225,16 @@ describe("the audit", () => {
     expect(audit.refusals()).toMatchObject([{ ...line, count: 61 }]);
   });
 
+  it("gives what was missing as fields, with a name only where one counts", async () => {
+    const { access, audit, billing } = await setUp("report");
+    access.demand(billing, "produce", "payroll");
+    access.demand(billing, "manageCluster", "drain");
+    expect(audit.refusals().map(({ right, resource, name }) => [right, resource, name])).toEqual([
+      ["manage", "cluster", undefined],
+      ["write", "topic", "payroll"],
+    ]);
+  });
+
   it("stays small under a flood of names", async () => {
     const { access, audit, billing, lines } = await setUp();
     for (let count = 0; count < 3_000; count++) access.refusal(billing, "fetch", `t${count}`);

@@ -1,9 +1,24 @@
-import { NEEDS, type Operation } from "@stratalog/access";
+import { NEEDS, type Operation, type Resource, type Right } from "@stratalog/access";
 import { CodedError, withoutTokens } from "@stratalog/base";
 import type { Principal } from "./principal.ts";
 
 /** Names come from clients and are not validated yet, so texts show only this much of them. */
 const NAME_CHARACTERS_MAX = 255;
+
+/** What a refused client lacked: a sentence for people, and fields for programs. */
+export interface Lack {
+  /** Such as "read on topic payroll". */
+  readonly needs: string;
+  readonly right?: Right;
+  readonly resource?: Resource;
+  /** Absent for the cluster, and when the right on any name would do. */
+  readonly name?: string;
+  /** The client had no valid user. */
+  readonly needsLogIn?: boolean;
+}
+
+/** What a client without a valid user lacks. */
+export const LOG_IN_LACKING: Lack = { needs: "a log-in", needsLogIn: true };
 
 /** A client's name for something, fit for a log line or an error. */
 export function shownName(name: string): string {
@@ -22,9 +37,19 @@ export function resourceText(operation: Operation, name: string): string {
 }
 
 /** What an operation needs, such as "read on topic payroll". */
-export function needText(operation: Operation, name: string): string {
+function needText(operation: Operation, name: string): string {
   const { right } = NEEDS[operation];
-  return right === undefined ? "a log-in" : `${right} on ${resourceText(operation, name)}`;
+  return right === undefined
+    ? LOG_IN_LACKING.needs
+    : `${right} on ${resourceText(operation, name)}`;
+}
+
+/** What a client lacks that may not do an operation on `name`. */
+export function lackOf(operation: Operation, name: string): Lack {
+  const { right, resource, isOnAnyName } = NEEDS[operation];
+  if (right === undefined) return LOG_IN_LACKING;
+  const lack = { needs: needText(operation, name), right, resource };
+  return resource === "cluster" || isOnAnyName ? lack : { ...lack, name: shownName(name) };
 }
 
 /** Names user, right and resource, and never says whether the resource exists. */

@@ -12,8 +12,9 @@ import { checkCurrent, checkFormed } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import {
   accessDenied,
+  lackOf,
+  LOG_IN_LACKING,
   notLoggedIn,
-  needText,
   resourceText,
   tokenExpired,
 } from "./access-errors.ts";
@@ -68,11 +69,11 @@ export class Access {
     if (this.#isExpired(principal)) throw tokenExpired();
     if (this.isLockedOut(principal)) {
       checkCurrent(this.#metadata);
-      this.#audit.refused("denied", principal, operation, "a log-in");
+      this.#audit.refused("denied", principal, operation, LOG_IN_LACKING);
       throw notLoggedIn(principal);
     }
     if (this.#state.mode === "report" && this.#rightsOf(principal) === null) {
-      this.#audit.refused("reported", principal, operation, "a log-in");
+      this.#audit.refused("reported", principal, operation, LOG_IN_LACKING);
     }
   }
 
@@ -85,7 +86,7 @@ export class Access {
     const { mode } = this.#state;
     if (mode !== "open" && !this.#hasRight(principal, operation, name)) {
       if (mode === "enforce") this.deny(principal, operation, name);
-      this.#audit.refused("reported", principal, operation, needText(operation, name));
+      this.#audit.refused("reported", principal, operation, lackOf(operation, name));
     }
     if (NEEDS[operation].right !== "manage") return;
     if (this.#state.revision === 0) checkFormed(this.#metadata);
@@ -106,7 +107,7 @@ export class Access {
   /** Audits a denial and throws it, in any mode. */
   deny(principal: Principal, operation: Operation, name = ""): never {
     checkCurrent(this.#metadata);
-    this.#audit.refused("denied", principal, operation, needText(operation, name));
+    this.#audit.refused("denied", principal, operation, lackOf(operation, name));
     throw accessDenied(principal, operation, name);
   }
 

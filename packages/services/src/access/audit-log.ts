@@ -7,17 +7,16 @@ import {
 } from "@stratalog/access";
 import type { Clock, LogFields, Logger } from "@stratalog/base";
 import type { AccessHost } from "../ports/access-host.ts";
+import type { Lack } from "./access-errors.ts";
 import type { Principal } from "./principal.ts";
 
 /** denied: a call was refused. reported: `enforce` would have refused it. */
 export type RefusalEvent = "denied" | "reported" | "log-in-failed";
 
 /** The refusals of one user for one reason, on this broker. */
-export interface RefusalTally {
+export interface RefusalTally extends Lack {
   readonly event: RefusalEvent;
   readonly user: string;
-  /** What was missing, such as "read on topic payroll". */
-  readonly needs: string;
   /** Address and wall-clock time of the latest refusal. */
   readonly peer: string;
   readonly lastMs: number;
@@ -72,9 +71,10 @@ export class AuditLog {
   }
 
   /** Logs the first refusal of a kind at once, and later ones once a minute with their count. */
-  refused(event: RefusalEvent, principal: Principal, operation: Operation, needs: string): void {
+  refused(event: RefusalEvent, principal: Principal, operation: Operation, lack: Lack): void {
     this.counts[event]++;
     const { user, peer } = principal;
+    const { needs } = lack;
     const key = `${event} ${user} ${needs}`;
     const before = this.#entries.get(key);
     const count = (before?.tally.count ?? 0) + 1;
@@ -92,7 +92,7 @@ export class AuditLog {
       this.#logger.info(fields, MESSAGES[event]);
       logged = { atMs: nowMs, count };
     }
-    const tally = { event, user, needs, peer, lastMs: this.#clock.wallMs(), count };
+    const tally = { event, user, ...lack, peer, lastMs: this.#clock.wallMs(), count };
     this.#entries.delete(key);
     this.#entries.set(key, { tally, logged });
     if (this.#entries.size <= ENTRIES_MAX) return;

@@ -86,13 +86,13 @@ export class LogIns {
       checkCurrent(metadata);
       // The issuer vouches for the name, so the log may show it, and the client may know the cause.
       const needs = `an enabled user "${shownName(claim.user)}"`;
-      this.#options.audit.refused("log-in-failed", principal, "connect", needs);
+      this.#options.audit.refused("log-in-failed", principal, "connect", { needs });
       throw notLoggedIn(principal);
     }
     const { identity, isGenuine, expiresMs } = readToken(metadata.image.access, token);
     const principal = this.#accept(principalOf(identity, origin, expiresMs), isGenuine, "token");
     if (expiresMs === undefined || expiresMs > host.time.clock.wallMs()) return principal;
-    this.#options.audit.refused("log-in-failed", principal, "connect", "a newer token");
+    this.#options.audit.refused("log-in-failed", principal, "connect", { needs: "a newer token" });
     throw tokenExpired();
   }
 
@@ -121,7 +121,9 @@ export class LogIns {
       randomUuid(random),
     );
     if (challenge === undefined) {
-      audit.refused("log-in-failed", anonymousAt(origin), "connect", "a valid message of SCRAM");
+      audit.refused("log-in-failed", anonymousAt(origin), "connect", {
+        needs: "a valid message of SCRAM",
+      });
       throw new CodedError("AUTHENTICATION_FAILED", "the first message of SCRAM is malformed");
     }
     return {
@@ -151,7 +153,7 @@ export class LogIns {
     // A name without a user is not logged, because it may be a password in the wrong field.
     const user = isProved || state.users.has(claimed.user) ? claimed.user : UNKNOWN_USER;
     const needs = isProved ? "an enabled user" : `a valid ${proof}`;
-    audit.refused("log-in-failed", { ...claimed, user }, "connect", needs);
+    audit.refused("log-in-failed", { ...claimed, user }, "connect", { needs });
     const wrong =
       proof === "password" ? "the user name or password is wrong" : "the token is wrong or revoked";
     throw new CodedError("AUTHENTICATION_FAILED", `${wrong}, or the user is disabled`);

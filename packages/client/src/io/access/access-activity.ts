@@ -1,7 +1,7 @@
 import { CodedError, present } from "@stratalog/base";
 import { isAccessError } from "../../core/access-errors.ts";
 import type { Cluster } from "../cluster.ts";
-import { quotaFromWire } from "./access-messages.ts";
+import { quotaFromWire, refusalFromWire } from "./access-messages.ts";
 import type { AccessActivity, AccessRefusal } from "./access-types.ts";
 
 const BROKER_TIMEOUT_MS = 5_000;
@@ -37,7 +37,7 @@ async function activityOf(
       used: quotaFromWire(used),
       isSlowed: slowed,
     }));
-    return { refusals: answer.refusals, usage, silentBrokers: [] };
+    return { refusals: answer.refusals.map(refusalFromWire), usage, silentBrokers: [] };
   } catch (error) {
     cluster.scope.check(signal);
     if (isAccessError(error)) throw error;
@@ -46,13 +46,16 @@ async function activityOf(
   }
 }
 
-/** One entry for each event, user and need, the newest first. */
-function summed(refusals: readonly AccessRefusal[]): readonly AccessRefusal[] {
+/**
+ * One entry for each event, user and need, the newest first. It has the fields of the need if any
+ * broker sent them.
+ */
+export function summed(refusals: readonly AccessRefusal[]): readonly AccessRefusal[] {
   const sums = new Map<string, AccessRefusal>();
   for (const refusal of refusals.toSorted((a, b) => b.lastMs - a.lastMs)) {
     const key = `${refusal.event} ${refusal.user} ${refusal.needs}`;
     const newer = sums.get(key);
-    sums.set(key, newer === undefined ? refusal : { ...newer, count: newer.count + refusal.count });
+    sums.set(key, { ...refusal, ...newer, count: refusal.count + (newer?.count ?? 0) });
   }
   return [...sums.values()];
 }

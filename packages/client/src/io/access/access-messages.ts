@@ -1,16 +1,23 @@
 // Converts between the SDK's types for access and the messages of AccessService.
 import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError } from "@stratalog/base";
-import type { PasswordVerifier, QuotaLimits, TokenEntry, UserEntry } from "@stratalog/protocol";
+import type {
+  PasswordVerifier,
+  QuotaLimits,
+  TokenEntry,
+  UserEntry,
+  AccessRefusal as WireRefusal,
+} from "@stratalog/protocol";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { aText, listOf, objectWith, type OptionKind } from "../../core/options/option-kind.ts";
 import type {
-  UserGrant,
+  AccessRefusal,
   NewToken,
   NewUser,
-  UserQuota,
   TokenDescription,
   UserDescription,
+  UserGrant,
+  UserQuota,
 } from "./access-types.ts";
 
 /** The wire would turn a fraction or NaN into 0, which removes a limit. */
@@ -88,5 +95,22 @@ export function userFromWire(user: UserEntry): UserDescription {
     grants: user.grants as readonly Required<UserGrant>[],
     tokens: user.tokens.map(tokenFromWire),
     quota: quotaFromWire(user.quota),
+  };
+}
+
+/** A refusal without the fields that its broker did not send. */
+export function refusalFromWire(wire: WireRefusal): AccessRefusal {
+  const { event, user, needs, peer, lastMs, count, right, resource, name, needsLogIn } = wire;
+  return {
+    event,
+    user,
+    needs,
+    ...(right !== undefined && { right }),
+    ...(resource !== undefined && { resource }),
+    ...(name !== undefined && { name }),
+    ...(needsLogIn !== undefined && { needsLogIn }),
+    peer,
+    lastMs,
+    count,
   };
 }

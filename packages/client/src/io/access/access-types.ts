@@ -77,8 +77,15 @@ export interface AccessRefusal {
   /** "denied", "log-in-failed", or "reported": mode enforce would have denied it. */
   readonly event: string;
   readonly user: string;
-  /** What was missing, such as "read on topic payroll". */
+  /** What was missing, for people, such as "read on topic payroll". */
   readonly needs: string;
+  /** The missing right and its kind of resource, as in a grant. Brokers before 0.3.0 send neither. */
+  readonly right?: string;
+  readonly resource?: string;
+  /** Name of the resource. Absent for the cluster, and when the right on any name would do. */
+  readonly name?: string;
+  /** True when the client had no valid user. Brokers before 0.3.0 do not send it. */
+  readonly needsLogIn?: boolean;
   readonly count: number;
   /** Client address and time, in milliseconds since 1970, of the latest one. */
   readonly peer: string;
