@@ -17,6 +17,7 @@ export {
 export { type Deferred, deferred } from "./deferred.ts";
 export { type DueEntry, DueQueue } from "./due-queue.ts";
 export { type ErrorCode, isErrorCode } from "./error-codes.ts";
+export { SUBCODE } from "./error-subcodes.ts";
 export { FIRST_FEATURE_LEVELS, type FeatureLevels } from "./feature-levels.ts";
 export * from "./ids.ts";
 export { formatBytes } from "./format-bytes.ts";

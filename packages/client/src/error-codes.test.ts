@@ -19,7 +19,8 @@ const HEAD = `# Errors
 
 Every failure of the SDK and of the wire is a \`CodedError\`: a stable \`code\` to decide by,
 \`message\` for people (it says what to do), \`details\` for programs, \`retriable\`,
-\`outcomeUnknown\`, and the \`cause\`. A code never changes its meaning.
+\`outcomeUnknown\`, and the \`cause\`. A code never changes its meaning. Where one code has causes with
+different remedies, \`details.subcode\` names the cause, such as \`untrusted-certificate\` or \`no-log-in\`.
 
 * **again**: the same call may succeed later or at another broker. The SDK does that by itself for
   as long as its time-outs allow, so that an error of this kind that you see was tried for long.

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { failureText } from "./failure-text.ts";
+import { failureSubcode, failureText } from "./failure-text.ts";
 
 it.each([
   ["Failed to connect", "it hangs up: no port for clients, or one with TLS"],
@@ -18,4 +18,11 @@ it("says that a deadline passed, without the steps of the call", () => {
   const steps = "Deadline exceeded after 0.601s,LB pick: 0.001s,remote_addr=127.0.0.1:9105";
   expect(failureText(steps)).toBe("no answer in time");
   expect(failureText("Connection dropped")).toBe("Connection dropped");
+});
+
+it("has a subcode for the failures that a client's options can mend", () => {
+  const subcodes = ["self-signed certificate", "Failed to connect", "no route"].map((said) =>
+    failureSubcode(`No connection established. Last error: ${said}`),
+  );
+  expect(subcodes).toEqual(["untrusted-certificate", "hung-up", undefined]);
 });

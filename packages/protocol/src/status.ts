@@ -8,7 +8,7 @@ import {
   isErrorCode,
 } from "@stratalog/base";
 import { messageCodec } from "./definitions.ts";
-import { failureText } from "./failure-text.ts";
+import { failureSubcode, failureText } from "./failure-text.ts";
 import type { ErrorDetail, LeaderHint, WireError } from "./gen/error.ts";
 import type { Input } from "./method.ts";
 
@@ -161,7 +161,11 @@ export function fromCallError(error: unknown): CodedError {
   }
   const outcomeUnknown = !NEVER_SENT.test(error.details);
   const limitBytes = Number(TOO_LARGE.exec(error.details)?.[1]);
-  const details = Number.isNaN(limitBytes) ? {} : { limitBytes };
+  const subcode = failureSubcode(error.details);
+  const details = {
+    ...(!Number.isNaN(limitBytes) && { limitBytes }),
+    ...(subcode !== undefined && { subcode }),
+  };
   return new CodedError(foreignCode(error), failureText(error.details), {
     cause: error,
     details,

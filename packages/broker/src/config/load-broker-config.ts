@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { CodedError, nearestName } from "@stratalog/base";
+import { CodedError, nearestName, SUBCODE } from "@stratalog/base";
 import { accessConfigOf, accessProblems } from "./access-config.ts";
 import type { BrokerConfig, LimitsConfig } from "./broker-config.ts";
 import {
@@ -73,7 +73,8 @@ function refuse(problems: readonly string[]): void {
     problems.length === 1
       ? (problems[0] ?? "")
       : `${problems.length} problems:\n${problems.map((problem) => `  - ${problem}`).join("\n")}`;
-  throw new CodedError("INVALID_CONFIG", message, { details: { problems: problems.length } });
+  const details = { problems: problems.length, subcode: SUBCODE.brokerSetting };
+  throw new CodedError("INVALID_CONFIG", message, { details });
 }
 
 function unknownKey(item: GivenValue): string | undefined {

@@ -5,6 +5,7 @@ import {
   type KeyValueStore,
   type Random,
   randomUuid,
+  SUBCODE,
   shape,
 } from "@stratalog/base";
 import { type BrokerIdentity, createIncarnation, type IdentityStore } from "@stratalog/controller";
@@ -279,6 +280,6 @@ function unusable(path: string, error: unknown): CodedError {
   return new CodedError(
     "DIRECTORY_UNUSABLE",
     `the data directory ${path} cannot be used: ${reason}`,
-    { details: { directory: path }, cause: error },
+    { details: { directory: path, subcode: SUBCODE.directoryRefused }, cause: error },
   );
 }

@@ -1,6 +1,6 @@
 import { link, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { CodedError, decodeJson, type Shape, type Shaped, shape } from "@stratalog/base";
+import { CodedError, decodeJson, SUBCODE, type Shape, shape, type Shaped } from "@stratalog/base";
 
 // A shape is a schema: it validates decoded JSON and gives it a type.
 const port = shape.integer(1, 65_535);
@@ -159,7 +159,7 @@ export class DevDirectory {
     return new CodedError(
       "DIRECTORY_UNUSABLE",
       `the data directory ${this.path} cannot be used: ${reason}; choose another with --data`,
-      { cause: error },
+      { details: { subcode: SUBCODE.directoryRefused }, cause: error },
     );
   }
 }

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, SUBCODE } from "@stratalog/base";
 import { exportDataDirectory, inspectDataDirectory } from "@stratalog/broker";
 import { printFacts } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
@@ -106,7 +106,8 @@ export async function runExport(
   const missing = wanted?.find((topic) => !known.has(topic));
   if (missing !== undefined) {
     const message = `${directory} has nothing of topic ${missing}`;
-    throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message);
+    const details = { subcode: SUBCODE.topicNotStored };
+    throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details });
   }
   if (!wasSealed(report)) {
     context.output.note("the broker was not stopped cleanly: its last records may be in wal/ only");

@@ -1,4 +1,5 @@
-import { CodedError, type ErrorCode } from "@stratalog/base";
+import { ANONYMOUS_USER } from "@stratalog/access";
+import { CodedError, type ErrorCode, SUBCODE } from "@stratalog/base";
 
 /** Advice for errors whose message has none. */
 const ADVICE: Partial<Record<ErrorCode, string>> = {
@@ -15,19 +16,17 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   MESSAGE_TOO_LARGE: "`strata topic alter --set max.message.bytes=...` lets a topic take more",
 };
 
-/** Advice that depends on the message. */
-const ADVICE_BY_MESSAGE: readonly (readonly [ErrorCode, RegExp, string])[] = [
-  ["UNKNOWN_TOPIC_OR_PARTITION", /has nothing of/, "`strata log inspect` shows what it has"],
-  ["BROKER_NOT_AVAILABLE", /certificate is not trusted/, "--tls-ca names whom to trust"],
-  ["BROKER_NOT_AVAILABLE", /or one with TLS/, "--tls encrypts; --brokers names another cluster"],
-  ["BROKER_NOT_AVAILABLE", /^broker \d+ does/, "`strata cluster status` shows who takes part"],
-  ["INVALID_CONFIG", /configuration key|; it must be/, "`strata broker --settings` lists them all"],
-  ["INVALID_CONFIG", /auth\.insecure/, "here --tls, or --auth-insecure"],
-  ["AUTHENTICATION_FAILED", /auth\.insecure/, "here --tls, or --auth-insecure"],
-  ["AUTHENTICATION_FAILED", /requires a log-in/, "--user or --token-file logs in"],
-  ["ACCESS_DENIED", /^user anonymous /, "--user or --token-file logs in"],
-  ["DIRECTORY_UNUSABLE", /cannot be used/, "choose one that this user may create and write to"],
-];
+/** Advice by `details.subcode`, which goes before that of the code. */
+const ADVICE_BY_SUBCODE = new Map<unknown, string>([
+  [SUBCODE.topicNotStored, "`strata log inspect` shows what it has"],
+  [SUBCODE.untrustedCertificate, "--tls-ca names whom to trust"],
+  [SUBCODE.hungUp, "--tls encrypts; --brokers names another cluster"],
+  [SUBCODE.silentBroker, "`strata cluster status` shows who takes part"],
+  [SUBCODE.brokerSetting, "`strata broker --settings` lists them all"],
+  [SUBCODE.unencryptedLogIn, "here --tls, or --auth-insecure"],
+  [SUBCODE.noLogIn, "--user or --token-file logs in"],
+  [SUBCODE.directoryRefused, "choose one that this user may create and write to"],
+]);
 
 /**
  * An error as one line: code, message, advice. An INTERNAL error includes its stack. `strata` is
@@ -41,14 +40,15 @@ export function errorLine(error: unknown, strata = "strata"): string {
     return `strata: INTERNAL: ${stack}`;
   }
   const { message } = coded;
-  const advice = adviceFor(coded.code, message);
+  const advice = adviceFor(coded);
   const line = `strata: ${coded.code}: ${message}${advice === undefined ? "" : ` (${advice})`}`;
   return line.replaceAll("`strata ", `\`${strata} `);
 }
 
-function adviceFor(code: ErrorCode, message: string): string | undefined {
-  const found = ADVICE_BY_MESSAGE.find(([of, pattern]) => of === code && pattern.test(message));
-  const advice = found?.[2] ?? ADVICE[code];
+function adviceFor({ code, message, details }: CodedError): string | undefined {
+  const isAnonymous = code === "ACCESS_DENIED" && details["user"] === ANONYMOUS_USER;
+  const subcode = isAnonymous ? SUBCODE.noLogIn : details["subcode"];
+  const advice = ADVICE_BY_SUBCODE.get(subcode) ?? ADVICE[code];
   const command = advice?.split("`")[1];
   // Some messages contain the command already.
   return command !== undefined && message.includes(command) ? undefined : advice;

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type ErrorCode, type ErrorDetails } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { errorLine } from "./error-line.ts";
 import { formatCount, formatCounted, formatDuration, formatRate, progressBar } from "./figures.ts";
@@ -33,22 +33,28 @@ describe("errorLine", () => {
     );
   });
 
-  it("names the flags that help with a connection", () => {
-    const line = (reason: string): string =>
-      errorLine(new CodedError("BROKER_NOT_AVAILABLE", `no broker answered: a:1 (${reason}).`));
-    expect(line("ECONNREFUSED")).toContain("(`strata dev` starts one;");
-    expect(line("its certificate is not trusted")).toContain("(--tls-ca names whom to trust)");
-    expect(line("no port for clients, or one with TLS")).toContain("(--tls encrypts;");
+  it("takes its advice from the details, never from the words of the message", () => {
+    const line = (code: ErrorCode, details: ErrorDetails): string =>
+      errorLine(new CodedError(code, "its certificate is not trusted", { details }));
+    expect(line("BROKER_NOT_AVAILABLE", {})).toContain("(`strata dev` starts one;");
+    expect(line("BROKER_NOT_AVAILABLE", { subcode: "untrusted-certificate" })).toContain(
+      "--tls-ca",
+    );
+    expect(line("BROKER_NOT_AVAILABLE", { subcode: "hung-up" })).toContain("(--tls encrypts;");
+    expect(line("ACCESS_DENIED", { user: "anonymous" })).toContain("--token-file logs in");
+    expect(line("ACCESS_DENIED", { user: "shop" })).toContain("`strata access grant`");
   });
 
-  it("advises on names of settings only where a name or a value was wrong, and once", () => {
-    const line = (message: string): string => errorLine(new CodedError("INVALID_CONFIG", message));
-    expect(line("node.id is missing; it must be a whole number")).toContain("--settings` lists");
-    expect(line('broker a: write "host:port"')).toBe(
+  it("advises on names of settings only for a setting of a broker, and once", () => {
+    const line = (message: string, details: ErrorDetails): string =>
+      errorLine(new CodedError("INVALID_CONFIG", message, { details }));
+    const ofSetting = { subcode: "broker-setting" };
+    expect(line("node.id is missing", ofSetting)).toContain("--settings` lists");
+    expect(line('broker a: write "host:port"', {})).toBe(
       'strata: INVALID_CONFIG: broker a: write "host:port"',
     );
     const told = "unknown configuration key x; see `strata broker --settings`";
-    expect(line(told)).toBe(`strata: INVALID_CONFIG: ${told}`);
+    expect(line(told, ofSetting)).toBe(`strata: INVALID_CONFIG: ${told}`);
   });
 
   it("shows where a bug came from", () => {

@@ -1,15 +1,22 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, SUBCODE } from "@stratalog/base";
+
+/** Subcodes that the error of all brokers takes over from one, the more telling first. */
+const TELLING_SUBCODES = [SUBCODE.untrustedCertificate, SUBCODE.hungUp];
 
 /** Shortens an error message to the operating system's error code, where it has one. */
 export function brief(message: string): string {
   return /\bE[A-Z]{4,}\b/.exec(message)?.[0] ?? message;
 }
 
-/** The error of a call that no broker answered. */
-export function unreachableError(failures: readonly string[]): CodedError {
+/** The error of a call that no broker answered, from the failure at each address. */
+export function unreachableError(failures: ReadonlyMap<string, CodedError>): CodedError {
+  const listed = [...failures].map(([address, { message }]) => `${address} (${brief(message)})`);
+  const subcodes = [...failures.values()].map(({ details }) => details["subcode"]);
+  const subcode = TELLING_SUBCODES.find((each) => subcodes.includes(each));
   return new CodedError(
     "BROKER_NOT_AVAILABLE",
-    `no broker answered: ${failures.join(", ")}. Is the cluster running, and are these its ` +
+    `no broker answered: ${listed.join(", ")}. Is the cluster running, and are these its ` +
       "client addresses?",
+    { details: subcode === undefined ? {} : { subcode } },
   );
 }

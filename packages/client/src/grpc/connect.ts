@@ -5,6 +5,7 @@ import {
   machineClock,
   machineRandom,
   machineTimers,
+  SUBCODE,
 } from "@stratalog/base";
 import { brokerAddresses } from "../core/broker-addresses.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
@@ -143,7 +144,10 @@ function withAuth(
       ? undefined
       : `a log-in at ${address} would send its token unencrypted: set tls, or auth.insecure`;
   const objection = brokers.map(objectionTo).find(Boolean);
-  if (objection !== undefined) throw new CodedError("INVALID_CONFIG", objection);
+  if (objection !== undefined) {
+    const details = { subcode: SUBCODE.unencryptedLogIn };
+    throw new CodedError("INVALID_CONFIG", objection, { details });
+  }
   const logIn = logInBy(auth, machineClock);
   return authTransport({
     clock: machineClock,

@@ -328,7 +328,7 @@ export class Cluster {
     call: AnyCall<S, M>,
     { attempt, deadlineMs }: { readonly attempt: number; readonly deadlineMs: number },
   ): Promise<Outcome<MethodResponse<S, M>>> {
-    const failures: string[] = [];
+    const failures = new Map<string, CodedError>();
     const firstMs = call.attemptTimeoutMs ?? READ_TIMEOUT_MS;
     const attemptMs = Math.min(READ_TIMEOUT_MS_MAX, firstMs * 2 ** (attempt - 1));
     let refusal: CodedError | undefined;
@@ -356,7 +356,7 @@ export class Cluster {
         if (isChange && error.outcomeUnknown) throw error;
         if (UNREACHABLE.includes(error.code)) {
           this.#failedMs.set(address, this.environment.clock.monotonicMs());
-          failures.push(`${address} (${brief(error.message)})`);
+          failures.set(address, error);
           if (this.#lastGood === address) this.#lastGood = undefined;
         } else {
           this.#markGood(address);

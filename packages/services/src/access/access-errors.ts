@@ -1,5 +1,5 @@
 import { NEEDS, type Operation, type Resource, type Right } from "@stratalog/access";
-import { CodedError, withoutTokens } from "@stratalog/base";
+import { CodedError, SUBCODE, withoutTokens } from "@stratalog/base";
 import type { Principal } from "./principal.ts";
 
 /** Names come from clients and are not validated yet, so texts show only this much of them. */
@@ -69,7 +69,8 @@ export function notLoggedIn({ credential }: Principal): CodedError {
     token: "the token was revoked, or its user was disabled or deleted",
     issuer: "the token names no enabled user of this cluster",
   };
-  return new CodedError("AUTHENTICATION_FAILED", messages[credential.type]);
+  const details = credential.type === "none" ? { subcode: SUBCODE.noLogIn } : {};
+  return new CodedError("AUTHENTICATION_FAILED", messages[credential.type], { details });
 }
 
 /** For a token that was genuine. `isExpired` lets a client know that a new one will do. */

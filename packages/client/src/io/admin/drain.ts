@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, SUBCODE } from "@stratalog/base";
 import type { MethodResponse } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
 import type { AdminCallOptions, DrainDescription } from "./admin-types.ts";
@@ -55,7 +55,8 @@ function brokerFailure(brokerId: number, cause: CodedError): CodedError {
   }
   if (cause.code !== "BROKER_NOT_AVAILABLE") return cause;
   const message = `broker ${brokerId} does not answer: ${cause.message}`;
-  return new CodedError(cause.code, message, { cause });
+  const subcode = cause.details["subcode"] ?? SUBCODE.silentBroker;
+  return new CodedError(cause.code, message, { cause, details: { subcode } });
 }
 
 function descriptionOf(

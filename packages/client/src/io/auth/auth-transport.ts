@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, SUBCODE } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import type { TokenConnection } from "../../ports/token-connection.ts";
 import type {
@@ -104,7 +104,10 @@ class AuthConnection implements Connection {
 
   async #token(limits: CallLimits): Promise<string> {
     const objection = this.#options.objectionTo(this.address);
-    if (objection !== undefined) throw new CodedError("AUTHENTICATION_FAILED", objection);
+    if (objection !== undefined) {
+      const details = { subcode: SUBCODE.unencryptedLogIn };
+      throw new CodedError("AUTHENTICATION_FAILED", objection, { details });
+    }
     return await this.#keeper.obtain(this, limits);
   }
 }

@@ -1,0 +1,22 @@
+/**
+ * Values of an error's `details.subcode`. They tell apart causes that share a code, so that no
+ * program has to read the message. Brokers before 0.3.0 send none.
+ */
+export const SUBCODE = {
+  /** A broker's certificate failed the client's check. */
+  untrustedCertificate: "untrusted-certificate",
+  /** The address accepts connections and closes them: it wants TLS, or is no port for clients. */
+  hungUp: "hung-up",
+  /** The one broker that a call is about does not answer. */
+  silentBroker: "silent-broker",
+  /** The client refuses to send its token without TLS. */
+  unencryptedLogIn: "unencrypted-log-in",
+  /** The cluster requires a log-in, and the client gave none. */
+  noLogIn: "no-log-in",
+  /** The name or the value of a broker's setting is wrong. */
+  brokerSetting: "broker-setting",
+  /** The system refused to create, read or write a data directory. */
+  directoryRefused: "directory-refused",
+  /** A data directory has no log of the topic. */
+  topicNotStored: "topic-not-stored",
+} as const;
