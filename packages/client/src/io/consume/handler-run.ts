@@ -104,24 +104,24 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       if (which === "all") lane.window.close();
       else lane.window.abandon();
       this.#scheduler.unpause(lane.window);
-      lane.updatePassed();
+      lane.passDoneRecords();
     }
     // Pending retries run at once, as this consumer's last attempt.
     for (const work of this.#backoffs.keys()) if (work.item.lane.isLeaving) this.#retryNow(work);
     this.#startReady();
-    const idle = Promise.all(lanes.map((lane) => lane.idle()));
+    const idle = Promise.all(lanes.map((lane) => lane.whenIdle()));
     await this.#options.scope.waitFor(idle, this.#options.settings.drainTimeoutMs);
-    for (const lane of lanes.filter(({ isGone }) => !isGone)) {
+    for (const lane of lanes.filter(({ isDiscarded }) => !isDiscarded)) {
       lane.abort(
         new CodedError("ABORTED", `the consumer gives ${partitionName(lane.position)} up`),
       );
       lane.window.abandon();
-      lane.updatePassed();
+      lane.passDoneRecords();
     }
     // A run's end does not wait for handlers that ignore their signal. A revocation does, because a
     // partition must have one owner at a time.
     if (!this.#stop.signal.aborted) await idle;
-    for (const lane of lanes) this.#removeLane(lane, () => !lane.isGone && lane.retire());
+    for (const lane of lanes) this.#removeLane(lane, () => !lane.isDiscarded && lane.retire());
   }
 
   drop(key: string): void {
@@ -157,7 +157,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const nowMs = this.#nowMs();
     let oldestMs = nowMs;
     for (const { item } of this.#scheduler.running) {
-      if (!item.lane.isGone) oldestMs = Math.min(oldestMs, item.startedMs);
+      if (!item.lane.isDiscarded) oldestMs = Math.min(oldestMs, item.startedMs);
     }
     return nowMs - oldestMs;
   }
@@ -205,16 +205,16 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   #fill(lane: RunLane<Key, Value>): void {
     if (this.#stop.signal.aborted || lane.window.isPaused) return;
     try {
-      for (let work = lane.take(); work !== undefined; work = lane.take()) {
+      for (let work = lane.admitNext(); work !== undefined; work = lane.admitNext()) {
         this.#scheduler.offer(work);
       }
     } catch (error) {
       this.#fail(error);
       return;
     }
-    lane.updatePassed();
+    lane.passDoneRecords();
     // A partition that `#watchStuck` paused is fetched again once its window has room.
-    if (!lane.isStuck || lane.hasWaiting || !lane.window.hasRoom || lane.isGone) return;
+    if (!lane.isStuck || lane.hasWaitingBatches || !lane.window.hasRoom || lane.isDiscarded) return;
     lane.isStuck = false;
     this.#options.table.resume(lane.position, "run");
   }
@@ -272,12 +272,12 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   #onDone(work: RecordWork<Key, Value>): void {
     const { lane } = work.item;
     // The handler's signal has aborted, so the handler may have stopped early.
-    if (lane.isGone || lane.signal.aborted) {
+    if (lane.isDiscarded || lane.signal.aborted) {
       this.#leaveUndone(work);
       return;
     }
     this.#scheduler.finish(work);
-    lane.finish(work.item.batch);
+    lane.finishRecord(work.item.batch);
     this.#afterWork(lane);
   }
 
@@ -285,7 +285,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const { lane, record, attempts } = work.item;
     const { settings, deadLetters } = this.#options;
     // The outcome does not count any more.
-    if (lane.isGone || lane.signal.aborted || this.#failure !== undefined) {
+    if (lane.isDiscarded || lane.signal.aborted || this.#failure !== undefined) {
       this.#leaveUndone(work);
       return;
     }
@@ -339,7 +339,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   /** The record failed permanently, so the run ends and no commit passes it. */
   #giveUp(work: RecordWork<Key, Value>, error: unknown): void {
-    const isOver = work.item.lane.isGone || work.item.lane.signal.aborted;
+    const isOver = work.item.lane.isDiscarded || work.item.lane.signal.aborted;
     if (!isOver) this.#fail(error);
     this.#leaveUndone(work);
   }
@@ -352,8 +352,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   /** Refills the lane and starts further handlers after one has ended. */
   #afterWork(lane: RunLane<Key, Value>): void {
-    if (!lane.isGone) {
-      lane.updatePassed();
+    if (!lane.isDiscarded) {
+      lane.passDoneRecords();
       this.#fill(lane);
     }
     if (this.#scheduler.running.size === 0) {
@@ -379,8 +379,9 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const isAlone = table.positions().length < 2;
     for (const lane of this.#lanes.values()) {
       const { window, position } = lane;
-      const hasStopped = window.doneTo === lane.lastDoneTo && !window.hasRoom && lane.hasWaiting;
-      lane.lastDoneTo = window.doneTo;
+      const hasStopped =
+        window.doneTo === lane.doneToAtLastCheck && !window.hasRoom && lane.hasWaitingBatches;
+      lane.doneToAtLastCheck = window.doneTo;
       if (!hasStopped || isAlone || table.get(position) !== position) continue;
       lane.isStuck = true;
       table.pause(position, "run");

@@ -34,7 +34,8 @@ function laneOf(batchCount: number) {
     // A lane only uses these fields of a batch.
     lane.addBatch(batch as unknown as OpenedFeedBatch<string, string>);
   }
-  for (let work = lane.take(); work !== undefined; work = lane.take()) scheduler.offer(work);
+  for (let work = lane.admitNext(); work !== undefined; work = lane.admitNext())
+    scheduler.offer(work);
   return { lane, scheduler, released };
 }
 
@@ -43,7 +44,7 @@ test("a batch is released once, after its last record", () => {
   for (let work = scheduler.next(); work !== undefined; work = scheduler.next()) {
     expect(released).toEqual([0]);
     scheduler.finish(work);
-    lane.finish(work.item.batch);
+    lane.finishRecord(work.item.batch);
   }
   expect(released).toEqual([1]);
   lane.retire();
@@ -62,7 +63,7 @@ test.each(["drain", "end"])(
     const [first, second] = running;
     if (first === undefined || second === undefined) throw new Error("two records run");
     scheduler.finish(first);
-    lane.finish(first.item.batch);
+    lane.finishRecord(first.item.batch);
     scheduler.discard(second);
     lane.retire();
     expect(released).toEqual([1, 1, 1]);

@@ -11,7 +11,7 @@ export interface HeldBatch<Key, Value> {
   /** Records that have entered the window and are neither done nor dropped. */
   unfinishedCount: number;
   /** Whether no more of its records will enter the window. */
-  isTaken: boolean;
+  isExhausted: boolean;
 }
 
 /** A record that `Consumer.run` passes to its handler, with the state that lasts across retries. */
@@ -50,13 +50,13 @@ export class RunLane<Key, Value> {
   readonly #unlink: () => void;
   #idle: Deferred<void> | undefined;
   /** Set by `discard`: handlers may still run, but their outcome no longer counts. */
-  isGone = false;
+  isDiscarded = false;
   /** Whether the consumer is giving up the partition and only finishes the work begun. */
   isLeaving = false;
   /** Whether fetching is paused because the window is full and does not advance. */
   isStuck = false;
   /** `window.doneTo` at the last check for stuck partitions. */
-  lastDoneTo = -1;
+  doneToAtLastCheck = -1;
 
   constructor(options: {
     readonly position: PartitionPosition;
@@ -69,7 +69,7 @@ export class RunLane<Key, Value> {
     this.position = position;
     this.#isKeyed = order === "key";
     const offset = position.delivered;
-    const onDropped = ({ batch }: HandledRecord<Key, Value>): void => this.finish(batch);
+    const onDropped = ({ batch }: HandledRecord<Key, Value>): void => this.finishRecord(batch);
     this.window = new WorkWindow({ offset, order, limit: readAhead, onDropped });
     this.#unlink = onAbort(owned, () => this.abort(CodedError.from(owned.reason)));
   }
@@ -79,18 +79,18 @@ export class RunLane<Key, Value> {
     return this.#controller.signal;
   }
 
-  get hasWaiting(): boolean {
+  get hasWaitingBatches(): boolean {
     return this.#waiting.length > 0;
   }
 
   /** Adds a fetched batch. */
   addBatch(batch: OpenedFeedBatch<Key, Value>): void {
-    this.#waiting.push({ batch, unfinishedCount: 0, isTaken: false });
+    this.#waiting.push({ batch, unfinishedCount: 0, isExhausted: false });
   }
 
   /** Adds the next record to the window; undefined when the window is full or no record is left. */
-  take(): Work<HandledRecord<Key, Value>> | undefined {
-    while (this.window.hasRoom && !this.isGone) {
+  admitNext(): Work<HandledRecord<Key, Value>> | undefined {
+    while (this.window.hasRoom && !this.isDiscarded) {
       const held = this.#waiting[0];
       if (held === undefined) return undefined;
       const record = held.batch.isCurrent() ? held.batch.reader.next() : undefined;
@@ -102,14 +102,14 @@ export class RunLane<Key, Value> {
       }
       if (held.batch.isCurrent()) this.window.skipTo(held.batch.end);
       this.#waiting.shift();
-      held.isTaken = true;
+      held.isExhausted = true;
       this.#releaseIfDone(held);
     }
     return undefined;
   }
 
-  /** Called when a record of a batch is done or dropped. */
-  finish(held: HeldBatch<Key, Value>): void {
+  /** Counts a record of the batch as done or dropped. The last one frees the batch's buffer. */
+  finishRecord(held: HeldBatch<Key, Value>): void {
     held.unfinishedCount--;
     this.#releaseIfDone(held);
   }
@@ -117,16 +117,16 @@ export class RunLane<Key, Value> {
   /** Releases the batches that are not read to their end. */
   dropWaiting(): void {
     for (const held of this.#waiting.splice(0)) {
-      held.isTaken = true;
+      held.isExhausted = true;
       this.#releaseIfDone(held);
     }
   }
 
   /**
-   * Advances `position.passed`, the offset that may be committed, and wakes the callers of `idle`.
+   * Advances `position.passed`, the offset that may be committed, and wakes the callers of `whenIdle`.
    * The offset can be ahead of the window already, when a handler has committed its own record.
    */
-  updatePassed(): void {
+  passDoneRecords(): void {
     const { position, window } = this;
     position.passAtLeast(window.doneTo);
     if (!window.isIdle) return;
@@ -135,8 +135,8 @@ export class RunLane<Key, Value> {
   }
 
   /** Resolves when the window has no unfinished record, or the lane is discarded. */
-  idle(): Promise<void> {
-    if (this.window.isIdle || this.isGone) return Promise.resolve();
+  whenIdle(): Promise<void> {
+    if (this.window.isIdle || this.isDiscarded) return Promise.resolve();
     this.#idle ??= deferred<void>();
     return this.#idle.promise;
   }
@@ -148,7 +148,7 @@ export class RunLane<Key, Value> {
 
   /** Drops all of its records; their outcome no longer counts. */
   discard(): void {
-    this.isGone = true;
+    this.isDiscarded = true;
     this.window.abandon();
     this.dropWaiting();
     this.#unlink();
@@ -167,6 +167,6 @@ export class RunLane<Key, Value> {
 
   /** Releases a batch once all of its records are done or dropped. */
   #releaseIfDone(held: HeldBatch<Key, Value>): void {
-    if (held.isTaken && held.unfinishedCount === 0) held.batch.release();
+    if (held.isExhausted && held.unfinishedCount === 0) held.batch.release();
   }
 }

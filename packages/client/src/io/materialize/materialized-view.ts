@@ -24,11 +24,17 @@ class Folded<State> {
   readonly states = new Map<string, State>();
   /** Offset of the next record, by partition. */
   readonly positions = new Map<number, number>();
-  /** By partition: the tombstones below this offset delete nothing that was folded. */
-  readonly tombstonesNeededFrom = new Map<number, number>();
+  /**
+   * By partition: how far compaction had come when the fold began. Missing a tombstone above it
+   * forces a rebuild.
+   */
+  readonly compactedToAtStart = new Map<number, number>();
 }
 
-/** Whether a pass had a record at each offset, lacked some, or may have lacked a deletion. */
+/**
+ * The end of one pass over the new records. "dense": each offset had its record. "compacted": some
+ * were removed. "missed-tombstones": a deletion may be among those, so a deleted key may remain.
+ */
 type PassOutcome = "dense" | "compacted" | "missed-tombstones";
 
 /**
@@ -41,7 +47,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   readonly #snapshots: ViewSnapshots<State>;
   #folded = new Folded<State>();
   /** What the application sees. During a rebuild it is the previous result. */
-  #shown = this.#folded;
+  #published = this.#folded;
   #topicId = "";
   #foldedCount = 0;
   #resumedKeys = 0;
@@ -66,17 +72,17 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   /** The state of a key; undefined when it has none. Text stands for its UTF-8 bytes. */
   get(key: string | Uint8Array): State | undefined {
     const text = typeof key === "string" ? key : viewKeyOf(key, decodeUtf8Strict(key));
-    return this.#shown.states.get(text);
+    return this.#published.states.get(text);
   }
 
   /** Number of keys that have a state. */
   get size(): number {
-    return this.#shown.states.size;
+    return this.#published.states.size;
   }
 
   /** Every key with its state, in no promised order. */
   entries(): IterableIterator<[key: string, state: State]> {
-    return this.#shown.states.entries();
+    return this.#published.states.entries();
   }
 
   [Symbol.iterator](): IterableIterator<[key: string, state: State]> {
@@ -85,7 +91,9 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
 
   /** Offset of the next record to fold, by partition. */
   get offsets(): Readonly<Record<number, bigint>> {
-    const offsets = [...this.#shown.positions].map(([at, offset]) => [at, BigInt(offset)] as const);
+    const offsets = [...this.#published.positions].map(
+      ([at, offset]) => [at, BigInt(offset)] as const,
+    );
     return publicResult(Object.fromEntries(offsets));
   }
 
@@ -135,20 +143,20 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     for (let rebuildCount = 0, passCount = 1; ; passCount++) {
       const outcome = await this.#foldPass(await this.#boundsUpTo(to, signal), signal);
       if (outcome === "missed-tombstones") {
-        if (rebuildCount++ === REBUILDS_MAX) throw tooSlow(topic, "delete.retention.ms");
-        await this.#clear();
+        if (rebuildCount++ === REBUILDS_MAX) throw outrunByCompaction(topic, "delete.retention.ms");
+        await this.#beginRebuild();
         continue;
       }
       // Compaction may have removed a key's record in favour of one beyond the end of the pass.
       // So the view is complete only after a pass that lacked no record.
       if (outcome === "dense" || to !== "end") break;
-      if (passCount >= PASSES_MAX) throw tooSlow(topic, "min.compaction.lag.ms");
+      if (passCount >= PASSES_MAX) throw outrunByCompaction(topic, "min.compaction.lag.ms");
     }
-    this.#shown = this.#folded;
+    this.#published = this.#folded;
     if (this.#snapshots.changeCount > 0) await this.#save();
   }
 
-  async #clear(): Promise<void> {
+  async #beginRebuild(): Promise<void> {
     const { topic } = this.#options;
     const message = `the view has missed expired tombstones of ${topic}, and is folded again`;
     this.#cluster.environment.logger.warn({ topic }, message);
@@ -169,7 +177,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       to,
     };
     const bounds = await resolveBounds(this.#cluster, range, signal);
-    this.#checkTopic();
+    this.#checkSameTopic();
     for (const { partition, wantedStart, wantedEnd } of bounds) {
       if (wantedStart > wantedEnd && this.#folded.positions.has(partition)) {
         throw new CodedError(
@@ -204,22 +212,22 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     bounds: readonly ReplayPartition[],
     signal: AbortSignal | undefined,
   ): Promise<PassOutcome> {
-    const { positions, tombstonesNeededFrom } = this.#folded;
+    const { positions, compactedToAtStart } = this.#folded;
     for (const { partition, agreedCleanOffset = 0 } of bounds) {
-      if (!positions.has(partition)) tombstonesNeededFrom.set(partition, agreedCleanOffset);
+      if (!positions.has(partition)) compactedToAtStart.set(partition, agreedCleanOffset);
     }
     const replay = this.#replay(bounds, signal);
-    const hasMissed = ({ partition }: { readonly partition: number }): boolean =>
-      replay.missedTombstonesBelow(partition) > (tombstonesNeededFrom.get(partition) ?? 0);
+    const hasMissedTombstones = ({ partition }: { readonly partition: number }): boolean =>
+      replay.missedTombstonesBelow(partition) > (compactedToAtStart.get(partition) ?? 0);
     let recordCount = 0;
     for await (const batch of replay.batches()) {
       // Checked first, so that no snapshot has a position beyond a missed tombstone.
-      if (hasMissed(batch)) return "missed-tombstones";
+      if (hasMissedTombstones(batch)) return "missed-tombstones";
       recordCount += batch.count;
       for (const record of batch) this.#apply(record);
       if (this.#isSnapshotDue()) await this.#save();
     }
-    if (bounds.some(hasMissed)) return "missed-tombstones";
+    if (bounds.some(hasMissedTombstones)) return "missed-tombstones";
     // A range may end with offsets that have no record for `#apply`.
     for (const { partition, wantedStart, wantedEnd, latest } of bounds) {
       const end = Math.max(wantedStart, Math.min(wantedEnd, latest));
@@ -259,7 +267,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     await this.#snapshots.save(this.#topicId, this.#folded.positions, this.#folded.states);
   }
 
-  #checkTopic(): void {
+  #checkSameTopic(): void {
     const { topic } = this.#options;
     const known = this.#cluster.cache.topic(topic)?.topicId ?? this.#topicId;
     if (known === this.#topicId) return;
@@ -283,7 +291,7 @@ function checkUncompacted(bounds: ReplayPartition): void {
   );
 }
 
-function tooSlow(topic: string, setting: string): CodedError {
+function outrunByCompaction(topic: string, setting: string): CodedError {
   return new CodedError(
     "OFFSET_OUT_OF_RANGE",
     `${topic} is compacted faster than the view reads it: raise ${setting}`,

@@ -7,7 +7,7 @@ import { failure } from "./resource-calls.ts";
 /** Kafka's endpoint type for brokers. The type for controllers is not served. */
 const BROKERS = 1;
 
-/** Describes the cluster. */
+/** Lists the unfenced brokers, with their addresses on the client's listener. */
 export const describeClusterHandler = kafkaHandler(
   describeClusterApi,
   "findBrokers",
