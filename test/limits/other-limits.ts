@@ -114,7 +114,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "1,000 characters",
     beyond: "INVALID_REGULAR_EXPRESSION",
     proof: {
-      file: "packages/coordinators/src/topic-pattern.test.ts",
+      file: "packages/coordinators/src/groups/topic-pattern.test.ts",
       claim: "only what ends in time is a pattern",
     },
   },

@@ -12,6 +12,7 @@ export interface GivenValue {
   readonly written?: unknown;
   /** File, variable or flag, for messages. */
   readonly origin: string;
+  readonly source: "file" | "environment" | "flag";
 }
 
 /** The variables of a process. */
@@ -131,6 +132,7 @@ export function valuesOfFile(file: ConfigFile): GivenValue[] {
     value,
     written: written.get(key),
     origin: file.path,
+    source: "file",
   }));
 }
 
@@ -163,7 +165,14 @@ export function valuesOfEnvironment(environment: Variables): GivenValue[] {
     if (value === "" && key !== undefined && !brokerSettings.shape[key].safeParse("").success) {
       return [];
     }
-    return [{ key: key ?? guess, value, origin: `environment variable ${variable}` }];
+    return [
+      {
+        key: key ?? guess,
+        value,
+        origin: `environment variable ${variable}`,
+        source: "environment",
+      },
+    ];
   });
 }
 
@@ -175,6 +184,6 @@ export function valuesOfFlags(flags: readonly string[]): GivenValue[] {
       throw new CodedError("INVALID_CONFIG", `"--set ${flag}" must be written --set key=value`);
     }
     const key = flag.slice(0, split).trim();
-    return { key, value: flag.slice(split + 1), origin: `flag --set ${key}` };
+    return { key, value: flag.slice(split + 1), origin: `flag --set ${key}`, source: "flag" };
   });
 }

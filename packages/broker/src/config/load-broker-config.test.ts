@@ -66,6 +66,10 @@ describe("loadBrokerConfig", () => {
       flags: ["node.id=1", "data.dir=a", "listeners.client.port=0", `seeds=${seeds.join(", ")}`],
     });
     expect(fromYaml).toEqual({ ...fromFlags, explained: expect.any(Array) });
+    const sources = [fromYaml, fromFlags].map(
+      ({ explained }) => new Set(explained.map((each) => each.source)),
+    );
+    expect(sources).toEqual([new Set(["default", "file"]), new Set(["default", "flag"])]);
     expect(fromYaml.seeds[2]).toEqual({ brokerId: 3, host: "::1", port: 9123 });
     expect(fromYaml.listeners.client.port).toBe(0);
   });

@@ -62,6 +62,7 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
     name,
     value: String(values[name] ?? ""),
     origin: winners.get(name)?.origin ?? "",
+    source: winners.get(name)?.source ?? ("default" as const),
     meaning: brokerSettings.shape[name].description ?? "",
   }));
   return { ...toBrokerConfig(values), explained, warnings };

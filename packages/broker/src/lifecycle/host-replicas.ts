@@ -1,10 +1,9 @@
 import { type BrokerId, CONTROLLER_GROUP, type DirectoryId } from "@stratalog/base";
 import type { OpenController } from "@stratalog/controller";
-import { forgetCoordinator, GroupCoordinators } from "@stratalog/coordinators";
+import { GroupCoordinators, GROUPS_KIND } from "@stratalog/coordinators";
 import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
 import {
-  forgetPartition,
   FullDisks,
   LeaderGossip,
   LeadershipLog,
@@ -21,8 +20,10 @@ import {
   type Repairs,
   underReplicatedCount,
 } from "@stratalog/services";
+import { forgetState } from "../directory/forget-state.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+import { hostCoordinators } from "./host-coordinators.ts";
 import { moveLeaderships } from "./move-leaderships.ts";
 import { openCleaner } from "./open-cleaner.ts";
 import { openCopies } from "./open-copies.ts";
@@ -50,7 +51,8 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const { view } = controller.node;
   const deadlines = new Deadlines(steadyTime.clock, steadyTime.timers);
   stops.add("deadlines", () => deadlines.close());
-  const coordinator = createCoordinators(parts);
+  const coordinators = hostCoordinators(parts);
+  const coordinator = new GroupCoordinators(coordinators.of(GROUPS_KIND));
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const cleaner = openCleaner(parts);
@@ -73,10 +75,9 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     metadata: view,
     logs: storage.logs,
     host: peers.raftHost,
-    openers: { clients, coordinator: (place) => coordinator.openReplica(place) },
+    openers: { clients, coordinator: (place) => coordinators.open(place) },
     copier: openCopies(parts, (group) => replicas.runningReplica(group)),
-    forgetState: ({ group, kind }) =>
-      (kind === "coordinator" ? forgetCoordinator : forgetPartition)(keyValue, group),
+    forgetState: (replica) => forgetState(keyValue, replica),
     leaders,
     isUp: (broker) => peers.isUp(broker),
     onLedGroupsChange: (gained) => announceLeaders(gained),
@@ -94,35 +95,6 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   health.start();
   stops.add("replica reports", () => health.stop());
   return { replicas, coordinator, drains, elections, repairs, health };
-}
-
-function createCoordinators(parts: JoinedParts): GroupCoordinators {
-  const { brokerId, environment, config, storage, peers, leaders, controller } = parts;
-  const { clock, timers, random, logger } = environment;
-  const { view, client } = controller.node;
-  const { replicationFactor } = config.topicDefaults;
-  return new GroupCoordinators({
-    brokerId,
-    client,
-    leaders,
-    view,
-    isCurrent: () => view.image.brokers.get(brokerId)?.incarnation === peers.incarnation,
-    store: storage.directory.keyValue,
-    clock,
-    timers,
-    random,
-    logger: logger.child({ part: "groups" }),
-    partitionCount: config.groups.partitions,
-    replicationFactor: replicationFactor === "auto" ? undefined : replicationFactor,
-    pingIntervalMs: config.groups.heartbeatIntervalMs,
-    pollTiming: config.groups.pollTiming,
-    classicSessionMs: config.groups.classicSessionMs,
-    reconnectMs: config.groups.reconnectMs,
-    initialRebalanceDelayMs: config.groups.initialRebalanceDelayMs,
-    offsetsRetentionMs: config.groups.offsetsRetentionMs,
-    requestTimeoutMs: config.limits.requestTimeoutMs,
-    onFatal: (error) => environment.onFatal("the state of groups cannot be trusted", error),
-  });
 }
 
 /**

@@ -4,13 +4,12 @@ import {
   saveFormationRecord,
   STORED_METADATA_PREFIX,
 } from "@stratalog/controller";
-import { forgetCoordinator } from "@stratalog/coordinators";
 import type { GroupDescriptor, LogStore } from "@stratalog/log-store";
 import { metadataFormat } from "@stratalog/metadata";
 import { forceMembership } from "@stratalog/raft-host";
-import { forgetPartition } from "@stratalog/replicas";
 import { StateSnapshotStore } from "@stratalog/state-machine";
-import { rewindCommitted } from "./committed-offsets.ts";
+import { forgetState } from "../directory/forget-state.ts";
+import { rewindCoordinator } from "./coordinator-state.ts";
 import type { PlannedGroup, RecoveryPlan } from "./recovery-plan.ts";
 import { copySetAside } from "./set-aside-copies.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
@@ -61,8 +60,7 @@ async function setOthersAside(
   await new StateSnapshotStore(keyValue, CONTROLLER_PREFIX).clear();
   for (const { group, descriptor } of logs.groups()) {
     if (goesOn(descriptor)) continue;
-    if (descriptor.kind === "coordinator") await forgetCoordinator(keyValue, group);
-    else await forgetPartition(keyValue, group);
+    await forgetState(keyValue, descriptor);
     await logs.dropGroup(group, { setAside: true });
   }
   // Logs that were set aside are normally deleted later. Those of a partition that may have lost
@@ -89,8 +87,8 @@ async function restartGroup(
   const log = await logs.createGroup(descriptor);
   const hardState = { term, vote: 0, commit: log.hardState.commit };
   await write(logs, { group, frames: [], hardState });
-  // Consumer groups must not stay beyond the ends of partitions that have lost records.
-  if (topic?.kind === "coordinator") await rewindCommitted(stopped, group, plan.endOffsets);
+  // A coordinator's offsets must not stay beyond the ends of partitions that have lost records.
+  if (topic?.kind === "coordinator") await rewindCoordinator(stopped, descriptor, plan.endOffsets);
   // The controller begins a new log, from a snapshot of the planned metadata.
   if (group === CONTROLLER_GROUP) {
     await saveImage(directory.keyValue, CONTROLLER_PREFIX, { ...plan, term });

@@ -9,7 +9,7 @@ import type { RecoveredGroup } from "@stratalog/log-store";
 import { recordsOf } from "@stratalog/metadata";
 import { replayWholeLog, StateSnapshotStore } from "@stratalog/state-machine";
 import { nextStartNumber } from "../directory/start-count.ts";
-import { highestCommitted } from "./committed-offsets.ts";
+import { highestCommitted } from "./coordinator-state.ts";
 import type { DirectorySurvey, LogContent, LogSurvey } from "./directory-survey.ts";
 import { surveySetAside } from "./set-aside-copies.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
@@ -85,6 +85,6 @@ async function contentOf(
     term: log.hardState.term,
     ...(membership && { membership: { revision: membership.revision, halves } }),
     isChanging: log.configIndexes.some((index) => index > (membership?.index ?? 0)),
-    committed: descriptor.kind === "coordinator" ? await highestCommitted(stopped, group) : [],
+    committed: descriptor.kind === "coordinator" ? await highestCommitted(stopped, descriptor) : [],
   };
 }

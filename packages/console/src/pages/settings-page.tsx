@@ -89,9 +89,9 @@ export function SettingsPage() {
   );
 }
 
-/** An origin in one word; that of a file is its path. */
-function sourceOf(origin: string): string {
-  return origin === "" ? "default" : (/^(?:flag|environment)(?= )/.exec(origin)?.[0] ?? "file");
+/** An origin in one word. Brokers before 0.3.0 send only the whole of it. */
+function sourceOf({ source, origin }: BrokerConfigEntry): string {
+  return source || origin || "default";
 }
 
 function SettingValue({ entry }: { entry: BrokerConfigEntry & { readonly brokerId?: number } }) {
@@ -108,7 +108,7 @@ function SettingValue({ entry }: { entry: BrokerConfigEntry & { readonly brokerI
           </code>
         )}
       </div>
-      <small title={origin}>{sourceOf(origin)}</small>
+      <small title={origin}>{sourceOf(entry)}</small>
       {value !== "" && (
         <CopyButton
           label={`Copy ${name} as YAML`}

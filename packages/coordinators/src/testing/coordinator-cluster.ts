@@ -10,18 +10,25 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore, settle } from "@stratalog/base/testing";
-import { GROUPS_TOPIC } from "@stratalog/groups";
 import {
   type ControllerCommand,
   emptyImage,
   handleControllerCommand,
   LEVEL,
   MetadataView,
+  type PartitionImage,
   replayMetadata,
+  type TopicImage,
 } from "@stratalog/metadata";
 import type { Controller } from "@stratalog/services";
 import { FakeRaftCluster, type FakeRaftGroup } from "@stratalog/state-machine/testing";
-import { GroupCoordinators, type HostedCoordinator } from "../group-coordinators.ts";
+import { COORDINATORS } from "../coordinator-kinds.ts";
+import { GroupCoordinators } from "../groups/group-coordinators.ts";
+import { GROUPS_KIND } from "../groups/groups-kind.ts";
+import type { GroupsSettings } from "../groups/groups-partition.ts";
+import type { HostedCoordinator } from "../host/coordinator-host.ts";
+import type { CoordinatorContext } from "../host/coordinator-kind.ts";
+import type { CoordinatorHosts, CoordinatorTable } from "../host/coordinator-table.ts";
 
 /** Retention of unused groups. */
 export const OFFSETS_RETENTION_MS = 3_600_000;
@@ -35,6 +42,7 @@ function uuid(number: number): string {
 /** A broker of a {@link CoordinatorCluster}. */
 export interface CoordinatorBroker {
   readonly id: BrokerId;
+  readonly hosts: CoordinatorHosts<GroupsSettings>;
   readonly coordinators: GroupCoordinators;
   readonly store: MemoryKeyValueStore;
   readonly hosted: Map<
@@ -44,8 +52,8 @@ export interface CoordinatorBroker {
 }
 
 /**
- * Brokers that host the groups' topic, over Raft groups whose elections the test decides (commits
- * take `commitMs`) and a metadata image that all of them see at once.
+ * Brokers that host the coordinators of a table, over Raft groups whose elections the test decides
+ * (commits take `commitMs`) and a metadata image that all of them see at once.
  */
 export class CoordinatorCluster {
   readonly time = new ManualTime();
@@ -58,10 +66,12 @@ export class CoordinatorCluster {
   readonly #rafts = new Map<GroupNumber, FakeRaftCluster>();
   readonly #leaders = new Map<GroupNumber, FakeRaftGroup>();
   readonly #commitMs: number;
+  readonly #table: CoordinatorTable<GroupsSettings>;
   #topicNumber = 0;
   #metadataIndex = 0;
 
-  constructor(brokerCount: number, commitMs = 2) {
+  constructor(brokerCount: number, commitMs = 2, table = COORDINATORS) {
+    this.#table = table;
     this.#commitMs = commitMs;
     this.view.replace(emptyImage(), 0);
     this.change({ type: "form-cluster", clusterId: CLUSTER_ID, voters: [] });
@@ -106,12 +116,12 @@ export class CoordinatorCluster {
    */
   async host(): Promise<void> {
     for (const topic of this.view.image.topics.values()) {
-      if (topic.name !== GROUPS_TOPIC) continue;
+      if (topic.kind !== "coordinator") continue;
       for (const partition of topic.partitions) {
         for (const identity of partition.replicas) {
           const broker = this.broker(identity.brokerId);
           if (!broker.hosted.has(partition.group)) {
-            await this.#open(broker, partition, replicaNumber(identity));
+            await this.#open(broker, { topic, partition }, replicaNumber(identity));
           }
         }
         if (!this.#leaders.has(partition.group)) this.#electFirst(partition.group);
@@ -160,7 +170,7 @@ export class CoordinatorCluster {
       // `change` returns the handler's response to this command.
       submit: (command) => Promise.resolve(this.change(command) as never),
     };
-    const coordinators = new GroupCoordinators({
+    const context: CoordinatorContext = {
       brokerId: brokerId(id),
       view: this.view,
       isCurrent: () => this.isCurrent,
@@ -169,19 +179,24 @@ export class CoordinatorCluster {
       timers: this.time,
       random: new SeededRandom(id),
       logger: silentLogger,
-      onFatal: (error) => this.fatal.push(error),
+      onFatal: (_what, error) => this.fatal.push(error),
       client,
       leaders: { leaderOf: (group) => this.#leaderOf(group) },
-      partitionCount: 2,
       replicationFactor: Math.min(3, this.view.image.brokers.size),
+      requestTimeoutMs: 10_000,
+    };
+    const groups = {
+      partitionCount: 2,
       pingIntervalMs: 3_000,
       pollTiming: { sessionTimeoutMs: 45_000, heartbeatIntervalMs: 5_000 },
       classicSessionMs: { min: 6_000, max: 1_800_000 },
       offsetsRetentionMs: OFFSETS_RETENTION_MS,
       reconnectMs: 10_000,
       initialRebalanceDelayMs: 3_000,
-    });
-    return { id: brokerId(id), coordinators, store, hosted: new Map() };
+    };
+    const hosts = this.#table.host(context, { groups });
+    const coordinators = new GroupCoordinators(hosts.of(GROUPS_KIND));
+    return { id: brokerId(id), hosts, coordinators, store, hosted: new Map() };
   }
 
   #leaderOf(group: GroupNumber) {
@@ -192,11 +207,11 @@ export class CoordinatorCluster {
 
   async #open(
     broker: CoordinatorBroker,
-    partition: { readonly partition: number; readonly group: GroupNumber },
+    { topic, partition }: { readonly topic: TopicImage; readonly partition: PartitionImage },
     self: number,
   ): Promise<void> {
     const log = { dropPrefix: () => {} };
-    const replica = await broker.coordinators.openReplica({ partition, log });
+    const replica = await broker.hosts.open({ topic, partition, log });
     const raft = this.#raft(partition.group);
     const member = raft.join(self, replica.listener as never, replica.appliedIndex);
     replica.attach(member as never);

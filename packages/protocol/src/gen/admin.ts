@@ -416,6 +416,10 @@ export interface BrokerConfigEntry {
   readonly origin: string;
   /** What it means, for people. */
   readonly meaning: string;
+  /**
+   * Kind of the origin: "default", "file", "environment" or "flag". Empty from brokers before 0.3.0.
+   */
+  readonly source: string;
 }
 
 /** Asks one broker about the partitions that it leads. */

@@ -14,6 +14,7 @@ export interface ExplainedSetting {
   readonly value: string;
   /** The file, variable or flag that sets it; empty for the default. */
   readonly origin: string;
+  readonly source: "default" | "file" | "environment" | "flag";
   readonly meaning: string;
 }
 

@@ -5,12 +5,13 @@ import type { StateMachineDefinition } from "../core/definition.ts";
 import type { StateSnapshotStore } from "./snapshot-store.ts";
 
 /** The part of a state machine that reads and writes its log. */
-type StoredForms<State, StateRecord> = Omit<
+export type StoredForms<State, StateRecord> = Omit<
   StateMachineDefinition<State, never, StateRecord, never>,
   "handle"
 >;
 
-interface ReadableLog {
+/** The log of a replica that does not run. */
+export interface ReadableLog {
   readonly lastIndex: number;
   fetchFrames(from: number, to: number, maxBytes: number): Promise<readonly Frame[] | "compacted">;
 }

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { MemberId } from "@stratalog/base";
-import { ClassicMember } from "./testing/classic-member.ts";
-import { CoordinatorCluster } from "./testing/coordinator-cluster.ts";
-import { FakeMember } from "./testing/fake-member.ts";
+import { ClassicMember } from "../testing/classic-member.ts";
+import { CoordinatorCluster } from "../testing/coordinator-cluster.ts";
+import { FakeMember } from "../testing/fake-member.ts";
 
 const GROUP = "billing";
 /** In which a new group waits for its members, and once more when some came. */

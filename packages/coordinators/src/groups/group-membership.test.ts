@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { billingCluster, billingSteps } from "./testing/billing-group.ts";
-import type { CoordinatorCluster } from "./testing/coordinator-cluster.ts";
-import { FakeMember } from "./testing/fake-member.ts";
+import { billingCluster, billingSteps } from "../testing/billing-group.ts";
+import type { CoordinatorCluster } from "../testing/coordinator-cluster.ts";
+import { FakeMember } from "../testing/fake-member.ts";
 
 let cluster: CoordinatorCluster;
 const { coordinatorOf, soon, members, committedOffset } = billingSteps(() => cluster);

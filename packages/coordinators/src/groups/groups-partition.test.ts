@@ -1,7 +1,7 @@
 import { brokerId } from "@stratalog/base";
 import { beforeEach, expect, test } from "vitest";
-import { CoordinatorCluster, OFFSETS_RETENTION_MS } from "./testing/coordinator-cluster.ts";
-import { FakeMember } from "./testing/fake-member.ts";
+import { CoordinatorCluster, OFFSETS_RETENTION_MS } from "../testing/coordinator-cluster.ts";
+import { FakeMember } from "../testing/fake-member.ts";
 
 let cluster: CoordinatorCluster;
 

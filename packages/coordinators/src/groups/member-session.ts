@@ -14,19 +14,19 @@ import type {
   MemberSession,
 } from "@stratalog/services";
 import { assignorChoice } from "./assignor-choice.ts";
-import { asCoordinatorError, notCoordinator } from "./coordinator-errors.ts";
-import type { AttachedSession, CoordinatorReplica } from "./coordinator-replica.ts";
+import { asCoordinatorError, notCoordinator } from "./group-errors.ts";
+import type { AttachedSession, GroupsPartition } from "./groups-partition.ts";
 import { memberKey } from "./member-key.ts";
 import { keysByName } from "./named-keys.ts";
 
 type MessageOf<T extends MemberMessage["type"]> = Extract<MemberMessage, { readonly type: T }>;
 
 /** Finds the replica that coordinates a group here, or throws NOT_COORDINATOR. */
-export type ReplicaFinder = (groupId: GroupId) => CoordinatorReplica;
+export type ReplicaFinder = (groupId: GroupId) => GroupsPartition;
 
 /** The member that a session belongs to, once it has joined. */
 interface Membership {
-  readonly replica: CoordinatorReplica;
+  readonly replica: GroupsPartition;
   readonly groupId: GroupId;
   readonly memberId: MemberId;
 }
@@ -150,7 +150,7 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     // again.
     const groupId = join.groupId as GroupId;
     const memberId = join.memberId.toLowerCase() as MemberId;
-    let replica: CoordinatorReplica;
+    let replica: GroupsPartition;
     try {
       replica = this.#find(groupId);
     } catch (error) {

@@ -2,9 +2,9 @@ import { brokerId } from "@stratalog/base";
 import { GROUPS_TOPIC } from "@stratalog/groups";
 import { topicByName } from "@stratalog/metadata";
 import { beforeEach, describe, expect, it } from "vitest";
-import { billingCluster, billingSteps } from "./testing/billing-group.ts";
-import { CoordinatorCluster, OFFSETS_RETENTION_MS } from "./testing/coordinator-cluster.ts";
-import { FakeMember } from "./testing/fake-member.ts";
+import { billingCluster, billingSteps } from "../testing/billing-group.ts";
+import { CoordinatorCluster, OFFSETS_RETENTION_MS } from "../testing/coordinator-cluster.ts";
+import { FakeMember } from "../testing/fake-member.ts";
 
 let cluster: CoordinatorCluster;
 const { coordinatorOf, soon, members, committedOffset } = billingSteps(() => cluster);

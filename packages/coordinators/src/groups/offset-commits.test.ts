@@ -2,9 +2,9 @@ import type { MemberId } from "@stratalog/base";
 import { LEVEL } from "@stratalog/metadata";
 import type { CommitEach } from "@stratalog/services";
 import { beforeEach, expect, it } from "vitest";
-import { billingCluster, billingSteps } from "./testing/billing-group.ts";
-import type { CoordinatorCluster } from "./testing/coordinator-cluster.ts";
-import { PollingMember } from "./testing/polling-member.ts";
+import { billingCluster, billingSteps } from "../testing/billing-group.ts";
+import type { CoordinatorCluster } from "../testing/coordinator-cluster.ts";
+import { PollingMember } from "../testing/polling-member.ts";
 
 const GROUP = "billing";
 const OUTSIDER = { memberId: "made-up" as MemberId, instanceId: "till-1", generation: -1 };

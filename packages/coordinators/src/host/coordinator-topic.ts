@@ -1,54 +1,44 @@
-import {
-  type Clock,
-  CodedError,
-  type Random,
-  randomUuid,
-  sleep,
-  type Timers,
-  type TopicId,
-} from "@stratalog/base";
-import { GROUPS_TOPIC } from "@stratalog/groups";
-import { type ClusterView, topicByName, type TopicImage } from "@stratalog/metadata";
-import type { Controller } from "@stratalog/services";
+import { CodedError, randomUuid, sleep, type TopicId } from "@stratalog/base";
+import { topicByName, type TopicImage } from "@stratalog/metadata";
+import type { CoordinatorContext } from "./coordinator-kind.ts";
 
 const POLL_MS = 50;
 const RETRY_MS = 250;
 
-export interface GroupsTopicOptions {
-  readonly view: ClusterView;
-  readonly client: Controller;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
+/** An internal topic as it is to be created. */
+interface WantedTopic {
+  readonly name: string;
+  /** What messages call it, such as "the groups' topic". */
+  readonly title: string;
   readonly partitionCount: number;
-  /** Undefined: the default factor, which is raised as the cluster grows. */
-  readonly replicationFactor: number | undefined;
 }
 
-/** Creates, on first use, the internal topic that stores consumer groups and their offsets. */
-export class GroupsTopic {
-  readonly #options: GroupsTopicOptions;
+/** Creates, on first use, the internal topic that stores the state of one kind of coordinator. */
+export class CoordinatorTopic {
+  readonly #wanted: WantedTopic;
+  readonly #context: CoordinatorContext;
   #creation: Promise<void> | undefined;
 
-  constructor(options: GroupsTopicOptions) {
-    this.#options = options;
+  constructor(wanted: WantedTopic, context: CoordinatorContext) {
+    this.#wanted = wanted;
+    this.#context = context;
   }
 
   /** The topic as this broker knows it; undefined before it exists. */
   get image(): TopicImage | undefined {
-    return topicByName(this.#options.view.image, GROUPS_TOPIC);
+    return topicByName(this.#context.view.image, this.#wanted.name);
   }
 
   /** Rejects with COORDINATOR_NOT_AVAILABLE when the topic cannot be created in time. */
   async ensure(timeoutMs: number): Promise<TopicImage> {
-    const { clock, timers } = this.#options;
+    const { clock, timers } = this.#context;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
       const { image } = this;
       if (image !== undefined) return image;
       const leftMs = deadlineMs - clock.monotonicMs();
       if (leftMs <= 0) {
-        throw new CodedError("COORDINATOR_NOT_AVAILABLE", "the groups' topic is not made yet");
+        throw new CodedError("COORDINATOR_NOT_AVAILABLE", `${this.#wanted.title} is not made yet`);
       }
       // Concurrent callers share one creation.
       this.#creation ??= this.#create(leftMs).finally(() => {
@@ -60,13 +50,14 @@ export class GroupsTopic {
   }
 
   async #create(timeoutMs: number): Promise<void> {
-    const { client, random, timers, partitionCount, replicationFactor } = this.#options;
+    const { client, random, timers, replicationFactor } = this.#context;
+    const { name, partitionCount } = this.#wanted;
     try {
       await client.submit(
         {
           type: "create-topic",
           topicId: randomUuid(random) as TopicId,
-          name: GROUPS_TOPIC,
+          name,
           kind: "coordinator",
           partitionCount,
           ...(replicationFactor !== undefined && { replicationFactor }),

@@ -22,7 +22,7 @@ import {
   type Ticket,
   type SessionRange,
 } from "@stratalog/groups";
-import { notCoordinator } from "./coordinator-errors.ts";
+import { notCoordinator } from "./group-errors.ts";
 import type { GroupsReplica } from "./groups-machine.ts";
 import { type MemberKey, memberKey, parseMemberKey } from "./member-key.ts";
 

@@ -13,13 +13,13 @@ import type {
   OffsetOutcome,
   OffsetRefusalCode,
 } from "@stratalog/services";
-import type { CoordinatorReplica } from "./coordinator-replica.ts";
+import type { GroupsPartition } from "./groups-partition.ts";
 
 type CommitCommand = Extract<GroupCommand, { readonly type: "commit-offsets" }>;
 
 /** Commits the valid offsets of a request, and returns an outcome for each partition. */
 export async function commitEach(
-  replica: CoordinatorReplica,
+  replica: GroupsPartition,
   { groupId: id, committer, offsets: all }: CommitEach,
 ): Promise<readonly OffsetOutcome[]> {
   const groupId = id as GroupId;
@@ -41,7 +41,7 @@ function placeOf({ topic, partition }: Pick<GroupOffset, "topic" | "partition">)
 
 /** Commits what fits into one command. */
 async function commit(
-  replica: CoordinatorReplica,
+  replica: GroupsPartition,
   by: Omit<CommitCommand, "type" | "offsets">,
   part: readonly GroupOffset[],
 ): Promise<readonly OffsetOutcome[]> {
@@ -116,7 +116,7 @@ export function refuseMissing(
 
 /** The fields of the commit command that identify the committer, or why it may not commit. */
 async function committerOf(
-  { classic, machine }: CoordinatorReplica,
+  { classic, machine }: GroupsPartition,
   groupId: GroupId,
   committer: CommitEach["committer"],
 ): Promise<Pick<CommitCommand, "member" | "isClassic" | "allowsUnowned"> | OffsetRefusalCode> {

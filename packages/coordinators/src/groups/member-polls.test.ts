@@ -1,8 +1,8 @@
 import { LEVEL } from "@stratalog/metadata";
 import { beforeEach, describe, expect, it } from "vitest";
-import { CoordinatorCluster } from "./testing/coordinator-cluster.ts";
-import { FakeMember } from "./testing/fake-member.ts";
-import { PollingMember } from "./testing/polling-member.ts";
+import { CoordinatorCluster } from "../testing/coordinator-cluster.ts";
+import { FakeMember } from "../testing/fake-member.ts";
+import { PollingMember } from "../testing/polling-member.ts";
 
 const GROUP = "billing";
 

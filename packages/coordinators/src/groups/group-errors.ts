@@ -1,16 +1,9 @@
 import { type BrokerId, CodedError } from "@stratalog/base";
+import { coordinatedElsewhere, errorAbout } from "../host/coordinator-errors.ts";
 
 /** The error when another broker coordinates the group, or when the coordinator is unknown. */
 export function notCoordinator(groupId: string, leader: BrokerId | undefined): CodedError {
-  if (leader === undefined) {
-    return new CodedError(
-      "COORDINATOR_NOT_AVAILABLE",
-      `group ${groupId} has no coordinator right now`,
-    );
-  }
-  return new CodedError("NOT_COORDINATOR", `broker ${leader} coordinates group ${groupId}`, {
-    details: { leaderId: leader },
-  });
+  return coordinatedElsewhere(`group ${groupId}`, leader);
 }
 
 /** The error of a coordinator whose cluster cannot store a request yet. Clients try again. */
@@ -25,6 +18,5 @@ export function asCoordinatorError(
   groupId: string,
   leader: BrokerId | undefined,
 ): CodedError {
-  const coded = CodedError.from(error);
-  return coded.code === "NOT_LEADER" ? notCoordinator(groupId, leader) : coded;
+  return errorAbout(`group ${groupId}`, error, leader);
 }

@@ -23,15 +23,15 @@ import type {
 } from "@stratalog/services";
 import { classicDetails, CONSUMERS } from "./classic-view.ts";
 import { topicsOfSubscription } from "./consumer-protocol.ts";
-import { levelTooLow } from "./coordinator-errors.ts";
-import type { CoordinatorReplica } from "./coordinator-replica.ts";
+import { levelTooLow } from "./group-errors.ts";
+import type { GroupsPartition } from "./groups-partition.ts";
 import type { ReplicaFinder } from "./member-session.ts";
 import { commitEach, refuseMissing } from "./offset-commits.ts";
 
 /** Runs a call at a replica with a time limit, and turns its errors into coordinator errors. */
 export type CoordinatorCall = <T>(
   groupId: GroupId,
-  replica: CoordinatorReplica,
+  replica: GroupsPartition,
   answer: Promise<T>,
 ) => Promise<T>;
 

@@ -14,7 +14,7 @@ import { type ClusterView, LEVEL } from "@stratalog/metadata";
 import type { MemberPoll, PollAnswer, PollRefusalCode } from "@stratalog/services";
 import { assignorChoice } from "./assignor-choice.ts";
 import type { ClassicGroups } from "./classic-groups.ts";
-import { levelTooLow } from "./coordinator-errors.ts";
+import { levelTooLow } from "./group-errors.ts";
 import type { GroupsReplica } from "./groups-machine.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";
 import { type PollTiming, pollTimingOf } from "./poll-timing.ts";

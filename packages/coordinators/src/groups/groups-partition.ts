@@ -1,15 +1,10 @@
 import {
   type BrokerId,
-  type Clock,
   CodedError,
   type GroupId,
-  type KeyValueStore,
-  type Logger,
   type MemberId,
-  type Random,
   replicaIdentity,
   type Timer,
-  type Timers,
   type TopicId,
 } from "@stratalog/base";
 import type {
@@ -20,13 +15,13 @@ import type {
   TopicsFollowed,
   TopicsView,
 } from "@stratalog/groups";
-import { type ClusterView, LEVEL, type MetadataImage } from "@stratalog/metadata";
-import type { Replication } from "@stratalog/raft-host";
-import {
-  ReplicatedStateMachine,
-  type StateLog,
-  StateSnapshotStore,
-} from "@stratalog/state-machine";
+import { LEVEL, type MetadataImage } from "@stratalog/metadata";
+import { leaderKnownTo } from "../host/coordinator-host.ts";
+import type {
+  CoordinatorContext,
+  CoordinatorReplica,
+  ReplicaOpening,
+} from "../host/coordinator-kind.ts";
 import { ClassicGroups } from "./classic-groups.ts";
 import { type GroupsReplica, groupsMachine, topicsView } from "./groups-machine.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";
@@ -44,16 +39,16 @@ const EXPIRY_PAUSE_MS = 1_000;
 /** Drift of the wall clock between two searches above which it counts as having jumped. */
 const CLOCK_MOVED_MS_MAX = 1_000;
 
-/** Parts that all coordinator replicas of a broker share. */
-export interface CoordinatorReplicaContext {
-  readonly view: ClusterView;
-  /** Whether the view has everything committed before this broker started. */
-  isCurrent(): boolean;
-  readonly store: KeyValueStore;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly logger: Logger;
+/** The part of a broker's settings that consumer groups read. */
+export interface GroupsSettings {
+  readonly groups: GroupRules;
+}
+
+interface GroupRules {
+  /** Partitions of the groups' topic, fixed when it is created. */
+  readonly partitionCount: number;
+  /** Interval between a member's pings. */
+  readonly pingIntervalMs: number;
   /** Time for which a group is kept after its last member or commit. */
   readonly offsetsRetentionMs: number;
   /** Time in which a member must return after its connection was closed. */
@@ -64,14 +59,6 @@ export interface CoordinatorReplicaContext {
   readonly classicSessionMs: SessionRange;
   /** The times of Kafka clients that poll for their assignment, unless their group has its own. */
   readonly pollTiming: PollTiming;
-  onFatal(error: Error): void;
-}
-
-/** The replica's Raft group, partition and log. */
-export interface CoordinatorPlace {
-  readonly group: number;
-  readonly partition: number;
-  readonly log: StateLog;
 }
 
 /** A member's stream as the coordinator replica sees it. */
@@ -95,14 +82,13 @@ type DepartedMember = Extract<GroupRecord, { readonly type: "member-left" }>;
  * has deadlines and streams, which are not stored: after a failover members reconnect to the next
  * leader with the partitions they own, and nothing moves.
  */
-export class CoordinatorReplica {
-  readonly partition: number;
+export class GroupsPartition implements CoordinatorReplica {
   readonly machine: GroupsReplica;
   readonly topics: TopicsView;
   readonly classic: ClassicGroups;
   readonly polls: MemberPolls;
   readonly streaming: StreamingMembers;
-  readonly #context: CoordinatorReplicaContext;
+  readonly #context: CoordinatorContext & GroupRules;
   readonly #watch: MemberWatch;
   readonly #sessions = new Map<MemberKey, AttachedSession>();
   readonly #stopWatchingTopics: () => void;
@@ -113,14 +99,12 @@ export class CoordinatorReplica {
   #isLeading = false;
 
   private constructor(
-    context: CoordinatorReplicaContext,
-    place: CoordinatorPlace,
+    context: CoordinatorContext & GroupRules,
     machine: GroupsReplica,
     streaming: StreamingMembers,
   ) {
     const { clock, timers, logger, view, reconnectMs } = context;
     this.#context = context;
-    this.partition = place.partition;
     this.machine = machine;
     this.streaming = streaming;
     this.topics = topicsView(view);
@@ -134,36 +118,15 @@ export class CoordinatorReplica {
     this.#stopWatchingTopics = view.onChange((image, previous) => this.#onTopics(image, previous));
   }
 
-  /** Loads the replica's snapshot. Rejects with STORAGE_DAMAGED. */
-  static async open(
-    context: CoordinatorReplicaContext,
-    place: CoordinatorPlace,
-  ): Promise<CoordinatorReplica> {
-    const { view, store, clock, timers, random, logger } = context;
+  static async open(opening: ReplicaOpening<GroupsSettings>): Promise<GroupsPartition> {
+    const { partition, context, settings } = opening;
+    const { view } = context;
     const streaming = new StreamingMembers();
     const canTell = (groupId: GroupId, memberId: MemberId): boolean =>
       view.image.featureLevel < LEVEL.pollingSteps || streaming.has(memberKey(groupId, memberId));
-    const machine = await ReplicatedStateMachine.open({
-      definition: groupsMachine(`coordinator ${place.partition}`, topicsView(view), canTell),
-      store,
-      keyPrefix: snapshotPrefix(place.group),
-      clock,
-      timers,
-      random,
-      logger,
-      dropLogPrefix: (index) => place.log.dropPrefix(index),
-      onFatal: (error) => context.onFatal(error),
-    });
-    return new CoordinatorReplica(context, place, machine, streaming);
-  }
-
-  /** The listener for the Raft group. */
-  get listener(): GroupsReplica {
-    return this.machine;
-  }
-
-  get appliedIndex(): number {
-    return this.machine.appliedIndex;
+    const definition = groupsMachine(`coordinator ${partition}`, topicsView(view), canTell);
+    const machine = await opening.openMachine(definition);
+    return new GroupsPartition({ ...context, ...settings.groups }, machine, streaming);
   }
 
   get isLeading(): boolean {
@@ -176,20 +139,12 @@ export class CoordinatorReplica {
 
   /** The leader as far as this replica knows. */
   get leader(): BrokerId | undefined {
-    const { leader } = this.machine.role;
-    return leader === undefined ? undefined : replicaIdentity(leader).brokerId;
+    return leaderKnownTo(this);
   }
 
-  attach(group: Replication): void {
-    this.machine.attach(group);
-  }
-
-  /** Closes the replica. It saves a snapshot unless its files are about to be deleted. */
-  async close(reason: "stop" | "deleted"): Promise<void> {
+  stop(): void {
     this.#stopWatchingTopics();
     this.#onRole(false, undefined);
-    if (reason === "stop") await this.machine.saveSnapshot();
-    this.machine.close();
   }
 
   /** Connects a member's stream and ends an earlier one of the same member. */
@@ -369,14 +324,4 @@ export class CoordinatorReplica {
       logger.debug({ error: CodedError.from(error) }, "expiry of groups failed");
     }
   }
-}
-
-/** Keys of the snapshot of a coordinator's replica. */
-export function snapshotPrefix(group: number): string {
-  return `coordinator/${group}`;
-}
-
-/** Removes the snapshot of a replica that does not run. */
-export function forgetCoordinator(store: KeyValueStore, group: number): Promise<void> {
-  return new StateSnapshotStore(store, snapshotPrefix(group)).clear();
 }

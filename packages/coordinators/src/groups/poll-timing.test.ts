@@ -1,8 +1,8 @@
 import { emptyImage, LEVEL } from "@stratalog/metadata";
 import { beforeEach, expect, it } from "vitest";
 import { pollTimingOf } from "./poll-timing.ts";
-import { CoordinatorCluster } from "./testing/coordinator-cluster.ts";
-import { PollingMember } from "./testing/polling-member.ts";
+import { CoordinatorCluster } from "../testing/coordinator-cluster.ts";
+import { PollingMember } from "../testing/polling-member.ts";
 
 const GROUP = "billing";
 

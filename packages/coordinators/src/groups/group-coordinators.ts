@@ -3,12 +3,9 @@ import {
   CodedError,
   type GroupId,
   type MemberId,
-  sleep,
   type TopicId,
-  withTimeout,
 } from "@stratalog/base";
 import {
-  coordinatorPartition,
   describeGroup,
   type Group,
   groupStateName,
@@ -18,58 +15,22 @@ import {
   toPartitionKey,
 } from "@stratalog/groups";
 import { topicByName, type MetadataImage } from "@stratalog/metadata";
-import type { GroupListener, RaftGroup } from "@stratalog/raft-host";
 import type {
   CommitRequest,
-  Controller,
   CoordinatorMessage,
   GroupCoordinator,
   GroupDetails,
   GroupListing,
   GroupOffset,
-  Leaders,
   MemberSession,
   NamedPartitions,
 } from "@stratalog/services";
-import type { StateLog } from "@stratalog/state-machine";
+import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import { classicAsGroup, classicDetails, classicListing } from "./classic-view.ts";
-import { asCoordinatorError, notCoordinator } from "./coordinator-errors.ts";
-import { CoordinatorReplica, type CoordinatorReplicaContext } from "./coordinator-replica.ts";
-import { GroupsTopic } from "./groups-topic.ts";
+import type { GroupsPartition, GroupsSettings } from "./groups-partition.ts";
 import { KafkaGroupRouter } from "./kafka-group-router.ts";
 import { CoordinatedSession } from "./member-session.ts";
 
-export interface GroupCoordinatorsOptions extends CoordinatorReplicaContext {
-  readonly brokerId: BrokerId;
-  readonly client: Controller;
-  readonly leaders: Pick<Leaders, "leaderOf">;
-  /** Partitions of the groups' topic, fixed when it is created. Default of the configuration: 8. */
-  readonly partitionCount: number;
-  /** Replicas of each partition; creation waits for as many brokers. */
-  readonly replicationFactor: number | undefined;
-  /** Interval between a member's pings. */
-  readonly pingIntervalMs: number;
-  /** Timeout of a command or a confirmed read. Default 10,000. */
-  readonly requestTimeoutMs?: number;
-}
-
-/** One partition of the groups' topic, as the replica registry passes it. */
-interface OpenedPlace {
-  readonly partition: { readonly partition: number; readonly group: number };
-  readonly log: StateLog;
-}
-
-/** An open replica. Its Raft group is created with `listener`, and then passed to `attach`. */
-export interface HostedCoordinator {
-  readonly listener: GroupListener;
-  /** The group delivers committed frames after this index. */
-  readonly appliedIndex: number;
-  attach(group: RaftGroup): void;
-  close(reason: "stop" | "deleted"): Promise<void>;
-}
-
-const REQUEST_TIMEOUT_MS = 10_000;
-const LEADER_POLL_MS = 25;
 /** The offset that Kafka's clients commit to reset a group to the first record. */
 const EARLIEST_MARK = -2;
 
@@ -80,77 +41,45 @@ const EARLIEST_MARK = -2;
 export class GroupCoordinators implements GroupCoordinator {
   /** Serves the group requests of Kafka's clients. */
   readonly kafkaGroups: KafkaGroupRouter;
-  readonly #options: GroupCoordinatorsOptions;
-  readonly #topic: GroupsTopic;
-  readonly #replicas = new Map<number, CoordinatorReplica>();
+  readonly #host: CoordinatorHost<GroupsSettings, GroupsPartition>;
 
-  constructor(options: GroupCoordinatorsOptions) {
-    this.#options = options;
-    this.#topic = new GroupsTopic(options);
+  constructor(host: CoordinatorHost<GroupsSettings, GroupsPartition>) {
+    this.#host = host;
     this.kafkaGroups = new KafkaGroupRouter({
-      find: (groupId) => this.#find(groupId),
-      call: (groupId, replica, answer) => this.#withTimeout(groupId, replica, answer),
-      view: options.view,
-      random: options.random,
+      find: (groupId) => host.find(groupId),
+      call: (groupId, replica, answer) => host.call(groupId, replica, answer),
+      view: host.context.view,
+      random: host.context.random,
     });
-  }
-
-  /** Opens a replica of one partition of the groups' topic for its Raft group. */
-  async openReplica(place: OpenedPlace): Promise<HostedCoordinator> {
-    const { partition, group } = place.partition;
-    const replica = await CoordinatorReplica.open(this.#options, {
-      partition,
-      group,
-      log: place.log,
-    });
-    this.#replicas.set(partition, replica);
-    return {
-      listener: replica.listener,
-      appliedIndex: replica.appliedIndex,
-      attach: (raft) => replica.attach(raft),
-      close: async (reason) => {
-        if (this.#replicas.get(partition) === replica) this.#replicas.delete(partition);
-        await replica.close(reason);
-      },
-    };
   }
 
   /** Groups that this broker coordinates, as last applied. */
   *ledGroups(): Generator<Group, void> {
-    for (const replica of this.#replicas.values()) {
-      if (replica.isLeading) yield* replica.machine.state.groups.values();
-    }
+    for (const { machine } of this.#host.leading().values()) yield* machine.state.groups.values();
   }
 
   /** Whether this broker coordinates the group. */
   leads(groupId: string): boolean {
-    return this.#leaderOf(groupId as GroupId) === this.#options.brokerId;
+    return this.#host.leaderOf(groupId) === this.#host.context.brokerId;
   }
 
-  async findCoordinator(
-    groupId: string,
-    options: { readonly timeoutMs: number },
-  ): Promise<BrokerId> {
-    const { clock, timers } = this.#options;
-    const deadlineMs = clock.monotonicMs() + options.timeoutMs;
-    await this.#topic.ensure(options.timeoutMs);
-    for (;;) {
-      const leader = this.#leaderOf(groupId as GroupId);
-      if (leader !== undefined) return leader;
-      if (clock.monotonicMs() >= deadlineMs) throw notCoordinator(groupId, undefined);
-      await sleep(timers, LEADER_POLL_MS);
-    }
+  findCoordinator(groupId: string, options: { readonly timeoutMs: number }): Promise<BrokerId> {
+    return this.#host.awaitLeader(groupId, options.timeoutMs);
   }
 
   openSession(send: (message: CoordinatorMessage) => void): MemberSession {
-    const { pingIntervalMs } = this.#options;
-    return new CoordinatedSession({ find: (groupId) => this.#find(groupId), send, pingIntervalMs });
+    const { pingIntervalMs } = this.#host.settings.groups;
+    return new CoordinatedSession({
+      find: (groupId) => this.#host.find(groupId),
+      send,
+      pingIntervalMs,
+    });
   }
 
   async commitOffsets(commit: CommitRequest): Promise<void> {
     const groupId = commit.groupId as GroupId;
     const { member, offsets } = commit;
-    const replica = this.#find(groupId);
+    const replica = this.#host.find(groupId);
     const command = {
       type: "commit-offsets" as const,
       groupId,
@@ -159,7 +88,7 @@ export class GroupCoordinators implements GroupCoordinator {
         ? {}
         : { member: { ...member, memberId: member.memberId.toLowerCase() as MemberId } }),
     };
-    await this.#withTimeout(groupId, replica, replica.machine.submit(command));
+    await this.#host.call(groupId, replica, replica.machine.submit(command));
   }
 
   async fetchOffsets(
@@ -167,9 +96,9 @@ export class GroupCoordinators implements GroupCoordinator {
     partitions: readonly NamedPartitions[] | "all",
   ): Promise<readonly GroupOffset[]> {
     const id = groupId as GroupId;
-    const replica = this.#find(id);
-    const state = await this.#withTimeout(id, replica, replica.machine.read());
-    const { image } = this.#options.view;
+    const replica = this.#host.find(id);
+    const state = await this.#host.call(id, replica, replica.machine.read());
+    const { image } = this.#host.context.view;
     if (partitions === "all") return allOffsets(state, id, image);
     const group = state.groups.get(id);
     const topicIdOf = topicFinder(group, image);
@@ -180,11 +109,10 @@ export class GroupCoordinators implements GroupCoordinator {
   }
 
   async listGroups(): Promise<readonly GroupListing[]> {
-    const leading = [...this.#replicas.values()].filter((replica) => replica.isLeading);
     const lists = await Promise.all(
-      leading.map(async (replica) => {
+      [...this.#host.leading()].map(async ([partition, replica]) => {
         const read = replica.machine.read();
-        return listingsOf(replica, await this.#withTimeout(undefined, replica, read));
+        return listingsOf(replica, await this.#host.call({ partition }, replica, read));
       }),
     );
     return lists.flat().toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
@@ -192,10 +120,10 @@ export class GroupCoordinators implements GroupCoordinator {
 
   async describeGroup(groupId: string): Promise<GroupDetails> {
     const id = groupId as GroupId;
-    const replica = this.#find(id);
-    const state = await this.#withTimeout(id, replica, replica.machine.read());
+    const replica = this.#host.find(id);
+    const state = await this.#host.call(id, replica, replica.machine.read());
     const group = state.groups.get(id);
-    const stored = allOffsets(state, id, this.#options.view.image);
+    const stored = allOffsets(state, id, this.#host.context.view.image);
     const offsets = stored.filter(({ offset }) => offset >= 0);
     const live = replica.classic.find(id);
     const classic = classicDetails({ groupId, stored: group, live });
@@ -222,7 +150,7 @@ export class GroupCoordinators implements GroupCoordinator {
 
   async deleteGroup(groupId: string): Promise<void> {
     const id = groupId as GroupId;
-    const replica = this.#find(id);
+    const replica = this.#host.find(id);
     // Members that wait for their first generation are not stored.
     const waiting = replica.classic.find(id)?.memberCount ?? 0;
     if (waiting > 0) {
@@ -230,50 +158,12 @@ export class GroupCoordinators implements GroupCoordinator {
       throw new CodedError("GROUP_NOT_EMPTY", message);
     }
     const command = { type: "delete-group", groupId: id } as const;
-    await this.#withTimeout(id, replica, replica.machine.submit(command));
-  }
-
-  /**
-   * The local replica that leads a group's partition. Throws NOT_COORDINATOR or
-   * COORDINATOR_NOT_AVAILABLE.
-   */
-  #find(groupId: GroupId): CoordinatorReplica {
-    const topic = this.#topic.image;
-    if (topic === undefined) throw notCoordinator(groupId, undefined);
-    const partition = coordinatorPartition(groupId, topic.partitions.length);
-    const replica = this.#replicas.get(partition);
-    if (replica?.isLeading === true) return replica;
-    throw notCoordinator(groupId, this.#leaderOf(groupId));
-  }
-
-  #leaderOf(groupId: GroupId): BrokerId | undefined {
-    const { leaders, brokerId } = this.#options;
-    const topic = this.#topic.image;
-    if (topic === undefined) return undefined;
-    const number = coordinatorPartition(groupId, topic.partitions.length);
-    const replica = this.#replicas.get(number);
-    if (replica !== undefined) return replica.isLeading ? brokerId : replica.leader;
-    const partition = topic.partitions[number];
-    return partition === undefined ? undefined : leaders.leaderOf(partition.group)?.leader;
-  }
-
-  async #withTimeout<T>(
-    groupId: GroupId | undefined,
-    replica: CoordinatorReplica,
-    answer: Promise<T>,
-  ): Promise<T> {
-    const { timers, requestTimeoutMs = REQUEST_TIMEOUT_MS } = this.#options;
-    const what = `the coordinator of ${groupId ?? `partition ${replica.partition}`}`;
-    try {
-      return await withTimeout(timers, answer, { timeoutMs: requestTimeoutMs, what });
-    } catch (error) {
-      throw asCoordinatorError(error, groupId ?? "*", replica.leader);
-    }
+    await this.#host.call(id, replica, replica.machine.submit(command));
   }
 }
 
 /** All groups of a replica, also those whose members wait for their first generation. */
-function listingsOf(replica: CoordinatorReplica, state: GroupsState): readonly GroupListing[] {
+function listingsOf(replica: GroupsPartition, state: GroupsState): readonly GroupListing[] {
   const names = new Set([...state.groups.keys(), ...replica.classic.names()]);
   return [...names].flatMap((groupId): readonly GroupListing[] => {
     const stored = state.groups.get(groupId);

@@ -1,0 +1,28 @@
+import { type CoordinatorHosts, COORDINATORS, type GroupsSettings } from "@stratalog/coordinators";
+import type { JoinedParts } from "./broker-parts.ts";
+
+/** Creates a host for each kind of coordinator, from the broker's parts and settings. */
+export function hostCoordinators(parts: JoinedParts): CoordinatorHosts<GroupsSettings> {
+  const { brokerId, environment, config, storage, peers, leaders, controller } = parts;
+  const { clock, timers, random, logger } = environment;
+  const { view, client } = controller.node;
+  const { replicationFactor } = config.topicDefaults;
+  const context = {
+    brokerId,
+    client,
+    leaders,
+    view,
+    isCurrent: () => view.image.brokers.get(brokerId)?.incarnation === peers.incarnation,
+    store: storage.directory.keyValue,
+    clock,
+    timers,
+    random,
+    logger,
+    replicationFactor: replicationFactor === "auto" ? undefined : replicationFactor,
+    requestTimeoutMs: config.limits.requestTimeoutMs,
+    onFatal: (what: string, error: Error) => environment.onFatal(what, error),
+  };
+  const { partitions: partitionCount, heartbeatIntervalMs: pingIntervalMs } = config.groups;
+  const groups = { ...config.groups, partitionCount, pingIntervalMs };
+  return COORDINATORS.host(context, { groups });
+}
