@@ -113,6 +113,20 @@ describe("validateBatch", () => {
     });
   });
 
+  test("refuses a transactional batch from a producer, and reads one from a log", () => {
+    const bytes = batch({
+      isTransactional: true,
+      producerId: 5,
+      producerEpoch: 0,
+      baseSequence: 0,
+    });
+    expect(validateBatch(bytes, RULES)).toMatchObject({
+      code: "INVALID_REQUEST",
+      message: expect.stringContaining("transactions are not supported"),
+    });
+    expect(validateBatch(bytes, { ...RULES, controlBatches: "accept" }).ok).toBe(true);
+  });
+
   test("lets a log have control batches", () => {
     const marker = forged((b) => b.fill(0x20, 22, 23), { producerId: 1, producerEpoch: 0 });
     expect(validateBatch(marker, { ...RULES, controlBatches: "accept" }).ok).toBe(true);

@@ -23,8 +23,8 @@ export interface BatchRules {
   /** Allowed codecs. Default: all. */
   readonly compressions?: readonly Compression[];
   /**
-   * Whether control batches and log append time are allowed. Only brokers may write these, so use
-   * "refuse" (the default) for a producer's batch and "accept" for one read from a log.
+   * Whether control batches, log append time and the transactional bit are allowed. No producer may
+   * send these, so use "refuse" (the default) for its batch and "accept" for one read from a log.
    */
   readonly controlBatches?: "refuse" | "accept";
   /** Whether a batch may have fewer records than offsets, as after compaction. Default "refuse". */
@@ -98,6 +98,13 @@ function checkHeader(header: BatchHeader, rules: BatchRules): BatchFailure | und
   }
   if (header.isControl && rules.controlBatches !== "accept") {
     return batchFailure("INVALID_REQUEST", "producers may not send control batches");
+  }
+  if (header.isTransactional && rules.controlBatches !== "accept") {
+    // No commit or abort would follow the batch, so its transaction would stay open for good.
+    return batchFailure(
+      "INVALID_REQUEST",
+      "transactions are not supported: send the batch without the transactional bit",
+    );
   }
   return checkCount(header, rules) ?? checkProducer(header);
 }

@@ -99,6 +99,18 @@ describe("Produce", () => {
     expect(maxTimestampOf(stored, 0)).toBe(9);
   });
 
+  it("refuses a transactional batch in a request without a transactional id", async () => {
+    await using port = await startKafkaPort();
+    const producer = { producerId: 5, producerEpoch: 0, baseSequence: 0 };
+    const builder = new BatchBuilder({ ...producer, isTransactional: true });
+    builder.append({ key: null, value: null, timestampMs: 1 });
+    expect(await produce(port, builder.build())).toMatchObject({
+      errorCode: KAFKA_ERRORS.INVALID_RECORD,
+      errorMessage: expect.stringContaining("transactions are not supported"),
+    });
+    expect(port.cluster.harness("orders", 0).replica.logEndOffset).toBe(0);
+  });
+
   it("takes as many small records as fit into a batch", async () => {
     await using port = await startKafkaPort();
     const records = Array.from({ length: 60_000 }, (): TestRecord => [null, 1]);
