@@ -67,8 +67,8 @@ const HOST: readonly Row[] = [
   [
     "the budget for proposals is never given back",
     "io/leadership.ts",
-    "    if (term === this.#term) this.#options.budget.settle(this.#options.group, byteLength);\n",
-    "",
+    "    if (term !== this.#term) return;\n",
+    "    if (term >= 0) return;\n",
   ],
   [
     "reads wait for ever when leadership is lost",

@@ -47,7 +47,7 @@ export function createNode(
     maxBytesPerMessage: limits.appendBytesMax,
     maxInflightMessages: limits.inflightMessagesMax,
     maxInflightBytes: limits.inflightBytesMax,
-    maxUncommittedBytes: limits.uncommittedBytesMax,
+    // No `maxUncommittedBytes`: the core cannot tell commands from records, `ProposalBudgets` can.
     maxCommittedBytesPerReady: limits.committedBytesMax,
   });
 }

@@ -6,7 +6,7 @@ import type { GroupLogStorage, GroupWrite, LogView } from "../ports/log-storage.
 import type { PeerLink } from "../ports/peer-link.ts";
 import type { AddGroupOptions } from "../ports/raft-group.ts";
 import type { HostedGroup } from "./hosted-group.ts";
-import type { ProposalBudget } from "./leadership.ts";
+import type { ProposalBudgets } from "./leadership.ts";
 
 /** Limits of a Raft host. Bytes count whole frames. */
 export interface HostLimits {
@@ -16,9 +16,12 @@ export interface HostLimits {
   readonly inflightMessagesMax: number;
   /** Bytes in flight per group and follower. */
   readonly inflightBytesMax: number;
-  /** Proposed and uncommitted bytes per group. Beyond it proposals are refused as overloaded. */
+  /**
+   * Proposed and unapplied bytes per group, for records and for commands each. Beyond it proposals
+   * are refused as overloaded.
+   */
   readonly uncommittedBytesMax: number;
-  /** Proposed and unapplied bytes, over all groups that this host leads. */
+  /** The same over all groups that this host leads. */
   readonly hostUncommittedBytesMax: number;
   /** Committed entries that a group's listener gets in one call. */
   readonly committedBytesMax: number;
@@ -165,7 +168,7 @@ export interface HostedGroupOptions extends AddGroupOptions, HostTiming {
   readonly view: LogView;
   readonly codec: FrameCodec;
   readonly limits: HostLimits;
-  readonly budget: ProposalBudget;
+  readonly budgets: ProposalBudgets;
   readonly clock: Clock;
   readonly random: (bound: number) => number;
 }

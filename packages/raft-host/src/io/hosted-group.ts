@@ -87,8 +87,8 @@ export class HostedGroup implements RaftGroup {
     this.#storage = new GroupStorage({ group, view, codec, adapter: this.#adapter });
     const node = createNode(options, this.#adapter, this.members);
     this.node = node;
-    const { budget, clock, electionMs } = options;
-    this.#leadership = new Leadership({ group, node, view, codec, budget, clock, electionMs });
+    const { budgets, clock, electionMs } = options;
+    this.#leadership = new Leadership({ group, node, view, codec, budgets, clock, electionMs });
     this.#applier = new Applier({
       listener,
       storage: this.#storage,

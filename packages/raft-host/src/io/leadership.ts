@@ -10,7 +10,7 @@ export interface LeadershipOptions {
   readonly node: RaftNode;
   readonly view: LogView;
   readonly codec: FrameCodec;
-  readonly budget: ProposalBudget;
+  readonly budgets: ProposalBudgets;
   readonly clock: Clock;
   readonly electionMs: number;
 }
@@ -64,18 +64,21 @@ export class Leadership {
   end(): void {
     this.#term = 0;
     this.#commits = undefined;
-    this.#options.budget.close(this.#options.group);
+    const { budgets, group } = this.#options;
+    budgets.data.close(group);
+    budgets.command.close(group);
   }
 
   /** Appends an entry on this leader at `nextOffset`. */
   propose({ kind, payload, span }: Proposal): ProposalResult {
     if (!this.isHeld) return { ok: false, reason: "not-leader" };
-    const { codec, budget, node, group } = this.#options;
+    const { codec, budgets, node, group } = this.#options;
     // `span` is the number of offsets that the entry takes: some for data, none for a command.
     assert((kind === "data") === span > 0, () => `${kind} of span ${span}`);
     const [term, index, baseOffset] = [this.#term, node.lastIndex + 1, this.#nextOffset];
     const frame = codec.create({ kind, term, index, baseOffset, span, payload });
-    if (!budget.hasRoom(frame.byteLength)) return { ok: false, reason: "overloaded" };
+    const budget = budgets[kind];
+    if (!budget.hasRoom(group, frame.byteLength)) return { ok: false, reason: "overloaded" };
     const result = node.propose(frame);
     if (!result.accepted) return { ok: false, reason: refusalReason(result.reason) };
     assert(result.index === index && result.term === term, "a proposal took another position");
@@ -85,24 +88,44 @@ export class Leadership {
   }
 
   /** A frame was applied: its bytes are free in the budget again. */
-  settle({ term, byteLength }: Frame): void {
-    if (term === this.#term) this.#options.budget.settle(this.#options.group, byteLength);
+  settle({ kind, term, byteLength }: Frame): void {
+    if (term !== this.#term) return;
+    const { budgets, group } = this.#options;
+    if (kind === "data") budgets.data.settle(group, byteLength);
+    else if (kind === "command") budgets.command.settle(group, byteLength);
   }
 }
 
 /**
- * Bytes that this host's leaders have proposed and not yet applied, over all groups. The core
- * limits each group; this budget keeps thousands of groups together from filling the memory.
- * Created by `RaftHost`.
+ * Records and commands have a budget each. Producers fill theirs whenever they are faster than the
+ * disks, and would otherwise starve the commands of their partition and of every other group.
  */
-export class ProposalBudget {
+export type ProposalBudgets = Readonly<Record<Proposal["kind"], ProposalBudget>>;
+
+interface BudgetLimits {
+  readonly uncommittedBytesMax: number;
+  readonly hostUncommittedBytesMax: number;
+}
+
+/** The budgets of one host. */
+export function proposalBudgets(limits: BudgetLimits): ProposalBudgets {
+  return { data: new ProposalBudget(limits), command: new ProposalBudget(limits) };
+}
+
+/**
+ * Bytes that this host's leaders have proposed and not yet applied. Each group has a limit, and
+ * one over all groups keeps thousands of them together from filling the memory.
+ */
+class ProposalBudget {
+  readonly #groupBytesMax: number;
   readonly #bytesMax: number;
   /** Per group, the bytes that are open: proposed and not yet applied. */
   readonly #openBytes = new Map<GroupNumber, number>();
   #totalBytes = 0;
 
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+  constructor(limits: BudgetLimits) {
+    this.#groupBytesMax = limits.uncommittedBytesMax;
+    this.#bytesMax = limits.hostUncommittedBytesMax;
   }
 
   /** Proposed and not yet applied. */
@@ -110,9 +133,12 @@ export class ProposalBudget {
     return this.#totalBytes;
   }
 
-  /** Whether a frame may be proposed. An idle host takes a frame of any size. */
-  hasRoom(bytes: number): boolean {
-    return this.#totalBytes === 0 || this.#totalBytes + bytes <= this.#bytesMax;
+  /** Whether a frame may be proposed. A limit of which nothing is used lets any size pass. */
+  hasRoom(group: GroupNumber, bytes: number): boolean {
+    if (this.#totalBytes === 0) return true;
+    if (this.#totalBytes + bytes > this.#bytesMax) return false;
+    const open = this.#openBytes.get(group);
+    return open === undefined || open + bytes <= this.#groupBytesMax;
   }
 
   /** Counts a proposed frame. */

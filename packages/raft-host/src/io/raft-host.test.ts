@@ -232,6 +232,24 @@ describe("RaftHost", () => {
     expect(propose(group, "x").ok).toBe(true);
   });
 
+  it.each([{ uncommittedBytesMax: 200 }, { hostUncommittedBytesMax: 200 }])(
+    "has room for commands when records have used up %o, and bounds that room too",
+    async (limits) => {
+      const cluster = await formed({ limits });
+      const { group } = cluster.group(1);
+      const payload = new Uint8Array(10);
+      const takenOfSix = (kind: "data" | "command"): number => {
+        const proposal = { kind, payload, span: kind === "data" ? 1 : 0 };
+        return Array.from({ length: 6 }, () => group.propose(proposal)).filter(({ ok }) => ok)
+          .length;
+      };
+      for (let round = 0; round < 2; round++) {
+        expect([takenOfSix("data"), takenOfSix("command")]).toEqual([4, 4]);
+        await cluster.time.advanceAsync(100);
+      }
+    },
+  );
+
   it("confirms leadership through the quorum, and not after it is lost", async () => {
     const cluster = await formed();
     const { group } = cluster.group(1);

@@ -21,7 +21,7 @@ import {
 } from "./host-options.ts";
 import { HostedGroup } from "./hosted-group.ts";
 import { Inbox } from "./inbox.ts";
-import { ProposalBudget } from "./leadership.ts";
+import { type ProposalBudgets, proposalBudgets } from "./leadership.ts";
 import { Elections } from "./liveness/elections.ts";
 import { Hibernation } from "./liveness/hibernation.ts";
 import { StoppedReplicas } from "./liveness/stopped-replicas.ts";
@@ -52,7 +52,7 @@ export class RaftHost {
   readonly #fetches: FetchQueue;
   readonly #elections: Elections;
   readonly #hibernation: Hibernation;
-  readonly #budget: ProposalBudget;
+  readonly #budgets: ProposalBudgets;
   readonly #snapshotSender: SnapshotSender;
   /** When a group's snapshot was last found too large to send. */
   readonly #tooLargeMs = new Map<GroupNumber, number>();
@@ -70,7 +70,7 @@ export class RaftHost {
     this.#timing = timingOf(options);
     const { electionTicks, heartbeatTicks } = this.#timing;
     this.#fetches = new FetchQueue(this.#limits.fetchCountMax);
-    this.#budget = new ProposalBudget(this.#limits.hostUncommittedBytesMax);
+    this.#budgets = proposalBudgets(this.#limits);
     this.#outbox = new Outbox({
       peers,
       codec,
@@ -167,7 +167,7 @@ export class RaftHost {
       view: this.#options.storage.view(group),
       codec: this.#options.codec,
       limits: this.#limits,
-      budget: this.#budget,
+      budgets: this.#budgets,
       clock: this.#options.clock,
       ...this.#timing,
       random: (bound) => this.#options.random.below(bound),
@@ -226,7 +226,7 @@ export class RaftHost {
       hibernatingCount: this.#hibernation.hibernatingCount,
       drainCount: this.#turns.count,
       stallCount: this.#ticks.stallCount,
-      uncommittedBytes: this.#budget.totalBytes,
+      uncommittedBytes: this.#budgets.data.totalBytes + this.#budgets.command.totalBytes,
       strayMessageCount: this.#stopped.strayCount,
     };
   }
