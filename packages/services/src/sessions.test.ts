@@ -55,9 +55,8 @@ class HeldPartition {
       batches: Array.from({ length: count }, () => new Uint8Array(10)),
       bytes: count * 10,
       nextOffset: offset + count,
-      highWatermark: this.end,
-      logStartOffset: 0,
-      leaderEpoch: 1,
+      hasMore: offset + count < this.end,
+      bounds: { highWatermark: this.end, logStartOffset: 0, leaderEpoch: 1 },
     };
     if (this.mode === "now") return result;
     return new Promise((resolve, reject) => {

@@ -63,9 +63,9 @@ describe("replicas of one broker", () => {
     // One answer may end where the segments end and memory begins.
     const replica = after.partition(0);
     const old = await replica.read({ offset: 0, maxBytes: 1_000_000 });
-    expect(old).toMatchObject({ nextOffset: 3, highWatermark: 4 });
+    expect(old).toMatchObject({ nextOffset: 3, hasMore: true, bounds: { highWatermark: 4 } });
     const tail = await replica.read({ offset: 3, maxBytes: 1_000_000 });
-    expect(tail).toMatchObject({ nextOffset: 4, highWatermark: 4 });
+    expect(tail).toMatchObject({ nextOffset: 4, hasMore: false, bounds: { highWatermark: 4 } });
     expect(await replica.listOffset({ timestampMs: 1_002 })).toMatchObject({ offset: 2 });
     // Its own election may end later than the other partition's.
     const again = await produceSomewhere([after], 1, { value: "x", sequence: 0 });

@@ -31,9 +31,11 @@ describe("read", () => {
     await store(harness, ["a", "b"], ["c"], ["d"]);
     const all = await harness.replica.read({ ...range, offset: 1 });
     expect(values(all.batches)).toEqual(["a", "b", "c", "d"]);
-    expect(all).toMatchObject({ nextOffset: 4, highWatermark: 4, leaderEpoch: 1 });
+    expect(all).toMatchObject({ nextOffset: 4, bounds: { highWatermark: 4, leaderEpoch: 1 } });
     const least = await harness.replica.read({ maxBytes: 1, offset: 2 });
     expect(values(least.batches)).toEqual(["c"]);
+    expect([all.hasMore, least.hasMore]).toEqual([false, true]);
+    expect(least.bounds).toBe(all.bounds);
   });
 
   it("never returns uncommitted records, from memory or from disk", async () => {

@@ -23,7 +23,9 @@ describe("deleting records", () => {
     await expect(Promise.resolve().then(() => replica.read({ offset: 2, maxBytes: 1 })))
       .rejects //
       .toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
-    expect(await replica.read({ offset: 3, maxBytes: 1 })).toMatchObject({ logStartOffset: 3 });
+    expect(await replica.read({ offset: 3, maxBytes: 1 })).toMatchObject({
+      bounds: { logStartOffset: 3 },
+    });
   });
 
   it("can delete everything, and answers at once when that is gone", async () => {

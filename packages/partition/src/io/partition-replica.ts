@@ -28,6 +28,7 @@ import type {
   FetchResult,
   ListedOffset,
   OffsetTarget,
+  PartitionBounds,
   PartitionStatus,
   PartitionService,
   ProduceRequest,
@@ -146,6 +147,10 @@ export class PartitionReplica implements PartitionService, GroupListener {
 
   get logEndOffset(): number {
     return this.#state.log.nextOffset;
+  }
+
+  get bounds(): PartitionBounds {
+    return this.#reader.bounds;
   }
 
   produce(request: ProduceRequest): Promise<ProduceResult> {

@@ -9,6 +9,7 @@ import type {
   FetchResult,
   ListedOffset,
   OffsetTarget,
+  PartitionBounds,
   PartitionReadRequest,
 } from "../ports/partition-service.ts";
 import type { Deadlines } from "./deadlines.ts";
@@ -28,6 +29,7 @@ export class Reader {
   readonly #deadlines: Deadlines;
   readonly #limits: PartitionLimits;
   readonly #waiters: FetchWaiters;
+  #bounds: PartitionBounds | undefined;
 
   constructor(options: {
     readonly state: ReplicaProgress;
@@ -46,6 +48,22 @@ export class Reader {
     return this.#waiters.count;
   }
 
+  /** One object for all reads until a bound moves. */
+  get bounds(): PartitionBounds {
+    const { log, highWatermark, replication } = this.#state;
+    const { logStartOffset, tombstonesRemovedBelow } = log;
+    const leaderEpoch = replication.term;
+    const last = this.#bounds;
+    const isCurrent =
+      last?.highWatermark === highWatermark &&
+      last.logStartOffset === logStartOffset &&
+      last.leaderEpoch === leaderEpoch &&
+      last.tombstonesRemovedBelow === tombstonesRemovedBelow;
+    if (isCurrent) return last;
+    this.#bounds = { highWatermark, logStartOffset, leaderEpoch, tombstonesRemovedBelow };
+    return this.#bounds;
+  }
+
   /** Waits up to `maxWaitMs` until `minBytes` can be read. Used by unary fetches. */
   async fetch(request: FetchRequest): Promise<FetchResult> {
     const deadlineMs = this.#clock.monotonicMs() + request.maxWaitMs;
@@ -53,9 +71,8 @@ export class Reader {
       const committedBytes = this.#state.committedBytes;
       const result = await this.read(request);
       const waitMs = deadlineMs - this.#clock.monotonicMs();
-      // A read that ended below the high watermark hit a size limit, so waiting would not help.
-      const hasMore = result.nextOffset < result.highWatermark;
-      if (result.bytes >= request.minBytes || hasMore || waitMs <= 0) return result;
+      // A read that left something hit a size limit, so waiting would not help.
+      if (result.bytes >= request.minBytes || result.hasMore || waitMs <= 0) return result;
       const missingBytes = Math.max(1, request.minBytes - result.bytes);
       const targetBytes = committedBytes + missingBytes;
       const { signal } = request;
@@ -194,15 +211,14 @@ export class Reader {
       readonly release?: () => void;
     },
   ): FetchResult {
-    const { log, highWatermark, replication } = this.#state;
+    const { bounds } = this;
+    const nextOffset = Math.max(request.offset, read.nextOffset);
     return {
       batches: read.batches,
       bytes: read.bytes,
-      nextOffset: Math.max(request.offset, read.nextOffset),
-      highWatermark,
-      logStartOffset: log.logStartOffset,
-      leaderEpoch: replication.term,
-      tombstonesRemovedBelow: log.tombstonesRemovedBelow,
+      nextOffset,
+      hasMore: nextOffset < bounds.highWatermark,
+      bounds,
       ...(read.release !== undefined && { release: read.release }),
     };
   }

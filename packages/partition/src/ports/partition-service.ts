@@ -13,6 +13,8 @@ export interface PartitionService {
   readonly highWatermark: number;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
+  /** What a read would report now. */
+  readonly bounds: PartitionBounds;
   produce(request: ProduceRequest): Promise<ProduceResult>;
   /** Waits up to `maxWaitMs` for `minBytes`, then returns the available batches, if any. */
   fetch(request: FetchRequest): Promise<FetchResult>;
@@ -89,17 +91,25 @@ export interface FetchRequest extends PartitionReadRequest {
   readonly signal?: AbortSignal;
 }
 
+/** Where a partition begins and ends for its readers. */
+export interface PartitionBounds {
+  readonly highWatermark: number;
+  readonly logStartOffset: number;
+  readonly leaderEpoch: number;
+  /** Offset after the last tombstone that compaction has removed. */
+  readonly tombstonesRemovedBelow?: number | undefined;
+}
+
 export interface FetchResult {
   /** Whole batches in order. The first one may begin below the requested offset. */
   readonly batches: readonly Uint8Array[];
   readonly bytes: number;
   /** Offset after the last batch. Without one: the requested offset, or the end of its hole. */
   readonly nextOffset: number;
-  readonly highWatermark: number;
-  readonly logStartOffset: number;
-  readonly leaderEpoch: number;
-  /** Offset after the last tombstone that compaction had removed when the read ended. */
-  readonly tombstonesRemovedBelow?: number | undefined;
+  /** Whether a read at `nextOffset` would get further without waiting. */
+  readonly hasMore: boolean;
+  /** As of the end of the read. */
+  readonly bounds: PartitionBounds;
   /**
    * Returns the memory of the batches to the pool; the batches must not be used afterwards. Calling
    * it is optional. Absent when other readers share the memory.

@@ -332,11 +332,11 @@ export class ConsumeSession {
       this.#enqueue(subscription);
       return;
     }
-    const { batches, bytes, nextOffset, highWatermark, logStartOffset, leaderEpoch } = result;
+    const { batches, bytes, nextOffset, hasMore, bounds, release } = result;
     // A read of a compacted partition can pass offsets without finding a batch.
     const hasAdvanced = nextOffset > subscription.offset;
     subscription.offset = nextOffset;
-    if (hasAdvanced && nextOffset < highWatermark) this.#enqueue(subscription);
+    if (hasAdvanced && hasMore) this.#enqueue(subscription);
     // The first push after a subscribe or seek is sent even when empty: it announces the
     // partition's start and end.
     if (!hasAdvanced && subscription.isAnnounced) return;
@@ -346,17 +346,7 @@ export class ConsumeSession {
     this.#quotas.charge(this.#principal, "fetch", bytes);
     if (bytes > 0) this.#quotaPause.beginIfDue();
     this.#metrics.fetched(batches.length, bytes);
-    this.#pushes.push({
-      id: subscription.id,
-      generation,
-      batches,
-      nextOffset,
-      highWatermark,
-      logStartOffset,
-      leaderEpoch,
-      tombstonesRemovedBelow: result.tombstonesRemovedBelow,
-      release: result.release,
-    });
+    this.#pushes.push({ id: subscription.id, generation, batches, nextOffset, bounds, release });
   }
 
   #fail(subscription: PartitionSubscription, generation: number, error: unknown): void {

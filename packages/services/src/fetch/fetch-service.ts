@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type { FetchResult } from "@stratalog/partition";
+import type { FetchResult, PartitionBounds } from "@stratalog/partition";
 import {
   endOffsetOf,
   FIRST_COMPRESSIONS,
@@ -29,9 +29,7 @@ export interface FetchedRecords {
   readonly records: readonly RecordView[];
   /** Offset for the next request. */
   readonly nextOffset: number;
-  readonly highWatermark: number;
-  readonly logStartOffset: number;
-  readonly leaderEpoch: number;
+  readonly bounds: PartitionBounds;
 }
 
 /**
@@ -111,14 +109,13 @@ export class FetchService {
  * otherwise the earlier records are returned, and the next request meets the error.
  */
 function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
-  const { highWatermark, logStartOffset, leaderEpoch } = result;
-  const bounds = { highWatermark, logStartOffset, leaderEpoch };
+  const { bounds } = result;
   const records: RecordView[] = [];
   let answerBytes = 0;
   for (const batch of result.batches) {
     const opened = openBatch(batch, { maxDecompressedBytes: DECOMPRESSED_BYTES_MAX });
     if (!opened.ok) {
-      if (records.length > 0) return { records, nextOffset: nextAfter(records), ...bounds };
+      if (records.length > 0) return { records, nextOffset: nextAfter(records), bounds };
       throw new CodedError(opened.code, opened.message, { details: { offset: request.offset } });
     }
     const { cursor } = opened;
@@ -128,14 +125,14 @@ function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
       answerBytes += cursor.payloadBytes + RECORD_OVERHEAD_BYTES;
       const isFull = records.length >= request.maxRecords || answerBytes > ANSWER_BYTES_MAX;
       if (isFull && records.length > 0) {
-        return { records, nextOffset: nextAfter(records), ...bounds };
+        return { records, nextOffset: nextAfter(records), bounds };
       }
       records.push(cursor.view());
     }
     // A valid checksum does not prove that the records are well formed. Malformed records are
     // reported, not skipped.
     if (!cursor.isCorrupt) continue;
-    if (records.length > 0) return { records, nextOffset: nextAfter(records), ...bounds };
+    if (records.length > 0) return { records, nextOffset: nextAfter(records), bounds };
     const nextOffset = endOffsetOf(batch, 0);
     throw new CodedError(
       "CORRUPT_BATCH",
@@ -143,7 +140,7 @@ function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
       { details: { offset: request.offset, nextOffset } },
     );
   }
-  return { records, nextOffset: result.nextOffset, ...bounds };
+  return { records, nextOffset: result.nextOffset, bounds };
 }
 
 function nextAfter(records: readonly RecordView[]): number {

@@ -153,7 +153,9 @@ describe("a poll of several partitions", () => {
       want(partition);
     }
     const [, second] = await session.poll({ ...limits, maxBytes: 10 }, "all");
-    expect(second).toMatchObject({ result: { bytes: 0, highWatermark: 1, logStartOffset: 0 } });
+    expect(second).toMatchObject({
+      result: { bytes: 0, bounds: { highWatermark: 1, logStartOffset: 0 } },
+    });
   });
 
   it("listens to no further partition when it is closed during a read", async () => {

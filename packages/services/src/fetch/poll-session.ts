@@ -24,9 +24,10 @@ export interface PolledPartition extends PolledPlace {
   readonly leaderEpoch?: number;
 }
 
+type Answer = { readonly result: Omit<FetchResult, "hasMore"> } | { readonly error: CodedError };
+
 /** Batches of one partition, possibly none, or its error. */
-export type PolledResult = PolledPartition &
-  ({ readonly result: FetchResult } | { readonly error: CodedError });
+export type PolledResult = PolledPartition & Answer;
 
 /** Limits of one poll, over all partitions. */
 export interface PollLimits {
@@ -167,7 +168,7 @@ export class PollSession {
       if ("error" in outcome) {
         isEnough = true;
       } else {
-        const { bytes, nextOffset, highWatermark, release } = outcome.result;
+        const { bytes, hasMore, release } = outcome.result;
         if (this.#readBytes > 0 && this.#readBytes + bytes > maxBytes) {
           // Only the poll's first batch may exceed `maxBytes`, so this read waits for the next
           // poll.
@@ -178,7 +179,7 @@ export class PollSession {
         this.#readBytes += bytes;
         // The read stopped at a byte limit, so waiting adds nothing to it. A client with a backlog
         // could otherwise wait for `minBytes` in every poll.
-        if (bytes > 0 && nextOffset < highWatermark) isEnough = true;
+        if (bytes > 0 && hasMore) isEnough = true;
       }
       this.#outcomes.set(entry, outcome);
     }
@@ -239,11 +240,11 @@ export class PollSession {
    * For a partition that was not read in this poll: its start and end, from which clients compute
    * their lag.
    */
-  #boundsOf(entry: Entry): Outcome {
+  #boundsOf(entry: Entry): Answer {
     try {
-      const { highWatermark, logStartOffset, leaderEpoch } = this.#replicaOf(entry);
-      const nothing = { batches: NO_BATCHES, bytes: 0, nextOffset: entry.partition.offset };
-      return { result: { ...nothing, highWatermark, logStartOffset, leaderEpoch } };
+      const { bounds } = this.#replicaOf(entry);
+      const nextOffset = entry.partition.offset;
+      return { result: { batches: NO_BATCHES, bytes: 0, nextOffset, bounds } };
     } catch (error) {
       return { error: CodedError.from(error) };
     }
@@ -257,7 +258,8 @@ export class PollSession {
       if ("error" in outcome) {
         metrics.fetchFailed(outcome.error.code);
       } else {
-        const { batches, bytes, highWatermark } = outcome.result;
+        const { batches, bytes, bounds } = outcome.result;
+        const { highWatermark } = bounds;
         if (answer === "changed" && bytes === 0 && highWatermark === entry.reportedHighWatermark) {
           continue;
         }

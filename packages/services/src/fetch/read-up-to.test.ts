@@ -14,7 +14,12 @@ test.each([
       if (bytes === undefined) return Promise.reject(new Error("damaged"));
       const bounds = { highWatermark: sizes.length, logStartOffset: 0, leaderEpoch: 1 };
       const block = { batches: [new Uint8Array(bytes)], bytes, nextOffset: offset + 1 };
-      return Promise.resolve({ ...bounds, ...block, release: () => void releasedCount++ });
+      return Promise.resolve({
+        ...block,
+        bounds,
+        hasMore: offset + 1 < sizes.length,
+        release: () => void releasedCount++,
+      });
     },
   };
   const result = await readUpTo(replica, { offset: 0, maxBytes: 100 });

@@ -19,8 +19,8 @@ async function topUp(replica: Reader, request: Read, first: FetchResult): Promis
   for (;;) {
     const leftBytes = request.maxBytes - result.bytes;
     // Stops when the first read found nothing, when another block of the first one's size would not
-    // fit, or when all committed records are read.
-    if (first.bytes === 0 || leftBytes < first.bytes || result.nextOffset >= result.highWatermark) {
+    // fit, or when nothing is left to read.
+    if (first.bytes === 0 || leftBytes < first.bytes || !result.hasMore) {
       return result;
     }
     let next: FetchResult;

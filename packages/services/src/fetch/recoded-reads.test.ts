@@ -79,6 +79,7 @@ describe("reads for clients that do not know every codec", () => {
       const result = await reads.read(replica, { ...first, offset, maxBytes: 10_000 });
       const [last = 0] = result.batches.map((batch) => batch.length).slice(-1);
       expect(result.bytes - last).toBeLessThan(10_000);
+      expect(result.hasMore).toBe(result.nextOffset < replica.highWatermark);
       values.push(...valuesOf(result.batches));
       offset = result.nextOffset;
     }

@@ -88,7 +88,8 @@ export class RecodedReads {
       // Recoding can enlarge batches, so fewer may fit in `maxBytes` than were read.
       if (bytes >= request.maxBytes || nextOffset < endOffsetOf(batch, 0)) break;
     }
-    return { ...result, batches, bytes, nextOffset };
+    const hasMore = result.hasMore || nextOffset < result.nextOffset;
+    return { ...result, batches, bytes, nextOffset, hasMore };
   }
 
   async #readable(batch: Uint8Array, request: RecodedRead): Promise<DenseBatches> {

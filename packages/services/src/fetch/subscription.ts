@@ -1,4 +1,4 @@
-import type { PartitionService } from "@stratalog/partition";
+import type { PartitionBounds, PartitionService } from "@stratalog/partition";
 
 /** One partition of a consume stream. Only its session changes it. */
 export interface PartitionSubscription {
@@ -42,10 +42,7 @@ export type ConsumePush =
       readonly generation: number;
       readonly batches: readonly Uint8Array[];
       readonly nextOffset: number;
-      readonly highWatermark: number;
-      readonly logStartOffset: number;
-      readonly leaderEpoch: number;
-      readonly tombstonesRemovedBelow?: number | undefined;
+      readonly bounds: PartitionBounds;
       /** Called once the batches were copied; see `FetchResult`. */
       readonly release?: (() => void) | undefined;
     }

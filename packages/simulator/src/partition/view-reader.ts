@@ -84,7 +84,7 @@ export class ViewReader {
     }
   }
 
-  #take(view: View, { batches, nextOffset, highWatermark }: FetchResult): void {
+  #take(view: View, { batches, nextOffset, hasMore }: FetchResult): void {
     for (const batch of batches) {
       const records = this.#compaction.ledger.checkedRecords(batch);
       must(records.length > 0, `readers get no empty batch: offset ${view.offset}`);
@@ -93,7 +93,7 @@ export class ViewReader {
     }
     view.offset = nextOffset;
     this.#compare(view);
-    if (nextOffset >= highWatermark) this.#view = undefined;
+    if (!hasMore) this.#view = undefined;
   }
 
   /** Compares the keys whose last record the reader has passed. */

@@ -130,10 +130,8 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
       const error = toWireError(localized(this.#environment, push.error));
       return { subscription, generation, error };
     }
-    const { batches, nextOffset, highWatermark, logStartOffset, leaderEpoch } = push;
-    const bounds = { nextOffset, highWatermark, logStartOffset, leaderEpoch };
-    const { tombstonesRemovedBelow } = push;
-    return { subscription, generation, batches, tombstonesRemovedBelow, ...bounds };
+    const { batches, nextOffset, bounds } = push;
+    return { subscription, generation, batches, nextOffset, ...bounds };
   }
 }
 

@@ -42,11 +42,13 @@ export function fetchMethods(
   return {
     consume: stream((open: OpenStream<ConsumeResponse>) => new ConsumeCall(environment, open)),
     fetch: unary(async (request, call) => {
+      const asked = recordsFetch(request, call);
       if (request.wholeBatches) {
-        return await fetch.fetchBatches(recordsFetch(request, call), call.principal);
+        const { batches, nextOffset, bounds } = await fetch.fetchBatches(asked, call.principal);
+        return { batches, nextOffset, ...bounds };
       }
-      const fetched = await fetch.fetchRecords(recordsFetch(request, call), call.principal);
-      return { ...fetched, records: fetched.records.map(recordToWire) };
+      const { records, nextOffset, bounds } = await fetch.fetchRecords(asked, call.principal);
+      return { records: records.map(recordToWire), nextOffset, ...bounds };
     }),
     listOffsets: unary(async ({ queries }, call) => {
       checkCount(queries, QUERIES);

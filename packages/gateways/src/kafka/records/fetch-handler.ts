@@ -75,7 +75,8 @@ function byTopic(
 
 function partitionToWire(result: PolledResult, isCommitted: boolean, call: KafkaCall): Partition {
   if ("error" in result) return failedPartition(result, errorOf(result, result.error, call));
-  const { batches, highWatermark, logStartOffset, release } = result.result;
+  const { batches, bounds, release } = result.result;
+  const { highWatermark, logStartOffset } = bounds;
   if (release !== undefined) call.onSent(release);
   if (
     call.version < ZSTD_SINCE &&
