@@ -29,6 +29,13 @@ export class GroupLog {
   readonly #times: TimeFinder;
   readonly #context: SegmentContext;
   readonly #onDamage: (reason: string) => void;
+  /**
+   * Frames from this index on stay even below the log start, because no snapshot covers them yet.
+   * It is not stored. So a log that was just opened removes nothing below its start until its owner
+   * has set `appliedIndex` or the log start.
+   */
+  keptFromIndex = Number.POSITIVE_INFINITY;
+  #isStartSet = false;
 
   constructor(parts: {
     readonly descriptor: GroupDescriptor;
@@ -189,6 +196,7 @@ export class GroupLog {
   setLogStart(offset: number): void {
     const { nextOffset } = this.#state.shape;
     assert(offset <= nextOffset, () => `log start ${offset} above the end ${nextOffset}`);
+    this.#isStartSet = true;
     if (offset <= this.#state.logStartOffset) return;
     this.#state.logStartOffset = offset;
     this.#writer.factsChanged();
@@ -209,6 +217,8 @@ export class GroupLog {
   /** Removes segments that are no longer needed from the log. The newest one always stays. */
   removeDroppable(): void {
     const { logStartOffset, droppableIndex, flushedIndex, hardState, appliedIndex } = this.#state;
+    const hasOwner = this.#isStartSet || Number.isFinite(appliedIndex);
+    const keptFromIndex = hasOwner ? this.keptFromIndex : 0;
     let first: SegmentFacts | undefined;
     const segments = this.#segments.list;
     for (let at = 0; at + 1 < segments.length; at++) {
@@ -219,7 +229,7 @@ export class GroupLog {
       // A segment without records has no offset below the log start. Its commands are removed by
       // `dropPrefix` only.
       const isBelowStart = nextOffset <= logStartOffset && baseOffset < logStartOffset;
-      const isUnwanted = isBelowStart || lastIndex <= droppableIndex;
+      const isUnwanted = (isBelowStart && lastIndex < keptFromIndex) || lastIndex <= droppableIndex;
       if (!isSafe || !isUnwanted) break;
       // A configuration frame is the only record of a change until its membership is stored.
       if (lastIndex >= this.#writer.unappliedConfigIndex) break;

@@ -316,6 +316,25 @@ describe("reads", () => {
     expect(recovered.logStartOffset).toBe(9);
     expect(await offsetsOf(recovered, 9)).toEqual(range(8, 20));
   });
+
+  test("below the log start leave the frames that its owner keeps, also before it is back", async () => {
+    const fixture = await StoreFixture.open({ flushBytes: 100, segmentBytes: 600 });
+    const group = await fixture.group(1);
+    await fixture.appendData(group, 10, 200);
+    await fixture.time.advanceAsync(500);
+    const log = fixture.store.view(group);
+    log.keptFromIndex = 1;
+    log.setLogStart(19);
+    await fixture.store.checkpoint();
+    const { store } = await fixture.restart();
+    await store.checkpoint();
+    const reopened = store.view(group);
+    expect([reopened.logStartOffset, reopened.firstIndex]).toEqual([19, 1]);
+    Object.assign(reopened, { appliedIndex: 10, keptFromIndex: 6 });
+    await store.checkpoint();
+    expect(reopened.firstIndex).toBeGreaterThan(1);
+    expect(reopened.firstIndex).toBeLessThanOrEqual(6);
+  });
 });
 
 describe("a dropped prefix", () => {
