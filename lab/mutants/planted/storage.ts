@@ -273,15 +273,39 @@ const ROWS: readonly Row[] = [
   ],
   [
     "a clock that jumps forgets the producers",
-    "partition/src/io/partition-replica.ts",
+    "partition/src/io/parts/producers.ts",
     "    return Math.floor(this.#steadyStartMs + this.#clock.monotonicMs());\n",
     "    return this.#clock.wallMs();\n",
   ],
   [
     "a snapshot has times that cannot be read again",
-    "partition/src/io/partition-replica.ts",
+    "partition/src/io/parts/producers.ts",
     "    return Math.floor(this.#steadyStartMs + this.#clock.monotonicMs());\n",
     "    return this.#steadyStartMs + this.#clock.monotonicMs();\n",
+  ],
+  [
+    "a part applies a command that its snapshot has",
+    "partition/src/io/parts/part-set.ts",
+    "slot.index = saved?.index ?? index;",
+    "slot.index = index;",
+  ],
+  [
+    "a changed chunk of a part is not written",
+    "partition/src/io/parts/part-store.ts",
+    "this.#chunks.get(key) !== value",
+    "!this.#chunks.has(key)",
+  ],
+  [
+    "a copy gets no keyed part",
+    "partition/src/io/parts/part-set.ts",
+    "      parts: this.#keyedSnapshots(end),\n",
+    "",
+  ],
+  [
+    "segments go whose commands no snapshot covers",
+    "log-store/src/io/group-log.ts",
+    "(isBelowStart && lastIndex < keptFromIndex)",
+    "isBelowStart",
   ],
   [
     "segments go whose commands are still to be applied",

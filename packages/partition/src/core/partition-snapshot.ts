@@ -1,6 +1,9 @@
-import { decodeJson, encodeJson, shape } from "@stratalog/base";
+import { decodeJson, encodeBase64, encodeJson, shape } from "@stratalog/base";
 import { REMEMBERED_BATCHES } from "./producer-history.ts";
 import type { ProducerEntry } from "./producer-table.ts";
+
+// Every platform has it, but the ES library does not declare it.
+declare const atob: (base64: string) => string;
 
 /**
  * All state that a replica derives from its log. A restart loads it and replays only the frames
@@ -11,6 +14,17 @@ export interface PartitionSnapshot {
   readonly nextOffset: number;
   readonly logStartOffset: number;
   readonly producers: readonly (readonly [producerId: number, entry: ProducerEntry])[];
+  /** The keyed parts that have state, by name; undefined when there is none. */
+  readonly parts?: ReadonlyMap<string, PartSnapshot> | undefined;
+}
+
+/** The state of a keyed part, in named pieces. */
+export type Chunks = ReadonlyMap<string, Uint8Array>;
+
+/** A keyed part as of the frame at `index`, which may be above the snapshot's own index. */
+export interface PartSnapshot {
+  readonly index: number;
+  readonly chunks: Chunks;
 }
 
 /** The last frame that a snapshot covers. */
@@ -19,7 +33,7 @@ export type SnapshotEnd = Pick<PartitionSnapshot, "index" | "nextOffset">;
 const counter = shape.integer(0);
 
 const snapshotShape = shape.object({
-  version: shape.version(1),
+  version: shape.version(2),
   index: counter,
   nextOffset: counter,
   logStartOffset: counter,
@@ -40,42 +54,107 @@ const snapshotShape = shape.object({
   ),
 });
 
+const versionShape = shape.object({ version: shape.version(1) });
+
+const keyedShape = shape.object({
+  parts: shape.list(
+    shape.exact({
+      name: shape.text,
+      index: counter,
+      chunks: shape.list(shape.exact({ name: shape.text, base64: shape.optional(shape.text) })),
+    }),
+  ),
+});
+
+/** Finds a chunk that a snapshot only names. */
+type ChunkSource = (part: string, name: string) => Uint8Array | undefined;
+
 /**
  * Snapshots are JSON: they are small (a few hundred bytes per producer), and operators can read
- * them.
+ * them. One with keyed parts has version 2, which a build without them refuses. Its chunks are
+ * "inline" on the way to another replica, and only "named" beside keys of their own.
  */
-export function encodePartitionSnapshot(snapshot: PartitionSnapshot): Uint8Array {
+export function encodePartitionSnapshot(
+  snapshot: PartitionSnapshot,
+  form: "inline" | "named" = "inline",
+): Uint8Array {
+  const { index, nextOffset, logStartOffset } = snapshot;
   const producers = snapshot.producers.map(([id, { history, seenWallMs }]) => ({
     id,
     epoch: history.epoch,
     seenWallMs,
     batches: history.batches,
   }));
-  return encodeJson({ ...snapshot, version: 1, producers });
-}
-
-/** Decodes a snapshot; "later" when a later release wrote it, undefined when it is invalid. */
-export function decodePartitionSnapshot(
-  bytes: Uint8Array,
-): PartitionSnapshot | "later" | undefined {
-  const decoding = decodeJson(bytes, snapshotShape);
-  if (!decoding.ok) return decoding.isLater === true ? "later" : undefined;
-  const { index, nextOffset, logStartOffset } = decoding.value;
-  const producers: (readonly [number, ProducerEntry])[] = [];
-  for (const { id, epoch, seenWallMs, batches } of decoding.value.producers) {
-    if (batches.length > REMEMBERED_BATCHES) return undefined;
-    producers.push([id, { history: { epoch, batches }, seenWallMs }]);
-  }
-  return { index, nextOffset, logStartOffset, producers };
+  const common = { index, nextOffset, logStartOffset, producers };
+  if (snapshot.parts === undefined) return encodeJson({ ...common, version: 1 });
+  const parts = [...snapshot.parts].map(([part, saved]) => ({
+    name: part,
+    index: saved.index,
+    chunks: [...saved.chunks].map(([name, chunk]) =>
+      form === "named" ? { name } : { name, base64: encodeBase64(chunk) },
+    ),
+  }));
+  return encodeJson({ ...common, version: 2, parts });
 }
 
 /**
- * Whether a replay can continue from the snapshot: the log must have every entry after it. A gap is
- * allowed if it held no records, because only records change the state of producers.
+ * Decodes a snapshot; "later" when a later release wrote it, undefined when it is invalid. A replay
+ * cannot always rebuild keyed parts, so a snapshot above version 1 is never just invalid.
+ */
+export function decodePartitionSnapshot(
+  bytes: Uint8Array,
+  storedChunk: ChunkSource = () => undefined,
+): PartitionSnapshot | "later" | undefined {
+  const decoding = decodeJson(bytes, snapshotShape);
+  if (!decoding.ok) {
+    const version = decodeJson(bytes, versionShape);
+    return !version.ok && version.isLater === true ? "later" : undefined;
+  }
+  const { version, index, nextOffset, logStartOffset } = decoding.value;
+  const producers: (readonly [number, ProducerEntry])[] = [];
+  for (const { id, epoch, seenWallMs, batches } of decoding.value.producers) {
+    if (batches.length > REMEMBERED_BATCHES) return version === 1 ? undefined : "later";
+    producers.push([id, { history: { epoch, batches }, seenWallMs }]);
+  }
+  const common = { index, nextOffset, logStartOffset, producers };
+  if (version === 1) return common;
+  const parts = decodeParts(bytes, storedChunk);
+  return parts === undefined ? "later" : { ...common, parts };
+}
+
+function decodeParts(bytes: Uint8Array, storedChunk: ChunkSource): PartitionSnapshot["parts"] {
+  const decoding = decodeJson(bytes, keyedShape);
+  if (!decoding.ok) return undefined;
+  const parts = new Map<string, PartSnapshot>();
+  for (const part of decoding.value.parts) {
+    const chunks = new Map<string, Uint8Array>();
+    for (const { name, base64 } of part.chunks) {
+      const chunk = base64 === undefined ? storedChunk(part.name, name) : decodeBase64(base64);
+      if (chunk === undefined) return undefined;
+      chunks.set(name, chunk);
+    }
+    parts.set(part.name, { index: part.index, chunks });
+  }
+  return parts;
+}
+
+function decodeBase64(text: string): Uint8Array | undefined {
+  try {
+    return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+  } catch {
+    // `atob` throws only for malformed text.
+    return undefined;
+  }
+}
+
+/**
+ * Whether a replay can continue from the snapshot: the log must have every entry after its index.
+ * Without keyed parts, as the first two releases left it, entries of no records may be missing:
+ * only records change producers, and the log has its own start.
  */
 export function reachesLog(
-  { index, nextOffset }: PartitionSnapshot,
+  { index, nextOffset, parts }: PartitionSnapshot,
   log: { readonly firstIndex: number; readonly logStartOffset: number },
 ): boolean {
-  return index >= log.firstIndex - 1 || nextOffset >= log.logStartOffset;
+  return index >= log.firstIndex - 1 || (parts === undefined && nextOffset >= log.logStartOffset);
 }

@@ -138,7 +138,6 @@ export class Appender {
 
   /** Leadership ended, or the replica is closing. */
   loseLeadership(): void {
-    this.#producers.dropProposed();
     this.#queue.loseAll();
     this.#delayed.wake();
   }

@@ -5,7 +5,8 @@ import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
 import type { ReplicaLog } from "../ports/replica-log.ts";
 import type { StoragePressure } from "./appender.ts";
 import type { Deadlines } from "./deadlines.ts";
-import type { SnapshotPlace } from "./snapshot-keeper.ts";
+import type { PartFactory } from "./parts/part.ts";
+import type { SnapshotPlace } from "./parts/part-store.ts";
 
 export interface PartitionReplicaOptions {
   readonly topic: string;
@@ -17,7 +18,9 @@ export interface PartitionReplicaOptions {
   readonly logger: Logger;
   readonly config: PartitionConfig;
   readonly limits?: Partial<PartitionLimits>;
-  /** Stores snapshots of the producer state. Without it a restart replays the whole log. */
+  /** The parts besides producers and log start. Every replica of a partition needs the same. */
+  readonly parts?: readonly PartFactory[];
+  /** Stores snapshots of the parts. Without it a restart replays the whole log. */
   readonly snapshots?: SnapshotPlace;
   /**
    * Whether the storage is too full or too slow for more records. Called before each append;

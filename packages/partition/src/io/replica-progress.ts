@@ -3,10 +3,10 @@ import type { Replication } from "@stratalog/raft-host";
 import type { ReplicaLog } from "../ports/replica-log.ts";
 
 /**
- * State that the parts of one replica share.
+ * State that the write path, the read path and the parts of one replica share.
  *
- * Invariants: highWatermark ≤ the end of the log, and ≤ appliedEndOffset. Neither these nor
- * appliedIndex ever decrease.
+ * Invariants: highWatermark ≤ the end of the log, and ≤ appliedEndOffset. It never decreases;
+ * appliedIndex and appliedEndOffset do so only in `restartAt`.
  */
 export class ReplicaProgress {
   readonly topic: string;
@@ -70,7 +70,7 @@ export class ReplicaProgress {
   }
 
   /**
-   * Index of the last entry that the producer table and the offsets here reflect. After a restart
+   * Index of the last entry that the parts and the offsets here reflect. After a restart
    * it may be ahead of `log.appliedIndex`, the last entry that Raft has delivered.
    */
   get appliedIndex(): number {
@@ -80,6 +80,24 @@ export class ReplicaProgress {
   /** End offset after that entry. */
   get appliedEndOffset(): number {
     return this.#appliedEndOffset;
+  }
+
+  /** Raises the log start to that of the stored snapshot. */
+  restoreLogStart(offset: number): void {
+    const { log } = this;
+    log.setLogStart(Math.min(offset, log.nextOffset));
+    // An old log has nothing committed but what lies below its start.
+    if (log.lastIndex < this.#appliedIndex) this.#highWatermark = log.logStartOffset;
+  }
+
+  /**
+   * The parts now hold a leader's snapshot. It may be older than one that was stored before a crash
+   * and never replaced the log.
+   */
+  restartAt(index: number, endOffset: number): void {
+    this.#appliedIndex = index;
+    this.#appliedEndOffset = endOffset;
+    this.advance(index, endOffset);
   }
 
   /**

@@ -21,6 +21,8 @@ export interface ReplicaLog {
   readonly agreedCleanOffset?: number;
   /** Set by the replica: the last applied index. The log keeps all entries above it. */
   appliedIndex: number;
+  /** Set by the replica: entries from this index on stay, even below the log start. */
+  keptFromIndex: number;
   /** Bytes on disk and in memory. */
   readonly sizeBytes: number;
   /**

@@ -12,6 +12,7 @@ export class MemoryLog implements ReplicaLog {
   readonly hardState = { commit: 0 };
   logStartOffset = 0;
   appliedIndex = 0;
+  keptFromIndex = Number.POSITIVE_INFINITY;
   /** "later" makes reads asynchronous, as reads from a disk are. */
   readMode: "now" | "later" = "now";
   /** Result of `segments`. */
@@ -51,6 +52,14 @@ export class MemoryLog implements ReplicaLog {
   dropBelow(index: number): void {
     this.frames.splice(0, index - this.firstIndex);
     this.firstIndex = index;
+  }
+
+  /** Replaces the log with an empty one that continues a leader's snapshot. */
+  restartAfter(end: { readonly index: number; readonly nextOffset: number }): void {
+    this.dropBelow(end.index + 1);
+    this.frames.length = 0;
+    this.logStartOffset = end.nextOffset;
+    this.hardState.commit = end.index;
   }
 
   setLogStart(offset: number): void {

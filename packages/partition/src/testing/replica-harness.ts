@@ -4,7 +4,8 @@ import { BatchBuilder, type Compression } from "@stratalog/record-batch";
 import type { StoragePressure } from "../io/appender.ts";
 import { Deadlines } from "../io/deadlines.ts";
 import { PartitionReplica } from "../io/partition-replica.ts";
-import type { SnapshotPlace } from "../io/snapshot-keeper.ts";
+import type { PartFactory } from "../io/parts/part.ts";
+import type { SnapshotPlace } from "../io/parts/part-store.ts";
 import {
   PARTITION_CONFIG_DEFAULTS,
   type PartitionConfig,
@@ -24,6 +25,7 @@ export interface ReplicaHarness {
 export interface HarnessOptions {
   readonly log?: MemoryLog;
   readonly snapshots?: SnapshotPlace;
+  readonly parts?: readonly PartFactory[];
   readonly limits?: Partial<PartitionLimits>;
   readonly config?: Partial<PartitionConfig>;
   readonly pressure?: () => StoragePressure;
@@ -43,6 +45,7 @@ export async function openReplica(options: HarnessOptions = {}): Promise<Replica
     deadlines: new Deadlines(time, time),
     logger: silentLogger,
     config: { ...PARTITION_CONFIG_DEFAULTS, ...options.config },
+    parts: options.parts ?? [],
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.pressure === undefined ? {} : { pressure: options.pressure }),
     ...(options.compressions === undefined ? {} : { compressions: options.compressions }),

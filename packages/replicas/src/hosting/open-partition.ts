@@ -1,6 +1,11 @@
 import type { Clock, GroupNumber, KeyValueStore, Logger, ReplicaIdentity } from "@stratalog/base";
 import { LEVEL, resolveTopicConfig, type TopicConfig, type TopicImage } from "@stratalog/metadata";
-import { type Deadlines, PartitionReplica, type StoragePressure } from "@stratalog/partition";
+import {
+  type Deadlines,
+  PartitionReplica,
+  PartStore,
+  type StoragePressure,
+} from "@stratalog/partition";
 import {
   BATCH_RECORDS_MAX,
   COMPRESSIONS,
@@ -95,7 +100,7 @@ export function snapshotKey(group: GroupNumber): string {
 
 /** Removes the snapshot of a replica that does not run. */
 export function forgetPartition(keyValue: KeyValueStore, group: GroupNumber): Promise<void> {
-  return keyValue.write([{ type: "delete", key: snapshotKey(group) }], { sync: false });
+  return PartStore.forget({ store: keyValue, key: snapshotKey(group) });
 }
 
 /** A topic's configuration: its own settings, then those of this broker, then the defaults. */

@@ -1,7 +1,8 @@
 import { type KeyValueStore, silentLogger } from "@stratalog/base";
 import { expect, it } from "vitest";
-import type { PartitionSnapshot } from "../core/partition-snapshot.ts";
+import type { PartitionSnapshot } from "../../core/partition-snapshot.ts";
 import { SnapshotKeeper } from "./snapshot-keeper.ts";
+import { PartStore } from "./part-store.ts";
 
 it("syncs the retry of a snapshot that had to be synced, and no later one", async () => {
   const syncs: boolean[] = [];
@@ -10,7 +11,8 @@ it("syncs the retry of a snapshot that had to be synced, and no later one", asyn
   };
   const place = { store: { write } as KeyValueStore, key: "snapshot" };
   const keeper = new SnapshotKeeper({
-    place,
+    store: new PartStore(place),
+    onStored: () => {},
     last: undefined,
     everyBytes: 100,
     everyFrames: 100,

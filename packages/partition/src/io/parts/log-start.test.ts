@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { openLeader, openReplica, type ReplicaHarness, testBatch } from "../testing/index.ts";
+import { openLeader, openReplica, type ReplicaHarness, testBatch } from "../../testing/index.ts";
 
 /** A leader with committed records at offsets 0 to 5, two in each batch, and their timestamps. */
 async function leaderWithRecords(): Promise<ReplicaHarness> {

@@ -1,11 +1,13 @@
-import { type Clock, CodedError, type Logger } from "@stratalog/base";
-import { encodePartitionCommand } from "../core/partition-command.ts";
-import { RetentionWatch } from "../core/retention-watch.ts";
-import type { PartitionConfig } from "../partition-config.ts";
-import type { RecordDeletion } from "../ports/partition-service.ts";
-import type { Deadlines } from "./deadlines.ts";
-import { checkLeader, notLeader, offsetOutOfRange, replicaClosed } from "./partition-errors.ts";
-import type { ReplicaProgress } from "./replica-progress.ts";
+import { type Clock, CodedError, type Logger, unreadable } from "@stratalog/base";
+import type { Frame } from "@stratalog/raft-host";
+import { decodePartitionCommand, encodePartitionCommand } from "../../core/partition-command.ts";
+import { RetentionWatch } from "../../core/retention-watch.ts";
+import type { PartitionConfig } from "../../partition-config.ts";
+import type { RecordDeletion } from "../../ports/partition-service.ts";
+import type { Deadlines } from "../deadlines.ts";
+import { checkLeader, notLeader, offsetOutOfRange, replicaClosed } from "../partition-errors.ts";
+import type { ReplicaProgress } from "../replica-progress.ts";
+import type { Part, PartContext } from "./part.ts";
 
 /** A call that waits until the log begins at its offset. */
 interface Waiter {
@@ -14,11 +16,20 @@ interface Waiter {
   onLost(): void;
 }
 
+/** What the log start has to do with the other parts. */
+interface OtherParts {
+  /** Infinity when no part needs a record. */
+  firstNeededOffset(): number;
+  /** The records below `offset` are deleted, and their files will go. */
+  onMoved(offset: number): void;
+}
+
 /**
- * Moves the log start (the first readable offset) of all replicas, through their Raft log: when
- * records have expired, and when a user deletes records.
+ * The part that moves the log start (the first readable offset) of all replicas, through their Raft
+ * log: when records have expired, and when a user deletes records. The log holds the offset.
  */
-export class LogStart {
+export class LogStart implements Part<number> {
+  readonly #others: OtherParts;
   readonly #state: ReplicaProgress;
   readonly #clock: Clock;
   readonly #deadlines: Deadlines;
@@ -28,16 +39,34 @@ export class LogStart {
   #expiredOffset = 0;
   #retention = new RetentionWatch();
 
-  constructor(options: {
-    readonly state: ReplicaProgress;
-    readonly clock: Clock;
-    readonly deadlines: Deadlines;
-    readonly logger: Logger;
-  }) {
-    this.#state = options.state;
-    this.#clock = options.clock;
-    this.#deadlines = options.deadlines;
-    this.#logger = options.logger;
+  constructor(context: PartContext, others: OtherParts) {
+    this.#state = context.state;
+    this.#clock = context.clock;
+    this.#deadlines = context.deadlines;
+    this.#logger = context.logger;
+    this.#others = others;
+  }
+
+  applyCommand(frame: Frame): void {
+    const command = decodePartitionCommand(frame.payload);
+    // A replica that skipped a command would differ from the others.
+    if (!command.ok) throw unreadable(`the command at index ${frame.index}`, command);
+    this.#move(command.value.offset);
+  }
+
+  save(): number {
+    return this.#state.log.logStartOffset;
+  }
+
+  /** The log start never decreases. */
+  restore(offset: number | undefined): void {
+    if (offset !== undefined) this.#state.restoreLogStart(offset);
+  }
+
+  dropProposed(): void {
+    this.#expiredOffset = 0;
+    this.#retention = new RetentionWatch();
+    for (const waiter of this.#waiters) waiter.onLost();
   }
 
   /**
@@ -63,17 +92,19 @@ export class LogStart {
 
   /** Proposes to delete the records below an offset. Returns whether it was proposed. */
   propose(offset: number): boolean {
+    if (offset > this.#others.firstNeededOffset()) return false;
     const payload = encodePartitionCommand({ type: "log-start", offset });
     return this.#state.replication.propose({ kind: "command", payload, span: 0 }).ok;
   }
 
-  /** Proposes to delete expired records. Called on the leader every second. */
+  /** Proposes to delete expired records. For the leader, every second. */
   expire(config: PartitionConfig): void {
     const { log, highWatermark, name } = this.#state;
     const now = {
       wallMs: this.#clock.wallMs(),
       monotonicMs: this.#clock.monotonicMs(),
-      highWatermark,
+      // Retention leaves needed records alone, as it does uncommitted ones.
+      highWatermark: Math.min(highWatermark, this.#others.firstNeededOffset()),
     };
     const { start, clockMovedMs } = this.#retention.check(log.segments(), config, now);
     if (clockMovedMs !== undefined) {
@@ -85,23 +116,33 @@ export class LogStart {
     if (this.propose(start)) this.#expiredOffset = start;
   }
 
-  /** The log start of this replica has moved. */
-  onMoved(): void {
-    for (const waiter of this.#waiters) {
-      if (waiter.offset <= this.#state.log.logStartOffset) waiter.onMoved();
-    }
+  /** Deletes this replica's records below an offset ahead of the command, as far as it may. */
+  forgetBelow(offset: number): void {
+    // While a leader's snapshot is being stored, the log still ends below the high watermark.
+    const { highWatermark, log } = this.#state;
+    this.#move(Math.min(offset, highWatermark, log.nextOffset, this.#others.firstNeededOffset()));
   }
 
-  /** Leadership begins or ends, or the replica is closing. */
-  onRole(): void {
-    this.#expiredOffset = 0;
-    this.#retention = new RetentionWatch();
-    for (const waiter of this.#waiters) waiter.onLost();
+  #move(offset: number): void {
+    const { log } = this.#state;
+    if (offset <= log.logStartOffset) return;
+    log.setLogStart(offset);
+    for (const waiter of this.#waiters) {
+      if (waiter.offset <= offset) waiter.onMoved();
+    }
+    this.#others.onMoved(offset);
   }
 
   #proposeOrThrow(offset: number): void {
     if (this.propose(offset)) return;
     const { name } = this.#state;
+    const firstNeededOffset = this.#others.firstNeededOffset();
+    if (offset > firstNeededOffset) {
+      const message = `${name} still needs its records from offset ${firstNeededOffset} on`;
+      throw new CodedError("OFFSET_NOT_AVAILABLE", `${message}; delete fewer, or retry later`, {
+        details: { offset, firstNeededOffset },
+      });
+    }
     throw new CodedError("THROTTLED", `${name} takes no command at the moment; retry soon`);
   }
 

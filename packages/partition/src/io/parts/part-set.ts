@@ -1,0 +1,220 @@
+import { assert, CodedError, laterRelease } from "@stratalog/base";
+import type { Frame, InstalledSnapshot } from "@stratalog/raft-host";
+import {
+  decodePartitionSnapshot,
+  encodePartitionSnapshot,
+  type PartitionSnapshot,
+  type PartSnapshot,
+  type SnapshotEnd,
+} from "../../core/partition-snapshot.ts";
+import type { ReplicaProgress } from "../replica-progress.ts";
+import { LogStart } from "./log-start.ts";
+import type { KeyedPart, Part, PartContext, PartFactory } from "./part.ts";
+import { Producers } from "./producers.ts";
+import { SnapshotKeeper } from "./snapshot-keeper.ts";
+import type { PartStore } from "./part-store.ts";
+
+/** A part, and the index up to which frames are no longer given to it. */
+interface Slot<P extends Part<unknown> = Part<unknown>> {
+  readonly part: P;
+  readonly isKeyed: boolean;
+  index: number;
+}
+
+/**
+ * The parts of one replica. It gives each part its frames once, and saves, restores and hands over
+ * all of them together.
+ *
+ * Invariants: a keyed part's index is at least that of the snapshot that holds it, and higher when
+ * another replica handed over its present state. Once a keyed part has state, the log keeps every
+ * frame that the stored snapshot lacks: commands take no offset, so the log start does not protect
+ * them.
+ */
+export class PartSet {
+  readonly producers: Producers;
+  readonly logStart: LogStart;
+  readonly #state: ReplicaProgress;
+  readonly #snapshots: SnapshotKeeper;
+  readonly #keyed: readonly Slot<KeyedPart>[];
+  readonly #logStartSlot: Slot;
+  readonly #slots: readonly Slot[];
+  readonly #batchSlots: readonly Slot[];
+  /** The last frame that a keyed part has applied. */
+  #lastKeyedIndex = 0;
+
+  constructor(
+    context: PartContext,
+    options: {
+      readonly keyed: readonly PartFactory[];
+      readonly store: PartStore | undefined;
+      /** The stored snapshot, if it is valid for this log. */
+      readonly snapshot: PartitionSnapshot | undefined;
+    },
+  ) {
+    const { state, limits, logger } = context;
+    const { store, snapshot } = options;
+    this.#state = state;
+    this.producers = new Producers(context);
+    this.logStart = new LogStart(context, {
+      firstNeededOffset: () => this.#firstNeededOffset(),
+      onMoved: (offset) => this.#saveBeforeRemoval(offset),
+    });
+    this.#keyed = options.keyed.map((make) => ({ part: make(context), isKeyed: true, index: 0 }));
+    const names = new Set(this.#keyed.map(({ part }) => part.name));
+    assert(names.size === this.#keyed.length, "two parts have one name");
+    this.#logStartSlot = { part: this.logStart, isKeyed: false, index: 0 };
+    const producersSlot = { part: this.producers, isKeyed: false, index: 0 };
+    this.#slots = [producersSlot, ...this.#keyed, this.#logStartSlot];
+    this.#batchSlots = this.#slots.filter(({ part }) => part.applyBatch !== undefined);
+    this.#snapshots = new SnapshotKeeper({
+      store,
+      last: snapshot,
+      everyBytes: limits.snapshotBytes,
+      everyFrames: limits.snapshotFrames,
+      onStored: (stored) => this.#keepFramesAbove(stored),
+      logger,
+    });
+    if (this.#hasUnknownPart(snapshot)) throw laterRelease(`the snapshot of ${state.name}`);
+    if (snapshot !== undefined) this.#keepFramesAbove(snapshot);
+    this.#restore(snapshot, state.appliedIndex);
+    this.logStart.restore(snapshot?.logStartOffset);
+    // The log start belongs to the log, which after a crash may be behind the snapshot.
+    this.#logStartSlot.index = state.log.appliedIndex;
+  }
+
+  /** Gives a committed frame to the parts that lack it. Call it before the replica advances. */
+  apply(frame: Frame): void {
+    if (frame.index > this.#state.appliedIndex) this.#snapshots.count(frame);
+    if (frame.kind === "data") {
+      for (const slot of this.#batchSlots) {
+        if (this.#advance(slot, frame)) slot.part.applyBatch?.(frame);
+      }
+    } else if (frame.kind === "command") {
+      const owner = this.#keyed.find(({ part }) => part.ownsCommand?.(frame.payload));
+      // The log start refuses a command that it does not know either.
+      const slot = owner ?? this.#logStartSlot;
+      if (this.#advance(slot, frame)) slot.part.applyCommand?.(frame);
+    }
+  }
+
+  dropProposed(): void {
+    for (const { part } of this.#slots) part.dropProposed();
+  }
+
+  saveIfDue(): void {
+    if (this.#snapshots.isDue) void this.save();
+  }
+
+  async save(): Promise<void> {
+    await this.#snapshots.save(this.#snapshot());
+  }
+
+  /** Removes what was saved, and saves nothing afterwards. */
+  remove(): Promise<void> {
+    return this.#snapshots.remove();
+  }
+
+  /** The snapshot for a replica whose log has the frames after `end`, which is applied here. */
+  handOver(end: SnapshotEnd): Uint8Array {
+    return encodePartitionSnapshot({
+      index: end.index,
+      nextOffset: end.nextOffset,
+      logStartOffset: this.logStart.save(),
+      producers: this.producers.stateAt(end),
+      parts: this.#keyedSnapshots(end),
+    });
+  }
+
+  /**
+   * Replaces the state with the leader's, and resolves once that is durable, because the log does
+   * not contain it. The log start stays: the log is replaced afterwards, and begins at its own.
+   */
+  async install({ index, nextOffset, data }: Omit<InstalledSnapshot, "term">): Promise<void> {
+    const decoded = decodePartitionSnapshot(data);
+    if (decoded === "later" || this.#hasUnknownPart(decoded)) {
+      throw laterRelease("the leader's snapshot");
+    }
+    this.#restore(decoded, index);
+    this.#state.restartAt(index, nextOffset);
+    const isStored = await this.#snapshots.save(this.#snapshot(), { isSynced: true });
+    // Without its producers a replica may store a retry twice; without a keyed part it is wrong.
+    if (isStored || decoded?.parts === undefined) return;
+    throw new CodedError(
+      "STORAGE_FULL",
+      `the snapshot of ${this.#state.name} could not be written`,
+    );
+  }
+
+  /** Moves a part to a frame; false when its state has that frame already. */
+  #advance(slot: Slot, { index }: Frame): boolean {
+    if (index <= slot.index) return false;
+    slot.index = index;
+    if (slot.isKeyed) {
+      const { log } = this.#state;
+      this.#lastKeyedIndex = index;
+      log.keptFromIndex = Math.min(log.keptFromIndex, index);
+    }
+    return true;
+  }
+
+  #restore(snapshot: PartitionSnapshot | undefined, index: number): void {
+    for (const slot of this.#slots) slot.index = index;
+    this.#lastKeyedIndex = 0;
+    this.producers.restore(snapshot?.producers);
+    for (const slot of this.#keyed) {
+      const saved = snapshot?.parts?.get(slot.part.name);
+      slot.part.restore(saved?.chunks);
+      slot.index = saved?.index ?? index;
+    }
+  }
+
+  #hasUnknownPart(snapshot: PartitionSnapshot | undefined): boolean {
+    const names = [...(snapshot?.parts?.keys() ?? [])];
+    return names.some((name) => !this.#keyed.some(({ part }) => part.name === name));
+  }
+
+  #snapshot(): PartitionSnapshot {
+    return {
+      index: this.#state.appliedIndex,
+      nextOffset: this.#state.appliedEndOffset,
+      logStartOffset: this.logStart.save(),
+      producers: this.producers.save(),
+      parts: this.#keyedSnapshots(),
+    };
+  }
+
+  /** The keyed parts that have state: as of `end` where a part can tell, otherwise as they are. */
+  #keyedSnapshots(end?: SnapshotEnd): PartitionSnapshot["parts"] {
+    const parts = new Map<string, PartSnapshot>();
+    for (const { part, index: partIndex } of this.#keyed) {
+      const isPast = end !== undefined && part.stateAt !== undefined;
+      const chunks = isPast ? part.stateAt?.(end) : part.save();
+      const index = isPast ? end.index : Math.max(partIndex, this.#state.appliedIndex);
+      if (chunks !== undefined) parts.set(part.name, { index, chunks });
+    }
+    return parts.size === 0 ? undefined : parts;
+  }
+
+  #firstNeededOffset(): number {
+    return Math.min(...this.#slots.map(({ part }) => part.firstNeededOffset ?? Infinity));
+  }
+
+  #keepFramesAbove(stored: PartitionSnapshot): void {
+    const hasKeyedState = stored.parts !== undefined || this.#lastKeyedIndex > stored.index;
+    this.#state.log.keptFromIndex = hasKeyedState ? stored.index + 1 : Infinity;
+  }
+
+  /**
+   * The records below an offset are deleted. A snapshot preserves what the parts derived from them,
+   * so that a retry is recognised even after a restart. It is durable before the files go: their
+   * removal waits for a synced checkpoint, which is written after the snapshot, also on a full
+   * disk.
+   */
+  #saveBeforeRemoval(offset: number): void {
+    const { log, appliedIndex } = this.#state;
+    // When the command is replayed, the stored snapshot may have an older log start.
+    const isReplayed = log.appliedIndex < appliedIndex;
+    const holdsFrames = log.keptFromIndex <= appliedIndex;
+    if (isReplayed || holdsFrames || this.#snapshots.nextOffset < offset) void this.save();
+  }
+}
