@@ -13,6 +13,7 @@ import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
 import { checkDoors } from "./rules/doors-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
+import { checkLinks } from "./rules/links-rule.ts";
 import { checkNames } from "./rules/names-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
@@ -219,6 +220,29 @@ describe("the other rules", () => {
       "exact",
     );
     expect(check({ "ARCHITECTURE.md": "# A\n" })[0]).toContain("no reason");
+  });
+});
+
+describe("the rule of links", () => {
+  const check = (text: string): readonly string[] => {
+    const other = "# B\n\n## `kill -9`, twice\n\n## B\n\n```\n# code\n```\n";
+    const tree = repository({ "docs/a.md": `# A\n\n${text}\n`, "b.md": other });
+    return checkLinks(tree, (path) => path === "packages").map(({ problem }) => problem);
+  };
+
+  it("accepts files, folders and headings, and ignores code and other sites", () => {
+    expect(check("[x](../b.md#kill--9-twice) [x](../b.md#b-1) [x](#a) [x](../packages)")).toEqual(
+      [],
+    );
+    expect(check("`[x](gone)` [x](https://example.com/gone)\n```\n[x](gone)\n```")).toEqual([]);
+  });
+
+  it("finds a missing file and a missing heading", () => {
+    expect(check("[`x`](b.md) [x](../b.md#code) [x](#b)")).toEqual([
+      "b.md: no such file",
+      "../b.md#code: no such heading",
+      "#b: no such heading",
+    ]);
   });
 });
 

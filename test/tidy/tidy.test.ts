@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { LAYERS, npmNameOf } from "./layers.ts";
 import { checkComments } from "./rules/comments-rule.ts";
@@ -5,6 +7,7 @@ import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
 import { checkDoors } from "./rules/doors-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
+import { checkLinks } from "./rules/links-rule.ts";
 import { checkNames, SHARED_NAMES } from "./rules/names-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
@@ -61,6 +64,10 @@ describe("the repository", () => {
 
   it("has manifests that npm can install, at the catalog's versions", () => {
     expect(report(checkRelease(tree))).toBe("");
+  });
+
+  it("has no link to a missing file or heading", () => {
+    expect(report(checkLinks(tree, (path) => existsSync(join(root, path))))).toBe("");
   });
 
   it("documents its packages and its dependencies", () => {
