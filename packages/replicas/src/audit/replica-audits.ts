@@ -21,7 +21,8 @@ const SWEEP_MS = 50;
 /** A broker that returns may win an election before it has compared its own log. */
 const STANDBY_SWEEPS = 60;
 const QUESTIONS_MAX = 256;
-const CALL_TIMEOUT_MS = 5_000;
+/** A question can be lost while a peer reconnects, and logs wait for the answer. */
+const CALL_TIMEOUT_MS = { first: 250, max: 8_000 };
 const CONTRADICTION = "contradiction";
 const contradictionShape = shape.object({ group: shape.integer(0), reason: shape.text });
 
@@ -52,6 +53,8 @@ export class ReplicaAudits {
   readonly #open = new Map<GroupNumber, OpenAudit>();
   /** The leaders that are being asked. */
   readonly #asked = new Set<BrokerId>();
+  /** By leader: doubles with each call that fails, so that a slow disk still gets to answer. */
+  readonly #timeoutsMs = new Map<BrokerId, number>();
   #timer: Timer | undefined;
   #isStopped = false;
 
@@ -139,6 +142,7 @@ export class ReplicaAudits {
 
   /** A peer that connects may come with any past. */
   #meet(peer: BrokerId): void {
+    this.#timeoutsMs.delete(peer);
     if (this.#isAllowed) this.#openAll({ isFromDisk: false });
     for (const open of this.#open.values()) {
       open.standbySweeps = STANDBY_SWEEPS;
@@ -194,9 +198,13 @@ export class ReplicaAudits {
       asked.set(group, [group, open]);
       questions.push({ group, replica, indexes: open.audit.indexes });
     }
-    for (const answer of await AUDIT.ask(hub.calls, leader, questions, {
-      timeoutMs: CALL_TIMEOUT_MS,
-    })) {
+    const timeoutMs = this.#timeoutsMs.get(leader) ?? CALL_TIMEOUT_MS.first;
+    this.#timeoutsMs.set(leader, Math.min(2 * timeoutMs, CALL_TIMEOUT_MS.max));
+    const answers = await AUDIT.ask(hub.calls, leader, questions, {
+      timeoutMs,
+    });
+    this.#timeoutsMs.set(leader, timeoutMs);
+    for (const answer of answers) {
       const [group, open] = asked.get(answer.group) ?? [];
       if (group === undefined || open === undefined || this.#isStopped) continue;
       const verdict = await open.audit.judge(answer);
