@@ -1,6 +1,6 @@
 export { declareCall, EMPTY_BODY, jsonBody, type PeerCall, RAW_BODY } from "./io/declare-call.ts";
 export { PeerHub } from "./io/peer-hub.ts";
-export type { GroupFailure } from "./io/host-options.ts";
+export type { GroupFailure } from "./io/group-failure.ts";
 export { forceMembership } from "./io/membership/force-membership.ts";
 export { leaderOfRole, observeRole } from "./io/observe-role.ts";
 export { RaftHost } from "./io/raft-host.ts";

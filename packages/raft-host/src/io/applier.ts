@@ -4,8 +4,8 @@ import { membershipAfter } from "../core/membership-codec.ts";
 import type { Frame } from "../ports/frame.ts";
 import type { Membership } from "../ports/membership.ts";
 import type { GroupListener } from "../ports/raft-group.ts";
+import type { GroupFailure } from "./group-failure.ts";
 import type { GroupStorage } from "./group-storage.ts";
-import type { GroupFailure } from "./host-options.ts";
 
 export interface ApplierOptions {
   readonly listener: GroupListener;

@@ -1,6 +1,13 @@
 import { ContradictionError, LostEntriesError, RaftInvariantError } from "raft-ts";
 import { DivergenceError } from "./entry-framer.ts";
-import type { GroupFailure } from "./host-options.ts";
+
+export interface GroupFailure {
+  readonly reason: string;
+  /** The replica's log is damaged: it must not vote again, also not after a restart. */
+  readonly isDamaged: boolean;
+  /** The log contradicts the leader's, so it may hold the last copy of committed entries. */
+  readonly isContradiction?: boolean;
+}
 
 /** Why a replica stops after an error about its log. Any other error is a bug and is thrown again. */
 export function failureOf(error: unknown): GroupFailure {

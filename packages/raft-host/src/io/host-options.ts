@@ -1,12 +1,8 @@
 import type { BrokerId, Clock, GroupNumber, Logger, Random, Timers } from "@stratalog/base";
-import type { RoleName, SnapshotMessage, Want } from "raft-ts";
-import type { WireMessage } from "../core/wire-message.ts";
 import type { FrameCodec } from "../ports/frame.ts";
-import type { GroupLogStorage, GroupWrite, LogView } from "../ports/log-storage.ts";
+import type { GroupLogStorage } from "../ports/log-storage.ts";
 import type { PeerLink } from "../ports/peer-link.ts";
-import type { AddGroupOptions } from "../ports/raft-group.ts";
-import type { HostedGroup } from "./hosted-group.ts";
-import type { ProposalBudgets } from "./leadership.ts";
+import type { GroupFailure } from "./group-failure.ts";
 
 /** Limits of a Raft host. Bytes count whole frames. */
 export interface HostLimits {
@@ -110,14 +106,6 @@ export function timingOf(options: RaftHostOptions): HostTiming {
   };
 }
 
-export interface GroupFailure {
-  readonly reason: string;
-  /** The replica's log is damaged: it must not vote again, also not after a restart. */
-  readonly isDamaged: boolean;
-  /** The log contradicts the leader's, so it may hold the last copy of committed entries. */
-  readonly isContradiction?: boolean;
-}
-
 export interface HostStats {
   readonly groupCount: number;
   readonly leaderCount: number;
@@ -133,42 +121,4 @@ export interface HostStats {
   readonly uncommittedBytes: number;
   /** Messages for groups that this host does not have, or for an earlier replica epoch. */
   readonly strayMessageCount: number;
-}
-
-/** What a group needs from its host. */
-export interface GroupHost {
-  /** The group has work, which the host does at the end of this turn of the event loop. */
-  markDirty(group: HostedGroup): void;
-  /** Like `markDirty`, for work that needs no other replica: the group does not wake up. */
-  resume(group: HostedGroup): void;
-  send(to: number, message: WireMessage): void;
-  sendSnapshot(group: GroupNumber, message: SnapshotMessage): void;
-  /** Whether a recent snapshot of the group was too large to send: another one would be too. */
-  wasTooLarge(group: GroupNumber): boolean;
-  /** Reads from disk the range of the log that the group's Raft core wants. */
-  fetch(group: HostedGroup, want: Want): void;
-  onRole(from: RoleName, to: RoleName): void;
-  /** This replica refused a candidate, whose log is shorter or whose term is old. */
-  onCandidateRefused(group: HostedGroup): void;
-  /** Hands a write that no message depends on to the storage. */
-  store(group: HostedGroup, write: GroupWrite): void;
-  /** After a membership change, the leader that this replica follows is no longer a voter. */
-  onLeaderDemoted(group: HostedGroup): void;
-  /** Whether the replica's host cannot be reached. */
-  isAbsent(replica: number): boolean;
-  /** This replica hibernates under its leader. */
-  follow(group: HostedGroup): void;
-  /** The replica stopped for good; the other groups continue. */
-  onFailed(group: HostedGroup, failure: GroupFailure): void;
-}
-
-/** What a host gives a group that it adds. */
-export interface HostedGroupOptions extends AddGroupOptions, HostTiming {
-  readonly host: GroupHost;
-  readonly view: LogView;
-  readonly codec: FrameCodec;
-  readonly limits: HostLimits;
-  readonly budgets: ProposalBudgets;
-  readonly clock: Clock;
-  readonly random: (bound: number) => number;
 }

@@ -21,9 +21,9 @@ import type {
 } from "../ports/raft-group.ts";
 import { Applier, Delivery } from "./applier.ts";
 import { createNode, electionDelayTicks } from "./create-node.ts";
-import { failureOf } from "./group-failure.ts";
+import { failureOf, type GroupFailure } from "./group-failure.ts";
+import type { HostedGroupOptions } from "./group-host.ts";
 import { GroupStorage, type GroupWork } from "./group-storage.ts";
-import type { GroupFailure, HostedGroupOptions } from "./host-options.ts";
 import { Leadership } from "./leadership.ts";
 import { GroupHibernation } from "./liveness/group-hibernation.ts";
 import { StoppedPeers } from "./liveness/stopped-replicas.ts";
@@ -32,7 +32,7 @@ import { GroupMembers } from "./membership/group-members.ts";
 import { MemberSteps } from "./membership/member-steps.ts";
 import { ReadRequests } from "./read-requests.ts";
 import { createSnapshot } from "./snapshot-source.ts";
-import type { Turn } from "./turns.ts";
+import type { Turn } from "./turn.ts";
 
 /**
  * One Raft group on a host, around its core (`node`, the algorithm without I/O). In a turn of the
@@ -50,7 +50,7 @@ export class HostedGroup implements RaftGroup {
   readonly view: LogView;
   readonly hibernation: GroupHibernation;
   readonly stoppedPeers = new StoppedPeers();
-  readonly #options: HostedGroupOptions;
+  readonly #options: HostedGroupOptions<HostedGroup>;
   readonly #adapter: LogAdapter;
   readonly #reads: ReadRequests;
   readonly #storage: GroupStorage;
@@ -68,7 +68,7 @@ export class HostedGroup implements RaftGroup {
   #reportedCommitIndex = 0;
   #hasCaughtUp = false;
 
-  constructor(options: HostedGroupOptions) {
+  constructor(options: HostedGroupOptions<HostedGroup>) {
     const { group, self, replicas, listener, view, codec, limits, appliedIndex } = options;
     this.#options = options;
     this.group = group;

@@ -10,9 +10,9 @@ import type { ReplicaId, SnapshotMessage, Want } from "raft-ts";
 import { LINK_GROUP, NO_FRAMES, type WireMessage } from "../core/wire-message.ts";
 import type { Lane, PeerDownReason } from "../ports/peer-link.ts";
 import type { AddGroupOptions, RaftGroup } from "../ports/raft-group.ts";
+import type { GroupHost } from "./group-host.ts";
 import {
   DEFAULT_HOST_LIMITS,
-  type GroupHost,
   type HostLimits,
   type HostStats,
   type HostTiming,
@@ -273,7 +273,7 @@ export class RaftHost {
     });
   }
 
-  #createGroupHost(): GroupHost {
+  #createGroupHost(): GroupHost<HostedGroup> {
     return {
       isAbsent: (replica) => !this.#reaches(replicaIdentity(replica).brokerId),
       store: (group, write) => {
