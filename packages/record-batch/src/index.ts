@@ -39,7 +39,7 @@ export { readUint32, writeInt16, writeInt32, writeInt64 } from "./core/integers.
 export { lz4Decoder, snappyDecoder } from "./core/lz-decoders.ts";
 export type { RecordHeader, RecordInput, RecordView } from "./core/record.ts";
 export { RecordCursor } from "./core/record-cursor.ts";
-export { type SchemaFrame, schemaFrameOf } from "./core/schema-frame.ts";
+export { schemaFrameOf } from "./core/schema-frame.ts";
 export { sequenceAfter } from "./core/sequence.ts";
 export { decodeSnappy } from "./core/snappy.ts";
 export { BatchFilter, emptiedBatch, type FilteredRecord } from "./node/batch-filter.ts";
