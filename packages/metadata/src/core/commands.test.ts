@@ -1,5 +1,6 @@
 import { brokerId, type ErrorCode, SeededRandom, type TopicId } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
+import { namedReplicas } from "./commands/named-replicas.ts";
 import { type ControllerCommand, handleControllerCommand } from "./controller-command.ts";
 import { LEVEL } from "./feature-level.ts";
 import { emptyImage, type MetadataImage, topicByName } from "./image.ts";
@@ -313,5 +314,18 @@ describe("brokers", () => {
     const second = run(first.image, command);
     expect(first.response).toEqual({ firstProducerId: 1, count: 1_000 });
     expect(second.response).toEqual({ firstProducerId: 1_001, count: 1_000 });
+  });
+});
+
+describe("replicas that a client names", () => {
+  it("must be on brokers of the cluster, each once", () => {
+    const image = { ...cluster(3), featureLevel: LEVEL.placedReplicas };
+    const wanted = { firstPartition: 0, partitionCount: 1, replicationFactor: 2 };
+    expect(namedReplicas(image, [[3, 1]], wanted)).toEqual([[3, 1]]);
+    for (const brokers of [[1, 1], [1, 4], [1]]) {
+      expect(namedReplicas(image, [brokers], wanted)).toMatchObject({
+        code: "INVALID_REPLICA_ASSIGNMENT",
+      });
+    }
   });
 });
