@@ -5,10 +5,9 @@ import { refusalFromWire } from "./access-messages.ts";
 test("a sum has the fields of its need, also when the newest part is of a broker without them", () => {
   const sent = { event: "denied", user: "shop", needs: "read on topic a", peer: "::1", count: 2 };
   const fields = { right: "read", resource: "topic", name: "a" };
-  const absent = { right: undefined, resource: undefined, name: undefined, needsLogIn: undefined };
   const parts = [
-    { ...sent, ...absent, ...fields, lastMs: 1 },
-    { ...sent, ...absent, lastMs: 2 },
+    { ...sent, ...fields, lastMs: 1 },
+    { ...sent, lastMs: 2 },
   ];
   expect(summed(parts.map(refusalFromWire))).toStrictEqual([
     { ...sent, ...fields, lastMs: 2, count: 4 },
