@@ -8,6 +8,7 @@ import {
   incrementalAlterConfigsApi,
   initProducerIdApi,
   KAFKA_ERRORS,
+  produceApi,
 } from "@stratalog/kafka-protocol";
 import { expect, it } from "vitest";
 import { startKafkaPort } from "../testing/running-kafka-port.ts";
@@ -78,4 +79,19 @@ it("empty names and lists get Kafka's errors, and a line each", async () => {
     { results: [{ errorCode: UNACCEPTABLE_CREDENTIAL }] },
   ]);
   expect(port.warnings).toHaveLength(4);
+});
+
+it("a batch that is refused before it reaches its partition gets a line", async () => {
+  await using port = await startKafkaPort();
+  const client = await port.connect();
+  const topicData = [{ name: "orders", partitionData: [{ index: 0, records: null }] }];
+  await client.call(produceApi, 9, {
+    transactionalId: null,
+    acks: -1,
+    timeoutMs: 1_000,
+    topicData,
+  });
+  expect(port.warnings).toMatchObject([
+    { api: "Produce", reason: expect.stringContaining("orders/0 is refused") },
+  ]);
 });

@@ -29,6 +29,14 @@ const FAULT_MESSAGES = {
   timestamp: "the timestamp is out of range",
 } as const;
 
+/** Why a batch does not reach the service, by Kafka's error. */
+const REFUSALS = {
+  INVALID_REQUIRED_ACKS: "acks must be -1, 0 or 1",
+  INVALID_RECORD: "the records are not one batch of format 2",
+  UNSUPPORTED_VERSION: "transactions are not supported",
+  UNSUPPORTED_COMPRESSION_TYPE: "zstd needs a newer version of the request",
+} as const;
+
 /**
  * Appends batches. Each one reaches the service synchronously, so pipelined requests keep their
  * order.
@@ -73,10 +81,12 @@ async function append(
   call: KafkaCall,
 ): Promise<Partition> {
   const acks = ACKS[request.acks];
-  const errorCode = refuse(request, records, call.version);
+  const refusal = refuse(request, records, call.version);
   const failed = { index: partition, baseOffset: -1 };
-  if (acks === undefined || records === null || errorCode !== undefined) {
-    return { ...failed, errorCode: errorCode ?? KAFKA_ERRORS.INVALID_REQUIRED_ACKS };
+  if (acks === undefined || records === null || refusal !== undefined) {
+    const code = refusal ?? "INVALID_REQUIRED_ACKS";
+    call.logRefusal(`a batch for ${topic}/${partition} is refused: ${REFUSALS[code]}`);
+    return { ...failed, errorCode: KAFKA_ERRORS[code] };
   }
   try {
     const timeoutMs = Math.min(Math.max(0, request.timeoutMs), call.timeoutMs);
@@ -116,25 +126,25 @@ function appendErrorOf(error: unknown, call: KafkaCall): number {
   return isOwnLimit ? KAFKA_ERRORS.RECORD_LIST_TOO_LARGE : code;
 }
 
-/** Kafka's error code for an append that cannot be served; undefined for a valid one. */
+/** Kafka's error for an append that cannot be served; undefined for a valid one. */
 function refuse(
   { acks, transactionalId }: Request,
   records: Uint8Array | null,
   version: number,
-): number | undefined {
-  if (ACKS[acks] === undefined) return KAFKA_ERRORS.INVALID_REQUIRED_ACKS;
-  if (records === null || records.length < BATCH_HEADER_BYTES) return KAFKA_ERRORS.INVALID_RECORD;
+): keyof typeof REFUSALS | undefined {
+  if (ACKS[acks] === undefined) return "INVALID_REQUIRED_ACKS";
+  if (records === null || records.length < BATCH_HEADER_BYTES) return "INVALID_RECORD";
   // A batch that claims more bytes than were sent passes here; the partition refuses it.
   const isOneBatch =
     magicOf(records, 0) === BATCH_MAGIC && totalBytesOf(records, 0) >= records.length;
-  if (!isOneBatch) return KAFKA_ERRORS.INVALID_RECORD;
+  if (!isOneBatch) return "INVALID_RECORD";
   // Transactions are not supported. A producer normally learns that before its first batch. As in
   // Kafka, the id means nothing to any other batch: some clients send an empty one for none.
   if (transactionalId !== null && isTransactional(records, 0)) {
-    return KAFKA_ERRORS.UNSUPPORTED_VERSION;
+    return "UNSUPPORTED_VERSION";
   }
   if (version < ZSTD_SINCE && compressionTypeOf(records, 0) === "zstd") {
-    return KAFKA_ERRORS.UNSUPPORTED_COMPRESSION_TYPE;
+    return "UNSUPPORTED_COMPRESSION_TYPE";
   }
   return undefined;
 }
