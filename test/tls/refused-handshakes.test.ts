@@ -67,6 +67,8 @@ describe.skipIf(!canMakeCertificates("refused handshakes"))("ports with TLS", ()
     const flags = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
     const config = loadBrokerConfig({ flags });
     broker = await startBroker(nodeEnvironment(config, { logger }), config);
+    // The Kafka ports refuse connections until the broker has metadata.
+    await broker.ready;
   });
 
   beforeEach(() => void lines.splice(0));
