@@ -70,6 +70,7 @@ function problemOfScript(words: readonly string[]): string | undefined {
 function programOf(script: string, words: readonly string[]): string | undefined {
   if (script === "start") return "packages/cli/src/main.ts";
   const name = words[words.indexOf("--") + 1] ?? "";
+  if (script === "bench" && name.startsWith("-")) return "bench/canonical.ts";
   if (!words.includes("--") || name.startsWith("-") || name === "NAME") return undefined;
   if (script === "lab") return `lab/${name}/main.ts`;
   if (script !== "bench") return undefined;
