@@ -228,12 +228,20 @@ class RollbackRun {
     if (isAtOnce) for (const id of copies.keys()) cluster.launch(id);
     await cluster.reach(() => (cluster.serving.length === 3 ? [] : ["the cluster does not form"]));
     await this.#checkServed();
-    if (isAtOnce)
-      deepStrictEqual(
-        cluster.machines.flatMap(({ errors }) => errors),
-        [],
-      );
-    return isAtOnce ? "formed without an error" : "formed once all were restored";
+    if (!isAtOnce) return "formed once all were restored";
+    // Two earlier copies may elect each other, and the last copy then has entries that they lack.
+    const errors = cluster.machines.flatMap((machine) => machine.errors);
+    deepStrictEqual(
+      errors.filter((line) => !line.includes("the log diverges")),
+      [],
+    );
+    if (errors.length === 0) return "formed without an error";
+    const hasKept = ({ id }: { readonly id: number }): boolean =>
+      [...cluster.diskOf(id).fileSystem.files().keys()].some((path) => path.includes(".kept/"));
+    await cluster.reach(() =>
+      cluster.machines.some(hasKept) ? leftovers(cluster) : ["the later copy is not set aside"],
+    );
+    return "formed, and a replica of a later copy was stopped and kept";
   }
 
   /** The leaders take records, and serve every live value and no deleted one. */
