@@ -44,10 +44,7 @@ Exit codes: 0 done, 1 failed, 2 wrong command line, 3 not found, 4 no broker
 answered, 5 not logged in or not allowed, 6 exists or in use, 10 not healthy,
 130 interrupted.`;
 
-/**
- * The tree of commands. A command imports its code when it runs, so that help is quick. Called by
- * `main`.
- */
+/** The tree of commands. A command imports its code when it runs, so that help is quick. */
 export function createProgram(context: CliContext): Command {
   const program = createTree(context);
   addCompletionCommand(program, () => createTree(context));

@@ -39,7 +39,7 @@ import { ReplicaProgress } from "./replica-progress.ts";
  * a high watermark and the state of its parts. The leader serves producers and consumers.
  *
  * Order of calls: `open`, pass it to the Raft group as listener with `appliedIndex`, `attach` the
- * group, `close`. Created by `partitionOpener` (broker).
+ * group, `close`.
  */
 export class PartitionReplica implements PartitionService, GroupListener {
   readonly #state: ReplicaProgress;

@@ -21,7 +21,7 @@ const NO_BATCHES: readonly Uint8Array[] = [];
 
 /**
  * The read path of a leader: fetches, waits and offset lookups. Readers never see records at or
- * above the high watermark. Created by `PartitionReplica`.
+ * above the high watermark.
  */
 export class Reader {
   readonly #state: ReplicaProgress;
@@ -64,7 +64,7 @@ export class Reader {
     return this.#bounds;
   }
 
-  /** Waits up to `maxWaitMs` until `minBytes` can be read. Used by unary fetches. */
+  /** Waits up to `maxWaitMs` until `minBytes` can be read. */
   async fetch(request: FetchRequest): Promise<FetchResult> {
     const deadlineMs = this.#clock.monotonicMs() + request.maxWaitMs;
     for (;;) {
@@ -86,8 +86,7 @@ export class Reader {
   }
 
   /**
-   * Returns the available batches, if any, without waiting for more. Used by `fetch` and by consume
-   * streams.
+   * Returns the available batches, if any, without waiting for more.
    */
   read(request: PartitionReadRequest): FetchResult | Promise<FetchResult> {
     checkLeader(this.#state, request.leaderEpoch);

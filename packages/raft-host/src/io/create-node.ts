@@ -16,7 +16,7 @@ export interface NodeOptions {
 
 /**
  * Creates the Raft core of a group from its stored state. The core does not wait for its storage
- * writes. Called by `HostedGroup`.
+ * writes.
  */
 export function createNode(
   options: NodeOptions,

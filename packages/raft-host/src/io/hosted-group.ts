@@ -39,7 +39,7 @@ import type { Turn } from "./turn.ts";
  * event loop, `collect` first makes a storage write of the core's pending work. Once the storage
  * has the writes of all groups, `finish` informs the listener and sends the messages.
  *
- * Invariant: the listener gets committed entries only. Created by `RaftHost`.
+ * Invariant: the listener gets committed entries only.
  */
 export class HostedGroup implements RaftGroup {
   readonly group: GroupNumber;

@@ -18,7 +18,7 @@ export interface LeadershipOptions {
 /**
  * The period in which a leader may assign offsets. It begins once the new leader's first entries
  * are handed to the storage, since only then is the end offset of the log known. It ends when the
- * core's role or term changes. Created by `HostedGroup`.
+ * core's role or term changes.
  */
 export class Leadership {
   readonly #options: LeadershipOptions;

@@ -40,7 +40,7 @@ const TOO_LARGE_PAUSE_MS = 60_000;
  * Runs many Raft groups on one event loop. A message, tick or proposal marks its group as dirty. At
  * the end of the loop's turn, all dirty groups share one storage write, and one batch of messages
  * per lane (one of the connections to a peer). Only work that needs durable state waits for the
- * disk. Idle groups hibernate: they get no ticks. Created by `Peers` (broker).
+ * disk. Idle groups hibernate: they get no ticks.
  */
 export class RaftHost {
   readonly #options: RaftHostOptions;

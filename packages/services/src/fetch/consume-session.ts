@@ -54,8 +54,6 @@ const CONSUME_SESSION_LIMITS: ConsumeSessionLimits = {
  *
  * Invariants: each subscription has at most one read at a time, so its pushes are in order of
  * offset. The bytes read but not sent are at most `readCount` reads and one message.
- *
- * Created by `ConsumeCall` (gateways).
  */
 export class ConsumeSession {
   readonly #finder: PartitionFinder;

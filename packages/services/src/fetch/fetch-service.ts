@@ -42,7 +42,7 @@ const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 /** Size of a record in an answer besides its key and value. */
 const RECORD_OVERHEAD_BYTES = 32;
 
-/** Reads records for clients that ask for them, decoded or in batches. Created by `createServices`. */
+/** Reads records for clients that ask for them, decoded or in batches. */
 export class FetchService {
   readonly #options: Omit<PollSessionOptions, "principal">;
   readonly #finder: PartitionFinder;

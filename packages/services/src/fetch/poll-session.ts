@@ -66,7 +66,6 @@ const NO_BATCHES: readonly Uint8Array[] = [];
 /**
  * The partitions that a client polls together. A partition is read again only when it may have
  * something new, so a poll of a thousand quiet partitions costs nothing. One poll runs at a time.
- * Created by `FetchService`.
  */
 export class PollSession {
   readonly #options: PollSessionOptions;

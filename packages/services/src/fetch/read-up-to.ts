@@ -6,7 +6,7 @@ type Read = Parameters<Reader["read"]>[0];
 /**
  * Reads about `request.maxBytes` of a partition. A read from the disk returns one block, which may
  * be much less. Further reads top it up, because a client that polls pays a round trip for each
- * answer. Called by `PollSession`.
+ * answer.
  */
 export function readUpTo(replica: Reader, request: Read): FetchResult | Promise<FetchResult> {
   const first = replica.read(request);

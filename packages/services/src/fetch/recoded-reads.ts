@@ -29,7 +29,7 @@ const WAITING_MAX = 1_000;
  * Reads partitions for clients that do not know every codec, or sparse batches. A read that the
  * client knows passes unchanged. Other reads are recoded one at a time on the whole broker, which
  * bounds memory: a waiting read releases its batches, and reads them again in its turn. Rejects
- * with THROTTLED when too many wait. Created by `createServices`.
+ * with THROTTLED when too many wait.
  */
 export class RecodedReads {
   readonly #recoder: BatchRecoder;

@@ -24,7 +24,7 @@ interface View {
 
 /**
  * Builds views from the log start, again and again, with pauses and across changes of the leader.
- * Each must equal the view of the full log. Created by `runPartitionSimulation`.
+ * Each must equal the view of the full log.
  */
 export class ViewReader {
   batchCount = 0;

@@ -30,8 +30,7 @@ const SUBSCRIPTIONS = { name: "subscriptions", min: 1, max: 10_000 };
 
 /**
  * One consume stream: the client sends commands and receives pushes, each with the batches or the
- * error of one subscription. The first command, which may set options, creates the session. Created
- * by `fetchMethods`.
+ * error of one subscription. The first command, which may set options, creates the session.
  */
 export class ConsumeCall implements StreamHandler<ConsumeRequest> {
   readonly #environment: MethodEnvironment;

@@ -34,7 +34,7 @@ const QUERIES = { name: "queries", min: 1, max: 1_000 };
 /** Reserve for sending the answer before the client's deadline. */
 const DEADLINE_MARGIN_MS = 50;
 
-/** The methods of stratalog.v1.FetchService. Called by `contractMethods`. */
+/** The methods of stratalog.v1.FetchService. */
 export function fetchMethods(
   environment: MethodEnvironment,
 ): ServiceMethods<Contract["FetchService"]> {

@@ -16,7 +16,7 @@ const ZSTD_SINCE = 10;
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 const READ_COMMITTED = 1;
 
-/** Reads records, and waits for them. Called by `kafkaHandlers`. */
+/** Reads records, and waits for them. */
 export function fetchHandler() {
   const sessions = new FetchSessions();
   return kafkaHandler(fetchApi, "fetch", async (request, call): Promise<Response> => {

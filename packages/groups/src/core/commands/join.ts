@@ -76,8 +76,7 @@ export function handleJoin(
 
 /**
  * Refuses a join while the group has "classic" members, which assign the partitions themselves. The
- * two kinds cannot mix. Called by `CoordinatedSession` (broker) for classic members that are not
- * stored yet.
+ * two kinds cannot mix.
  */
 export function refuseClassicGroup(
   groupId: GroupId,

@@ -25,7 +25,7 @@ export interface SteppedGroup {
 
 /**
  * Carries out the steps of a membership change that `planMemberStep` decides, during one term as
- * leader. Created by `HostedGroup` with the first step, so a group whose members never change has
+ * leader. It is created with the first step, so a group whose members never change has
  * none.
  */
 export class MemberSteps {
