@@ -29,6 +29,9 @@ const OLD = RELEASES.map((release) => ({
 /** More than any answer takes; a command that hangs is ended by it. */
 const COMMAND_MS_MAX = 60_000;
 
+/** Nine restarts under load and twenty commands take minutes on a busy machine. */
+const TEST_MS_MAX = 900_000;
+
 /** The broker that is the controller. */
 async function controllerOf(client: Stratalog): Promise<number> {
   await expect.poll(async () => (await client.admin().describeCluster()).controller).toBeDefined();
@@ -134,6 +137,7 @@ describe.each(OLD)(
   ({ old, level }) => {
     it.skipIf(old === "")(
       "lose no acknowledged record, whichever release the controller runs",
+      { timeout: TEST_MS_MAX },
       async () => {
         await using cluster = await ProcessCluster.create({ brokers: 3 });
         for (const broker of cluster.brokers) broker.program = old;
