@@ -13,6 +13,19 @@ export function encodeField<T>(
   text: (text: string) => Uint8Array,
 ): EncodedField {
   if (field === null || field === undefined) return null;
+  // The common cases stand apart, so that this function is small enough to be inlined.
+  if (serde === undefined) {
+    if (typeof field === "string") return text(field);
+    if (field instanceof Uint8Array && field.length > 0) return field;
+  }
+  return serializeField(field, serde, text);
+}
+
+function serializeField<T>(
+  field: T,
+  serde: Serializer<T> | undefined,
+  text: (text: string) => Uint8Array,
+): EncodedField {
   const serialized = serde === undefined ? serializePlain(field) : serialize(field, serde);
   if (typeof serialized === "string") return text(serialized);
   const bytes = bytesOrNull(serialized);
