@@ -210,6 +210,9 @@ importers:
       '@stratalog/protocol':
         specifier: workspace:*
         version: link:../packages/protocol
+      '@stratalog/queues':
+        specifier: workspace:*
+        version: link:../packages/queues
       '@stratalog/raft-host':
         specifier: workspace:*
         version: link:../packages/raft-host
@@ -285,6 +288,9 @@ importers:
       '@stratalog/protocol':
         specifier: workspace:*
         version: link:../packages/protocol
+      '@stratalog/queues':
+        specifier: workspace:*
+        version: link:../packages/queues
       '@stratalog/raft-host':
         specifier: workspace:*
         version: link:../packages/raft-host
@@ -628,6 +634,21 @@ importers:
         specifier: 'catalog:'
         version: 7.6.6
 
+  packages/queues:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/partition':
+        specifier: workspace:*
+        version: link:../partition
+      '@stratalog/raft-host':
+        specifier: workspace:*
+        version: link:../raft-host
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+
   packages/raft-host:
     dependencies:
       '@stratalog/base':
@@ -863,6 +884,9 @@ importers:
       '@stratalog/protocol':
         specifier: workspace:*
         version: link:../packages/protocol
+      '@stratalog/queues':
+        specifier: workspace:*
+        version: link:../packages/queues
       '@stratalog/raft-host':
         specifier: workspace:*
         version: link:../packages/raft-host

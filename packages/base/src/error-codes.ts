@@ -86,6 +86,11 @@ export const ERROR_CODES = {
   FENCED_INSTANCE_ID: no("Another consumer has joined the group under this one's static name."),
   NOT_COORDINATOR: again("Another broker coordinates the group now."),
   COORDINATOR_NOT_AVAILABLE: again("The group has no coordinator right now."),
+  // Queues
+  QUEUE_NOT_FOUND: no("The queue does not exist."),
+  QUEUE_ALREADY_EXISTS: no("A queue of that name exists."),
+  QUEUE_FULL: no("A queue holds hold.max.bytes beyond retention; the error names the job."),
+  LOCK_LOST: no("The job's lock has ended; another worker may have the job."),
   // Access
   AUTHENTICATION_FAILED: no("The client has not logged in, or its credentials are wrong or void."),
   ACCESS_DENIED: no("The user lacks the right that the error names."),

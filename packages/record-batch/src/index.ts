@@ -36,6 +36,15 @@ export {
   totalBytesOf,
 } from "./core/header.ts";
 export { readUint32, writeInt16, writeInt32, writeInt64 } from "./core/integers.ts";
+export {
+  DUE_HEADER,
+  DUE_MS_MAX,
+  parseDueMs,
+  parsePriority,
+  PRIORITY_DEFAULT,
+  PRIORITY_HEADER,
+  PRIORITY_MAX,
+} from "./job-headers.ts";
 export { lz4Decoder, snappyDecoder } from "./core/lz-decoders.ts";
 export type { RecordHeader, RecordInput, RecordView } from "./core/record.ts";
 export { RecordCursor } from "./core/record-cursor.ts";

@@ -48,6 +48,8 @@ export const LEVEL = {
   replicaReports: 3,
   /** Heartbeats that reach the controller through another voter. */
   heartbeatRelay: 3,
+  /** Queues: their records in the metadata, and their commands and state in partitions. */
+  queues: 3,
 } as const;
 
 /** The release that introduced each level, the first one first. */
