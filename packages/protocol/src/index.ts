@@ -22,6 +22,7 @@ export type {
   ProduceStreamRequest,
   ProduceStreamResponse,
 } from "./gen/produce.ts";
+export type * from "./gen/queues.ts";
 export type * from "./gen/record.ts";
 export type * from "./gen/repairs.ts";
 export { keepAlive } from "./keepalive.ts";

@@ -1,0 +1,649 @@
+// Generated from proto/stratalog/v1/queues.proto by scripts/generate.ts.
+// Do not edit; a test compares.
+import type { BidiMethod, UnaryMethod } from "../method.ts";
+import type { WireError } from "./error.ts";
+import type { WireRecord } from "./record.ts";
+
+/**
+ * Hands out the records of a topic as jobs, each to one worker at a time. A job is added by
+ * producing a record. Its header `deliver.at` (milliseconds since 1970 in digits, or ISO 8601 with
+ * a zone) delays it, and `deliver.priority` (one digit, default 4) lets it go first.
+ * 
+ * Take, Settle, Renew and Work go to the brokers that lead the topic's partitions. Any broker
+ * answers the other calls. Below feature level 3 all fail with UNSUPPORTED_VERSION.
+ */
+export interface QueueService {
+  /**
+   * The plain way: locks jobs in the partitions that this broker leads, with an optional long poll.
+   * NOT_LEADER when it leads none. A worker asks every broker that leads a partition.
+   */
+  readonly take: UnaryMethod<TakeRequest, TakeResponse>;
+  /** Says what became of jobs. It can be sent again after any failure. */
+  readonly settle: UnaryMethod<SettleRequest, SettleResponse>;
+  /** Lets locks last their whole time again. */
+  readonly renew: UnaryMethod<RenewRequest, RenewResponse>;
+  /**
+   * The fast way: the three calls above on one stream, with records as RecordBatch v2. The end of
+   * the stream ends no lock.
+   */
+  readonly work: BidiMethod<WorkRequest, WorkResponse>;
+  /** Creates a queue, and its topic when that is missing. */
+  readonly createQueue: UnaryMethod<CreateQueueRequest, CreateQueueResponse>;
+  /** Changes settings, pauses or resumes. Jobs stay as they are. */
+  readonly alterQueue: UnaryMethod<AlterQueueRequest, AlterQueueResponse>;
+  /** Deletes a queue. Its topic and the records stay. */
+  readonly deleteQueue: UnaryMethod<DeleteQueueRequest, DeleteQueueResponse>;
+  /** Lists the queues that the caller may describe. */
+  readonly listQueues: UnaryMethod<ListQueuesRequest, ListQueuesResponse>;
+  /** A queue's settings and its counts. */
+  readonly describeQueue: UnaryMethod<DescribeQueueRequest, DescribeQueueResponse>;
+  /** Lists jobs without locking them. */
+  readonly peekJobs: UnaryMethod<PeekJobsRequest, PeekJobsResponse>;
+  /** Makes dead jobs wait again, with all their attempts. */
+  readonly reviveJobs: UnaryMethod<ReviveJobsRequest, ReviveJobsResponse>;
+  /** Removes jobs that no worker holds. */
+  readonly purgeJobs: UnaryMethod<PurgeJobsRequest, PurgeJobsResponse>;
+  /** Removes one job, unless a worker holds it. */
+  readonly cancelJob: UnaryMethod<CancelJobRequest, CancelJobResponse>;
+}
+
+/** A request for jobs. */
+export interface TakeRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic. Needed only for a name that share groups use on several topics. */
+  readonly topic: string;
+  /** Name of the worker, for people. At most 128 bytes. Empty: the client's address. */
+  readonly worker: string;
+  /** Jobs at most. 0: the default of 1. At most 10,000. */
+  readonly maxJobs: number;
+  /**
+   * Bytes of records at most, soft: one job comes whatever its size. 0: the default of 1,048,576.
+   * At most 8,388,608.
+   */
+  readonly maxBytes: number;
+  /**
+   * Milliseconds to wait for a job. Default 0: answer immediately. At most 300,000; an earlier
+   * deadline of the call takes precedence.
+   */
+  readonly maxWaitMs: number;
+  /** Milliseconds that the lock lasts, 1,000 to 43,200,000. 0: the queue's. */
+  readonly lockMs: number;
+}
+
+/** Locked jobs. */
+export interface TakeResponse {
+  /** May be empty, and may be fewer than are ready. */
+  readonly jobs: readonly TakenJob[];
+}
+
+/** One locked job. */
+export interface TakenJob {
+  /** Number of its partition. */
+  readonly partition: number;
+  /**
+   * Names the lock, which jobs of one answer may share. It is larger than that of every earlier
+   * lock in the partition, so it serves as a fencing token.
+   */
+  readonly token: number;
+  /** Number of this attempt, from 1. */
+  readonly attempt: number;
+  /** 0 to 9. */
+  readonly priority: number;
+  /** Milliseconds that the lock lasts, also when another broker takes over. */
+  readonly lockMs: number;
+  /** Milliseconds that the request waited. Count the lock from the time of asking plus this. */
+  readonly waitedMs: number;
+  /** The record, with its offset. */
+  readonly record: WireRecord | null;
+}
+
+/** What became of a job. */
+export type JobAction =
+  | "JOB_ACTION_UNSPECIFIED"
+  | "JOB_ACTION_DONE"
+  | "JOB_ACTION_RETRY"
+  | "JOB_ACTION_FAIL"
+  | "JOB_ACTION_RELEASE";
+
+/** A worker's answer for jobs at consecutive offsets, under one lock. */
+export interface JobSettlement {
+  /** Token of the lock. */
+  readonly token: number;
+  /** Offset of the first job. */
+  readonly offset: number;
+  /** Number of jobs. 0: the default of 1. At most 10,000. */
+  readonly count: number;
+  /** What became of them. */
+  readonly action: JobAction;
+  /**
+   * For RETRY and RELEASE: milliseconds until they are handed out again, up to a year. Absent: the
+   * queue's back-off, and none for RELEASE.
+   */
+  readonly delayMs?: number;
+  /** For RETRY and FAIL: why. */
+  readonly failure: JobFailure | null;
+}
+
+/** Why an attempt failed. */
+export interface JobFailure {
+  /**
+   * For filters; may be empty. Cut to 64 bytes. A queue's own are LOCK_EXPIRED, INVALID_HEADER and
+   * UNREADABLE.
+   */
+  readonly code: string;
+  /** For people. Cut to 200 bytes. */
+  readonly message: string;
+}
+
+/** Answers for jobs of one partition. */
+export interface SettleRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** Number of the partition. */
+  readonly partition: number;
+  /** 1 to 10,000. */
+  readonly settlements: readonly JobSettlement[];
+}
+
+/** All jobs that are not listed here are settled, on a majority of the replicas. */
+export interface SettleResponse {
+  /** Jobs that were not under the given lock. */
+  readonly refused: readonly RefusedJobs[];
+}
+
+/** Jobs at consecutive offsets that a settlement did not change. */
+export interface RefusedJobs {
+  /** Place of the settlement in its request, from 0. */
+  readonly index: number;
+  /** Offset of the first job. */
+  readonly offset: number;
+  /** Number of jobs. */
+  readonly count: number;
+  /**
+   * True: they have left the queue, as after a DONE that was sent twice. False: the lock has ended,
+   * and they are still in the queue.
+   */
+  readonly finished: boolean;
+}
+
+/** Locks of one partition to renew. */
+export interface RenewRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** Number of the partition. */
+  readonly partition: number;
+  /** 1 to 10,000. */
+  readonly tokens: readonly number[];
+}
+
+/** All locks that are not listed here last their whole time, counted from the request. */
+export interface RenewResponse {
+  /** Locks that have ended. */
+  readonly endedTokens: readonly number[];
+}
+
+/**
+ * Commands of a worker. They take effect in the order of the fields. A malformed one ends the
+ * stream with INVALID_REQUEST.
+ */
+export interface WorkRequest {
+  /** In the first message, and only there. */
+  readonly open: WorkOpen | null;
+  /** Settlements and renewals. Each gets one WorkReceipt. At most 10,000 may be unanswered. */
+  readonly reports: readonly WorkReport[];
+  /** Ends the wait of all earlier asks. They may still be answered with jobs. */
+  readonly recall: boolean;
+  /** Requests for jobs. Each gets one WorkDelivery. At most 64 may be unanswered. */
+  readonly asks: readonly WorkAsk[];
+}
+
+/** Says who works on which queue. */
+export interface WorkOpen {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /**
+   * From QueueDescription; QUEUE_NOT_FOUND when the queue of that name has another one. Empty: not
+   * checked.
+   */
+  readonly queueId: string;
+  /** As in TakeRequest. */
+  readonly worker: string;
+  /** As in TakeRequest. */
+  readonly lockMs: number;
+}
+
+/** Asks for jobs of the partitions that the broker leads. */
+export interface WorkAsk {
+  /** Chosen by the client; the delivery carries it. */
+  readonly id: number;
+  /** Jobs at most, 1 to 10,000. */
+  readonly maxJobs: number;
+  /** As in TakeRequest. */
+  readonly maxWaitMs: number;
+}
+
+/** Settlements and renewals for one partition. */
+export interface WorkReport {
+  /** Chosen by the client; the receipt carries it. */
+  readonly id: number;
+  /** Number of the partition. */
+  readonly partition: number;
+  /** At most 10,000. */
+  readonly settlements: readonly JobSettlement[];
+  /** Locks to renew. At most 10,000. */
+  readonly renewTokens: readonly number[];
+}
+
+/** Answers and news for a worker. */
+export interface WorkResponse {
+  /** Present in the first message, and when it has changed. */
+  readonly layout: WorkLayout | null;
+  /** Answers to reports. */
+  readonly receipts: readonly WorkReceipt[];
+  /** Answers to asks. */
+  readonly deliveries: readonly WorkDelivery[];
+  /**
+   * An ask would probably get jobs. Said once while the stream has no open ask, so that a worker
+   * with one free hand can listen to many brokers.
+   */
+  readonly hasJobs: boolean;
+}
+
+/** What the broker serves. */
+export interface WorkLayout {
+  /** Number of the topic's partitions. */
+  readonly partitionCount: number;
+  /** The partitions that this broker leads. */
+  readonly partitions: readonly number[];
+}
+
+/** The answer to a report. */
+export interface WorkReceipt {
+  /** The report's id. */
+  readonly id: number;
+  /** As in SettleResponse. */
+  readonly refused: readonly RefusedJobs[];
+  /** As in RenewResponse. */
+  readonly endedTokens: readonly number[];
+  /** Present when the report failed. It can be sent again, to the broker that the error names. */
+  readonly error: WireError | null;
+}
+
+/** The answer to an ask. */
+export interface WorkDelivery {
+  /** The ask's id. */
+  readonly id: number;
+  /** Empty when the wait has ended without jobs. */
+  readonly locks: readonly LockedJobs[];
+}
+
+/** Jobs under one lock. */
+export interface LockedJobs {
+  /** Number of their partition. */
+  readonly partition: number;
+  /** As in TakenJob. */
+  readonly token: number;
+  /** As in TakenJob. */
+  readonly lockMs: number;
+  /** As in TakenJob. */
+  readonly waitedMs: number;
+  /** The jobs, the most urgent first. */
+  readonly ranges: readonly JobRange[];
+  /**
+   * RecordBatch v2 batches by offset, with the records of these jobs and no others. They are in any
+   * codec, and may have fewer records than offsets.
+   */
+  readonly batches: readonly Uint8Array[];
+}
+
+/** Jobs at consecutive offsets that are alike. */
+export interface JobRange {
+  /** Offset of the first job. */
+  readonly offset: number;
+  /** Number of jobs. */
+  readonly count: number;
+  /** As in TakenJob. */
+  readonly attempt: number;
+  /** As in TakenJob. */
+  readonly priority: number;
+}
+
+/** Settings that can be changed. An absent one keeps its value, or gets its default. */
+export interface QueueChanges {
+  /** Milliseconds that a lock lasts without a renewal, 1,000 to 43,200,000. Default 30,000. */
+  readonly lockMs?: number;
+  /** A job is dead when this many attempts have failed, 1 to 10,000. Default 5. */
+  readonly attempts?: number;
+  /** Milliseconds before the second attempt. It doubles, and is jittered. Default 1,000. */
+  readonly backoffMs?: number;
+  /** Longest back-off, in milliseconds. Default 3,600,000. */
+  readonly maxBackoffMs?: number;
+  /** A paused queue hands out nothing. Default false. */
+  readonly paused?: boolean;
+  /** Whether retention waits for the records that the queue needs. Default true. */
+  readonly holdsRecords?: boolean;
+  /** Sets remove.done of the topic: it drops what all of its queues have done. */
+  readonly removeDone?: boolean;
+}
+
+/** A queue and its settings. */
+export interface QueueDescription {
+  /** Its name. */
+  readonly name: string;
+  /** Its topic. */
+  readonly topic: string;
+  /** Differs from that of every earlier queue of this name. */
+  readonly queueId: string;
+  /** Number of the topic's partitions. */
+  readonly partitionCount: number;
+  /** True when the join of a Kafka share group has made it. */
+  readonly joined: boolean;
+  /** True when it began at the topic's end, and not at its first record. */
+  readonly fromLatest: boolean;
+  /** One job of a key is out at a time, in the order of the log. */
+  readonly orderedByKey: boolean;
+  /** As in QueueChanges. */
+  readonly lockMs: number;
+  /** As in QueueChanges. */
+  readonly attempts: number;
+  /** As in QueueChanges. */
+  readonly backoffMs: number;
+  /** As in QueueChanges. */
+  readonly maxBackoffMs: number;
+  /** As in QueueChanges. */
+  readonly paused: boolean;
+  /** As in QueueChanges. */
+  readonly holdsRecords: boolean;
+  /** As in QueueChanges. */
+  readonly removeDone: boolean;
+}
+
+/** A queue to create. */
+export interface CreateQueueRequest {
+  /** Its name, with the rules of a topic's name. QUEUE_ALREADY_EXISTS when it is taken. */
+  readonly queue: string;
+  /** Its topic, which must not be compacted. Empty: the queue's name. */
+  readonly topic: string;
+  /** For a topic that is created with the queue, as in CreateTopicRequest. */
+  readonly partitionCount: number;
+  /** For a topic that is created with the queue, as in CreateTopicRequest. */
+  readonly replicationFactor: number;
+  /** Passes over the records that the topic has now. Default false. */
+  readonly fromLatest: boolean;
+  /** One job of a key is out at a time, in the order of the log. It cannot be changed later. */
+  readonly orderedByKey: boolean;
+  /** Its other settings. */
+  readonly settings: QueueChanges | null;
+}
+
+/** The queue as created. */
+export interface CreateQueueResponse {
+  /** The queue. */
+  readonly queue: QueueDescription | null;
+}
+
+/** A change of a queue. */
+export interface AlterQueueRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** What to change. */
+  readonly settings: QueueChanges | null;
+}
+
+/** The queue as changed. */
+export interface AlterQueueResponse {
+  /** The queue. */
+  readonly queue: QueueDescription | null;
+}
+
+/** A queue to delete. */
+export interface DeleteQueueRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+}
+
+/** The queue was deleted. */
+export interface DeleteQueueResponse {
+}
+
+/** Selects queues. */
+export interface ListQueuesRequest {
+  /** Only the queues of this topic. Empty: all. */
+  readonly topic: string;
+}
+
+/** Queues. */
+export interface ListQueuesResponse {
+  /** By name, then by topic. */
+  readonly queues: readonly QueueDescription[];
+}
+
+/** A queue to describe. */
+export interface DescribeQueueRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** Answers from the metadata alone, without counts and partitions. Default false. */
+  readonly settingsOnly: boolean;
+}
+
+/** A queue and its state. */
+export interface DescribeQueueResponse {
+  /** The queue. */
+  readonly queue: QueueDescription | null;
+  /** Sums over the partitions that answered. */
+  readonly counts: JobCounts | null;
+  /** The partitions that answered. */
+  readonly partitions: readonly QueuePartition[];
+  /** The others. */
+  readonly failures: readonly QueueFailure[];
+}
+
+/** Jobs that are not done, by state. */
+export interface JobCounts {
+  /** They wait for a worker. */
+  readonly waiting: number;
+  /** They wait for their time. */
+  readonly delayed: number;
+  /** A worker holds them. */
+  readonly locked: number;
+  /** They wait for their next attempt. */
+  readonly retrying: number;
+  /** They wait for an operator. */
+  readonly dead: number;
+  /** Milliseconds that the oldest waiting job has waited; 0 without one. */
+  readonly oldestMs: number;
+}
+
+/** A queue in one partition. */
+export interface QueuePartition {
+  /** Number of the partition. */
+  readonly partition: number;
+  /** The broker that leads it. */
+  readonly leader: number;
+  /** Its jobs. */
+  readonly counts: JobCounts | null;
+  /** Every job below this offset is done or dead. */
+  readonly startOffset: number;
+  /** Every job below this offset is done. */
+  readonly doneOffset: number;
+  /** Offset that the next record takes. */
+  readonly endOffset: number;
+  /** Jobs whose records were deleted before they were done. */
+  readonly lostCount: number;
+  /** Bounds that it has reached: "entries", "look-ahead", "locks" or "hold". */
+  readonly bounds: readonly string[];
+}
+
+/** A partition that did not answer. */
+export interface QueueFailure {
+  /** Number of the partition. */
+  readonly partition: number;
+  /** Why. */
+  readonly error: WireError | null;
+}
+
+/** Selects jobs. Every field that is given must fit. */
+export interface JobFilter {
+  /**
+   * Of "waiting", "delayed", "locked", "retrying" and "dead". Empty: all that the call can mean.
+   */
+  readonly states: readonly string[];
+  /** Number of a partition. */
+  readonly partition?: number;
+  /** Lowest offset; needs a partition. */
+  readonly fromOffset?: number;
+  /** Offset after the last one; needs a partition. */
+  readonly endOffset?: number;
+  /** Code of the last failure. */
+  readonly code?: string;
+  /** Lowest time_ms of QueuedJob. */
+  readonly sinceMs?: number;
+  /** First time_ms of QueuedJob that no longer fits. */
+  readonly untilMs?: number;
+}
+
+/** Where a job is. */
+export interface JobPlace {
+  /** Number of its partition. */
+  readonly partition: number;
+  /** Its offset. */
+  readonly offset: number;
+}
+
+/** Jobs to list. */
+export interface PeekJobsRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** Absent: all. */
+  readonly filter: JobFilter | null;
+  /** Jobs at most. 0: the default of 100. At most 1,000. */
+  readonly maxJobs: number;
+  /** Leaves out the records. Default false. */
+  readonly withoutRecords: boolean;
+  /** The `next` of the page before. */
+  readonly start: JobPlace | null;
+}
+
+/** One page of jobs. */
+export interface PeekJobsResponse {
+  /** By partition, then by offset. */
+  readonly jobs: readonly QueuedJob[];
+  /** Where the next page begins; absent after the last one. */
+  readonly next: JobPlace | null;
+  /** Partitions that did not answer. */
+  readonly failures: readonly QueueFailure[];
+}
+
+/** A job and what it waits for. */
+export interface QueuedJob {
+  /** Number of its partition. */
+  readonly partition: number;
+  /** Its offset. */
+  readonly offset: number;
+  /** As in JobFilter. */
+  readonly state: string;
+  /** 0 to 9. */
+  readonly priority: number;
+  /** Attempts that have failed. */
+  readonly failedCount: number;
+  /**
+   * Since when it waits, is locked or is dead; for delayed and retrying jobs, when they are due.
+   * Milliseconds since 1970.
+   */
+  readonly timeMs: number;
+  /** The last failure. Only the newest 10,000 of a partition keep their message. */
+  readonly failure: JobFailure | null;
+  /** Present while it is locked. */
+  readonly lock: JobLock | null;
+  /** In a queue that is ordered by key: the offset of the job that goes before this one. */
+  readonly behindOffset?: number;
+  /** Absent when it was not asked for, or cannot be read. */
+  readonly record: WireRecord | null;
+}
+
+/** Who holds a job. */
+export interface JobLock {
+  /** Name of the worker. */
+  readonly worker: string;
+  /** Token of the lock. */
+  readonly token: number;
+  /** Milliseconds until the lock ends unless it is renewed. */
+  readonly leftMs: number;
+}
+
+/** Dead jobs to revive. A request with neither a count nor a filter is refused. */
+export interface ReviveJobsRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** Which of the dead jobs. */
+  readonly filter: JobFilter | null;
+  /** Jobs at most, from 1. Absent: all that fit the filter. */
+  readonly maxJobs?: number;
+  /** Only counts them. Default false. */
+  readonly dryRun: boolean;
+}
+
+/** The outcome of a revival. */
+export interface ReviveJobsResponse {
+  /** Jobs that were revived, or would be. */
+  readonly count: number;
+  /** Partitions that did not answer. */
+  readonly failures: readonly QueueFailure[];
+}
+
+/** Jobs to remove. */
+export interface PurgeJobsRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** Absent: all that are not locked. */
+  readonly filter: JobFilter | null;
+  /** Jobs at most, from 1. Absent: all that fit the filter. */
+  readonly maxJobs?: number;
+  /** Only counts them. Default false. */
+  readonly dryRun: boolean;
+}
+
+/** The outcome of a purge. */
+export interface PurgeJobsResponse {
+  /** Jobs that were removed, or would be. */
+  readonly count: number;
+  /** Partitions that did not answer. */
+  readonly failures: readonly QueueFailure[];
+}
+
+/** A job to remove. */
+export interface CancelJobRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** The job. */
+  readonly job: JobPlace | null;
+}
+
+/** The outcome of a cancellation. */
+export interface CancelJobResponse {
+  /**
+   * "cancelled"; "locked": a worker holds it; "not-found": it is done, or there is no such record.
+   */
+  readonly outcome: string;
+}
