@@ -58,7 +58,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: "packages",
-          include: ["packages/*/src/**/*.test.ts"],
+          include: ["packages/*/src/**/*.test.ts", "bench/report/*.test.ts"],
           exclude: replacing,
           sequence: { groupOrder: 0 },
           // Vitest would leave one core free, and the client's tests wait for real timers.

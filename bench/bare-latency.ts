@@ -16,7 +16,7 @@ import { openLoopTimes } from "./canonical/open-loop.ts";
 import { PRODUCTION_SETTINGS } from "./canonical/run.ts";
 import { percentilesOf } from "./canonical/task.ts";
 import { CpuMeter } from "./process-cpu.ts";
-import { median } from "./storage/figures.ts";
+import { median } from "./report/figure.ts";
 
 const RECORD_BYTES = 1_024;
 const RECORDS_PER_SECOND = 1_000;

@@ -13,7 +13,8 @@ import { openLoopTimes } from "./canonical/open-loop.ts";
 import { type PhaseRecord, runOnce, type Volumes } from "./canonical/run.ts";
 import { type Percentiles, percentilesOf } from "./canonical/task.ts";
 import { CpuMeter } from "./process-cpu.ts";
-import { median, whole } from "./storage/figures.ts";
+import { median } from "./report/figure.ts";
+import { whole } from "./storage/figures.ts";
 
 const MB = 1_000_000;
 const RECORD_BYTES = 1_024;

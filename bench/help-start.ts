@@ -6,6 +6,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
 import { toolOptions } from "../scripts/tool-options.ts";
+import { median } from "./report/figure.ts";
 
 const STRATA = join(import.meta.dirname, "../packages/cli/bin/strata.js");
 
@@ -15,11 +16,6 @@ function timeOf(args: readonly string[]): number {
   const { status } = spawnSync(process.execPath, args, { stdio: "ignore" });
   if (status !== 0) throw new Error(`node ${args.join(" ")} ended with ${status}`);
   return performance.now() - startMs;
-}
-
-function median(values: readonly number[]): number {
-  const ascending = values.toSorted((a, b) => a - b);
-  return ascending[Math.floor(ascending.length / 2)] ?? Number.NaN;
 }
 
 const { runs } = toolOptions({ runs: 15 });

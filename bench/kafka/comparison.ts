@@ -27,6 +27,6 @@ export function comparison(samples: readonly Sample[]): string {
 
 function cell(values: readonly number[]): string {
   if (values.length === 0) return "";
-  const spread = ` (${shown(Math.min(...values))} – ${shown(Math.max(...values))})`;
+  const spread = ` (${shown(Math.min(...values))}–${shown(Math.max(...values))})`;
   return `${shown(median(values))}${values.length > 1 ? spread : ""}`;
 }

@@ -5,10 +5,13 @@ export interface Figure {
   readonly values: readonly number[];
 }
 
-/** The middle one; of an even number the higher of the two. */
+/** The middle one; of an even number the mean of the two in the middle. NaN of none. */
 export function median(values: readonly number[]): number {
   const ascending = values.toSorted((a, b) => a - b);
-  return ascending[Math.floor(ascending.length / 2)] ?? Number.NaN;
+  const middle = (ascending.length - 1) / 2;
+  const lower = ascending[Math.floor(middle)] ?? Number.NaN;
+  const upper = ascending[Math.ceil(middle)] ?? Number.NaN;
+  return (lower + upper) / 2;
 }
 
 /** A value as people read it. */

@@ -21,12 +21,6 @@ export class Latencies {
   }
 }
 
-/** The middle one of several figures. */
-export function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[Math.floor((sorted.length - 1) / 2)] ?? Number.NaN;
-}
-
 /** A whole number with separators. */
 export function whole(value: number): string {
   return Math.round(value).toLocaleString("en-US");

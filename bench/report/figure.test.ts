@@ -1,0 +1,16 @@
+import { expect, it } from "vitest";
+import { median } from "./figure.ts";
+
+it("the median of an odd number of values is the middle one", () => {
+  expect(median([100, 9, 20])).toBe(20);
+  expect(median([7])).toBe(7);
+});
+
+it("the median of an even number of values is the mean of the two in the middle", () => {
+  expect(median([30, 10])).toBe(20);
+  expect(median([100, 1, 4, 2])).toBe(3);
+});
+
+it("no values have no median", () => {
+  expect(median([])).toBeNaN();
+});
