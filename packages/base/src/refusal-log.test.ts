@@ -2,12 +2,13 @@ import { expect, it } from "vitest";
 import { type LogFields, silentLogger } from "./ports/logger.ts";
 import { RefusalLog } from "./refusal-log.ts";
 
-function rig() {
+function rig(repeatMs?: number) {
   const lines: LogFields[] = [];
   const time = { nowMs: 0 };
   const log = new RefusalLog(
     { ...silentLogger, warn: (fields) => lines.push(fields) },
     { monotonicMs: () => time.nowMs, wallMs: () => 0 },
+    repeatMs,
   );
   return { lines, time, refuse: (kind: string) => log.warn(kind, { kind }, "refused") };
 }
@@ -41,4 +42,10 @@ it("forgets the kinds that came longest ago", () => {
   time.nowMs = 1_000;
   refuse("0");
   expect(lines.at(-1)).toEqual({ kind: "0", others: 0 });
+});
+
+it("a log with a longer time between repetitions waits for that time", () => {
+  const { lines, time, refuse } = rig(60_000);
+  for (; time.nowMs <= 60_000; time.nowMs += 1_000) refuse("a");
+  expect(lines.map(({ others }) => others)).toEqual([0, 59]);
 });

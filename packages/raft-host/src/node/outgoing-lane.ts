@@ -1,4 +1,4 @@
-import { CodedError, type Logger, type Timer, type Timers } from "@stratalog/base";
+import { CodedError, type Logger, type RefusalLog, type Timer, type Timers } from "@stratalog/base";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { decodeHandshake, encodeHandshake, type HandshakeDecoding } from "../core/handshake.ts";
@@ -12,7 +12,6 @@ import type {
   PeerMessageKind,
 } from "../ports/peer-link.ts";
 import { explainCertificateError } from "./certificate-refusal.ts";
-import type { RareWarnings } from "./rare-warnings.ts";
 import type { PeerTls, TcpLimits } from "./tcp-options.ts";
 
 /** Events of an outgoing lane. */
@@ -34,7 +33,7 @@ export interface OutgoingLaneOptions {
   readonly memory: CopyMemory | undefined;
   readonly timers: Timers;
   readonly logger: Logger;
-  readonly warnings: RareWarnings;
+  readonly warnings: RefusalLog;
   readonly tls?: PeerTls | undefined;
   readonly events: OutgoingLaneEvents;
 }

@@ -1,4 +1,4 @@
-import type { BrokerId, Logger, Random, Timer, Timers } from "@stratalog/base";
+import type { BrokerId, Logger, Random, RefusalLog, Timer, Timers } from "@stratalog/base";
 import {
   type CopyMemory,
   type Lane,
@@ -10,7 +10,6 @@ import {
   type LaneResult,
 } from "../ports/peer-link.ts";
 import { OutgoingLane, type OutgoingLaneEvents } from "./outgoing-lane.ts";
-import type { RareWarnings } from "./rare-warnings.ts";
 import type { PeerTls, TcpLimits } from "./tcp-options.ts";
 
 /** Events of an outgoing peer. */
@@ -33,7 +32,7 @@ export interface OutgoingPeerOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  readonly warnings: RareWarnings;
+  readonly warnings: RefusalLog;
   readonly tls?: PeerTls | undefined;
   readonly events: OutgoingPeerEvents;
 }

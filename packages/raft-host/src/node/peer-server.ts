@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
+import type { RefusalLog } from "@stratalog/base";
 import { certificateRefusal } from "./certificate-refusal.ts";
-import type { RareWarnings } from "./rare-warnings.ts";
 import type { TcpPeerLinkOptions } from "./tcp-options.ts";
 
 /** The listening side of a peer link. */
@@ -12,7 +12,7 @@ export interface PeerServer {
 }
 
 export interface PeerServerOptions extends Pick<TcpPeerLinkOptions, "tls"> {
-  readonly warnings: RareWarnings;
+  readonly warnings: RefusalLog;
   readonly handshakeTimeoutMs: number;
   /** Connections that may be in their TLS handshake at one time. */
   readonly handshakeCountMax: number;

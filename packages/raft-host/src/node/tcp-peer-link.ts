@@ -4,7 +4,9 @@ import {
   assert,
   type BrokerId,
   CodedError,
+  machineClock,
   present,
+  RefusalLog,
   type Timer,
 } from "@stratalog/base";
 import {
@@ -22,8 +24,10 @@ import { UnlistedPeers } from "./unlisted-peers.ts";
 import { IncomingConnection, type IncomingEvents } from "./incoming-connection.ts";
 import { OutgoingPeer, type OutgoingPeerEvents } from "./outgoing-peer.ts";
 import { createPeerServer, type PeerServer } from "./peer-server.ts";
-import { RareWarnings } from "./rare-warnings.ts";
 import { DEFAULT_TCP_LIMITS, type TcpLimits, type TcpPeerLinkOptions } from "./tcp-options.ts";
+
+/** A refused peer dials again for as long as it runs. */
+const WARNING_REPEAT_MS = 60_000;
 
 /**
  * Peer messages over framed TCP. Each broker dials every peer with one connection per lane (class
@@ -37,7 +41,7 @@ export class TcpPeerLink implements PeerLink {
   readonly #options: TcpPeerLinkOptions;
   readonly #limits: TcpLimits;
   readonly #unlisted: UnlistedPeers;
-  readonly #warnings: RareWarnings;
+  readonly #warnings: RefusalLog;
   readonly #listener: PeerServer;
   readonly #outgoing = new Map<BrokerId, OutgoingPeer>();
   readonly #incoming = new Set<IncomingConnection>();
@@ -53,7 +57,7 @@ export class TcpPeerLink implements PeerLink {
     this.#limits = { ...DEFAULT_TCP_LIMITS, ...options.limits };
     this.#unlisted = new UnlistedPeers(this.#limits.unlistedCountMax);
     const { tls, logger } = options;
-    this.#warnings = new RareWarnings(logger, options.timers);
+    this.#warnings = new RefusalLog(logger, machineClock, WARNING_REPEAT_MS);
     const { handshakeTimeoutMs, greetingCountMax: handshakeCountMax } = this.#limits;
     this.#listener = createPeerServer({
       tls,
@@ -85,7 +89,6 @@ export class TcpPeerLink implements PeerLink {
     this.#pingTimer?.cancel();
     for (const peer of this.#outgoing.values()) peer.stop();
     this.#outgoing.clear();
-    this.#warnings.stop();
     for (const connection of this.#incoming) connection.close();
     this.#listener.stop();
     const { server } = this.#listener;
