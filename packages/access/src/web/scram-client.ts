@@ -1,5 +1,6 @@
 // The client's side of SCRAM (RFC 5802). It uses Web Crypto alone, so the SDK and the console share
 // it. Passwords are hashed as UTF-8 without SASLprep, as Kafka's clients do.
+import { encodeBase64 } from "@stratalog/base";
 import {
   SALT_BYTES,
   SCRAM_HASHES,
@@ -53,8 +54,8 @@ export function beginScram(
     const signature = await sign(mechanism, storedKey, signed);
     const proof = clientKey.map((byte, at) => byte ^ (signature[at] ?? 0));
     return {
-      clientFinal: `${unsigned},p=${base64(proof)}`,
-      serverFinal: `v=${base64(await sign(mechanism, serverKey, signed))}`,
+      clientFinal: `${unsigned},p=${encodeBase64(proof)}`,
+      serverFinal: `v=${encodeBase64(await sign(mechanism, serverKey, signed))}`,
     };
   };
   return { clientFirst: HEADER + bare, prove };
@@ -65,7 +66,7 @@ export function verifiersOf(password: string): Promise<Verifier[]> {
   const making = SCRAM_MECHANISMS.map(async (mechanism) => {
     const hashing = { mechanism, salt: randomBase64(SALT_BYTES), iterations: SCRAM_ITERATIONS.max };
     const { storedKey, serverKey } = await keysOf(password, hashing);
-    return { ...hashing, storedKey: base64(storedKey), serverKey: base64(serverKey) };
+    return { ...hashing, storedKey: encodeBase64(storedKey), serverKey: encodeBase64(serverKey) };
   });
   return Promise.all(making);
 }
@@ -94,10 +95,6 @@ function utf8(text: string): Bytes {
   return new Uint8Array(new TextEncoder().encode(text));
 }
 
-function base64(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes));
-}
-
 function randomBase64(length: number): string {
-  return base64(crypto.getRandomValues(new Uint8Array(length)));
+  return encodeBase64(crypto.getRandomValues(new Uint8Array(length)));
 }
