@@ -1,6 +1,5 @@
 import {
   type BrokerId,
-  type Clock,
   CodedError,
   DeadlineHeap,
   type Deferred,
@@ -23,7 +22,7 @@ import {
   type SessionRange,
 } from "@stratalog/groups";
 import { notCoordinator } from "./group-errors.ts";
-import type { GroupsReplica } from "./groups-machine.ts";
+import type { GroupsReplica, LeaderContext } from "./groups-machine.ts";
 import { type MemberKey, memberKey, parseMemberKey } from "./member-key.ts";
 
 /** Interval at which a new leader asks whether its state is complete. */
@@ -70,15 +69,13 @@ export class ClassicGroups {
   #readyTimer: Timer | undefined;
   #lastTicket = 0;
 
-  constructor(options: {
-    readonly replica: GroupsReplica;
-    readonly clock: Clock;
-    readonly timers: Timers;
-    readonly logger: Logger;
-    /** How long a group without members waits for more after the first one. */
-    readonly initialDelayMs: number;
-    readonly sessionMs: SessionRange;
-  }) {
+  constructor(
+    options: LeaderContext & {
+      /** How long a group without members waits for more after the first one. */
+      readonly initialDelayMs: number;
+      readonly sessionMs: SessionRange;
+    },
+  ) {
     const { clock, timers } = options;
     this.#replica = options.replica;
     this.#timers = timers;

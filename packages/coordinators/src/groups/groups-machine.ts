@@ -1,3 +1,4 @@
+import type { Clock, Logger, Timers } from "@stratalog/base";
 import {
   emptyGroups,
   type GroupCommand,
@@ -29,6 +30,14 @@ export type GroupsReplica = ReplicatedStateMachine<
   GroupRecord,
   GroupResponse
 >;
+
+/** What is needed to time the members of a replica's groups while it leads. */
+export interface LeaderContext {
+  readonly replica: GroupsReplica;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
 
 /**
  * The state machine of one partition of the groups' topic. `topics` is the leader's view when it

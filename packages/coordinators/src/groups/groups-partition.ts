@@ -108,10 +108,11 @@ export class GroupsPartition implements CoordinatorReplica {
     this.machine = machine;
     this.streaming = streaming;
     this.topics = topicsView(view);
-    this.#watch = new MemberWatch({ replica: machine, clock, timers, logger, reconnectMs });
+    const leading = { replica: machine, clock, timers, logger };
+    this.#watch = new MemberWatch({ ...leading, reconnectMs });
     const initialDelayMs = context.initialRebalanceDelayMs;
     const rules = { initialDelayMs, sessionMs: context.classicSessionMs };
-    this.classic = new ClassicGroups({ replica: machine, clock, timers, logger, ...rules });
+    this.classic = new ClassicGroups({ ...leading, ...rules });
     this.polls = new MemberPolls(this, context);
     machine.onChange(({ records }) => this.#onChange(records));
     machine.onRoleChange(({ role, leader }) => this.#onRole(role === "leader", leader));

@@ -4,10 +4,9 @@ import {
   type GroupId,
   type Logger,
   type MemberId,
-  type Timers,
 } from "@stratalog/base";
 import { type Group, type GroupsState, type Member, groupsByName } from "@stratalog/groups";
-import type { GroupsReplica } from "./groups-machine.ts";
+import type { GroupsReplica, LeaderContext } from "./groups-machine.ts";
 import { type MemberKey, memberKey, parseMemberKey } from "./member-key.ts";
 
 /** Delay before a failed removal is tried again. */
@@ -34,14 +33,12 @@ export class MemberWatch {
   /** Revision of the assignment that each rebalance deadline belongs to. */
   readonly #revokingRevisions = new Map<MemberKey, number>();
 
-  constructor(options: {
-    readonly replica: GroupsReplica;
-    readonly clock: Clock;
-    readonly timers: Timers;
-    readonly logger: Logger;
-    /** Time in which a member must return after its connection was closed. */
-    readonly reconnectMs: number;
-  }) {
+  constructor(
+    options: LeaderContext & {
+      /** Time in which a member must return after its connection was closed. */
+      readonly reconnectMs: number;
+    },
+  ) {
     const { clock, timers } = options;
     this.#replica = options.replica;
     this.#clock = clock;
