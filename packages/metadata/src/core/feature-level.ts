@@ -46,6 +46,8 @@ export const LEVEL = {
   witnesses: 3,
   /** Reports of replicas that are out of sync or damaged, from each broker to all others. */
   replicaReports: 3,
+  /** The lag of followers that are out of sync, in the reports to the controller. */
+  followerLags: 3,
   /** Heartbeats that reach the controller through another voter. */
   heartbeatRelay: 3,
   /** Queues: their records in the metadata, and their commands and state in partitions. */

@@ -17,6 +17,8 @@ const reportShape = shape.object({
       group: groupShape,
       replica: replicaShape,
       kind: shape.oneOf(["behind", "damaged"]),
+      /** Committed entries that a follower lacks; from `LEVEL.followerLags` on. */
+      lagEntries: shape.optional(count),
     }),
   ),
   /** Progress of each change of replicas in the groups that the broker leads, for operators. */

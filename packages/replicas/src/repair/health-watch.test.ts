@@ -92,6 +92,33 @@ describe("a replica", () => {
     expect(verdict(3)).toBe("due");
   });
 
+  /** The minute in which a replica with these lags, one a minute, is due; undefined for never. */
+  const dueMinute = (minuteCount: number, lagAt: (minute: number) => number) => {
+    const { pass, verdict } = watchOf(3);
+    for (let minute = 0; minute < minuteCount; minute++) {
+      const lagEntries = lagAt(minute);
+      pass(59 / 60, [], [{ group: GROUP, replica: replicaOf(3), kind: "behind", lagEntries }]);
+      if (verdict(3) === "due") return minute;
+    }
+    return undefined;
+  };
+
+  it("that gains on its leader is left to catch up, also after it first fell further behind", () => {
+    expect(dueMinute(100, (minute) => 100_000 - 1_000 * minute)).toBeUndefined();
+    const turning = (minute: number) => Math.min(10 + 10_000 * minute, 120_000 - 2_500 * minute);
+    expect(dueMinute(48, turning)).toBeUndefined();
+  });
+
+  it("that gains too slowly, or loses, is replaced after repair.after.ms", () => {
+    expect(dueMinute(60, (minute) => 100_000 - 100 * minute)).toBe(15);
+    expect(dueMinute(60, (minute) => 100_000 + 100 * minute)).toBe(15);
+  });
+
+  it("that stops gaining, or whose lag swings, gets repair.after.ms from its last gain", () => {
+    expect(dueMinute(60, (minute) => (minute < 10 ? 1_000 : 500))).toBe(25);
+    expect(dueMinute(60, (minute) => (minute % 2 === 0 ? 1_000 : 500))).toBe(16);
+  });
+
   it("that is damaged is replaced at once, and a damaged successor after a minute", () => {
     const { pass, verdict } = watchOf(3);
     pass(0, [], trouble("damaged"));

@@ -17,6 +17,7 @@ import {
   stayingBrokers,
 } from "@stratalog/metadata";
 import type { BrokerReport } from "./broker-report.ts";
+import { CatchUps } from "./catch-ups.ts";
 import { Outages } from "./outages.ts";
 
 /** When a broker or a replica counts as lost, so that the controller replaces it. */
@@ -50,6 +51,7 @@ export class HealthWatch implements ClusterHealth {
   readonly #brokerOutages: Outages<BrokerId>;
   /** By `keyOf`. A replica's outage is timed only while its broker answers. */
   readonly #replicaOutages: Outages<string>;
+  readonly #catchUps = new CatchUps<string>();
   readonly #upSinceMs = new Map<BrokerId, number>();
   readonly #suspectUntilMs = new Map<BrokerId, number>();
   /** The trouble of each replica that has one in the latest reports, by `keyOf`. */
@@ -134,7 +136,8 @@ export class HealthWatch implements ClusterHealth {
     const { lostAfterMs } = this.#rules;
     // Damage does not heal, so it skips `lostAfterMs`, unless automatic repair is off (Infinity).
     const needsNoTimer = kind === "damaged" && Number.isFinite(lostAfterMs);
-    const leftMs = needsNoTimer ? this.#damagePauseMs(group, replica) : lostAfterMs - lengthMs;
+    const stuckMs = Math.min(lengthMs, this.#nowMs - this.#catchUps.gainedAtMs(key));
+    const leftMs = needsNoTimer ? this.#damagePauseMs(group, replica) : lostAfterMs - stuckMs;
     return { kind, delay: this.#delay(`the replica on broker ${brokerId} is ${kind}`, leftMs) };
   }
 
@@ -171,17 +174,20 @@ export class HealthWatch implements ClusterHealth {
     for (const [group, { atMs }] of this.#lastDamage) {
       if (this.#nowMs - atMs >= MINUTE_MS) this.#lastDamage.delete(group);
     }
+    const lags = new Map<string, number>();
     for (const { troubles } of this.#reports.values()) {
-      for (const { group, replica, kind } of troubles) {
+      for (const { group, replica, kind, lagEntries } of troubles) {
         const key = keyOf(group, replica);
         // "Damaged", from the replica's own broker, outranks "behind", from its leader.
         if (!this.#reports.has(replica.brokerId) || this.#kinds.get(key) === "damaged") continue;
         this.#kinds.set(key, kind);
+        if (lagEntries !== undefined) lags.set(key, lagEntries);
         if (kind !== "damaged" || this.#lastDamage.has(group)) continue;
         this.#lastDamage.set(group, { epoch: replica.replicaEpoch, atMs: this.#nowMs });
       }
     }
     this.#replicaOutages.update(new Set(this.#kinds.keys()), this.#nowMs);
+    this.#catchUps.update(lags, this.#nowMs);
   }
 
   #noteSuspects(): void {

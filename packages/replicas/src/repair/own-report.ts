@@ -4,6 +4,7 @@ import {
   type ReplicaEpoch,
   replicaIdentity,
 } from "@stratalog/base";
+import { LEVEL } from "@stratalog/metadata";
 import type { RaftGroup } from "@stratalog/raft-host";
 import { isInSync } from "../hosting/follower-progress.ts";
 import { isJoining } from "../hosting/replica-plan.ts";
@@ -82,6 +83,7 @@ function replicasThatCannotRun(
 function followersBehind({ view, isUp }: LocalBroker, led: RaftGroup): readonly UnhealthyReplica[] {
   // Followers on fenced brokers are left out: the controller knows that those brokers are gone.
   const isUnfenced = (id: BrokerId): boolean => view.image.brokers.get(id)?.isFenced === false;
+  const tellsLag = view.image.featureLevel >= LEVEL.followerLags;
   const status = led.status();
   return status.progress.flatMap((follower) => {
     const replica = replicaIdentity(follower.id);
@@ -90,6 +92,8 @@ function followersBehind({ view, isUp }: LocalBroker, led: RaftGroup): readonly 
     const isLearning =
       follower.isLearner && follower.state === "replicate" && isUp(replica.brokerId);
     const keepsUp = isLearning || isInSync(status, follower, isUp);
-    return keepsUp ? [] : { group: led.group, replica, kind: "behind" };
+    if (keepsUp) return [];
+    const lagEntries = Math.max(0, status.commit - follower.match);
+    return { group: led.group, replica, kind: "behind", ...(tellsLag && { lagEntries }) };
   });
 }
