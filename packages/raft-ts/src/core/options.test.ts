@@ -20,7 +20,7 @@ describe("options", () => {
     expect(() => new RaftNode({ ...base, ...wrong })).toThrow(RangeError);
   });
 
-  it("have the defaults that the README lists", () => {
+  it("have the defaults that their comments name", () => {
     expect(resolveOptions(base)).toEqual({
       ...base,
       electionTicks: 10,
