@@ -161,8 +161,8 @@ export const brokerSettings = z.object({
   "raft.election.ms": whole(50, 600_000)
     .default(1500)
     .describe(
-      "Time without a heartbeat after which a follower starts an election, drawn between this " +
-        "and twice this; at least 3 heartbeats.",
+      "Time without a heartbeat after which a follower starts an election, the followers of a " +
+        "partition one after the other; at least 3 heartbeats.",
     ),
 
   "wal.file.bytes": whole(MIB, 4 * GIB)
@@ -260,8 +260,9 @@ export const brokerSettings = z.object({
   "repair.after.ms": wholeOrUnlimited(SECOND_MS, 365 * DAY_MS)
     .default(900 * SECOND_MS)
     .describe(
-      "How long a broker may be away, or a replica behind, before the controller replaces its " +
-        "replicas. Damaged ones are replaced at once. -1: both only on command.",
+      "How long a broker may be away, or a replica behind without gaining, before the " +
+        "controller replaces its replicas. Damaged ones are replaced at once. -1: both only on " +
+        "command.",
     ),
   "repair.concurrent.moves": whole(1, 64)
     .default(2)
