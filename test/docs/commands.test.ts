@@ -101,7 +101,8 @@ describe("the commands that the pages tell", () => {
     const paths = told
       .flatMap(
         ({ command }) =>
-          /^(?:.*npx stratalog|(?:.*\| )?strata) ((?:[a-z-]+ ?){1,2})/.exec(command)?.[1] ?? [],
+          /^(?:.*npx stratalog|(?:.*\| )?strata) ((?:[a-z][a-z-]* ?){1,2})/.exec(command)?.[1] ??
+          [],
       )
       .map((path) => path.trim().split(" "))
       .map(([first = "", second]) => (hasParts(first) && second ? [first, second] : [first]));
