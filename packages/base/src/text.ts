@@ -40,6 +40,9 @@ export function decodeUtf8Strict(bytes: Uint8Array): string | undefined {
 /** Encodes bytes as base64, also where there is no Buffer. */
 export function encodeBase64(bytes: Uint8Array): string {
   let binary = "";
-  for (const byte of bytes) binary += String.fromCharCode(byte);
+  // One call for many bytes is far faster than one each, and the stack bounds its arguments.
+  for (let at = 0; at < bytes.length; at += 8_192) {
+    binary += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + 8_192));
+  }
   return btoa(binary);
 }
