@@ -51,6 +51,7 @@ export { RecordCursor } from "./core/record-cursor.ts";
 export { schemaFrameOf } from "./core/schema-frame.ts";
 export { sequenceAfter } from "./core/sequence.ts";
 export { decodeSnappy } from "./core/snappy.ts";
+export { BatchCutter } from "./node/batch-cutter.ts";
 export { BatchFilter, emptiedBatch, type FilteredRecord } from "./node/batch-filter.ts";
 export { compressBatch, decodeBatch, isCodecLoaded, loadCodec, openBatch } from "./node/codecs.ts";
 export { batchTasks } from "./node/batch-tasks.ts";

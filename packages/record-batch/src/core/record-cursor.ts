@@ -163,6 +163,27 @@ export class RecordCursor {
     return headers;
   }
 
+  /** The value of the last header with a name in UTF-8, as a view; undefined without one. */
+  header(name: Uint8Array): Uint8Array | null | undefined {
+    if (this.headerCount === 0) return undefined;
+    const resume = this.#position;
+    this.#position = this.#headersStart;
+    let value: Uint8Array | null | undefined;
+    for (let index = 0; index < this.headerCount; index++) {
+      const nameLength = this.#readVarint();
+      let isWanted = nameLength === name.length;
+      for (let at = 0; isWanted && at < nameLength; at++) {
+        isWanted = this.#bytes[this.#position + at] === name[at];
+      }
+      this.#position += nameLength;
+      const valueLength = this.#readVarint();
+      if (isWanted) value = this.#view(this.#position, valueLength);
+      if (valueLength > 0) this.#position += valueLength;
+    }
+    this.#position = resume;
+    return value;
+  }
+
   /** The current record as an object. */
   view(): RecordView {
     return {
