@@ -1,7 +1,12 @@
 export type * from "./ports/partition-service.ts";
 export type { ReplicaLog } from "./ports/replica-log.ts";
 export type { StoragePressure } from "./io/appender.ts";
-export { Deadlines } from "./io/deadlines.ts";
+export { type Deadline, Deadlines } from "./io/deadlines.ts";
+export type { Chunks } from "./core/partition-snapshot.ts";
+export { type RetentionPolicy, type RetentionSegment, retentionStart } from "./core/retention.ts";
+export { checkLeader, offsetOutOfRange } from "./io/partition-errors.ts";
+export type { KeyedPart, PartContext } from "./io/parts/part.ts";
+export type { PartitionReplicaOptions } from "./io/replica-options.ts";
 export { PartitionReplica } from "./io/partition-replica.ts";
 export { PartStore } from "./io/parts/part-store.ts";
 export type { CompactionStatus } from "@stratalog/log-store";

@@ -140,7 +140,10 @@ function decodeParts(bytes: Uint8Array, storedChunk: ChunkSource): PartitionSnap
 
 function decodeBase64(text: string): Uint8Array | undefined {
   try {
-    return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+    const binary = atob(text);
+    const bytes = new Uint8Array(binary.length);
+    for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
+    return bytes;
   } catch {
     // `atob` throws only for malformed text.
     return undefined;

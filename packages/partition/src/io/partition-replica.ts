@@ -136,7 +136,8 @@ export class PartitionReplica implements PartitionService, GroupListener {
   }
 
   produce(request: ProduceRequest): Promise<ProduceResult> {
-    return this.#appender.produce(request);
+    const refusal = request.refusal ?? this.#parts.refusal;
+    return this.#appender.produce(refusal === undefined ? request : { ...request, refusal });
   }
 
   fetch(request: FetchRequest): Promise<FetchResult> {

@@ -20,6 +20,8 @@ interface Waiter {
 interface OtherParts {
   /** Infinity when no part needs a record. */
   firstNeededOffset(): number;
+  /** Infinity when no part keeps a record from retention. */
+  firstHeldOffset(): number;
   /** The records below `offset` are deleted, and their files will go. */
   onMoved(offset: number): void;
 }
@@ -100,11 +102,12 @@ export class LogStart implements Part<number> {
   /** Proposes to delete expired records. For the leader, every second. */
   expire(config: PartitionConfig): void {
     const { log, highWatermark, name } = this.#state;
+    const firstKept = Math.min(this.#others.firstNeededOffset(), this.#others.firstHeldOffset());
     const now = {
       wallMs: this.#clock.wallMs(),
       monotonicMs: this.#clock.monotonicMs(),
       // Retention leaves needed records alone, as it does uncommitted ones.
-      highWatermark: Math.min(highWatermark, this.#others.firstNeededOffset()),
+      highWatermark: Math.min(highWatermark, firstKept),
     };
     const { start, clockMovedMs } = this.#retention.check(log.segments(), config, now);
     if (clockMovedMs !== undefined) {

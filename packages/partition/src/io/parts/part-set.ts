@@ -57,6 +57,8 @@ export class PartSet {
     this.producers = new Producers(context);
     this.logStart = new LogStart(context, {
       firstNeededOffset: () => this.#firstNeededOffset(),
+      firstHeldOffset: () =>
+        Math.min(...this.#keyed.map(({ part }) => part.firstHeldOffset ?? Infinity)),
       onMoved: (offset) => this.#saveBeforeRemoval(offset),
     });
     this.#keyed = options.keyed.map((make) => ({ part: make(context), isKeyed: true, index: 0 }));
@@ -80,6 +82,12 @@ export class PartSet {
     this.logStart.restore(snapshot?.logStartOffset);
     // The log start belongs to the log, which after a crash may be behind the snapshot.
     this.#logStartSlot.index = state.log.appliedIndex;
+  }
+
+  /** Why a part takes no new batch. */
+  get refusal(): CodedError | undefined {
+    for (const { part } of this.#keyed) if (part.refusal !== undefined) return part.refusal;
+    return undefined;
   }
 
   /** Gives a committed frame to the parts that lack it. Call it before the replica advances. */

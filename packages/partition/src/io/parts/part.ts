@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "@stratalog/base";
+import type { Clock, CodedError, Logger } from "@stratalog/base";
 import type { Frame } from "@stratalog/raft-host";
 import type { Chunks, SnapshotEnd } from "../../core/partition-snapshot.ts";
 import type { PartitionLimits } from "../../partition-config.ts";
@@ -33,6 +33,10 @@ export interface Part<State> {
    * cover what the part has proposed, and a need that arises later may find its records gone.
    */
   readonly firstNeededOffset?: number | undefined;
+  /** Retention leaves the records from this offset on. A user may still delete them. */
+  readonly firstHeldOffset?: number | undefined;
+  /** While it is set, new batches are refused with it. */
+  readonly refusal?: CodedError | undefined;
 }
 
 /**
