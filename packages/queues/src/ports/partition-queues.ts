@@ -63,7 +63,7 @@ export interface TakeRequest {
 export interface TakenJobs {
   /** Larger than that of every earlier lock in the partition: a fencing token. */
   readonly token: number;
-  /** The lock lasts at least this long from when the promise resolves, across leaders. */
+  /** The lock lasts at least this long from the call of `take`, whichever replica leads. */
   readonly lockMs: number;
   /** The most urgent first. */
   readonly jobs: readonly TakenRange[];

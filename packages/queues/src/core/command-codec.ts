@@ -1,0 +1,128 @@
+import { laterRelease } from "@stratalog/base";
+import type { JobRange } from "./job.ts";
+import { endOf, type JobRun, RUN_STATES } from "./job-run.ts";
+import type { QueueChange } from "./queue-change.ts";
+import { VarintReader, VarintWriter } from "./varints.ts";
+
+/** The first byte of a command of queues. The partition's own commands begin with "{". */
+const COMMAND_TAG = 0x02;
+const TYPES = ["open", "drop", "scan", "take", "done", "back", "due", "revive", "skip"] as const;
+const BACK_STATES = ["waiting", "retrying", "dead"] as const;
+
+export function isQueueCommand(payload: Uint8Array): boolean {
+  return payload[0] === COMMAND_TAG;
+}
+
+/** An empty command. It stays in the log as long as the records do, so it is binary. */
+export function beginCommand(): VarintWriter {
+  return new VarintWriter().number(COMMAND_TAG);
+}
+
+/** Adds a change to a command. */
+export function writeChange(writer: VarintWriter, change: QueueChange): void {
+  writer.number(TYPES.indexOf(change.type)).number(change.queue);
+  if ("ranges" in change) writeRanges(writer, change.ranges);
+  switch (change.type) {
+    case "open":
+      writer.number(change.offset).flag(change.isOrderedByKey);
+      return;
+    case "scan":
+      writeRanges(writer, change.runs);
+      for (const { state, priority, stamp, keyHash } of change.runs) {
+        writer.number((RUN_STATES.indexOf(state) << 4) | priority);
+        writer.number(stamp).number(keyHash);
+      }
+      writer.number(change.endOffset);
+      return;
+    case "take":
+      writer.number(change.token).text(change.worker).number(change.lockMs).number(change.timeMs);
+      return;
+    case "back":
+      writer.number(BACK_STATES.indexOf(change.state)).number(change.timeMs);
+      writer.flag(change.isCounted).flag(change.failure !== undefined);
+      if (change.failure !== undefined) {
+        writer.text(change.failure.code).text(change.failure.message);
+      }
+      return;
+    case "revive":
+      writer.number(change.timeMs);
+      return;
+    case "skip":
+      writer.number(change.offset);
+      return;
+    case "drop":
+    case "done":
+    case "due":
+  }
+}
+
+/** The changes of a command. Throws UNSUPPORTED_VERSION for one that this build does not know. */
+export function readChanges(payload: Uint8Array): readonly QueueChange[] {
+  const reader = new VarintReader(payload.subarray(1));
+  const changes: QueueChange[] = [];
+  while (!reader.isAtEnd) changes.push(readChange(reader));
+  return changes;
+}
+
+function readChange(reader: VarintReader): QueueChange {
+  const type = known(TYPES[reader.number()]);
+  const queue = reader.number();
+  switch (type) {
+    case "open":
+      return { type, queue, offset: reader.number(), isOrderedByKey: reader.flag() };
+    case "drop":
+      return { type, queue };
+    case "scan": {
+      const runs = readRanges(reader).map((range) => readRun(reader, range));
+      return { type, queue, runs, endOffset: reader.number() };
+    }
+    case "take": {
+      const [ranges, token, worker] = [readRanges(reader), reader.number(), reader.text()];
+      const [lockMs, timeMs] = [reader.number(), reader.number()];
+      return { type, queue, ranges, token, worker, lockMs, timeMs };
+    }
+    case "done":
+    case "due":
+      return { type, queue, ranges: readRanges(reader) };
+    case "back": {
+      const [ranges, state] = [readRanges(reader), known(BACK_STATES[reader.number()])];
+      const [timeMs, isCounted] = [reader.number(), reader.flag()];
+      const failure = reader.flag() ? { code: reader.text(), message: reader.text() } : undefined;
+      return { type, queue, ranges, state, timeMs, isCounted, failure };
+    }
+    case "revive":
+      return { type, queue, ranges: readRanges(reader), timeMs: reader.number() };
+    case "skip":
+      return { type, queue, offset: reader.number() };
+  }
+}
+
+/** Each offset counts from the end of the range before it. */
+function writeRanges(writer: VarintWriter, ranges: readonly JobRange[]): void {
+  writer.number(ranges.length);
+  let end = 0;
+  for (const range of ranges) {
+    writer.number(range.offset - end).number(range.count);
+    end = endOf(range);
+  }
+}
+
+function readRanges(reader: VarintReader): readonly JobRange[] {
+  let end = 0;
+  return reader.list(() => {
+    const range = { offset: end + reader.number(), count: reader.number() };
+    end = endOf(range);
+    return range;
+  });
+}
+
+function readRun(reader: VarintReader, { offset, count }: JobRange): JobRun {
+  const [kind, stamp, keyHash] = [reader.number(), reader.number(), reader.number()];
+  const [state, priority] = [known(RUN_STATES[kind >> 4]), kind & 0x0f];
+  return { offset, count, state, priority, failedCount: 0, stamp, keyHash, codeNumber: 0 };
+}
+
+function known<T>(value: T | undefined): T {
+  if (value === undefined) throw laterRelease("a command of a queue");
+  return value;
+}

@@ -1,0 +1,105 @@
+import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import type { JobFailure, JobRange } from "./job.ts";
+import { endOf, type JobRun } from "./job-run.ts";
+import { CODE_BYTES_MAX, CODES_MAX, MESSAGE_BYTES_MAX } from "./queue-limits.ts";
+import { VarintReader, VarintWriter } from "./varints.ts";
+
+export const LOCK_EXPIRED = "LOCK_EXPIRED";
+export const INVALID_HEADER = "INVALID_HEADER";
+export const UNREADABLE = "UNREADABLE";
+const OWN_CODES = [LOCK_EXPIRED, INVALID_HEADER, UNREADABLE];
+
+/** A text of at most `bytesMax` in UTF-8, cut between two characters. */
+export function cutText(text: string, bytesMax: number): string {
+  const bytes = encodeUtf8(text.slice(0, bytesMax + 1));
+  let end = Math.min(bytes.length, bytesMax);
+  while (((bytes[end] ?? 0) & 0xc0) === 0x80) end--;
+  return decodeUtf8(bytes.subarray(0, end));
+}
+
+/** A worker's failure as it is stored. */
+export function cutFailure({ code, message }: JobFailure): JobFailure {
+  return { code: cutText(code, CODE_BYTES_MAX), message: cutText(message, MESSAGE_BYTES_MAX) };
+}
+
+/** The last failure of each job of a queue. Runs keep the code; the messages have a bound. */
+export class Failures {
+  #codes = [...OWN_CODES];
+  /** By offset, oldest first. */
+  #byOffset = new Map<number, JobFailure>();
+  #chunk: Uint8Array | undefined;
+
+  static restore(chunk: Uint8Array): Failures {
+    const reader = new VarintReader(chunk);
+    const failures = new Failures();
+    failures.#codes = reader.list(() => reader.text());
+    failures.#byOffset = new Map(
+      reader.list(() => [reader.number(), { code: reader.text(), message: reader.text() }]),
+    );
+    failures.#chunk = chunk;
+    return failures;
+  }
+
+  get size(): number {
+    return this.#byOffset.size;
+  }
+
+  /** The same array until something changes. */
+  get chunk(): Uint8Array {
+    if (this.#chunk !== undefined) return this.#chunk;
+    const writer = new VarintWriter().number(this.#codes.length);
+    for (const code of this.#codes) writer.text(code);
+    writer.number(this.#byOffset.size);
+    for (const [offset, { code, message }] of this.#byOffset) {
+      writer.number(offset).text(code).text(message);
+    }
+    return (this.#chunk = writer.toBytes());
+  }
+
+  fork(): Failures {
+    const fork = new Failures();
+    fork.#codes = [...this.#codes];
+    fork.#byOffset = new Map(this.#byOffset);
+    return fork;
+  }
+
+  /** The failure of one job of a run. */
+  of({ codeNumber }: JobRun, offset: number): JobFailure | undefined {
+    const code = this.#codes[codeNumber - 1];
+    return this.#byOffset.get(offset) ?? (code === undefined ? undefined : { code, message: "" });
+  }
+
+  /** Notes the failure of jobs, and returns the number of its code. */
+  add(range: JobRange, failure: JobFailure): number {
+    this.remove(range);
+    this.#chunk = undefined;
+    for (let offset = range.offset; offset < endOf(range); offset++) {
+      this.#byOffset.set(offset, failure);
+    }
+    const isNew = failure.code !== "" && !this.#codes.includes(failure.code);
+    if (isNew && this.#codes.length < CODES_MAX) this.#codes.push(failure.code);
+    return this.#codes.indexOf(failure.code) + 1;
+  }
+
+  remove(range: JobRange): void {
+    for (let offset = range.offset; offset < endOf(range) && this.size > 0; offset++) {
+      if (this.#byOffset.delete(offset)) this.#chunk = undefined;
+    }
+  }
+
+  forgetOldest(count: number): void {
+    this.#chunk = undefined;
+    const size = this.size - count;
+    for (const offset of this.#byOffset.keys()) {
+      if (this.size <= size) return;
+      this.#byOffset.delete(offset);
+    }
+  }
+
+  /** For a queue without jobs: no run refers to a code. */
+  forgetCodes(): void {
+    if (this.#codes.length === OWN_CODES.length) return;
+    this.#codes = [...OWN_CODES];
+    this.#chunk = undefined;
+  }
+}

@@ -1,0 +1,95 @@
+import { scanBound } from "./intake.ts";
+import type { JobFilter, JobView, QueueBound, QueueStatus } from "./job.ts";
+import { endOf, type JobRun, sliceOf } from "./job-run.ts";
+import type { QueueDraft } from "./queue-draft.ts";
+import type { QueueState } from "./queue-state.ts";
+
+/** One step of a search. `nextOffset` is undefined when the search has reached its end. */
+export interface Selected {
+  readonly runs: readonly JobRun[];
+  readonly nextOffset: number | undefined;
+}
+
+/** The status of a queue whose partition has records up to `endOffset`. */
+export function queueStatus(draft: QueueDraft, endOffset: number, nowMs: number): QueueStatus {
+  const { state, set, limits } = draft;
+  const { jobs, scannedTo, doneOffset, lostCount } = state;
+  const { waiting, delayed, folded, locked, retrying, dead } = jobs.counts;
+  const [open] = jobs.runs(["waiting", "delayed", "folded", "locked", "retrying"]);
+  const bounds: QueueBound[] = [];
+  const bound = scanBound(draft);
+  if (bound !== undefined) bounds.push(bound);
+  if (set.lockCount >= limits.locksMax) bounds.push("locks");
+  const unscanned = unscannedCount(state, 0, endOffset);
+  return {
+    counts: { waiting: waiting + unscanned, delayed: delayed + folded, locked, retrying, dead },
+    oldestMs: Math.max(0, nowMs - jobs.oldestWaitingMs),
+    startOffset: open?.offset ?? scannedTo,
+    doneOffset,
+    endOffset: Math.max(endOffset, scannedTo),
+    lostCount,
+    bounds,
+  };
+}
+
+/** Records in [from, end) that the queue has not looked at, without the cancelled ones. */
+export function unscannedCount(state: QueueState, from: number, end: number): number {
+  const first = Math.max(from, state.scannedTo);
+  const cancelled = [...state.cancelled].filter((offset) => offset >= first && offset < end);
+  return Math.max(0, end - first) - cancelled.length;
+}
+
+/** Up to `maxJobs` jobs of a filter. It looks at no more than a step's worth of runs. */
+export function select(draft: QueueDraft, filter: JobFilter, maxJobs: number): Selected {
+  const { state, limits } = draft;
+  const states = filter.states.flatMap((each) =>
+    each === "delayed" ? (["delayed", "folded"] as const) : [each],
+  );
+  const runs: JobRun[] = [];
+  let [jobsLeft, looksLeft] = [maxJobs, limits.stepJobsMax];
+  for (const whole of state.jobs.runs(states, filter.fromOffset, filter.endOffset)) {
+    if (jobsLeft === 0 || looksLeft-- === 0) return { runs, nextOffset: whole.offset };
+    if (!fits(state, whole, filter)) continue;
+    const run = sliceOf(whole, 0, whole.offset + jobsLeft);
+    runs.push(run);
+    jobsLeft -= run.count;
+    if (run !== whole) return { runs, nextOffset: endOf(run) };
+  }
+  return { runs, nextOffset: undefined };
+}
+
+/** What only the leader knows of a job. */
+export interface LeaderFacts {
+  lockLeftMs(token: number): number;
+  firstOfKey(keyHash: number): number | undefined;
+}
+
+/** The jobs of a run, one by one. */
+export function viewsOf(state: QueueState, run: JobRun, facts: LeaderFacts): readonly JobView[] {
+  const { priority, failedCount, stamp: token } = run;
+  const lock = run.state === "locked" ? state.locks.get(token) : undefined;
+  const first = run.state === "waiting" ? facts.firstOfKey(run.keyHash) : undefined;
+  return Array.from({ length: run.count }, (_, at) => {
+    const offset = run.offset + at;
+    return {
+      offset,
+      state: run.state === "folded" ? "delayed" : run.state,
+      priority,
+      failedCount,
+      timeMs: timeOf(state, run),
+      failure: state.failures.of(run, offset),
+      ...(lock && { lock: { worker: lock.worker, token, leftMs: facts.lockLeftMs(token) } }),
+      behindOffset: first === offset ? undefined : first,
+    };
+  });
+}
+
+function fits(state: QueueState, run: JobRun, { code, sinceMs, untilMs }: JobFilter): boolean {
+  if (code !== undefined && state.failures.of(run, run.offset)?.code !== code) return false;
+  const timeMs = timeOf(state, run);
+  return timeMs >= (sinceMs ?? 0) && timeMs < (untilMs ?? Infinity);
+}
+
+function timeOf({ locks }: QueueState, { state, stamp }: JobRun): number {
+  return state === "locked" ? (locks.get(stamp)?.takenMs ?? 0) : stamp;
+}

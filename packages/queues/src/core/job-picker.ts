@@ -1,0 +1,73 @@
+import { PRIORITY_MAX } from "@stratalog/record-batch";
+import { endOf, type JobRun, sliceOf } from "./job-run.ts";
+import type { JobTable } from "./job-table.ts";
+
+/** After this many jobs that went ahead of the oldest one, it is that one's turn. */
+const OVERTAKINGS_MAX = 15;
+
+/** The jobs that may go out now, by priority and offset. */
+export interface ReadyJobs {
+  first(priority: number): JobRun | undefined;
+  /** The jobs were picked from the start of `first`, which moves on. */
+  pass(picked: JobRun): void;
+}
+
+/** Every waiting job of a table that `mayGo` allows. Good until the table changes. */
+export function waitingJobs(jobs: JobTable, mayGo: (run: JobRun) => boolean): ReadyJobs {
+  const positions: number[] = [];
+  return {
+    first(priority) {
+      let run = jobs.firstWaiting(priority, positions[priority] ?? 0);
+      while (run !== undefined && !mayGo(run)) run = jobs.firstWaiting(priority, endOf(run));
+      return run;
+    },
+    pass(picked) {
+      positions[picked.priority] = endOf(picked);
+    },
+  };
+}
+
+/** Chooses the jobs of a take: the most urgent first, without starving the others. */
+export class JobPicker {
+  #overtakingCount = 0;
+
+  /**
+   * A job's last attempt goes out alone. If it kills its worker, it then takes no neighbour's last
+   * attempt with it.
+   */
+  pick(ready: ReadyJobs, maxJobs: number, attempts: number): readonly JobRun[] {
+    const heads = Array.from({ length: PRIORITY_MAX + 1 }, (_, priority) => ready.first(priority));
+    const picked: JobRun[] = [];
+    for (let left = maxJobs; left > 0; ) {
+      const next = this.#next(heads);
+      if (next === undefined) break;
+      const { run, isOldest } = next;
+      const isLastAttempt = run.failedCount > 0 && run.failedCount + 1 >= attempts;
+      if (isLastAttempt && picked.length > 0) break;
+      const jobs = sliceOf(run, 0, run.offset + Math.min(left, isLastAttempt ? 1 : next.countMax));
+      picked.push(jobs);
+      ready.pass(jobs);
+      this.#overtakingCount = isOldest ? 0 : this.#overtakingCount + jobs.count;
+      if (isLastAttempt) break;
+      heads[run.priority] = ready.first(run.priority);
+      left -= jobs.count;
+    }
+    return picked;
+  }
+
+  #next(heads: readonly (JobRun | undefined)[]) {
+    let urgent: JobRun | undefined;
+    let oldest: JobRun | undefined;
+    for (const head of heads) {
+      if (head === undefined) continue;
+      urgent = head;
+      if (oldest === undefined || head.offset < oldest.offset) oldest = head;
+    }
+    if (urgent === undefined || oldest === undefined) return undefined;
+    if (urgent === oldest) return { run: oldest, isOldest: true, countMax: Infinity };
+    const countMax = OVERTAKINGS_MAX - this.#overtakingCount;
+    return countMax > 0
+      ? { run: urgent, isOldest: false, countMax }
+      : { run: oldest, isOldest: true, countMax: 1 };
+  }
+}

@@ -1,0 +1,82 @@
+import type { JobRange, JobState } from "./job.ts";
+
+/**
+ * folded: delayed jobs that share one entry to save room. Their times are read from the log again
+ * when the earliest one has come.
+ */
+export type RunState = JobState | "folded";
+
+/** The states by their stored numbers. */
+export const RUN_STATES: readonly RunState[] = [
+  "waiting",
+  "delayed",
+  "locked",
+  "retrying",
+  "dead",
+  "folded",
+];
+
+/** Neighbouring jobs that are alike: one entry of a queue. A job that is done has none. */
+export interface JobRun extends JobRange {
+  readonly state: RunState;
+  readonly priority: number;
+  readonly failedCount: number;
+  /**
+   * Waiting and dead: since when. Delayed, retrying and folded: when it is due. Locked: the token.
+   */
+  readonly stamp: number;
+  /** 0 unless the queue is ordered by key. */
+  readonly keyHash: number;
+  /** The code of the last failure, by its place in the queue's list from 1; 0 for none. */
+  readonly codeNumber: number;
+}
+
+export const RUN_JOBS_MAX = 0xffff;
+/** Bounds what is read again for one job that is due. */
+const FOLDED_JOBS_MAX = 1_024;
+
+/** The offset after a range. */
+export function endOf({ offset, count }: JobRange): number {
+  return offset + count;
+}
+
+/** The part of a run within [from, end). */
+export function sliceOf(run: JobRun, from: number, end: number): JobRun {
+  const offset = Math.max(run.offset, from);
+  const count = Math.min(endOf(run), end) - offset;
+  return count === run.count ? run : { ...run, offset, count };
+}
+
+/**
+ * One run for two of new jobs, or undefined when they differ. Jobs that began to wait within
+ * `toleranceMs` count as equally old.
+ */
+export function joined(a: JobRun, b: JobRun, toleranceMs: number): JobRun | undefined {
+  const count = a.count + b.count;
+  if (endOf(a) !== b.offset || a.state !== b.state || count > RUN_JOBS_MAX) return undefined;
+  if (a.state === "folded") {
+    const stamp = Math.min(a.stamp, b.stamp);
+    return count > FOLDED_JOBS_MAX ? undefined : { ...a, count, stamp };
+  }
+  const isAlike = a.priority === b.priority && a.keyHash === b.keyHash && a.failedCount === 0;
+  const apartMs = Math.abs(a.stamp - b.stamp);
+  return isAlike && apartMs <= (a.state === "waiting" ? toleranceMs : 0)
+    ? { ...a, count }
+    : undefined;
+}
+
+/** The same jobs in ascending order, in as few ranges as possible. The ranges must not overlap. */
+export function ascending(ranges: readonly JobRange[]): readonly JobRange[] {
+  const result: { offset: number; count: number }[] = [];
+  for (const { offset, count } of ranges.toSorted((a, b) => a.offset - b.offset)) {
+    const last = result.at(-1);
+    if (last !== undefined && endOf(last) === offset) last.count += count;
+    else result.push({ offset, count });
+  }
+  return result;
+}
+
+/** The number of jobs in all ranges. */
+export function countOf(ranges: readonly JobRange[]): number {
+  return ranges.reduce((sum, { count }) => sum + count, 0);
+}

@@ -1,0 +1,220 @@
+import { present } from "@stratalog/base";
+import { PRIORITY_MAX } from "@stratalog/record-batch";
+import type { JobRange } from "./job.ts";
+import { endOf, type JobRun, joined, type RunState, sliceOf } from "./job-run.ts";
+import { RunBlock, stateMask } from "./run-block.ts";
+
+const BLOCK_ROWS_MAX = 256;
+const WAITING = stateMask(["waiting"]);
+/** Jobs that arrive within this time share an entry. It grows with the table, which bounds both. */
+const JOIN_MS = 1_000;
+const JOIN_MS_PER_ENTRY = 10;
+
+/** Hears of each change after it was made. A run that is done has no `after`. */
+type RunObserver = (before: JobRun | undefined, after: JobRun | undefined) => void;
+
+/**
+ * The jobs of a queue that are not done, as runs in the order of their offsets.
+ *
+ * Invariants: no block is empty. The runs depend on the changes alone; how they are spread over
+ * blocks may differ between replicas.
+ */
+export class JobTable {
+  observer: RunObserver | undefined;
+  #blocks: RunBlock[];
+  #nextBlockId: number;
+  #entryCount = 0;
+  #counts = { waiting: 0, delayed: 0, locked: 0, retrying: 0, dead: 0, folded: 0 };
+  /** By priority: no job below this offset waits. Searches raise it. */
+  #waitingFrom = Array.from({ length: PRIORITY_MAX + 1 }, () => Infinity);
+
+  constructor(blocks: readonly RunBlock[] = []) {
+    this.#blocks = blocks.toSorted((a, b) => a.endAt(0) - b.endAt(0));
+    this.#nextBlockId = blocks.reduce((next, { id }) => Math.max(next, id + 1), 0);
+    for (const block of blocks) {
+      this.#entryCount += block.length;
+      for (let row = 0; row < block.length; row++) this.#count(undefined, block.runAt(row));
+    }
+  }
+
+  get blocks(): readonly RunBlock[] {
+    return this.#blocks;
+  }
+
+  get entryCount(): number {
+    return this.#entryCount;
+  }
+
+  get counts(): Readonly<Record<RunState, number>> {
+    return this.#counts;
+  }
+
+  /** Since when the oldest job waits; Infinity when none does. */
+  get oldestWaitingMs(): number {
+    return this.#blocks.reduce(
+      (ms, { summary }) => Math.min(ms, summary.oldestWaitingMs),
+      Infinity,
+    );
+  }
+
+  /** Infinity when no job waits for a time. */
+  get earliestDueMs(): number {
+    const { delayed, retrying, folded } = this.#counts;
+    if (delayed + retrying + folded === 0) return Infinity;
+    return this.#blocks.reduce((ms, { summary }) => Math.min(ms, summary.earliestDueMs), Infinity);
+  }
+
+  /** Becomes equal to another table, and shares its memory until either changes. */
+  copyFrom(other: JobTable): void {
+    this.#blocks = other.#blocks.map((block) => block.fork());
+    this.#nextBlockId = other.#nextBlockId;
+    this.#entryCount = other.#entryCount;
+    this.#counts = { ...other.#counts };
+    this.#waitingFrom = [...other.#waitingFrom];
+  }
+
+  /** The first run that ends above an offset. */
+  runAfter(offset: number): JobRun | undefined {
+    const block = this.#blocks[this.#blockAfter(offset)];
+    return block?.runAt(block.rowAfter(offset));
+  }
+
+  /** The run that has the job; undefined when the job is done. */
+  runOf(offset: number): JobRun | undefined {
+    const run = this.runAfter(offset);
+    return run !== undefined && run.offset <= offset ? run : undefined;
+  }
+
+  /** The runs in some states, cut to [from, end). The table must not change meanwhile. */
+  *runs(states: readonly RunState[], from = 0, end = Infinity): Generator<JobRun> {
+    const mask = stateMask(states);
+    for (let at = this.#blockAfter(from); at < this.#blocks.length; at++) {
+      const block = this.#blockAt(at);
+      let row = (block.summary.states & mask) === 0 ? undefined : block.rowAfter(from);
+      while (row !== undefined && (row = block.find(row, mask)) !== undefined) {
+        const run = block.runAt(row++);
+        if (run.offset >= end) return;
+        yield sliceOf(run, from, end);
+      }
+      if (block.endAt(block.length - 1) >= end) return;
+    }
+  }
+
+  /** The runs in some states that are due, by offset. The table must not change meanwhile. */
+  *dueRuns(states: readonly RunState[], nowMs: number): Generator<JobRun> {
+    const mask = stateMask(states);
+    for (const block of this.#blocks) {
+      if (block.summary.earliestDueMs > nowMs) continue;
+      for (let row = block.find(0, mask); row !== undefined; row = block.find(row + 1, mask)) {
+        if (block.stampAt(row) <= nowMs) yield block.runAt(row);
+      }
+    }
+  }
+
+  /** The first waiting jobs of a priority at or above an offset. */
+  firstWaiting(priority: number, from: number): JobRun | undefined {
+    const known = this.#waitingFrom[priority] ?? Infinity;
+    if (known === Infinity) return undefined;
+    const found = this.#findWaiting(priority, Math.max(from, known));
+    if (from <= known) this.#waitingFrom[priority] = found?.offset ?? Infinity;
+    return found;
+  }
+
+  /** Adds new jobs, which lie above all others. */
+  append(run: JobRun): void {
+    const block = this.#blocks.at(-1);
+    const toleranceMs = JOIN_MS + JOIN_MS_PER_ENTRY * this.#entryCount;
+    const both = block && joined(block.runAt(block.length - 1), run, toleranceMs);
+    if (block !== undefined && both !== undefined) {
+      block.splice(block.length - 1, 1, [both]);
+    } else {
+      const hasRoom = block !== undefined && block.length < BLOCK_ROWS_MAX;
+      const last = hasRoom ? block : this.#insertBlock(this.#blocks.length);
+      last.splice(last.length, 0, [run]);
+      this.#entryCount++;
+    }
+    this.#count(undefined, run);
+  }
+
+  /** Replaces each run within a range by the result of `change`; undefined removes it. */
+  update(range: JobRange, change: (run: JobRun) => JobRun | undefined): void {
+    const end = endOf(range);
+    for (let from = range.offset; from < end; ) {
+      const at = this.#blockAfter(from);
+      const block = this.#blocks[at];
+      if (block === undefined) return;
+      const row = block.rowAfter(from);
+      const whole = block.runAt(row);
+      if (whole.offset >= end) return;
+      const before = sliceOf(whole, from, end);
+      const after = change(before);
+      from = endOf(before);
+      if (after === before) continue;
+      const pieces = whole.offset < before.offset ? [sliceOf(whole, 0, before.offset)] : [];
+      if (after !== undefined) pieces.push(after);
+      if (from < endOf(whole)) pieces.push(sliceOf(whole, from, Infinity));
+      block.splice(row, 1, pieces);
+      this.#entryCount += pieces.length - 1;
+      this.#balance(at);
+      this.#count(before, after);
+    }
+  }
+
+  #findWaiting(priority: number, from: number): JobRun | undefined {
+    const first = this.#blockAfter(from);
+    for (let at = first; at < this.#blocks.length; at++) {
+      const block = this.#blockAt(at);
+      // The first block has usually just changed, and a search is cheaper than its summary.
+      if (at > first && (block.summary.waitingPriorities & (1 << priority)) === 0) continue;
+      const row = block.find(block.rowAfter(from), WAITING, priority);
+      if (row !== undefined) return sliceOf(block.runAt(row), from, Infinity);
+    }
+    return undefined;
+  }
+
+  #count(before: JobRun | undefined, after: JobRun | undefined): void {
+    if (before !== undefined) this.#counts[before.state] -= before.count;
+    if (after !== undefined) this.#counts[after.state] += after.count;
+    if (after?.state === "waiting") {
+      const known = this.#waitingFrom[after.priority] ?? Infinity;
+      this.#waitingFrom[after.priority] = Math.min(known, after.offset);
+    }
+    this.observer?.(before, after);
+  }
+
+  /** Splits a block that is too long, and joins a short one with its neighbour. */
+  #balance(at: number): void {
+    const block = this.#blockAt(at);
+    if (block.length > BLOCK_ROWS_MAX) {
+      block.moveTo(this.#insertBlock(at + 1), BLOCK_ROWS_MAX / 2);
+      return;
+    }
+    const previous = this.#blocks[at - 1];
+    if (previous !== undefined && previous.length + block.length <= BLOCK_ROWS_MAX / 2) {
+      block.moveTo(previous, 0);
+    }
+    if (block.length === 0) this.#blocks.splice(at, 1);
+  }
+
+  #insertBlock(at: number): RunBlock {
+    const block = new RunBlock(this.#nextBlockId++);
+    this.#blocks.splice(at, 0, block);
+    return block;
+  }
+
+  /** The place of the first block that ends above an offset. */
+  #blockAfter(offset: number): number {
+    let [low, high] = [0, this.#blocks.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      const block = this.#blockAt(middle);
+      if (block.endAt(block.length - 1) > offset) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  #blockAt(at: number): RunBlock {
+    return present(this.#blocks[at], "a block of the table");
+  }
+}

@@ -1,0 +1,33 @@
+import type { JobEvent } from "./job.ts";
+import type { JobChange } from "./queue-change.ts";
+import type { QueueDefinition } from "./queue-definition.ts";
+import type { QueueLimits } from "./queue-limits.ts";
+import type { QueueSet } from "./queue-set.ts";
+import type { QueueState } from "./queue-state.ts";
+
+/** One queue as its leader sees it: with the changes that are decided and not yet committed. */
+export interface QueueDraft {
+  readonly definition: QueueDefinition;
+  readonly limits: QueueLimits;
+  readonly state: QueueState;
+  /** All queues of the partition. */
+  readonly set: QueueSet;
+  /** Applies a change to the draft, and has it replicated. */
+  decide(change: JobChange): void;
+  count(event: JobEvent, jobCount: number): void;
+}
+
+/** From this share of `entriesMax` on, delayed neighbours are folded into one entry. */
+const FOLDING_SHARE = 0.8;
+/** Jobs that are known already may use this share, so that a full queue goes on working. */
+const OVERFULL_SHARE = 1.05;
+
+/** Whether so many further entries leave the partition well below its bound. */
+export function hasRoomFor({ set, limits }: QueueDraft, entryCount: number): boolean {
+  return set.entryCount + entryCount <= limits.entriesMax * FOLDING_SHARE;
+}
+
+/** Whether the partition has room for no further entry, not even for a job that it knows. */
+export function isOverfull({ set, limits }: QueueDraft): boolean {
+  return set.entryCount >= limits.entriesMax * OVERFULL_SHARE;
+}

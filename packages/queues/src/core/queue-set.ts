@@ -1,0 +1,64 @@
+import { present } from "@stratalog/base";
+import type { QueueChange } from "./queue-change.ts";
+import { FAILURES_MAX } from "./queue-limits.ts";
+import { QueueState } from "./queue-state.ts";
+
+/** The replicated state of all queues of a partition. */
+export class QueueSet {
+  /** By number, ascending. */
+  readonly queues = new Map<number, QueueState>();
+  /** The highest number ever opened. A queue at or below it that is missing was dropped. */
+  lastNumber = 0;
+  lastToken = 0;
+
+  get entryCount(): number {
+    return this.#sum(({ jobs }) => jobs.entryCount);
+  }
+
+  get lockCount(): number {
+    return this.#sum(({ locks }) => locks.size);
+  }
+
+  /** An equal set that changes by itself. */
+  fork(): QueueSet {
+    const fork = new QueueSet();
+    for (const [number, state] of this.queues) fork.queues.set(number, state.fork());
+    fork.lastNumber = this.lastNumber;
+    fork.lastToken = this.lastToken;
+    return fork;
+  }
+
+  /** Gives up its own copy of the jobs for that of an equal set. */
+  shareMemoryWith(equal: QueueSet): void {
+    for (const [number, { jobs }] of this.queues) {
+      jobs.copyFrom(present(equal.queues.get(number), "a queue of an equal set").jobs);
+    }
+  }
+
+  apply(change: QueueChange): void {
+    if (change.type === "open") {
+      this.queues.set(change.queue, new QueueState(change.offset, change.isOrderedByKey));
+      this.lastNumber = Math.max(this.lastNumber, change.queue);
+    } else if (change.type === "drop") {
+      this.queues.delete(change.queue);
+    } else {
+      present(this.queues.get(change.queue), "the queue of a change").apply(change);
+      if (change.type === "take") this.lastToken = change.token;
+      if (change.type === "back") this.#boundFailures();
+    }
+  }
+
+  /** The queue with the most messages loses its oldest. */
+  #boundFailures(): void {
+    const surplus = this.#sum(({ failures }) => failures.size) - FAILURES_MAX;
+    if (surplus <= 0) return;
+    const all = [...this.queues.values()].map(({ failures }) => failures);
+    all.reduce((most, each) => (each.size > most.size ? each : most)).forgetOldest(surplus);
+  }
+
+  #sum(countIn: (state: QueueState) => number): number {
+    let sum = 0;
+    for (const state of this.queues.values()) sum += countIn(state);
+    return sum;
+  }
+}

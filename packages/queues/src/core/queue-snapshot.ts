@@ -1,0 +1,66 @@
+import { laterRelease, present } from "@stratalog/base";
+import { Failures } from "./failures.ts";
+import { JobTable } from "./job-table.ts";
+import { QueueSet } from "./queue-set.ts";
+import { QueueState } from "./queue-state.ts";
+import { RunBlock } from "./run-block.ts";
+import { VarintReader, VarintWriter } from "./varints.ts";
+
+type Chunks = ReadonlyMap<string, Uint8Array>;
+
+const VERSION = 1;
+const ROOT = "root";
+
+/**
+ * The chunks of a partition's queues: "root" with counters and locks, and for each queue
+ * "<number>.failures" and a "<number>.<id>" for each block. Unchanged ones are the same arrays.
+ */
+export function saveQueues(set: QueueSet): Chunks {
+  const chunks = new Map<string, Uint8Array>();
+  const root = new VarintWriter().number(VERSION).number(set.lastNumber).number(set.lastToken);
+  root.number(set.queues.size);
+  for (const [number, state] of set.queues) {
+    const { jobs, locks, cancelled } = state;
+    root.number(number).number(state.scannedTo).flag(state.isOrderedByKey).number(state.lostCount);
+    root.number(locks.size);
+    for (const [token, { worker, lockMs, takenMs, jobCount }] of locks) {
+      root.number(token).text(worker).number(lockMs).number(takenMs).number(jobCount);
+    }
+    root.number(cancelled.size);
+    for (const offset of cancelled) root.number(offset);
+    root.number(jobs.blocks.length);
+    for (const { id, chunk } of jobs.blocks) {
+      root.number(id);
+      chunks.set(`${number}.${id}`, chunk);
+    }
+    chunks.set(`${number}.failures`, state.failures.chunk);
+  }
+  return chunks.set(ROOT, root.toBytes());
+}
+
+/** Reads what `saveQueues` made. Throws UNSUPPORTED_VERSION for the chunks of a later release. */
+export function restoreQueues(chunks: Chunks): QueueSet {
+  const chunkOf = (name: string) => present(chunks.get(name), `the chunk ${name} of the queues`);
+  const root = new VarintReader(chunkOf(ROOT));
+  if (root.number() !== VERSION) throw laterRelease("the state of a partition's queues");
+  const set = new QueueSet();
+  set.lastNumber = root.number();
+  set.lastToken = root.number();
+  for (let left = root.number(); left > 0; left--) {
+    const number = root.number();
+    const state = new QueueState(root.number(), root.flag());
+    state.lostCount = root.number();
+    state.locks = new Map(
+      root.list(() => {
+        const [token, worker, lockMs] = [root.number(), root.text(), root.number()];
+        return [token, { worker, lockMs, takenMs: root.number(), jobCount: root.number() }];
+      }),
+    );
+    state.cancelled = new Set(root.list(() => root.number()));
+    const ids = root.list(() => root.number());
+    state.jobs = new JobTable(ids.map((id) => new RunBlock(id, chunkOf(`${number}.${id}`))));
+    state.failures = Failures.restore(chunkOf(`${number}.failures`));
+    set.queues.set(number, state);
+  }
+  return set;
+}

@@ -1,0 +1,148 @@
+import { present } from "@stratalog/base";
+import { Failures } from "./failures.ts";
+import type { JobRange } from "./job.ts";
+import { endOf, type JobRun } from "./job-run.ts";
+import { JobTable } from "./job-table.ts";
+import type { JobChange } from "./queue-change.ts";
+
+/** What one `take` has locked. It ends with its last job. */
+export interface Lock {
+  readonly worker: string;
+  readonly lockMs: number;
+  readonly takenMs: number;
+  jobCount: number;
+}
+
+/**
+ * One queue in one partition, as its changes have left it.
+ *
+ * Invariant: a job below `scannedTo` that has no run is done.
+ */
+export class QueueState {
+  readonly isOrderedByKey: boolean;
+  /** The queue knows every record below this offset. */
+  scannedTo: number;
+  lostCount = 0;
+  jobs = new JobTable();
+  failures = new Failures();
+  /** By token. */
+  locks = new Map<number, Lock>();
+  /** Cancelled jobs at or above `scannedTo`. */
+  cancelled = new Set<number>();
+
+  constructor(offset: number, isOrderedByKey: boolean) {
+    this.scannedTo = offset;
+    this.isOrderedByKey = isOrderedByKey;
+  }
+
+  /** Every job below this offset is done. */
+  get doneOffset(): number {
+    return this.jobs.runAfter(0)?.offset ?? this.scannedTo;
+  }
+
+  /** An equal state that changes by itself. */
+  fork(): QueueState {
+    const fork = new QueueState(this.scannedTo, this.isOrderedByKey);
+    fork.lostCount = this.lostCount;
+    fork.jobs.copyFrom(this.jobs);
+    fork.failures = this.failures.fork();
+    fork.locks = new Map([...this.locks].map(([token, lock]) => [token, { ...lock }]));
+    fork.cancelled = new Set(this.cancelled);
+    return fork;
+  }
+
+  apply(change: JobChange): void {
+    switch (change.type) {
+      case "scan":
+        return this.#scan(change.runs, change.endOffset);
+      case "take": {
+        const { token, worker, lockMs, timeMs } = change;
+        const lock = { worker, lockMs, takenMs: timeMs, jobCount: 0 };
+        this.locks.set(token, lock);
+        return this.#update(change.ranges, (run) => {
+          lock.jobCount += run.count;
+          return { ...run, state: "locked", stamp: token };
+        });
+      }
+      case "done":
+        for (const range of change.ranges) {
+          for (let at = Math.max(range.offset, this.scannedTo); at < endOf(range); at++) {
+            this.cancelled.add(at);
+          }
+        }
+        return this.#remove(change.ranges);
+      case "back":
+        return this.#update(change.ranges, (run) => this.#back(run, change));
+      case "due":
+        return this.#update(change.ranges, (run) => ({ ...run, state: "waiting" }));
+      case "revive":
+        return this.#update(change.ranges, (run) => {
+          this.failures.remove(run);
+          return { ...run, state: "waiting", stamp: change.timeMs, failedCount: 0, codeNumber: 0 };
+        });
+      case "skip":
+        return this.#skip(change.offset);
+    }
+  }
+
+  #scan(runs: readonly JobRun[], endOffset: number): void {
+    for (const run of runs) {
+      if (run.offset >= this.scannedTo) {
+        this.jobs.append(run);
+        continue;
+      }
+      this.jobs.update(run, (known) =>
+        known.state === "folded" ? { ...run, offset: known.offset, count: known.count } : known,
+      );
+    }
+    this.#remove(this.#advance(endOffset));
+  }
+
+  #skip(offset: number): void {
+    const unscannedCount = Math.max(0, offset - this.scannedTo);
+    this.lostCount += unscannedCount - this.#advance(offset).length;
+    this.#remove([{ offset: 0, count: offset }], (run) => (this.lostCount += run.count));
+  }
+
+  /** Raises `scannedTo`, and returns the cancelled jobs that it has passed. */
+  #advance(offset: number): readonly JobRange[] {
+    this.scannedTo = Math.max(this.scannedTo, offset);
+    const passed: JobRange[] = [];
+    for (const cancelled of this.cancelled) {
+      if (cancelled >= offset) continue;
+      this.cancelled.delete(cancelled);
+      passed.push({ offset: cancelled, count: 1 });
+    }
+    return passed;
+  }
+
+  #back(run: JobRun, change: Extract<JobChange, { type: "back" }>): JobRun {
+    const { state, timeMs: stamp, isCounted, failure } = change;
+    const failedCount = run.failedCount + (isCounted ? 1 : 0);
+    const codeNumber = failure === undefined ? run.codeNumber : this.failures.add(run, failure);
+    return { ...run, state, stamp, failedCount, codeNumber };
+  }
+
+  #remove(ranges: readonly JobRange[], onRemoved?: (run: JobRun) => void): void {
+    this.#update(ranges, (run) => {
+      if (run.failedCount > 0 || run.state === "dead") this.failures.remove(run);
+      onRemoved?.(run);
+      return undefined;
+    });
+    if (this.jobs.entryCount === 0) this.failures.forgetCodes();
+  }
+
+  /** Changes runs, which takes them out of their locks. */
+  #update(ranges: readonly JobRange[], change: (run: JobRun) => JobRun | undefined): void {
+    for (const range of ranges) {
+      this.jobs.update(range, (run) => {
+        if (run.state === "locked") {
+          const lock = present(this.locks.get(run.stamp), "the lock of a locked job");
+          lock.jobCount -= run.count;
+          if (lock.jobCount === 0) this.locks.delete(run.stamp);
+        }
+        return change(run);
+      });
+    }
+  }
+}

@@ -1,0 +1,195 @@
+import { present } from "@stratalog/base";
+import { type JobRun, RUN_STATES } from "./job-run.ts";
+
+// A row, little-endian. Offset and stamp have 48 bits.
+const OFFSET = 0;
+const COUNT = 6;
+const STAMP = 8;
+const KEY_HASH = 14;
+const FAILED_COUNT = 18;
+/** The state in the upper four bits, the priority in the lower. */
+const KIND = 20;
+const CODE_NUMBER = 21;
+export const ROW_BYTES = 22;
+
+/** Memory is allocated with this many free rows, and given back when twice as many are free. */
+const SPARE_ROWS = 16;
+const WAITING = RUN_STATES.indexOf("waiting");
+const TIMED = stateMask(["delayed", "retrying", "folded"]);
+
+/** What lets a search pass over a block. */
+export interface BlockSummary {
+  /** See {@link stateMask}. */
+  readonly states: number;
+  /** A bit for each priority that has a waiting job. */
+  readonly waitingPriorities: number;
+  readonly oldestWaitingMs: number;
+  readonly earliestDueMs: number;
+}
+
+/** A set of states as bits. */
+export function stateMask(states: readonly JobRun["state"][]): number {
+  return states.reduce((mask, state) => mask | (1 << RUN_STATES.indexOf(state)), 0);
+}
+
+/**
+ * Runs in ascending order, packed into bytes. The same bytes are a chunk of the snapshot. Forks and
+ * chunks share them until the next change.
+ */
+export class RunBlock {
+  readonly id: number;
+  #length: number;
+  #bytes: Uint8Array;
+  #view: DataView;
+  #isShared = true;
+  #chunk: Uint8Array | undefined;
+  #summary: BlockSummary | undefined;
+
+  constructor(id: number, chunk: Uint8Array = new Uint8Array(0)) {
+    this.id = id;
+    this.#length = chunk.length / ROW_BYTES;
+    this.#bytes = chunk;
+    this.#view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
+    this.#chunk = chunk;
+  }
+
+  get length(): number {
+    return this.#length;
+  }
+
+  get summary(): BlockSummary {
+    return (this.#summary ??= this.#summarize());
+  }
+
+  /** The rows as bytes: the same array until they change. */
+  get chunk(): Uint8Array {
+    this.#isShared = true;
+    return (this.#chunk ??= this.#bytes.subarray(0, this.#length * ROW_BYTES));
+  }
+
+  fork(): RunBlock {
+    const fork = new RunBlock(this.id, this.chunk);
+    fork.#summary = this.#summary;
+    return fork;
+  }
+
+  endAt(row: number): number {
+    const at = row * ROW_BYTES;
+    return this.#read48(at + OFFSET) + this.#view.getUint16(at + COUNT, true);
+  }
+
+  /** The first row that ends above an offset; `length` when there is none. */
+  rowAfter(offset: number): number {
+    let [low, high] = [0, this.#length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (this.endAt(middle) > offset) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  /** The first row from `row` on that has one of the states, and the priority if one is given. */
+  find(row: number, states: number, priority?: number): number | undefined {
+    for (let at = row; at < this.#length; at++) {
+      const kind = this.#view.getUint8(at * ROW_BYTES + KIND);
+      const hasPriority = priority === undefined || (kind & 0x0f) === priority;
+      if (hasPriority && (states & (1 << (kind >> 4))) !== 0) return at;
+    }
+    return undefined;
+  }
+
+  stampAt(row: number): number {
+    return this.#read48(row * ROW_BYTES + STAMP);
+  }
+
+  runAt(row: number): JobRun {
+    const view = this.#view;
+    const at = row * ROW_BYTES;
+    const kind = view.getUint8(at + KIND);
+    return {
+      offset: this.#read48(at + OFFSET),
+      count: view.getUint16(at + COUNT, true),
+      state: present(RUN_STATES[kind >> 4], "the state of a run"),
+      priority: kind & 0x0f,
+      failedCount: view.getUint16(at + FAILED_COUNT, true),
+      stamp: this.#read48(at + STAMP),
+      keyHash: view.getUint32(at + KEY_HASH, true),
+      codeNumber: view.getUint8(at + CODE_NUMBER),
+    };
+  }
+
+  /** Like `Array.prototype.splice`. */
+  splice(row: number, removedCount: number, runs: readonly JobRun[]): void {
+    const length = this.#length - removedCount + runs.length;
+    this.#prepare(Math.max(length, this.#length));
+    if (removedCount !== runs.length) {
+      const rest = (row + removedCount) * ROW_BYTES;
+      this.#bytes.copyWithin((row + runs.length) * ROW_BYTES, rest, this.#length * ROW_BYTES);
+    }
+    this.#length = length;
+    for (const [at, run] of runs.entries()) this.#write(row + at, run);
+  }
+
+  /** Moves the rows from `row` on to the end of another block. */
+  moveTo(other: RunBlock, row: number): void {
+    const moved = this.#bytes.subarray(row * ROW_BYTES, this.#length * ROW_BYTES);
+    const length = other.#length + this.#length - row;
+    other.#prepare(length);
+    other.#bytes.set(moved, other.#length * ROW_BYTES);
+    other.#length = length;
+    this.#length = row;
+    this.#prepare(row);
+  }
+
+  /** Makes the memory this block's own, with room for `rowCount` rows. */
+  #prepare(rowCount: number): void {
+    this.#chunk = undefined;
+    this.#summary = undefined;
+    const freeRows = this.#bytes.length / ROW_BYTES - rowCount;
+    if (!this.#isShared && freeRows >= 0 && freeRows <= 2 * SPARE_ROWS) return;
+    const bytes = new Uint8Array((rowCount + SPARE_ROWS) * ROW_BYTES);
+    bytes.set(this.#bytes.subarray(0, this.#length * ROW_BYTES));
+    this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer);
+    this.#isShared = false;
+  }
+
+  #write(row: number, run: JobRun): void {
+    const view = this.#view;
+    const at = row * ROW_BYTES;
+    this.#write48(at + OFFSET, run.offset);
+    view.setUint16(at + COUNT, run.count, true);
+    this.#write48(at + STAMP, run.stamp);
+    view.setUint32(at + KEY_HASH, run.keyHash, true);
+    view.setUint16(at + FAILED_COUNT, run.failedCount, true);
+    view.setUint8(at + KIND, (RUN_STATES.indexOf(run.state) << 4) | run.priority);
+    view.setUint8(at + CODE_NUMBER, run.codeNumber);
+  }
+
+  #read48(at: number): number {
+    return this.#view.getUint32(at, true) + this.#view.getUint16(at + 4, true) * 2 ** 32;
+  }
+
+  #write48(at: number, value: number): void {
+    this.#view.setUint32(at, value % 2 ** 32, true);
+    this.#view.setUint16(at + 4, Math.floor(value / 2 ** 32), true);
+  }
+
+  #summarize(): BlockSummary {
+    let [states, waitingPriorities] = [0, 0];
+    let [oldestWaitingMs, earliestDueMs] = [Infinity, Infinity];
+    for (let row = 0; row < this.#length; row++) {
+      const kind = this.#view.getUint8(row * ROW_BYTES + KIND);
+      const state = kind >> 4;
+      states |= 1 << state;
+      if (state === WAITING) {
+        waitingPriorities |= 1 << (kind & 0x0f);
+        oldestWaitingMs = Math.min(oldestWaitingMs, this.stampAt(row));
+      } else if ((TIMED & (1 << state)) !== 0) {
+        earliestDueMs = Math.min(earliestDueMs, this.stampAt(row));
+      }
+    }
+    return { states, waitingPriorities, oldestWaitingMs, earliestDueMs };
+  }
+}

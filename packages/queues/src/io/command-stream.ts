@@ -1,0 +1,152 @@
+import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import type { Deadline, PartContext } from "@stratalog/partition";
+import { beginCommand, writeChange } from "../core/command-codec.ts";
+import type { QueueChange } from "../core/queue-change.ts";
+
+/** A command is proposed at this size, also when no call waits for it. */
+const COMMAND_BYTES = 64 * 1024;
+/** Work that no call waits for pauses while this much is not applied. */
+const BACKLOG_BYTES_MAX = 2 * 1024 * 1024;
+const REFUSED_PAUSE_MS = 10;
+const ANSWER_MS_MAX = 10_000;
+const EMPTY_BYTES = beginCommand().length;
+
+/** The calls of one turn. They are answered when `index` is applied. */
+interface Turn {
+  readonly answer: Deferred<void>;
+  readonly deadline: Deadline;
+  index: number;
+}
+
+/**
+ * A leader's changes on their way into the log, in order. The changes of a turn share one command.
+ * Those that no call waits for stay until one does, so a topic without workers writes little.
+ */
+export class CommandStream {
+  readonly #context: PartContext;
+  readonly #wake: () => void;
+  #command = beginCommand();
+  readonly #unproposed: Uint8Array[] = [];
+  #backlogBytes = 0;
+  #proposedIndex = 0;
+  #appliedIndex = 0;
+  #open: Turn | undefined;
+  readonly #waiting = new Set<Turn>();
+
+  /** `wake` has `flush` called at the end of the turn. */
+  constructor(context: PartContext, wake: () => void) {
+    this.#context = context;
+    this.#wake = wake;
+  }
+
+  /** Every change is applied. */
+  get isEmpty(): boolean {
+    return this.#backlogBytes === 0 && this.#command.length === EMPTY_BYTES;
+  }
+
+  get isBackedUp(): boolean {
+    return this.#backlogBytes > BACKLOG_BYTES_MAX;
+  }
+
+  add(change: QueueChange): void {
+    writeChange(this.#command, change);
+    if (this.#command.length >= COMMAND_BYTES) this.#seal();
+    this.#wake();
+  }
+
+  /**
+   * Resolves when every change so far is applied, and a majority has shown that this replica led
+   * after the call. Only then may a caller learn what the leader has decided or seen.
+   */
+  settled(): Promise<void> {
+    this.#wake();
+    return (this.#open ??= this.#openTurn()).answer.promise;
+  }
+
+  /** Proposes what calls wait for; with "all" the rest too. */
+  flush(what: "awaited" | "all"): void {
+    const turn = this.#open;
+    if (turn !== undefined || what === "all") this.#seal();
+    const hasCommands = this.#unproposed.length > 0;
+    if (!this.#propose() || turn === undefined) return;
+    this.#open = undefined;
+    const index = this.#proposedIndex;
+    if (hasCommands) {
+      turn.index = index;
+      return;
+    }
+    this.#context.state.replication.confirmLeadership().then(
+      () => {
+        turn.index = index;
+        this.#answer();
+      },
+      (error: unknown) => this.#fail(turn, CodedError.from(error)),
+    );
+  }
+
+  /** A command of this leader is applied. */
+  onApplied(index: number, sizeBytes: number): void {
+    const wasBackedUp = this.isBackedUp;
+    this.#appliedIndex = index;
+    this.#backlogBytes -= sizeBytes;
+    this.#answer();
+    if (wasBackedUp) this.#wake();
+  }
+
+  /** Leadership has ended. */
+  close(): void {
+    const message = `leadership of ${this.#context.state.name} moved during the call; send it again`;
+    for (const turn of this.#waiting) this.#fail(turn, new CodedError("OUTCOME_UNKNOWN", message));
+  }
+
+  #seal(): void {
+    if (this.#command.length === EMPTY_BYTES) return;
+    this.#unproposed.push(this.#command.toBytes());
+    this.#backlogBytes += this.#command.length;
+    this.#command = beginCommand();
+  }
+
+  /** Returns false when Raft refused a command, which is then tried again soon. */
+  #propose(): boolean {
+    const { state, deadlines } = this.#context;
+    for (let payload; (payload = this.#unproposed[0]) !== undefined; this.#unproposed.shift()) {
+      const result = state.replication.propose({ kind: "command", payload, span: 0 });
+      if (!result.ok) {
+        deadlines.add(REFUSED_PAUSE_MS, this.#wake);
+        return false;
+      }
+      this.#proposedIndex = result.index;
+    }
+    return true;
+  }
+
+  #openTurn(): Turn {
+    const { state, deadlines } = this.#context;
+    const deadline = deadlines.add(ANSWER_MS_MAX, () => {
+      const message = `no majority of ${state.name} answered within ${ANSWER_MS_MAX} ms`;
+      this.#fail(turn, new CodedError("REQUEST_TIMED_OUT", `${message}; send the call again`));
+    });
+    const turn: Turn = { answer: deferred<void>(), deadline, index: Infinity };
+    this.#waiting.add(turn);
+    return turn;
+  }
+
+  #answer(): void {
+    for (const turn of this.#waiting) {
+      if (turn.index > this.#appliedIndex) continue;
+      this.#end(turn);
+      turn.answer.resolve();
+    }
+  }
+
+  #fail(turn: Turn, error: CodedError): void {
+    this.#end(turn);
+    turn.answer.reject(error);
+  }
+
+  #end(turn: Turn): void {
+    if (this.#open === turn) this.#open = undefined;
+    this.#waiting.delete(turn);
+    this.#context.deadlines.remove(turn.deadline);
+  }
+}

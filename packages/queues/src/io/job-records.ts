@@ -1,0 +1,158 @@
+import type { PartContext } from "@stratalog/partition";
+import {
+  BatchCutter,
+  baseOffsetOf,
+  compressionTypeOf,
+  endOffsetOf,
+  recordCountOf,
+} from "@stratalog/record-batch";
+import type { JobRange } from "../core/job.ts";
+import { countOf, endOf } from "../core/job-run.ts";
+
+/** The same batch without compression. A batch that stays compressed is unreadable. */
+export type Inflate = (batch: Uint8Array) => Promise<Uint8Array>;
+
+const READ_BYTES_MAX = 1024 * 1024;
+/** Batches that stay open. Workers that take one job each would else open a batch for every job. */
+const KEPT_BATCHES_MAX = 4;
+
+/** A stored batch, and what was made of it. */
+interface KeptBatch {
+  readonly stored: Uint8Array;
+  plain?: Promise<Uint8Array>;
+  cutter?: BatchCutter | undefined;
+}
+
+/** The records of jobs. Those from `stopOffset` on are left out for their size. */
+export interface ReadRecords {
+  readonly batches: readonly Uint8Array[];
+  readonly bytes: number;
+  readonly stopOffset: number | undefined;
+}
+
+/** Reads the records of a partition for its queues. */
+export class JobRecords {
+  /** The size of recent jobs. A take is decided before its records are read. */
+  jobBytes = 1024;
+  readonly #state: PartContext["state"];
+  readonly #inflate: Inflate;
+  /** By base offset, the last used one last. */
+  readonly #kept = new Map<number, KeptBatch>();
+
+  constructor(state: PartContext["state"], inflate: Inflate) {
+    this.#state = state;
+    this.#inflate = inflate;
+  }
+
+  /** Committed batches from the one with an offset on; synchronous when they are in memory. */
+  batchesFrom(offset: number, maxBytes = READ_BYTES_MAX) {
+    const { log, highWatermark: endOffset } = this.#state;
+    return log.readBatches({ fromOffset: offset, endOffset, maxBytes });
+  }
+
+  /** A batch without compression; synchronous when it has none. */
+  plain(stored: Uint8Array): Uint8Array | Promise<Uint8Array> {
+    if (compressionTypeOf(stored, 0) === "none") return stored;
+    const kept = this.#keep(stored);
+    kept.plain ??= this.#inflate(stored).catch((error: unknown) => {
+      this.#kept.delete(baseOffsetOf(stored, 0));
+      throw error;
+    });
+    return kept.plain;
+  }
+
+  /** The records of ascending ranges. Deleted and unreadable ones are missing. */
+  async read(ranges: readonly JobRange[], maxBytes: number): Promise<ReadRecords> {
+    const batches: Uint8Array[] = [];
+    let bytes = 0;
+    let stopOffset: number | undefined;
+    const wanted = new WantedJobs(ranges);
+    const atHand: Uint8Array[] = [];
+    for (let next; stopOffset === undefined && (next = wanted.first) !== undefined; ) {
+      if (bytes > 0 && bytes >= maxBytes) return this.#result(batches, next.offset);
+      const stored = atHand.shift() ?? this.#keptWith(next.offset);
+      if (stored === undefined) atHand.push(...(await this.#readAt(next, wanted)));
+      if (stored === undefined || endOffsetOf(stored, 0) <= next.offset) continue;
+      const within = wanted.takeBelow(endOffsetOf(stored, 0));
+      const isWhole = countOf(within) === recordCountOf(stored, 0);
+      const fits = bytes + stored.length <= maxBytes || recordCountOf(stored, 0) === 1;
+      const cut =
+        isWhole && fits
+          ? { batch: stored, stopOffset: undefined }
+          : (await this.#cutterOf(stored))?.cut(within, maxBytes - bytes);
+      if (cut === undefined || recordCountOf(cut.batch, 0) === 0) continue;
+      batches.push(cut.batch);
+      bytes += cut.batch.length;
+      stopOffset = cut.stopOffset;
+    }
+    return this.#result(batches, stopOffset);
+  }
+
+  /** Frees the memory of open batches. */
+  forget(): void {
+    this.#kept.clear();
+  }
+
+  #result(batches: readonly Uint8Array[], stopOffset: number | undefined): ReadRecords {
+    const bytes = batches.reduce((sum, { length }) => sum + length, 0);
+    const recordCount = batches.reduce((sum, batch) => sum + recordCountOf(batch, 0), 0);
+    if (recordCount > 0) this.jobBytes = Math.ceil(bytes / recordCount);
+    return { batches, bytes, stopOffset };
+  }
+
+  /** Batches for the next jobs. When there is none, it passes the jobs that have no record. */
+  async #readAt({ offset, count }: JobRange, wanted: WantedJobs): Promise<readonly Uint8Array[]> {
+    const read = await this.batchesFrom(offset, Math.min(count * this.jobBytes, READ_BYTES_MAX));
+    if (read.kind === "batches" && read.batches.length > 0) return read.batches;
+    const end = read.kind === "batches" ? read.nextOffset : this.#state.log.logStartOffset;
+    wanted.takeBelow(Math.max(end, offset + 1));
+    return [];
+  }
+
+  #keptWith(offset: number): Uint8Array | undefined {
+    for (const [baseOffset, { stored }] of this.#kept) {
+      if (baseOffset <= offset && offset < endOffsetOf(stored, 0)) return stored;
+    }
+    return undefined;
+  }
+
+  async #cutterOf(stored: Uint8Array): Promise<BatchCutter | undefined> {
+    const kept = this.#keep(stored);
+    if (kept.cutter !== undefined) return kept.cutter;
+    const plain = await this.plain(stored);
+    return (kept.cutter ??= BatchCutter.of(plain));
+  }
+
+  #keep(stored: Uint8Array): KeptBatch {
+    const baseOffset = baseOffsetOf(stored, 0);
+    const kept = this.#kept.get(baseOffset) ?? { stored };
+    this.#kept.delete(baseOffset);
+    this.#kept.set(baseOffset, kept);
+    const [oldest] = this.#kept.keys();
+    if (this.#kept.size > KEPT_BATCHES_MAX && oldest !== undefined) this.#kept.delete(oldest);
+    return kept;
+  }
+}
+
+/** Ascending ranges that are used up from the front. */
+class WantedJobs {
+  readonly #reversed: JobRange[];
+
+  constructor(ranges: readonly JobRange[]) {
+    this.#reversed = ranges.toReversed();
+  }
+
+  get first(): JobRange | undefined {
+    return this.#reversed.at(-1);
+  }
+
+  takeBelow(end: number): readonly JobRange[] {
+    const taken: JobRange[] = [];
+    for (let next; (next = this.first) !== undefined && next.offset < end; ) {
+      this.#reversed.pop();
+      taken.push({ offset: next.offset, count: Math.min(next.count, end - next.offset) });
+      if (endOf(next) > end) this.#reversed.push({ offset: end, count: endOf(next) - end });
+    }
+    return taken;
+  }
+}

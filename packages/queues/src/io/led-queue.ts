@@ -1,0 +1,155 @@
+import { DeadlineHeap, type Random, type Timers } from "@stratalog/base";
+import type { PartContext } from "@stratalog/partition";
+import { Dispatcher, type NewLock } from "../core/dispatcher.ts";
+import { admitDue, skipDeleted } from "../core/intake.ts";
+import type { JobRange, QueueStatus, Settlement } from "../core/job.ts";
+import { queueStatus } from "../core/inspection.ts";
+import { ascending, endOf } from "../core/job-run.ts";
+import type { QueueDraft } from "../core/queue-draft.ts";
+import { TAKE_JOBS_MAX } from "../core/queue-limits.ts";
+import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
+import type { JobRecords } from "./job-records.ts";
+import type { CommandStream } from "./command-stream.ts";
+import { Scanner } from "./scanner.ts";
+
+/** A new leader or queue first looks for urgent jobs among the records, but no longer than this. */
+const FIRST_SCAN_MS_MAX = 2_000;
+
+/** What the queues of a leader share. */
+export interface LeaderTools {
+  readonly context: PartContext;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly commands: CommandStream;
+  readonly records: JobRecords;
+  /** Has every queue's `step` called at the end of the turn. */
+  wake(): void;
+}
+
+/** One queue on the leader of its partition: it joins the decisions to clocks, log and callers. */
+export class LedQueue {
+  readonly draft: QueueDraft;
+  readonly dispatcher: Dispatcher;
+  readonly scanner: Scanner;
+  readonly #leader: LeaderTools;
+  /** By token, on the monotonic clock. */
+  readonly #locks: DeadlineHeap<number>;
+  #firstScan: { readonly endOffset: number; readonly untilMs: number } | undefined;
+  #isClosed = false;
+
+  constructor(leader: LeaderTools, draft: QueueDraft) {
+    const { context, timers, random, records } = leader;
+    const { clock, state } = context;
+    this.#leader = leader;
+    this.draft = draft;
+    const onDue = (token: number): void => this.dispatcher.expire(token, clock.wallMs());
+    this.#locks = new DeadlineHeap({ clock, timers, onDue });
+    this.dispatcher = new Dispatcher(draft, random, {
+      start: (token, lockMs) => this.#locks.set(token, lockMs),
+      stop: (token) => this.#locks.delete(token),
+    });
+    this.scanner = new Scanner(context, draft, records, () => leader.wake());
+    const untilMs = clock.monotonicMs() + FIRST_SCAN_MS_MAX;
+    this.#firstScan = { endOffset: state.highWatermark, untilMs };
+  }
+
+  /** Leadership has ended, or the queue was deleted or reset. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  get hasWork(): boolean {
+    return this.#firstScan === undefined && this.dispatcher.hasWork;
+  }
+
+  get status(): QueueStatus {
+    const { state, clock } = this.#leader.context;
+    return queueStatus(this.draft, state.highWatermark, clock.wallMs());
+  }
+
+  lockLeftMs(token: number): number {
+    return Math.round(this.#locks.leftMs(token) ?? 0);
+  }
+
+  /** Follows the log and the clock. Returns when the next job is due, on the wall clock. */
+  step(): number {
+    const { context, commands } = this.#leader;
+    const { clock } = context;
+    this.#skipDeleted();
+    if (commands.isBackedUp) return Infinity;
+    this.scanner.step();
+    const nowMs = clock.wallMs();
+    const { jobs } = this.draft.state;
+    if (jobs.earliestDueMs <= nowMs && admitDue(this.draft, nowMs)) this.#leader.wake();
+    const first = this.#firstScan;
+    if (
+      first &&
+      (this.scanner.hasReached(first.endOffset) || clock.monotonicMs() > first.untilMs)
+    ) {
+      this.#firstScan = undefined;
+    }
+    return jobs.earliestDueMs;
+  }
+
+  take(request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
+    if (!this.hasWork) return undefined;
+    const { context, records } = this.#leader;
+    const { worker, maxBytes, lockMs = this.draft.definition.lockMs } = request;
+    const fitting = Math.max(1, Math.floor(maxBytes / records.jobBytes));
+    const maxJobs = Math.min(request.maxJobs, fitting, TAKE_JOBS_MAX);
+    const lock = this.dispatcher.take({ worker, maxJobs, lockMs }, context.clock.wallMs());
+    return lock && this.#deliver(lock, maxBytes);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.scanner.close();
+    this.#locks.clear();
+  }
+
+  async #deliver(
+    { token, lockMs, jobs }: NewLock,
+    maxBytes: number,
+  ): Promise<TakenJobs | undefined> {
+    const { commands, records, context } = this.#leader;
+    const ranges = ascending(jobs);
+    try {
+      const [, read] = await Promise.all([commands.settled(), records.read(ranges, maxBytes)]);
+      const { batches, bytes, stopOffset = Infinity } = read;
+      this.#release(token, ranges, stopOffset);
+      // Records that were deleted meanwhile may be missing, so the worker gets none of this take.
+      const isWhole = context.state.log.logStartOffset <= (ranges[0]?.offset ?? 0);
+      if (!isWhole) this.#release(token, ranges, 0);
+      if (!isWhole || this.#isClosed || !this.dispatcher.renew(token)) return undefined;
+      const delivered = jobs
+        .filter(({ offset }) => offset < stopOffset)
+        .map((run) => (endOf(run) > stopOffset ? { ...run, count: stopOffset - run.offset } : run));
+      return { token, lockMs, jobs: delivered, batches, bytes };
+    } catch (error) {
+      this.#release(token, ranges, 0);
+      throw error;
+    }
+  }
+
+  /** Gives back the jobs of a lock from an offset on, which its worker will not get. */
+  #release(token: number, ranges: readonly JobRange[], from: number): void {
+    if (this.#isClosed || from === Infinity) return;
+    const settlements = ranges
+      .filter((range) => endOf(range) > from)
+      .map((range): Settlement => {
+        const offset = Math.max(range.offset, from);
+        return { offset, count: endOf(range) - offset, holder: { token }, action: "release" };
+      });
+    this.dispatcher.settle(settlements, this.#leader.context.clock.wallMs());
+  }
+
+  #skipDeleted(): void {
+    const { state, logger } = this.#leader.context;
+    const { logStartOffset } = state.log;
+    const jobCount = skipDeleted(this.draft, logStartOffset);
+    if (jobCount === 0) return;
+    this.dispatcher.forgetEndedLocks();
+    const fields = { partition: state.name, queue: this.draft.definition.name, jobCount };
+    logger.warn({ ...fields, logStartOffset }, "records were deleted before their jobs were done");
+  }
+}

@@ -1,0 +1,153 @@
+import { CodedError } from "@stratalog/base";
+import { UNREADABLE } from "../core/failures.ts";
+import { select, unscannedCount, viewsOf } from "../core/inspection.ts";
+import type { JobView, QueueStatus } from "../core/job.ts";
+import { ascending, countOf, type JobRun } from "../core/job-run.ts";
+import type { JobSelection, PeekedJobs, PeekRequest } from "../ports/partition-queues.ts";
+import type { LeaderTools, LedQueue } from "./led-queue.ts";
+
+/** A queue that is far behind its log answers after this time with what it knows. */
+const SCAN_WAIT_MS_MAX = 2_000;
+/** Cancelled jobs whose records the queue has not looked at. */
+const CANCELLED_AHEAD_MAX = 10_000;
+
+/** What an operator asks of one queue. Long tasks go in steps, each with its own commit. */
+export class Operations {
+  readonly #leader: LeaderTools;
+  readonly #queue: LedQueue;
+
+  constructor(leader: LeaderTools, queue: LedQueue) {
+    this.#leader = leader;
+    this.#queue = queue;
+  }
+
+  async describe(): Promise<QueueStatus> {
+    await this.#catchUp();
+    return this.#queue.status;
+  }
+
+  async peek(request: PeekRequest): Promise<PeekedJobs> {
+    await this.#catchUp();
+    const { draft, dispatcher } = this.#queue;
+    const facts = {
+      lockLeftMs: (token: number) => this.#queue.lockLeftMs(token),
+      firstOfKey: (keyHash: number) => dispatcher.keyOrder?.firstOf(keyHash),
+    };
+    const maxJobs = Math.min(request.maxJobs, draft.limits.stepJobsMax);
+    const jobs: JobView[] = [];
+    let nextOffset: number | undefined = request.fromOffset ?? 0;
+    for (;;) {
+      const step = select(draft, { ...request, fromOffset: nextOffset }, maxJobs - jobs.length);
+      for (const run of step.runs) jobs.push(...viewsOf(draft.state, run, facts));
+      nextOffset = step.nextOffset;
+      if (nextOffset === undefined || jobs.length >= maxJobs) break;
+      await this.#commit();
+    }
+    if (request.maxBytes === undefined) return { jobs, batches: [], nextOffset };
+    const readable = jobs.filter(({ failure }) => failure?.code !== UNREADABLE);
+    const ranges = ascending(readable.map(({ offset }) => ({ offset, count: 1 })));
+    const { batches, stopOffset } = await this.#leader.records.read(ranges, request.maxBytes);
+    if (stopOffset === undefined) return { jobs, batches, nextOffset };
+    return {
+      jobs: jobs.filter(({ offset }) => offset < stopOffset),
+      batches,
+      nextOffset: stopOffset,
+    };
+  }
+
+  /** A record that cannot be read stays dead: no worker could get it. */
+  revive(selection: JobSelection): Promise<number> {
+    const { draft } = this.#queue;
+    return this.#change({ ...selection, states: ["dead"] }, (selected) => {
+      const runs = selected.filter((run) => {
+        return draft.state.failures.of(run, run.offset)?.code !== UNREADABLE;
+      });
+      if (runs.length > 0 && selection.isDryRun !== true) {
+        const timeMs = this.#leader.context.clock.wallMs();
+        draft.decide({ type: "revive", ranges: ascending(runs), timeMs });
+      }
+      return countOf(runs);
+    });
+  }
+
+  async purge(selection: JobSelection): Promise<number> {
+    const { draft } = this.#queue;
+    const states = selection.states.filter((state) => state !== "locked");
+    const count = await this.#change({ ...selection, states }, (runs) => {
+      if (selection.isDryRun !== true) draft.decide({ type: "done", ranges: ascending(runs) });
+      return countOf(runs);
+    });
+    const { isDryRun, code, sinceMs, untilMs, fromOffset = 0, endOffset = Infinity } = selection;
+    const isPlain = code === undefined && sinceMs === undefined && untilMs === undefined;
+    if (isDryRun !== true || !isPlain || !states.includes("waiting")) return count;
+    // A real purge makes room as it goes, and so gets to the records behind a bound.
+    const end = Math.min(endOffset, this.#leader.context.state.highWatermark);
+    const total = count + unscannedCount(draft.state, fromOffset, end);
+    return Math.min(total, selection.maxJobs ?? Infinity);
+  }
+
+  async cancel(offset: number): Promise<"cancelled" | "locked" | "not-found"> {
+    const { draft } = this.#queue;
+    const { jobs, scannedTo, cancelled } = draft.state;
+    const { log, name } = this.#leader.context.state;
+    const run = jobs.runOf(offset);
+    // The command follows the record in the log, so the record need not be committed yet.
+    const isAhead = offset >= scannedTo && offset < log.nextOffset && !cancelled.has(offset);
+    if (isAhead && cancelled.size >= CANCELLED_AHEAD_MAX) {
+      const message = `${cancelled.size} jobs of ${name} are cancelled beyond the queue's bound`;
+      throw new CodedError("THROTTLED", `${message}; cancel this one when earlier jobs are done`);
+    }
+    const isCancelled = isAhead || (run !== undefined && run.state !== "locked");
+    if (isCancelled) draft.decide({ type: "done", ranges: [{ offset, count: 1 }] });
+    await this.#leader.commands.settled();
+    if (isCancelled) return "cancelled";
+    return run === undefined ? "not-found" : "locked";
+  }
+
+  /** Gives `change` the selected jobs that existed at the start, and adds up its results. */
+  async #change(selection: JobSelection, change: (runs: readonly JobRun[]) => number) {
+    const { draft, scanner } = this.#queue;
+    await this.#catchUp();
+    const { highWatermark } = this.#leader.context.state;
+    const endOffset = Math.min(selection.endOffset ?? Infinity, highWatermark);
+    const { maxJobs = Infinity } = selection;
+    let [count, fromOffset] = [0, selection.fromOffset ?? 0];
+    while (count < maxJobs) {
+      const stepJobs = Math.min(maxJobs - count, draft.limits.stepJobsMax);
+      const step = select(draft, { ...selection, fromOffset, endOffset }, stepJobs);
+      if (step.runs.length > 0) count += change(step.runs);
+      fromOffset = step.nextOffset ?? Math.max(fromOffset, draft.state.scannedTo);
+      await this.#commit();
+      if (step.nextOffset !== undefined) continue;
+      if (fromOffset >= endOffset) break;
+      if (!scanner.hasReached(endOffset)) await scanner.nextRound();
+      this.#checkOpen();
+      if (draft.state.scannedTo <= fromOffset) break;
+    }
+    return count;
+  }
+
+  /** Waits until the queue knows the records that were acknowledged before the call. */
+  async #catchUp(): Promise<void> {
+    const { state, clock } = this.#leader.context;
+    const { scanner } = this.#queue;
+    await this.#commit();
+    const [endOffset, untilMs] = [state.highWatermark, clock.monotonicMs() + SCAN_WAIT_MS_MAX];
+    while (!scanner.hasReached(endOffset) && clock.monotonicMs() < untilMs) {
+      await scanner.nextRound();
+    }
+    this.#checkOpen();
+  }
+
+  async #commit(): Promise<void> {
+    await this.#leader.commands.settled();
+    this.#checkOpen();
+  }
+
+  #checkOpen(): void {
+    if (!this.#queue.isClosed) return;
+    const { name } = this.#leader.context.state;
+    const message = `the queue of ${name} got another leader, or was reset or deleted, during the call`;
+    throw new CodedError("OUTCOME_UNKNOWN", message);
+  }
+}

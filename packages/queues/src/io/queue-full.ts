@@ -1,0 +1,34 @@
+import { CodedError, formatBytes } from "@stratalog/base";
+import type { PartContext, RetentionPolicy } from "@stratalog/partition";
+import { heldBytes, type RecordHold } from "../core/hold.ts";
+import type { TopicQueues } from "../core/queue-definition.ts";
+import type { QueueSet } from "../core/queue-set.ts";
+
+/** The error for producers when a hold keeps too much; undefined while it does not. */
+export function queueFull(
+  { state, clock }: PartContext,
+  hold: RecordHold,
+  facts: {
+    readonly topic: TopicQueues;
+    readonly retention: RetentionPolicy;
+    readonly set: QueueSet | undefined;
+  },
+): CodedError | undefined {
+  const { topic, retention, set } = facts;
+  const { log, highWatermark } = state;
+  const offset = Math.max(hold.offset, log.logStartOffset);
+  const queue = topic.queues.find(({ number }) => number === hold.queue)?.name;
+  if (topic.holdMaxBytes < 0 || offset >= highWatermark || queue === undefined) return undefined;
+  const policy = topic.removesDone ? "removes-done" : retention;
+  const now = { wallMs: clock.wallMs(), highWatermark };
+  const bytes = heldBytes(log.segments(), offset, policy, now);
+  if (bytes === 0 || bytes < topic.holdMaxBytes) return undefined;
+  const stored = set?.queues.get(hold.queue)?.jobs.runOf(offset)?.state ?? "waiting";
+  const jobState = stored === "folded" ? "delayed" : stored;
+  return new CodedError(
+    "QUEUE_FULL",
+    `queue ${queue} keeps ${formatBytes(bytes)} of ${state.name} from deletion for its ${jobState} ` +
+      `job at offset ${offset}; have that job done, cancel it, or raise hold.max.bytes`,
+    { details: { queue, topic: state.topic, partition: state.partition, offset, jobState } },
+  );
+}

@@ -1,0 +1,187 @@
+import { present, type Random, type Timers } from "@stratalog/base";
+import type { Deadline, PartContext } from "@stratalog/partition";
+import type { JobEvent } from "../core/job.ts";
+import type { QueueChange } from "../core/queue-change.ts";
+import type { QueueDefinition, TopicQueues } from "../core/queue-definition.ts";
+import { QUEUE_LIMITS, type QueueLimits } from "../core/queue-limits.ts";
+import type { QueueSet } from "../core/queue-set.ts";
+import { type Inflate, JobRecords } from "./job-records.ts";
+import { type LeaderTools, LedQueue } from "./led-queue.ts";
+import { CommandStream } from "./command-stream.ts";
+
+/** What queues need besides their partition. */
+export interface QueueOptions {
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly inflate: Inflate;
+  /** Hears of a leader's decisions, which may still be lost with its leadership. */
+  readonly onJobs?: (queue: string, event: JobEvent, jobCount: number) => void;
+  readonly limits?: Partial<QueueLimits>;
+}
+
+/** Below this the second copy of the entries is not worth the work of sharing it. */
+const SHARED_ENTRIES_MIN = 10_000;
+/** `maintain` looks again within this time. */
+const TIMER_MS_MAX = 2_000;
+
+/**
+ * The queues of a partition during one term of leadership. It decides on a draft: the committed
+ * state, and its own changes on top. The draft is dropped with the term.
+ */
+export class QueueLeader implements LeaderTools {
+  readonly term: number;
+  readonly context: PartContext;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly commands: CommandStream;
+  readonly records: JobRecords;
+  readonly #options: QueueOptions;
+  readonly #limits: QueueLimits;
+  readonly #draft: QueueSet;
+  readonly #onWork: () => void;
+  readonly #queues = new Map<number, LedQueue>();
+  #definitions = new Map<number, QueueDefinition>();
+  #dueTimer: { readonly dueMs: number; readonly deadline: Deadline } | undefined;
+  #isAwake = false;
+  #isClosed = false;
+  #isMemoryShared = true;
+
+  constructor(context: PartContext, options: QueueOptions, draft: QueueSet, onWork: () => void) {
+    this.term = context.state.replication.term;
+    this.context = context;
+    this.timers = options.timers;
+    this.random = options.random;
+    this.commands = new CommandStream(context, () => this.wake());
+    this.records = new JobRecords(context.state, options.inflate);
+    this.#options = options;
+    this.#limits = { ...QUEUE_LIMITS, ...options.limits };
+    this.#draft = draft;
+    this.#onWork = onWork;
+  }
+
+  /** Whether this replica still leads in the same term. */
+  get isCurrent(): boolean {
+    const { state } = this.context;
+    return !this.#isClosed && state.isLeader && state.replication.term === this.term;
+  }
+
+  get queues(): ReadonlyMap<number, LedQueue> {
+    return this.#queues;
+  }
+
+  /** Opens new queues and drops deleted ones. */
+  update(topic: TopicQueues): void {
+    const { log, highWatermark } = this.context.state;
+    const draft = this.#draft;
+    const sorted = topic.queues.toSorted((a, b) => a.number - b.number);
+    this.#definitions = new Map(sorted.map((definition) => [definition.number, definition]));
+    for (const queue of draft.queues.keys()) {
+      // A higher number is a queue that this broker's metadata does not have yet.
+      if (this.#definitions.has(queue) || queue >= topic.nextNumber) continue;
+      this.#close(queue);
+      this.#decide({ type: "drop", queue });
+    }
+    for (const { number, from } of sorted) {
+      if (number > draft.lastNumber) {
+        this.open(number, from === "latest" ? highWatermark : log.logStartOffset);
+      } else if (draft.queues.has(number) && !this.#queues.has(number)) {
+        this.#lead(number);
+      }
+    }
+    // Where a queue begins must not wait for its first worker.
+    this.commands.flush("all");
+    this.wake();
+  }
+
+  /** Lets a queue begin at an offset, without any job. */
+  open(queue: number, offset: number): void {
+    this.#close(queue);
+    const { isOrderedByKey } = this.#definitionOf(queue);
+    this.#decide({ type: "open", queue, offset, isOrderedByKey });
+    this.#lead(queue);
+  }
+
+  wake(): void {
+    if (this.#isAwake) return;
+    this.#isAwake = true;
+    this.timers.endOfTurn(() => this.#turn());
+  }
+
+  /** For every second. */
+  maintain(committed: QueueSet | undefined): void {
+    this.records.forget();
+    const isLarge = this.#draft.entryCount >= SHARED_ENTRIES_MIN;
+    if (!this.#isMemoryShared && isLarge && this.commands.isEmpty && committed !== undefined) {
+      this.#draft.shareMemoryWith(committed);
+      this.#isMemoryShared = true;
+    }
+    this.commands.flush("all");
+    this.wake();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const queue of this.#queues.values()) queue.close();
+    this.#setDueTimer(Infinity);
+    this.commands.close();
+  }
+
+  /** Waiting workers take before the flush, so a new job and its lock share one command. */
+  #turn(): void {
+    this.#isAwake = false;
+    if (!this.isCurrent) return;
+    let [dueMs, hasWork] = [Infinity, false];
+    for (const queue of this.#queues.values()) {
+      dueMs = Math.min(dueMs, queue.step());
+      hasWork ||= queue.hasWork;
+    }
+    if (hasWork) this.#onWork();
+    this.commands.flush("awaited");
+    this.#setDueTimer(dueMs);
+  }
+
+  #setDueTimer(dueMs: number): void {
+    if (dueMs === this.#dueTimer?.dueMs) return;
+    const { deadlines, clock } = this.context;
+    if (this.#dueTimer !== undefined) deadlines.remove(this.#dueTimer.deadline);
+    this.#dueTimer = undefined;
+    const delayMs = dueMs - clock.wallMs();
+    if (delayMs > TIMER_MS_MAX) return;
+    const deadline = deadlines.add(Math.max(0, delayMs), () => {
+      this.#dueTimer = undefined;
+      this.wake();
+    });
+    this.#dueTimer = { dueMs, deadline };
+  }
+
+  #lead(queue: number): void {
+    const definitionOf = (): QueueDefinition => this.#definitionOf(queue);
+    const { name } = definitionOf();
+    const led = new LedQueue(this, {
+      get definition() {
+        return definitionOf();
+      },
+      limits: this.#limits,
+      state: present(this.#draft.queues.get(queue), "the state of an opened queue"),
+      set: this.#draft,
+      decide: (change) => this.#decide({ queue, ...change }),
+      count: (event, jobCount) => this.#options.onJobs?.(name, event, jobCount),
+    });
+    this.#queues.set(queue, led);
+  }
+
+  #close(queue: number): void {
+    this.#queues.get(queue)?.close();
+    this.#queues.delete(queue);
+  }
+
+  #decide(change: QueueChange): void {
+    this.#draft.apply(change);
+    this.#isMemoryShared = false;
+    this.commands.add(change);
+  }
+
+  #definitionOf(queue: number): QueueDefinition {
+    return present(this.#definitions.get(queue), "the definition of a queue");
+  }
+}

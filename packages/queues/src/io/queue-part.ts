@@ -1,0 +1,232 @@
+import { CodedError } from "@stratalog/base";
+import {
+  checkLeader,
+  type Chunks,
+  type KeyedPart,
+  offsetOutOfRange,
+  type PartContext,
+  type PartitionReplica,
+  type RetentionPolicy,
+} from "@stratalog/partition";
+import type { Frame } from "@stratalog/raft-host";
+import { isQueueCommand, readChanges } from "../core/command-codec.ts";
+import { holdOf } from "../core/hold.ts";
+import type { QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
+import type { TopicQueues } from "../core/queue-definition.ts";
+import { QueueSet } from "../core/queue-set.ts";
+import { restoreQueues, saveQueues } from "../core/queue-snapshot.ts";
+import type {
+  JobSelection,
+  PartitionQueues,
+  PeekedJobs,
+  PeekRequest,
+  TakenJobs,
+  TakeRequest,
+} from "../ports/partition-queues.ts";
+import type { LedQueue } from "./led-queue.ts";
+import { Operations } from "./operations.ts";
+import { QueueLeader, type QueueOptions } from "./queue-leader.ts";
+import { queueFull } from "./queue-full.ts";
+
+type Replica = Pick<PartitionReplica, "onAvailable" | "proposeLogStart">;
+
+const NO_QUEUES: TopicQueues = { queues: [], nextNumber: 1, removesDone: false, holdMaxBytes: -1 };
+const KEEPS_ALL: RetentionPolicy = { retentionMs: -1, retentionBytes: -1 };
+
+/**
+ * The queues of one replica. Every replica applies their commands; the leader also serves them. A
+ * partition that never had a queue has no state, no timer and no listener here.
+ */
+export class QueuePart implements KeyedPart, PartitionQueues {
+  readonly name = "queues";
+  refusal: CodedError | undefined;
+  readonly #context: PartContext;
+  readonly #options: QueueOptions;
+  #replica: Replica | undefined;
+  #topic = NO_QUEUES;
+  #retention = KEEPS_ALL;
+  #committed: QueueSet | undefined;
+  #leader: QueueLeader | undefined;
+  #stopListening: (() => void) | undefined;
+  #workCallbacks: Set<() => void> | undefined;
+
+  constructor(context: PartContext, options: QueueOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  get firstHeldOffset(): number | undefined {
+    return holdOf(this.#topic, this.#committed)?.offset;
+  }
+
+  attach(replica: Replica): void {
+    this.#replica = replica;
+  }
+
+  /** Takes the topic's queues and settings. Pass no queue below feature level 3. */
+  update(topic: TopicQueues, retention: RetentionPolicy): void {
+    this.#topic = topic;
+    this.#retention = retention;
+    if (this.#leader?.isCurrent === true) this.#leader.update(topic);
+    else this.#lead();
+    this.#notify();
+  }
+
+  /** Call it every second. */
+  maintain(): void {
+    const leader = this.#lead();
+    if (leader === undefined) return;
+    leader.maintain(this.#committed);
+    const [topic, set] = [this.#topic, this.#committed];
+    const hold = holdOf(topic, set);
+    const { state, logger } = this.#context;
+    const isOwn = topic.queues.some(({ holdsRecords }) => holdsRecords);
+    if (topic.removesDone && isOwn && hold !== undefined) {
+      this.#replica?.proposeLogStart(Math.min(hold.offset, state.highWatermark));
+    }
+    const wasFull = this.refusal !== undefined;
+    this.refusal =
+      hold && queueFull(this.#context, hold, { topic, retention: this.#retention, set });
+    if (this.refusal !== undefined && !wasFull) {
+      logger.warn({ partition: state.name, reason: this.refusal.message }, "producers are refused");
+    }
+  }
+
+  ownsCommand(payload: Uint8Array): boolean {
+    return isQueueCommand(payload);
+  }
+
+  applyCommand({ payload, index, term }: Frame): void {
+    const set = (this.#committed ??= new QueueSet());
+    for (const change of readChanges(payload)) set.apply(change);
+    if (term === this.#leader?.term) this.#leader.commands.onApplied(index, payload.length);
+  }
+
+  save(): Chunks | undefined {
+    return this.#committed && saveQueues(this.#committed);
+  }
+
+  restore(chunks: Chunks | undefined): void {
+    this.dropProposed();
+    this.#committed = chunks && restoreQueues(chunks);
+  }
+
+  dropProposed(): void {
+    this.#leader?.close();
+    this.#stopListening?.();
+    this.#leader = this.#stopListening = this.refusal = undefined;
+    if (this.#workCallbacks !== undefined) this.#options.timers.endOfTurn(() => this.#notify());
+  }
+
+  take(queue: number, request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
+    return this.#serve(queue).led.take(request);
+  }
+
+  onWork(callback: () => void): () => void {
+    const callbacks = (this.#workCallbacks ??= new Set()).add(callback);
+    return () => void callbacks.delete(callback);
+  }
+
+  async settle(
+    queue: number,
+    settlements: readonly Settlement[],
+  ): Promise<readonly RefusedRange[]> {
+    const { leader, led } = this.#serve(queue);
+    const refused = led.dispatcher.settle(settlements, this.#context.clock.wallMs());
+    await leader.commands.settled();
+    return refused;
+  }
+
+  async renew(queue: number, tokens: readonly number[]): Promise<readonly number[]> {
+    const { leader, led } = this.#serve(queue);
+    const ended = tokens.filter((token) => !led.dispatcher.renew(token));
+    await leader.commands.settled();
+    return ended;
+  }
+
+  async giveBack(queue: number, worker: string, action: "retry" | "release"): Promise<void> {
+    const { leader, led } = this.#serve(queue);
+    led.dispatcher.giveBack(worker, action, this.#context.clock.wallMs());
+    await leader.commands.settled();
+  }
+
+  async describe(queue: number): Promise<QueueStatus> {
+    return this.#withHold(queue, await this.#operations(queue).describe());
+  }
+
+  status(queue: number): QueueStatus | undefined {
+    const led = this.#lead()?.queues.get(queue);
+    return led && this.#withHold(queue, led.status);
+  }
+
+  async peek(queue: number, request: PeekRequest): Promise<PeekedJobs> {
+    return await this.#operations(queue).peek(request);
+  }
+
+  async revive(queue: number, selection: JobSelection): Promise<number> {
+    return await this.#operations(queue).revive(selection);
+  }
+
+  async purge(queue: number, selection: JobSelection): Promise<number> {
+    return await this.#operations(queue).purge(selection);
+  }
+
+  async cancel(queue: number, offset: number): Promise<"cancelled" | "locked" | "not-found"> {
+    return await this.#operations(queue).cancel(offset);
+  }
+
+  async reset(queue: number, offset: number): Promise<void> {
+    const { leader } = this.#serve(queue);
+    const { state } = this.#context;
+    const isInside = offset >= state.log.logStartOffset && offset <= state.highWatermark;
+    if (!isInside) throw offsetOutOfRange(state, offset);
+    leader.open(queue, offset);
+    await leader.commands.settled();
+  }
+
+  /** The leader's side, which begins with the first need for it in a term. */
+  #lead(): QueueLeader | undefined {
+    if (this.#leader?.isCurrent === true) return this.#leader;
+    if (this.#leader !== undefined) this.dropProposed();
+    const { state } = this.#context;
+    const hasQueues = this.#topic.queues.length > 0 || (this.#committed?.queues.size ?? 0) > 0;
+    if (!hasQueues || !state.isLeader || !state.replication.isLeaderReady) return undefined;
+    const draft = this.#committed?.fork() ?? new QueueSet();
+    const leader = new QueueLeader(this.#context, this.#options, draft, () => this.#notify());
+    this.#leader = leader;
+    this.#stopListening = this.#replica?.onAvailable(() => {
+      if (leader.queues.size > 0) leader.wake();
+    });
+    leader.update(this.#topic);
+    return leader;
+  }
+
+  #serve(queue: number): { readonly leader: QueueLeader; readonly led: LedQueue } {
+    const { state } = this.#context;
+    checkLeader(state, undefined);
+    const leader = this.#lead();
+    const led = leader?.queues.get(queue);
+    if (leader !== undefined && led !== undefined) return { leader, led };
+    if (queue < this.#topic.nextNumber && state.replication.isLeaderReady) {
+      throw new CodedError("QUEUE_NOT_FOUND", `the queue on ${state.topic} was deleted`);
+    }
+    throw new CodedError(
+      "LEADER_NOT_AVAILABLE",
+      `the queue is being opened on ${state.name}; retry`,
+    );
+  }
+
+  #operations(queue: number): Operations {
+    const { leader, led } = this.#serve(queue);
+    return new Operations(leader, led);
+  }
+
+  #withHold(queue: number, status: QueueStatus): QueueStatus {
+    const isFull = this.refusal && holdOf(this.#topic, this.#committed)?.queue === queue;
+    return isFull === true ? { ...status, bounds: [...status.bounds, "hold"] } : status;
+  }
+
+  #notify(): void {
+    for (const callback of this.#workCallbacks ?? []) callback();
+  }
+}

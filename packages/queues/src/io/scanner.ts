@@ -1,0 +1,122 @@
+import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import type { PartContext } from "@stratalog/partition";
+import {
+  baseOffsetOf,
+  compressionTypeOf,
+  endOffsetOf,
+  isControl,
+  openBatch,
+} from "@stratalog/record-batch";
+import { scanBatch, type ScanRequest, type ScanResult } from "../core/batch-scan.ts";
+import { admit, nextScan } from "../core/intake.ts";
+import type { QueueDraft } from "../core/queue-draft.ts";
+import type { JobRecords } from "./job-records.ts";
+
+const FAILED_PAUSE_MS = 1_000;
+
+/** Reads committed records for one queue, a read at a time, and makes jobs of them. */
+export class Scanner {
+  readonly #context: PartContext;
+  readonly #draft: QueueDraft;
+  readonly #records: JobRecords;
+  readonly #wake: () => void;
+  #isBusy = false;
+  #isClosed = false;
+  #nextRound: Deferred<void> | undefined;
+
+  /** `wake` has `step` called at the end of the turn. */
+  constructor(context: PartContext, draft: QueueDraft, records: JobRecords, wake: () => void) {
+    this.#context = context;
+    this.#draft = draft;
+    this.#records = records;
+    this.#wake = wake;
+  }
+
+  /** Begins a read, if there is something to look at. One from memory ends within the call. */
+  step(): void {
+    const request = this.#isBusy ? undefined : this.#next();
+    if (request === undefined) return;
+    this.#isBusy = true;
+    void this.#scan(request);
+  }
+
+  /** Whether it knows the records below an offset, or a bound keeps it from them. */
+  hasReached(offset: number): boolean {
+    return this.#isClosed || this.#draft.state.scannedTo >= offset || this.#next() === undefined;
+  }
+
+  /** Resolves when a read has ended, or has failed. */
+  nextRound(): Promise<void> {
+    this.#wake();
+    return (this.#nextRound ??= deferred<void>()).promise;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#endRound();
+  }
+
+  #next(): ScanRequest | undefined {
+    const { state, clock } = this.#context;
+    return nextScan(this.#draft, state.highWatermark, clock.wallMs());
+  }
+
+  async #scan(request: ScanRequest): Promise<void> {
+    const { state, clock, deadlines, logger } = this.#context;
+    try {
+      const reading = this.#records.batchesFrom(request.fromOffset);
+      const read = reading instanceof Promise ? await reading : reading;
+      const batches = read.kind === "batches" ? read.batches : [];
+      for (const stored of batches) {
+        const opening = this.#records.plain(stored);
+        const plain = opening instanceof Promise ? await opening : opening;
+        const rest = this.#restOf(request);
+        if (rest === undefined) break;
+        const result = resultOf(plain, rest);
+        if (result.endOffset > rest.fromOffset) admit(this.#draft, result, clock.wallMs());
+        if (result.endOffset < endOffsetOf(stored, 0) || result.endOffset >= rest.endOffset) break;
+      }
+      if (read.kind === "batches" && batches.length === 0) this.#passHole(read.nextOffset);
+      this.#resume();
+    } catch (error) {
+      if (this.#isClosed) return;
+      const { name: queue } = this.#draft.definition;
+      const fields = { partition: state.name, queue, reason: CodedError.from(error).message };
+      logger.warn(fields, "a queue could not read its records, and tries again");
+      deadlines.add(FAILED_PAUSE_MS, () => this.#resume());
+    }
+  }
+
+  /** What is left of a scan. Meanwhile records may have been deleted, or a bound reached. */
+  #restOf(request: ScanRequest): ScanRequest | undefined {
+    if (this.#isClosed) return undefined;
+    if (request.isRepeated) return request;
+    const next = this.#next();
+    return next?.isRepeated === false ? next : undefined;
+  }
+
+  /** An earlier policy of the topic has compacted these offsets away. */
+  #passHole(endOffset: number): void {
+    if (this.#isClosed || endOffset <= this.#draft.state.scannedTo) return;
+    admit(this.#draft, { found: [], endOffset }, this.#context.clock.wallMs());
+  }
+
+  #resume(): void {
+    this.#isBusy = false;
+    this.#endRound();
+    this.#wake();
+  }
+
+  #endRound(): void {
+    this.#nextRound?.resolve();
+    this.#nextRound = undefined;
+  }
+}
+
+function resultOf(batch: Uint8Array, request: ScanRequest): ScanResult {
+  const [offset, endOffset] = [baseOffsetOf(batch, 0), endOffsetOf(batch, 0)];
+  if (isControl(batch, 0)) return { found: [], endOffset };
+  const opened = compressionTypeOf(batch, 0) === "none" ? openBatch(batch) : undefined;
+  const cursor = opened?.ok === true ? opened.cursor : undefined;
+  return scanBatch({ offset, count: endOffset - offset }, cursor, request);
+}

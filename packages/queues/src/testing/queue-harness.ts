@@ -1,0 +1,160 @@
+import { encodeUtf8, present, SeededRandom } from "@stratalog/base";
+import { ManualTime } from "@stratalog/base/testing";
+import type { PartContext, RetentionPolicy } from "@stratalog/partition";
+import { openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
+import {
+  BatchBuilder,
+  batchTasks,
+  compressBatch,
+  decodeBatch,
+  DUE_HEADER,
+  PRIORITY_HEADER,
+} from "@stratalog/record-batch";
+import type { Settlement } from "../core/job.ts";
+import type { QueueDefinition, TopicQueues } from "../core/queue-definition.ts";
+import type { QueueLimits } from "../core/queue-limits.ts";
+import { QueuePart } from "../io/queue-part.ts";
+import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
+
+export const MAIL: QueueDefinition = {
+  number: 1,
+  name: "mail",
+  from: "earliest",
+  isOrderedByKey: false,
+  holdsRecords: true,
+  isPaused: false,
+  lockMs: 30_000,
+  attempts: 3,
+  backoffMs: 1_000,
+  backoffMaxMs: 60_000,
+};
+
+/** A record to add. Time and priority go into their headers as they are. */
+export interface TestJob {
+  readonly key?: string;
+  readonly value?: string;
+  readonly at?: number | string;
+  readonly priority?: number | string;
+}
+
+/** A batch of jobs. */
+export function jobBatch(jobs: readonly TestJob[]): Uint8Array {
+  const builder = new BatchBuilder({});
+  for (const { key, value = "job", at, priority } of jobs) {
+    const headers = Object.entries({ [DUE_HEADER]: at, [PRIORITY_HEADER]: priority })
+      .filter(([, text]) => text !== undefined)
+      .map(([name, text]) => ({ key: name, value: encodeUtf8(String(text)) }));
+    const keyBytes = key === undefined ? null : encodeUtf8(key);
+    builder.append({ key: keyBytes, value: encodeUtf8(value), headers, timestampMs: 1 });
+  }
+  return builder.build();
+}
+
+/** A part on manual time, with the real decompression. */
+export function testPart(context: PartContext, time: ManualTime, limits?: Partial<QueueLimits>) {
+  return new QueuePart(context, {
+    timers: time,
+    random: new SeededRandom(1),
+    inflate: (batch) => batchTasks.recode(batch, Infinity),
+    limits: limits ?? {},
+  });
+}
+
+/** The leader of a partition with the queue `MAIL`. Its Raft group commits when a call waits. */
+export class QueueHarness {
+  readonly partition: ReplicaHarness;
+  readonly queues: QueuePart;
+
+  private constructor(partition: ReplicaHarness, queues: QueuePart) {
+    this.partition = partition;
+    this.queues = queues;
+  }
+
+  static async open(queue: Partial<QueueDefinition> = {}, limits?: Partial<QueueLimits>) {
+    const time = new ManualTime();
+    let part: QueuePart | undefined;
+    const parts = [(context: PartContext) => (part = testPart(context, time, limits))];
+    const harness = new QueueHarness(await openLeader({ time, parts }), present(part, "the part"));
+    harness.queues.attach(harness.partition.replica);
+    await harness.define({ queues: [{ ...MAIL, ...queue }] });
+    return harness;
+  }
+
+  get nowMs(): number {
+    return this.partition.time.wallMs();
+  }
+
+  async define(topic: Partial<TopicQueues>, retention: Partial<RetentionPolicy> = {}) {
+    const whole = { queues: [MAIL], nextNumber: 2, removesDone: false, holdMaxBytes: -1, ...topic };
+    this.queues.update(whole, { retentionMs: -1, retentionBytes: -1, ...retention });
+    await this.pass(0);
+  }
+
+  async add(jobs: readonly TestJob[], codec?: "gzip"): Promise<void> {
+    const batch = codec ? await compressBatch(jobBatch(jobs), codec) : jobBatch(jobs);
+    await this.run(this.partition.replica.produce({ batch, acks: "all", timeoutMs: 1_000 }));
+    await this.counts();
+  }
+
+  /** Lets time pass, and commits what is proposed. */
+  async pass(durationMs: number): Promise<void> {
+    const { time, raft } = this.partition;
+    await time.advanceAsync(durationMs);
+    this.queues.maintain();
+    await time.advanceAsync(0);
+    raft.commit();
+    await time.advanceAsync(0);
+  }
+
+  /** Commits until a call has its answer. */
+  async run<T>(call: Promise<T>): Promise<T> {
+    const { time, raft } = this.partition;
+    const outcome = { isKnown: false };
+    const note = (): void => void (outcome.isKnown = true);
+    call.then(note, note);
+    while (!outcome.isKnown) {
+      await time.advanceAsync(0);
+      raft.commit();
+    }
+    return await call;
+  }
+
+  async take(maxJobs = 100, request: Partial<TakeRequest> = {}): Promise<TakenJobs | undefined> {
+    const taking = this.queues.take(1, { worker: "ann", maxJobs, maxBytes: 1 << 20, ...request });
+    return taking && (await this.run(taking));
+  }
+
+  /** Answers for all jobs of a take. */
+  settle(taken: TakenJobs | undefined, answer: Pick<Settlement, "action" | "delayMs" | "failure">) {
+    const { token, jobs } = present(taken, "a take");
+    const settlements = jobs.map((range) => ({ ...range, holder: { token }, ...answer }));
+    return this.run(this.queues.settle(1, settlements));
+  }
+
+  /** The counts that are not 0. */
+  async counts(): Promise<Record<string, number>> {
+    const { counts } = await this.run(this.queues.describe(1));
+    return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
+  }
+
+  /** Another term, in which this replica leads again. What was not committed is lost. */
+  async failOver(): Promise<void> {
+    const { raft } = this.partition;
+    raft.becomeFollower({ leader: 2, truncate: true });
+    raft.becomeLeader();
+    raft.commit();
+    await this.pass(0);
+  }
+}
+
+/** The offsets of a take, in its order. */
+export function offsetsOf(taken: TakenJobs | undefined): number[] {
+  return (taken?.jobs ?? []).flatMap(({ offset, count }) =>
+    Array.from({ length: count }, (_, at) => offset + at),
+  );
+}
+
+/** The offsets of the records in batches. */
+export function recordOffsets(batches: readonly Uint8Array[] = []): number[] {
+  return batches.flatMap((batch) => Array.from(decodeBatch(batch), ({ offset }) => offset));
+}
