@@ -58,6 +58,8 @@ const VALUES_BY_NAME: Readonly<Record<string, readonly string[]>> = {
 
 /** Each setting at and around the ends of its type. "a topic" shows a name that only Kafka has. */
 const everyTopicSetting = ALL_TOPIC_SETTINGS.flatMap((name) => {
+  // Kafka has no settings for queues.
+  if (name === "remove.done" || name === "hold.max.bytes") return [];
   const ofType = VALUES_BY_TYPE[topicSettingRule(name)?.type ?? "text"];
   return [...ofType, ...(VALUES_BY_NAME[name] ?? [])].map((value) => {
     const change = changeOf(topic, { [name]: value });

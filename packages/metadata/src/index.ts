@@ -28,7 +28,7 @@ export type { TopicSettingType } from "./core/topic-setting-rule.ts";
 export { metadataFormat, recordsOf } from "./core/snapshot.ts";
 export * from "./core/stored-settings.ts";
 export * from "./core/topic-config.ts";
-export { checkTopicName } from "./core/topic-name.ts";
+export { checkQueueName, checkTopicName } from "./core/topic-name.ts";
 export {
   type BrokerSupport,
   type BuildClaim,
@@ -51,3 +51,11 @@ export { waitingChange, wantCommand } from "./core/repair/replica-change.ts";
 export { requestedMove } from "./core/repair/requested-move.ts";
 export { refuseEarlyAccess } from "./core/commands/change-access.ts";
 export { metricsTwinOf } from "./core/topic-totals.ts";
+export { type QueueChangeFields, refuseEarlyQueues } from "./core/commands/change-queue.ts";
+export * from "./core/placed-queue.ts";
+export {
+  checkQueueNumber,
+  checkQueueNumbers,
+  QUEUE_RANGES,
+  type QueueSettings,
+} from "./core/queue-image.ts";

@@ -35,12 +35,19 @@ import {
   replaceBrokerShape,
 } from "./commands/change-broker.ts";
 import {
+  alterQueueShape,
+  deleteQueueShape,
+  handleAlterQueue,
+  handleDeleteQueue,
+} from "./commands/change-queue.ts";
+import {
   handleSettleReplicas,
   handleWantReplicas,
   settleReplicasShape,
   wantReplicasShape,
 } from "./commands/change-replicas.ts";
 import type { ControllerContext, CommandResult } from "./commands/command-result.ts";
+import { createQueueShape, handleCreateQueue, type QueueCreated } from "./commands/create-queue.ts";
 import { createTopicShape, handleCreateTopic, type TopicCreated } from "./commands/create-topic.ts";
 import { deleteTopicShape, handleDeleteTopic } from "./commands/delete-topic.ts";
 import {
@@ -53,6 +60,7 @@ import { handleRaiseFeatureLevel, raiseFeatureLevelShape } from "./commands/rais
 import { handleRegisterBroker, registerBrokerShape } from "./commands/register-broker.ts";
 import { textMapShape, topicIdShape } from "./fields.ts";
 import type { MetadataImage } from "./image.ts";
+import { type QueueImage, queueImageShape } from "./queue-image.ts";
 import type { TopicConfigOverrides } from "./topic-config.ts";
 
 /**
@@ -79,6 +87,9 @@ export const controllerCommandShape = shape.tagged({
   "replace-broker": replaceBrokerShape,
   "mark-disk": markDiskShape,
   "change-access": accessCommandShape,
+  "create-queue": createQueueShape,
+  "alter-queue": alterQueueShape,
+  "delete-queue": deleteQueueShape,
 });
 
 /** One request to the controller. */
@@ -105,6 +116,9 @@ export interface ControllerResponses {
   readonly "replace-broker": Done;
   readonly "mark-disk": Done;
   readonly "change-access": { readonly revision: number };
+  readonly "create-queue": QueueCreated;
+  readonly "alter-queue": { readonly queue: QueueImage };
+  readonly "delete-queue": Done;
 }
 
 /** The response to one command. */
@@ -149,6 +163,9 @@ export const CONTROLLER_RESPONSE_SHAPES: {
   "replace-broker": doneShape,
   "mark-disk": doneShape,
   "change-access": shape.object({ revision: shape.integer(1) }),
+  "create-queue": shape.object({ topicId: topicIdShape, queue: queueImageShape }),
+  "alter-queue": shape.object({ queue: queueImageShape }),
+  "delete-queue": doneShape,
 };
 
 /** Returns the records that a command adds to this image, or a refusal. Changes nothing. */
@@ -198,6 +215,12 @@ export function handleControllerCommand(
       return handleMarkDisk(image, command);
     case "change-access":
       return handleChangeAccess(image, command, context);
+    case "create-queue":
+      return handleCreateQueue(image, command, context);
+    case "alter-queue":
+      return handleAlterQueue(image, command);
+    case "delete-queue":
+      return handleDeleteQueue(image, command);
     default:
       return unreachable(command, "controller command");
   }

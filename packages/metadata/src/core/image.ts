@@ -9,6 +9,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import { LEVEL } from "./feature-level.ts";
+import type { QueueImage } from "./queue-image.ts";
 import type { ReplicaSet } from "./replica-set.ts";
 import type { SettingOwner, StoredSettings } from "./stored-settings.ts";
 import type { TopicConfigOverrides } from "./topic-config.ts";
@@ -85,6 +86,9 @@ export interface TopicImage {
   /** Settings that were set; others have their defaults. See `resolveTopicConfig`. */
   readonly config: TopicConfigOverrides;
   readonly partitions: readonly PartitionImage[];
+  /** This and the next are absent until the topic's first queue. */
+  readonly queues?: readonly QueueImage[];
+  readonly nextQueueNumber?: number;
 }
 
 /**

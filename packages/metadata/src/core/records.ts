@@ -14,6 +14,7 @@ import {
   topicIdShape,
   uuidShape,
 } from "./fields.ts";
+import { queueImageShape } from "./queue-image.ts";
 import { SETTING_OWNERS } from "./stored-settings.ts";
 
 /**
@@ -94,6 +95,12 @@ export const metadataRecordShape = shape.tagged({
     settings: textMapShape,
   }),
   "access-changed": shape.exact({ record: accessRecordShape }),
+  /** All queues of a topic after the change, not a difference. */
+  "queues-changed": shape.exact({
+    topicId: topicIdShape,
+    queues: shape.list(queueImageShape),
+    nextNumber: shape.integer(1),
+  }),
 });
 
 /** One change of the cluster's metadata. */

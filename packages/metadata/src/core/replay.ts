@@ -89,6 +89,8 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       return withSettings(image, record);
     case "access-changed":
       return { ...image, access: replayAccess(image.access, record.record) };
+    case "queues-changed":
+      return withQueues(image, record);
     default:
       return unreachable(record, "metadata record");
   }
@@ -141,6 +143,12 @@ function withFactor(
     topics = topics.with(id, { ...topicOf(topics, id), replicationFactor, growsWithCluster });
   }
   return { ...image, topics };
+}
+
+function withQueues(image: MetadataImage, record: RecordOf<"queues-changed">): MetadataImage {
+  const { topicId, queues, nextNumber: nextQueueNumber } = record;
+  const changed = { ...topicOf(image.topics, topicId), queues, nextQueueNumber };
+  return { ...image, topics: image.topics.with(topicId, changed) };
 }
 
 function withSettings(

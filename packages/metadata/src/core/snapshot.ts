@@ -26,7 +26,11 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
   for (const state of image.brokerStates.values()) {
     records.push({ type: "broker-state-changed", ...state });
   }
-  for (const topic of topicsByName(image)) records.push({ type: "topic-created", ...topic });
+  for (const { queues = [], nextQueueNumber: nextNumber, ...topic } of topicsByName(image)) {
+    records.push({ type: "topic-created", ...topic });
+    if (nextNumber === undefined) continue;
+    records.push({ type: "queues-changed", topicId: topic.topicId, queues, nextNumber });
+  }
   for (const owner of SETTING_OWNERS) {
     const owned = [...image.settings[owner].entries()].toSorted(([a], [b]) => (a < b ? -1 : 1));
     for (const [name, settings] of owned) {

@@ -175,6 +175,28 @@ export const TOPIC_CONFIG = {
     ...timestampBound("Of Kafka 3: stands in for each of the two bounds above that is not set."),
     isUnlisted: true,
   },
+  "remove.done": {
+    kind: "choice",
+    type: "boolean",
+    default: "false",
+    choices: ["true", "false"],
+    isUnlisted: true,
+    meaning:
+      "Deletes the records that every queue which holds records has done. Without such a queue " +
+      "it deletes nothing.",
+  },
+  "hold.max.bytes": {
+    kind: "number",
+    type: "long",
+    default: 10_240 * MIB,
+    min: 0,
+    max: Number.MAX_SAFE_INTEGER,
+    unlimited: -1,
+    isUnlisted: true,
+    meaning:
+      "Bytes per partition that may stay only because a queue still needs them. Beyond it " +
+      "producers get QUEUE_FULL; -1: no limit.",
+  },
 } as const satisfies Record<string, TopicSettingRule>;
 
 function timestampBound(meaning: string) {
@@ -251,6 +273,17 @@ export function hasCleanupPolicy(
 ): boolean {
   // Neither name is part of the other, so no list is made.
   return topicSetting(overrides, "cleanup.policy").includes(policy);
+}
+
+/** What a topic does with the records of its queues. */
+export function queueRetention(overrides: TopicConfigOverrides): {
+  readonly removesDone: boolean;
+  readonly holdMaxBytes: number;
+} {
+  return {
+    removesDone: topicSetting(overrides, "remove.done").trim().toLowerCase() === "true",
+    holdMaxBytes: numberSetting(overrides, "hold.max.bytes"),
+  };
 }
 
 /** Number of replicas that have every acknowledged record. */

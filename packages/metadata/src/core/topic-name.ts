@@ -17,14 +17,23 @@ const NAME_LENGTH_MAX = 249;
  * and escaped.
  */
 export function checkTopicName(name: string): string | undefined {
+  return checkName("topic", name);
+}
+
+/** The same for a queue that is created, whose name is by default also its topic's. */
+export function checkQueueName(name: string): string | undefined {
+  return checkName("queue", name);
+}
+
+function checkName(kind: "topic" | "queue", name: string): string | undefined {
   const shown = JSON.stringify(name.length > 60 ? `${name.slice(0, 60)}…` : name);
-  if (name.length === 0) return "a topic name must not be empty";
+  if (name.length === 0) return `a ${kind} name must not be empty`;
   if (name.length > NAME_LENGTH_MAX) {
-    return `topic name ${shown} has ${name.length} characters; at most ${NAME_LENGTH_MAX} are allowed`;
+    return `${kind} name ${shown} has ${name.length} characters; at most ${NAME_LENGTH_MAX} are allowed`;
   }
-  if (name === "." || name === "..") return `a topic cannot be named ${shown}`;
+  if (name === "." || name === "..") return `a ${kind} cannot be named ${shown}`;
   if (!/^[A-Za-z0-9._-]+$/.test(name)) {
-    return `topic name ${shown} may have letters, digits, ".", "_" and "-" only`;
+    return `${kind} name ${shown} may have letters, digits, ".", "_" and "-" only`;
   }
   return undefined;
 }

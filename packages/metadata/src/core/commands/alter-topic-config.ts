@@ -1,7 +1,7 @@
-import { accept, shape, type Shaped } from "@stratalog/base";
+import { accept, refuse, shape, type Shaped } from "@stratalog/base";
 import { textMapShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
-import type { TopicConfigOverrides } from "../topic-config.ts";
+import { hasCleanupPolicy, type TopicConfigOverrides } from "../topic-config.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 import { refuseConfig } from "./create-topic.ts";
@@ -26,5 +26,13 @@ export function handleAlterTopicConfig(
   const config = { ...Object.fromEntries(kept), ...command.set };
   const wrong = refuseConfig(image, config, topic.replicationFactor);
   if (wrong !== undefined) return wrong;
+  if ((topic.queues?.length ?? 0) > 0 && hasCleanupPolicy(config, "compact")) {
+    return refuse(
+      "INVALID_CONFIG",
+      `topic ${topic.name} has a queue, whose jobs compaction could remove before their turn; ` +
+        "delete its queues first",
+      { name: "cleanup.policy" },
+    );
+  }
   return accept([{ type: "topic-config-changed", topicId: topic.topicId, config }], { config });
 }
