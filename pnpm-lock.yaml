@@ -356,6 +356,9 @@ importers:
       '@stratalog/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@stratalog/queues':
+        specifier: workspace:*
+        version: link:../queues
       '@stratalog/raft-host':
         specifier: workspace:*
         version: link:../raft-host
@@ -697,6 +700,9 @@ importers:
       '@stratalog/partition':
         specifier: workspace:*
         version: link:../partition
+      '@stratalog/queues':
+        specifier: workspace:*
+        version: link:../queues
       '@stratalog/raft-host':
         specifier: workspace:*
         version: link:../raft-host
@@ -724,6 +730,9 @@ importers:
       '@stratalog/partition':
         specifier: workspace:*
         version: link:../partition
+      '@stratalog/queues':
+        specifier: workspace:*
+        version: link:../queues
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch

@@ -20,5 +20,6 @@ export { LeadershipMoves, type LeadershipParts } from "./leaders/leadership-move
 export { PreferredLeaders } from "./leaders/preferred-leaders.ts";
 export { openElections } from "./leaders/requested-elections.ts";
 export type { LocalBroker } from "./local-broker.ts";
+export { openQueueLeaders } from "./queues/queue-leaders.ts";
 export type { RepairConfig } from "./repair/repair-config.ts";
 export { type RunningRepairs, startRepairs } from "./repair/start-repairs.ts";

@@ -29,11 +29,32 @@ export type { GroupOffset } from "./ports/group-offset.ts";
 export type * from "./ports/health.ts";
 export type { Availability } from "./cluster/availability.ts";
 export type * from "./ports/kafka-groups.ts";
+export type * from "./ports/queue-leaders.ts";
 export type * from "./ports/repairs.ts";
 export type * from "./ports/replica-lookup.ts";
 export type { ServiceMetrics } from "./ports/service-metrics.ts";
 export type { AppendOptions } from "./produce/produce-service.ts";
 export { type AppendOutcome, ProduceSession } from "./produce/produce-session.ts";
+export type {
+  JobAddress,
+  JobChoice,
+  JobListing,
+  JobPage,
+  JobQuery,
+  JobTally,
+  ListedJob,
+} from "./queues/job-query.ts";
+export type { QueueInfo, QueueName, QueueRef } from "./queues/queue-info.ts";
+export type { PartitionFailure } from "./queues/queue-partitions.ts";
+export type { QueueChanges, QueueCreation } from "./queues/queue-service.ts";
+export { type QueueDetails, type QueueReset, sumOfStatuses } from "./queues/whole-queue.ts";
+export type {
+  JobsAnswer,
+  JobSource,
+  JobsRequest,
+  PartitionJobs,
+  WorkRequest,
+} from "./queues/work-request.ts";
 export { createServices, type Services } from "./services.ts";
 export { RefusedRecords } from "./produce/refused-records.ts";
 export { type SettingEdit, TOPIC_SETTINGS_MAX } from "./topics/topic-config-service.ts";

@@ -21,11 +21,15 @@ import type { Drains } from "./ports/drains.ts";
 import type { PreferredElections } from "./ports/elections.ts";
 import type { GroupCoordinator } from "./ports/group-coordinator.ts";
 import type { Health } from "./ports/health.ts";
+import type { QueueLeaders } from "./ports/queue-leaders.ts";
 import type { Repairs } from "./ports/repairs.ts";
 import type { ReplicaLookup } from "./ports/replica-lookup.ts";
 import type { ServiceMetrics } from "./ports/service-metrics.ts";
 import { ProduceService } from "./produce/produce-service.ts";
 import { ProducerIds } from "./produce/producer-ids.ts";
+import { QueueFinder } from "./queues/queue-finder.ts";
+import { QueueService } from "./queues/queue-service.ts";
+import { WorkService } from "./queues/work-service.ts";
 import { PartitionFinder } from "./topics/partition-finder.ts";
 import { TopicConfigService } from "./topics/topic-config-service.ts";
 import { TopicRefusals } from "./topics/topic-refusals.ts";
@@ -49,6 +53,7 @@ export interface ServicesOptions {
   readonly drains: Drains;
   readonly elections: PreferredElections;
   readonly repairs: Repairs;
+  readonly queueLeaders: QueueLeaders;
   readonly topicDefaults: TopicCreationDefaults;
   /** Bytes of unanswered batches over all clients at which their streams are paused. */
   readonly produceInflightBytes: number;
@@ -69,6 +74,8 @@ export interface Services extends AccessControl {
   readonly offsets: OffsetsService;
   readonly groups: GroupService;
   readonly kafkaGroups: KafkaGroupService;
+  readonly work: WorkService;
+  readonly queues: QueueService;
   readonly topics: TopicService;
   readonly topicConfig: TopicConfigService;
   /** For what a gateway refuses before it can ask a service. */
@@ -96,6 +103,9 @@ export function createServices(options: ServicesOptions): Services {
   const topicOptions = { ...options, access, refusals, defaults: options.topicDefaults };
   const topicConfig = new TopicConfigService(topicOptions);
   const recodedReads = new RecodedReads(metrics, options.recoder);
+  const topics = new TopicService({ ...topicOptions, topicConfig, finder });
+  const queueFinder = new QueueFinder({ access, replicas, metadata });
+  const queues = new QueueService({ ...options, access, topics, finder: queueFinder });
   return {
     ...accessControl,
     brokerId,
@@ -122,7 +132,9 @@ export function createServices(options: ServicesOptions): Services {
     offsets: new OffsetsService(finder),
     groups: new GroupService({ access, metadata, coordinator: options.coordinator }),
     kafkaGroups: new KafkaGroupService({ access, coordinator: options.coordinator }),
-    topics: new TopicService({ ...topicOptions, topicConfig, finder }),
+    work: new WorkService({ ...options, access, quotas, queues, finder: queueFinder }),
+    queues,
+    topics,
     topicConfig,
     topicRefusals: refusals,
     broker: new BrokerService({ ...options, access, facts: options.brokerFacts }),

@@ -52,6 +52,17 @@ const TABLE = {
   deleteOffsets: need("manage", "group"),
   deleteGroup: need("manage", "group"),
 
+  // The rights on a queue are those on the group of its name. Its topic needs `fetch` besides.
+  takeJobs: need("read", "group", ["requests", "fetch"]),
+  /** Also renewals: a worker must not lose its locks, or its work, to a quota. */
+  settleJobs: need("read", "group", NEVER_SLOWED),
+  /** Settings and counts; `describeTopic` is enough besides. Lists leave out the other queues. */
+  describeQueue: need("describe", "group"),
+  /** Peek, revive and cancel. */
+  handleJobs: need("read", "group"),
+  /** Create, change, purge, reset and delete. */
+  manageQueue: need("manage", "group"),
+
   /** Replicas, disks, settings of brokers, and metrics. */
   describeCluster: need("describe", "cluster"),
   /** Upgrades, drains, elections, repairs, moves and their throttles. */

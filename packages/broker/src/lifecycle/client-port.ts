@@ -179,6 +179,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     upgrade,
     drains,
     elections: cluster.elections,
+    queueLeaders: cluster.queueLeaders,
     repairs,
     topicDefaults: {
       partitionCount: partitions,

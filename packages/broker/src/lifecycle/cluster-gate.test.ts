@@ -28,6 +28,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     elections: fake,
+    queueLeaders: fake,
     repairs: new ClusterGate().repairs,
   });
   const time = new ManualTime();
@@ -44,6 +45,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     upgrade: late.upgrade,
     drains: late.drains,
     elections: late.elections,
+    queueLeaders: late.queueLeaders,
     leaders: fake,
     health: late.health,
     accessHost: fakeAccessHost,

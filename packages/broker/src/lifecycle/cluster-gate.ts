@@ -11,6 +11,7 @@ import type {
   Health,
   MemberSession,
   CommitRequest,
+  QueueLeaders,
   Repairs,
   ReplicaLookup,
   ReplicaPlace,
@@ -27,6 +28,7 @@ export interface ClusterServices {
   readonly drains: Drains;
   readonly elections: PreferredElections;
   readonly repairs: Repairs;
+  readonly queueLeaders: QueueLeaders;
   readonly health: Health;
 }
 
@@ -57,6 +59,7 @@ export class ClusterGate {
   readonly drains: Drains;
   readonly elections: PreferredElections;
   readonly repairs: Repairs;
+  readonly queueLeaders: QueueLeaders;
   readonly health: Health;
 
   constructor() {
@@ -119,6 +122,7 @@ export class ClusterGate {
     };
     this.elections = { giveBack: async (...request) => formed().elections.giveBack(...request) };
     this.repairs = { request: async (...request) => formed().repairs.request(...request) };
+    this.queueLeaders = { queuesAt: (...place) => formed().queueLeaders.queuesAt(...place) };
     this.health = healthGate(() => services()?.health);
     this.coordinator = new CoordinatorGate(() => services()?.coordinator);
   }

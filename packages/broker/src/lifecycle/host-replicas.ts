@@ -9,6 +9,7 @@ import {
   LeadershipLog,
   type LedGroup,
   LogStartGossip,
+  openQueueLeaders,
   partitionOpener,
   replicaCleaning,
   ReplicaHealth,
@@ -17,6 +18,7 @@ import {
 import {
   type Drains,
   type PreferredElections,
+  type QueueLeaders,
   type Repairs,
   underReplicatedCount,
 } from "@stratalog/services";
@@ -37,6 +39,7 @@ export interface HostedReplicas {
   readonly drains: Drains;
   readonly elections: PreferredElections;
   readonly repairs: Repairs;
+  readonly queueLeaders: QueueLeaders;
   readonly health: ReplicaHealth;
 }
 
@@ -94,7 +97,13 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner);
   health.start();
   stops.add("replica reports", () => health.stop());
-  return { replicas, coordinator, drains, elections, repairs, health };
+  const queueLeaders = openQueueLeaders({
+    self: brokerId,
+    calls: peers.hub.calls,
+    timers: steadyTime.timers,
+    replicaOf: (group) => replicas.runningReplica(group)?.replica,
+  });
+  return { replicas, coordinator, drains, elections, repairs, queueLeaders, health };
 }
 
 /**

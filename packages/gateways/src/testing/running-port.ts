@@ -92,6 +92,7 @@ export async function fakeServices(
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     elections: cluster,
+    queueLeaders: cluster,
     repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },
     produceInflightBytes: 64 * 1024 * 1024,

@@ -2,6 +2,7 @@ import type { GroupNumber } from "@stratalog/base";
 import type { GroupDescriptor, RecoveredGroup } from "@stratalog/log-store";
 import type { PartitionImage, TopicImage } from "@stratalog/metadata";
 import type { PartitionService, ReplicaLog } from "@stratalog/partition";
+import type { PartitionQueues } from "@stratalog/queues";
 import type { GroupListener, RaftGroup } from "@stratalog/raft-host";
 import type { WantedReplica } from "./replica-plan.ts";
 
@@ -37,6 +38,7 @@ export interface HostedReplica {
   readonly appliedIndex: number;
   /** Operations for clients; absent for replicas of a state machine. */
   readonly service?: PartitionService;
+  readonly queues?: PartitionQueues;
   attach(group: RaftGroup): void;
   /** Applies a changed configuration of the topic. */
   updateTopic?(topic: TopicImage): void;

@@ -178,7 +178,10 @@ export class ReplicaReconciler {
       } else if (running.wanted.topic !== wanted.topic) {
         this.running.set(group, { ...running, wanted });
         const { topic, partition } = running.wanted;
-        const isAffected = topic.config !== wanted.topic.config || partition !== wanted.partition;
+        const isAffected =
+          topic.config !== wanted.topic.config ||
+          topic.queues !== wanted.topic.queues ||
+          partition !== wanted.partition;
         if (isAffected) running.replica.updateTopic?.(wanted.topic);
       }
     }

@@ -103,8 +103,10 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     const topic = topicByName(this.#options.metadata.image, topicName);
     const image = topic?.kind === "clients" ? topic.partitions[partition] : undefined;
     if (image === undefined) return { kind: "unknown" };
-    const service = this.#running.get(image.group)?.replica.service;
-    if (service !== undefined) return { kind: "local", replica: service };
+    const hosted = this.#running.get(image.group)?.replica;
+    if (hosted?.service !== undefined) {
+      return { kind: "local", replica: hosted.service, queues: hosted.queues };
+    }
     const known = this.#options.leaders.leaderOf(image.group);
     return { kind: "elsewhere", leader: known?.leader, leaderEpoch: known?.term };
   }

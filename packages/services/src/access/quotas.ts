@@ -76,9 +76,7 @@ export class Quotas {
   waitMs(principal: Principal, operation: Operation): number {
     let longestMs = 0;
     for (const rate of NEEDS[operation].slowedBy) {
-      const waitMs = this.#bucketOf(principal, rate)?.waitMs(this.#clock.monotonicMs()) ?? 0;
-      if (waitMs > 0) this.#noteSlowed(principal, rate);
-      longestMs = Math.max(longestMs, waitMs);
+      longestMs = Math.max(longestMs, this.#debtMs(principal, rate));
     }
     return longestMs;
   }
@@ -121,10 +119,12 @@ export class Quotas {
 
   /** The pauses of a stream that opens now. One that opens in debt begins paused. */
   pauseOf(principal: Principal, operation: Operation, onCheck: () => void): QuotaPause {
-    const time = { clock: this.#clock, timers: this.#timers };
-    const pause = new QuotaPause(time, () => this.waitMs(principal, operation), onCheck);
-    pause.beginIfDue();
-    return pause;
+    return this.#pause(() => this.waitMs(principal, operation), onCheck);
+  }
+
+  /** The same for one rate, in a call whose request a gateway has charged already. */
+  pauseFor(principal: Principal, rate: Rate, onCheck: () => void): QuotaPause {
+    return this.#pause(() => this.#debtMs(principal, rate), onCheck);
   }
 
   /**
@@ -162,6 +162,18 @@ export class Quotas {
     for (const name of this.#accounts.keys()) {
       if (name !== ANONYMOUS_USER && !users.has(name)) this.#accounts.delete(name);
     }
+  }
+
+  #pause(debtMs: () => number, onCheck: () => void): QuotaPause {
+    const pause = new QuotaPause({ clock: this.#clock, timers: this.#timers }, debtMs, onCheck);
+    pause.beginIfDue();
+    return pause;
+  }
+
+  #debtMs(principal: Principal, rate: Rate): number {
+    const waitMs = this.#bucketOf(principal, rate)?.waitMs(this.#clock.monotonicMs()) ?? 0;
+    if (waitMs > 0) this.#noteSlowed(principal, rate);
+    return waitMs;
   }
 
   async #wait({ principal, signal }: Call, waitMs: number): Promise<void> {

@@ -1,5 +1,6 @@
 import type { BrokerId } from "@stratalog/base";
 import type { PartitionService } from "@stratalog/partition";
+import type { PartitionQueues } from "@stratalog/queues";
 
 /**
  * Location of a partition.
@@ -8,7 +9,11 @@ import type { PartitionService } from "@stratalog/partition";
  * one.
  */
 export type ReplicaPlace =
-  | { readonly kind: "local"; readonly replica: PartitionService }
+  | {
+      readonly kind: "local";
+      readonly replica: PartitionService;
+      readonly queues?: PartitionQueues | undefined;
+    }
   | {
       readonly kind: "elsewhere";
       readonly leader: BrokerId | undefined;

@@ -22,6 +22,7 @@ import {
 import type { PartitionService } from "@stratalog/partition";
 import { FakeReplication, openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
 import type { PreferredElections } from "../ports/elections.ts";
+import type { OperatedQueues, QueueLeaders } from "../ports/queue-leaders.ts";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
 import type { ClusterMetadata, Controller, GroupLeader, Leaders } from "../ports/cluster.ts";
 import type { Health, OwnTroubles } from "../ports/health.ts";
@@ -33,7 +34,14 @@ const UUID = "00000000-0000-4000-8000-00000000000";
  * is local; 2 and 3 are remote.
  */
 export class FakeCluster
-  implements ClusterMetadata, Controller, PreferredElections, Health, Leaders, ReplicaLookup
+  implements
+    ClusterMetadata,
+    Controller,
+    PreferredElections,
+    Health,
+    Leaders,
+    QueueLeaders,
+    ReplicaLookup
 {
   image: MetadataImage = emptyImage();
   appliedIndex = 0;
@@ -193,6 +201,10 @@ export class FakeCluster
     if (known === undefined) return { kind: "unknown" };
     const leader = this.leaderOf(known.group);
     return { kind: "elsewhere", leader: leader?.leader, leaderEpoch: leader?.term };
+  }
+
+  queuesAt(leader: BrokerId): OperatedQueues {
+    throw new CodedError("BROKER_NOT_AVAILABLE", `broker ${leader} cannot be reached`);
   }
 
   #elect(): void {

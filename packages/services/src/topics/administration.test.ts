@@ -53,6 +53,7 @@ async function ordersCluster(
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     elections: cluster,
+    queueLeaders: cluster,
     topicDefaults: {
       partitionCount: 4,
       config: { "retention.ms": "5", "segment.ms": "604800000" },

@@ -12,7 +12,7 @@ import type { PartitionService } from "@stratalog/partition";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
-import type { ReplicaLookup } from "../ports/replica-lookup.ts";
+import type { ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
 
 /** A partition by name, and optionally the topic's id. */
 export interface PartitionName {
@@ -52,31 +52,8 @@ export class PartitionFinder {
     this.#access.demand(principal, operation, topic);
     if (topicId !== undefined && topicId !== "") this.#checkTopicId(topic, topicId);
     const place = this.#replicas.lookup(topic, partition);
-    switch (place.kind) {
-      case "local":
-        return place.replica;
-      case "elsewhere": {
-        const where: ErrorDetails = { topic, partition };
-        if (place.leader === undefined) {
-          throw new CodedError("LEADER_NOT_AVAILABLE", `${topic}/${partition} has no leader yet`, {
-            details: where,
-          });
-        }
-        throw new CodedError(
-          "NOT_LEADER",
-          `${topic}/${partition} is not here; broker ${place.leader} leads it`,
-          {
-            details: {
-              ...where,
-              leaderId: place.leader,
-              ...(place.leaderEpoch === undefined ? {} : { leaderEpoch: place.leaderEpoch }),
-            },
-          },
-        );
-      }
-      case "unknown":
-        throw unknownPartition(this.#metadata, topic, partition);
-    }
+    if (place.kind === "local") return place.replica;
+    throw absentReplica(this.#metadata, name, place);
   }
 
   /**
@@ -110,6 +87,33 @@ export class PartitionFinder {
       { details: { topic, topicId: known.topicId } },
     );
   }
+}
+
+/** The error for a partition without a replica on this broker. It names the leader, if one is known. */
+export function absentReplica(
+  metadata: ClusterMetadata,
+  { topic, partition }: PartitionName,
+  place: Exclude<ReplicaPlace, { readonly kind: "local" }>,
+): CodedError {
+  if (place.kind === "unknown") return unknownPartition(metadata, topic, partition);
+  const where: ErrorDetails = { topic, partition };
+  const { leader, leaderEpoch } = place;
+  if (leader === undefined) {
+    return new CodedError("LEADER_NOT_AVAILABLE", `${topic}/${partition} has no leader yet`, {
+      details: where,
+    });
+  }
+  return new CodedError(
+    "NOT_LEADER",
+    `${topic}/${partition} is not here; broker ${leader} leads it`,
+    {
+      details: {
+        ...where,
+        leaderId: leader,
+        ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
+      },
+    },
+  );
 }
 
 /**
@@ -158,7 +162,8 @@ function unknownPartition(metadata: ClusterMetadata, topic: string, partition: n
   return partitionOutOfRange(known, partition);
 }
 
-function partitionOutOfRange(
+/** The error for a partition that the topic does not have. */
+export function partitionOutOfRange(
   { name: topic, partitions }: TopicImage,
   partition: number,
 ): CodedError {

@@ -124,16 +124,16 @@ export class TopicService {
     return this.#options.refusals.watch(request, () => this.#create(creation, call));
   }
 
-  async #create(creation: TopicCreation, call: Call): Promise<NewTopicDetails> {
-    const { access, metadata, controller, leaders, random, defaults } = this.#options;
+  /** The controller's command for a topic that the caller may create. */
+  creationCommand(creation: Omit<TopicCreation, "isDryRun">, call: Call) {
+    const { access, metadata, random, defaults } = this.#options;
     checkFormed(metadata);
     const { name, config } = creation;
-    const deadlineMs = this.#deadlineMs(call);
     access.demand(call.principal, "createTopic", name);
     this.#refuseHiddenTwin(name, call);
     checkSettingSizes(config);
     this.#checkPlacement(creation.placement);
-    const command = {
+    return {
       type: "create-topic",
       // `randomUuid` returns a plain text.
       topicId: randomUuid(random) as TopicId,
@@ -141,6 +141,13 @@ export class TopicService {
       ...layoutOf(creation, defaults),
       config,
     } as const;
+  }
+
+  async #create(creation: TopicCreation, call: Call): Promise<NewTopicDetails> {
+    const { metadata, controller, leaders, defaults } = this.#options;
+    const { config } = creation;
+    const deadlineMs = this.#deadlineMs(call);
+    const command = this.creationCommand(creation, call);
     if (creation.isDryRun) return this.#basicDetails(this.#dryRun(command), config);
     const created = await controller.submit(command, { timeoutMs: call.timeoutMs });
     const basics = this.#basicDetails(created, config);
@@ -317,7 +324,7 @@ export class TopicService {
 }
 
 /** The fields of the command that say how many partitions and replicas a new topic has. */
-function layoutOf(creation: TopicCreation, defaults: TopicCreationDefaults) {
+function layoutOf(creation: Omit<TopicCreation, "isDryRun">, defaults: TopicCreationDefaults) {
   const { placement } = creation;
   if (placement === undefined) {
     const partitionCount = creation.partitionCount ?? defaults.partitionCount;

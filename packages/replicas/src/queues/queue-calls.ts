@@ -1,0 +1,120 @@
+// The calls by which any broker lets a partition's leader do what an operator asked of a queue.
+import { type Shape, shape, ShapeError } from "@stratalog/base";
+import { groupShape } from "@stratalog/metadata";
+import { JOB_STATES } from "@stratalog/queues";
+import { declareCall, EMPTY_BODY, jsonBody } from "@stratalog/raft-host";
+
+/** A field that is absent or undefined; JSON makes the two the same. */
+function maybe<T>(of: Shape<T>) {
+  return shape.optional<T | undefined>(of);
+}
+
+const count = shape.integer(0);
+const optionalCount = maybe(count);
+/** Times may have fractions of a millisecond. */
+const milliseconds: Shape<number> = {
+  read(value, path) {
+    if (typeof value === "number") return value;
+    throw new ShapeError(`${path}: expected a number`);
+  },
+};
+const stateShape = shape.oneOf(JOB_STATES);
+
+const address = { group: groupShape, queue: shape.integer(1) };
+const filter = {
+  states: shape.list(stateShape),
+  fromOffset: optionalCount,
+  endOffset: optionalCount,
+  code: maybe(shape.text),
+  sinceMs: optionalCount,
+  untilMs: optionalCount,
+};
+
+export const DESCRIBE = declareCall({
+  method: "queue.describe",
+  callers: "members",
+  request: jsonBody(shape.object(address)),
+  answer: jsonBody(
+    shape.object({
+      counts: shape.object({
+        waiting: count,
+        delayed: count,
+        locked: count,
+        retrying: count,
+        dead: count,
+      }),
+      oldestMs: milliseconds,
+      startOffset: count,
+      doneOffset: count,
+      endOffset: count,
+      lostCount: count,
+      bounds: shape.list(shape.oneOf(["entries", "look-ahead", "locks", "hold"])),
+    }),
+  ),
+});
+
+const jobShape = shape.object({
+  offset: count,
+  state: stateShape,
+  priority: count,
+  failedCount: count,
+  timeMs: milliseconds,
+  failure: maybe(shape.object({ code: shape.text, message: shape.text })),
+  lock: shape.optional(shape.object({ worker: shape.text, token: count, leftMs: milliseconds })),
+  behindOffset: optionalCount,
+});
+
+export const PEEK = declareCall({
+  method: "queue.peek",
+  callers: "members",
+  request: jsonBody(
+    shape.object({ ...address, ...filter, maxJobs: count, maxBytes: optionalCount }),
+  ),
+  answer: jsonBody(
+    shape.object({
+      jobs: shape.list(jobShape),
+      /** In base64. */
+      batches: shape.list(shape.text),
+      nextOffset: optionalCount,
+    }),
+  ),
+});
+
+/** Revives or purges the jobs of a filter. */
+export const CHANGE = declareCall({
+  method: "queue.change",
+  callers: "members",
+  request: jsonBody(
+    shape.object({
+      ...address,
+      ...filter,
+      action: shape.oneOf(["revive", "purge"]),
+      maxJobs: optionalCount,
+      isDryRun: maybe(shape.flag),
+    }),
+  ),
+  answer: jsonBody(count),
+});
+
+export const CANCEL = declareCall({
+  method: "queue.cancel",
+  callers: "members",
+  request: jsonBody(shape.object({ ...address, offset: count })),
+  answer: jsonBody(shape.oneOf(["cancelled", "locked", "not-found"])),
+});
+
+export const RESET = declareCall({
+  method: "queue.reset",
+  callers: "members",
+  request: jsonBody(
+    shape.object({
+      ...address,
+      to: shape.tagged({
+        earliest: shape.object({}),
+        latest: shape.object({}),
+        offset: shape.object({ offset: count }),
+      }),
+    }),
+  ),
+  answer: EMPTY_BODY,
+});

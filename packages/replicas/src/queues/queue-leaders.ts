@@ -1,0 +1,86 @@
+import {
+  type BrokerId,
+  CodedError,
+  type GroupNumber,
+  type Timers,
+  withTimeout,
+} from "@stratalog/base";
+import type { JobSelection } from "@stratalog/queues";
+import type { Calls, PeerCall } from "@stratalog/raft-host";
+import type { OperatedQueues, QueueLeaders } from "@stratalog/services";
+import type { HostedReplica } from "../hosting/hosting.ts";
+import { CANCEL, CHANGE, DESCRIBE, PEEK, RESET } from "./queue-calls.ts";
+
+export interface QueueLeadersOptions {
+  readonly self: BrokerId;
+  readonly calls: Calls;
+  readonly timers: Timers;
+  /** The replica that runs on this broker. */
+  replicaOf(group: GroupNumber): Pick<HostedReplica, "service" | "queues"> | undefined;
+}
+
+/** Serves what operators ask other brokers of the queues here, and returns the way to ask. */
+export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
+  const { self, calls, timers } = options;
+  const local = (group: GroupNumber) => {
+    const { service, queues } = options.replicaOf(group) ?? {};
+    if (service !== undefined && queues !== undefined) return { service, queues };
+    throw new CodedError("LEADER_NOT_AVAILABLE", `broker ${self} does not serve the partition`);
+  };
+  /** Serves a call, and returns the way to ask any broker. This one answers without the network. */
+  const open = <Request, Answer>(
+    call: PeerCall<Request, Answer>,
+    answer: (request: Request) => Promise<NoInfer<Answer>>,
+  ) => {
+    call.serve(calls, answer);
+    return async (leader: BrokerId, request: Request, { timeoutMs }: { timeoutMs: number }) =>
+      leader === self
+        ? await withTimeout(timers, answer(request), { timeoutMs, what: call.method })
+        : await call.ask(calls, leader, request, { timeoutMs });
+  };
+  const describe = open(DESCRIBE, ({ group, queue }) => local(group).queues.describe(queue));
+  const peek = open(PEEK, async ({ group, queue, ...request }) => {
+    const { jobs, batches, nextOffset } = await local(group).queues.peek(queue, request);
+    const encoded = batches.map((batch) => Buffer.from(batch).toString("base64"));
+    return { jobs, batches: encoded, nextOffset };
+  });
+  const change = open(CHANGE, ({ group, queue, action, ...selection }) =>
+    local(group).queues[action](queue, selection),
+  );
+  const cancel = open(CANCEL, ({ group, queue, offset }) =>
+    local(group).queues.cancel(queue, offset),
+  );
+  const reset = open(RESET, async ({ group, queue, to }) => {
+    const { service, queues } = local(group);
+    const offset = to.type === "offset" ? to.offset : (await service.listOffset(to.type)).offset;
+    await queues.reset(queue, offset);
+    return undefined;
+  });
+  return {
+    queuesAt: (leader, group, limit): OperatedQueues => {
+      const changeBy = (action: "revive" | "purge") => (queue: number, selection: JobSelection) =>
+        change(leader, { ...selection, group, queue, action }, limit);
+      return {
+        describe: (queue) => describe(leader, { group, queue }, limit),
+        peek: async (queue, request) => {
+          const { jobs, batches, nextOffset } = await peek(
+            leader,
+            { ...request, group, queue },
+            limit,
+          );
+          return { jobs, batches: batches.map((text) => Buffer.from(text, "base64")), nextOffset };
+        },
+        revive: changeBy("revive"),
+        purge: changeBy("purge"),
+        cancel: (queue, offset) => cancel(leader, { group, queue, offset }, limit),
+        reset: (queue, target) => {
+          const to =
+            typeof target === "number"
+              ? ({ type: "offset", offset: target } as const)
+              : { type: target };
+          return reset(leader, { group, queue, to }, limit);
+        },
+      };
+    },
+  };
+}

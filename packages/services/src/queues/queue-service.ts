@@ -1,0 +1,266 @@
+import { CodedError, type Random, randomUuid } from "@stratalog/base";
+import {
+  allQueues,
+  checkQueueName,
+  checkQueueNumbers,
+  type ControllerCommand,
+  type PlacedQueue,
+  type QueueChangeFields,
+  topicByName,
+  type TopicImage,
+} from "@stratalog/metadata";
+import type { Access } from "../access/access.ts";
+import type { Call } from "../call.ts";
+import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
+import { checkGroupId } from "../groups/group-service.ts";
+import type { BatchRecoder } from "../ports/batch-recoder.ts";
+import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
+import { existingTopic } from "../topics/partition-finder.ts";
+import type { TopicService } from "../topics/topic-service.ts";
+import type { JobAddress, JobChoice, JobListing, JobPage, JobTally } from "./job-query.ts";
+import type { QueueFinder, QueueOperation } from "./queue-finder.ts";
+import { type QueueInfo, queueInfo, type QueueName } from "./queue-info.ts";
+import {
+  type PartitionFailure,
+  QueuePartitions,
+  type QueuePartitionsOptions,
+} from "./queue-partitions.ts";
+import { type QueueDetails, type QueueReset, WholeQueue } from "./whole-queue.ts";
+
+/** Settings to change; absent ones stay. `removesDone` is the topic's, and needs the right for it. */
+export type QueueChanges = {
+  readonly [Name in keyof QueueChangeFields]?: QueueChangeFields[Name] | undefined;
+};
+
+/** A queue to create. */
+export interface QueueCreation extends QueueName, QueueChanges {
+  /** Default: earliest. */
+  readonly from?: "earliest" | "latest" | undefined;
+  readonly isOrderedByKey?: boolean | undefined;
+  /** For a topic that is missing. One that exists must have these numbers. */
+  readonly partitionCount?: number | undefined;
+  readonly replicationFactor?: number | undefined;
+}
+
+/** A share group's subscription to a topic. */
+export interface QueueJoin {
+  readonly name: string;
+  readonly topic: string;
+  /** Where the queue begins if the join makes it. */
+  readonly from: "earliest" | "latest";
+}
+
+export interface QueueServiceOptions extends QueuePartitionsOptions {
+  readonly access: Access;
+  readonly finder: QueueFinder;
+  readonly metadata: ClusterMetadata;
+  readonly controller: Controller;
+  readonly topics: Pick<TopicService, "creationCommand">;
+  readonly recoder: BatchRecoder;
+  readonly random: Random;
+}
+
+type CreateQueue = Extract<ControllerCommand, { readonly type: "create-queue" }>;
+
+/**
+ * What operators do with queues. Any broker answers for a whole queue: settings are the
+ * controller's, and jobs are asked of the partitions' leaders. Rejects with CodedErrors.
+ */
+export class QueueService {
+  readonly #options: QueueServiceOptions;
+
+  constructor(options: QueueServiceOptions) {
+    this.#options = options;
+  }
+
+  /** Creates a queue, and its topic when that is missing. The topic's default name is the queue's. */
+  async create(creation: QueueCreation, call: Call): Promise<QueueInfo> {
+    const { finder, metadata, topics } = this.#options;
+    const { name, from = "earliest", isOrderedByKey = false } = creation;
+    const topic = creation.topic === undefined || creation.topic === "" ? name : creation.topic;
+    checkFormed(metadata);
+    finder.demand({ name, topic }, "manageQueue", call.principal);
+    finder.checkLevel();
+    const invalid = checkQueueName(name);
+    if (invalid !== undefined) throw new CodedError("INVALID_GROUP_ID", invalid);
+    const changes = this.#checkedChanges(topic, creation, call);
+    const queue = { name, topic, origin: "created", from, isOrderedByKey, changes } as const;
+    const existing = topicByName(metadata.image, topic);
+    if (existing !== undefined) {
+      checkLayout(existing, creation);
+      return await this.#create(queue, call);
+    }
+    const { partitionCount, replicationFactor } = creation;
+    const wanted = { name: topic, partitionCount, replicationFactor, config: {} };
+    return await this.#create({ ...queue, newTopic: topics.creationCommand(wanted, call) }, call);
+  }
+
+  /** The queue of a share group on a topic. The right to work on it is enough to make it. */
+  async join({ name, topic, from }: QueueJoin, call: Call): Promise<QueueInfo> {
+    const { finder, metadata } = this.#options;
+    checkFormed(metadata);
+    finder.demand({ name, topic }, "takeJobs", call.principal);
+    existingTopic(metadata, topic);
+    const found = finder.find({ name, topic });
+    if (found !== undefined) return queueInfo(found);
+    finder.checkLevel();
+    checkGroupId(name);
+    const queue = { name, topic, origin: "joined", from, isOrderedByKey: false } as const;
+    return await this.#create({ ...queue, changes: {} }, call);
+  }
+
+  async alter(name: QueueName, wanted: QueueChanges, call: Call): Promise<QueueInfo> {
+    const { finder, controller } = this.#options;
+    const { topic, queue } = finder.named(name, "manageQueue", call.principal);
+    const address = { topicId: topic.topicId, number: queue.number };
+    const changes = this.#checkedChanges(topic.name, wanted, call);
+    const command = { type: "alter-queue", ...address, changes } as const;
+    const altered = await controller.submit(command, { timeoutMs: call.timeoutMs });
+    await this.#follow(call, () => {
+      const shown = finder.current(address);
+      return shown === undefined || showsChanges(queueInfo(shown), changes);
+    });
+    const info = queueInfo({ topic, queue: altered.queue });
+    return { ...info, removesDone: changes.removesDone ?? info.removesDone };
+  }
+
+  /** Deletes a queue with what it knows of its jobs. The topic and its records stay. */
+  async delete(name: QueueName, call: Call): Promise<void> {
+    const { finder, controller } = this.#options;
+    const { topic, queue } = finder.named(name, "manageQueue", call.principal);
+    const address = { topicId: topic.topicId, number: queue.number };
+    await controller.submit({ type: "delete-queue", ...address }, { timeoutMs: call.timeoutMs });
+    await this.#follow(call, () => finder.current(address) === undefined);
+  }
+
+  /** The queues that the caller may describe, by name and then by topic. */
+  list(
+    filter: { readonly name?: string | undefined; readonly topic?: string | undefined },
+    { principal }: Pick<Call, "principal">,
+  ): readonly QueueInfo[] {
+    const { finder, metadata } = this.#options;
+    const { name = "", topic = "" } = filter;
+    checkFormed(metadata);
+    return allQueues(metadata.image)
+      .filter((each) => name === "" || each.queue.name === name)
+      .filter((each) => topic === "" || each.topic.name === topic)
+      .filter((each) => finder.isVisible(each, principal))
+      .map(queueInfo);
+  }
+
+  /** A queue's settings. Those who may add jobs get them too, because they must find the topic. */
+  info(name: QueueName, { principal }: Pick<Call, "principal">): QueueInfo {
+    const { access, finder } = this.#options;
+    const found = finder.find(name);
+    if (found && access.allows(principal, "produce", found.topic.name)) return queueInfo(found);
+    return queueInfo(finder.named(name, "describeQueue", principal));
+  }
+
+  async describe(name: QueueName, call: Call): Promise<QueueDetails> {
+    return await this.#whole(name, "describeQueue", call).describe();
+  }
+
+  /** One page of the jobs that are not done. */
+  async peek(name: QueueName, listing: JobListing, call: Call): Promise<JobPage> {
+    return await this.#whole(name, "handleJobs", call).peek(listing, this.#options.recoder);
+  }
+
+  /** Makes dead jobs wait again, with all their attempts. */
+  async revive(name: QueueName, choice: JobChoice, call: Call): Promise<JobTally> {
+    return await this.#whole(name, "handleJobs", call).revive(choice);
+  }
+
+  /** Removes jobs that no worker holds. */
+  async purge(name: QueueName, choice: JobChoice, call: Call): Promise<JobTally> {
+    return await this.#whole(name, "manageQueue", call).purge(choice);
+  }
+
+  /** Removes one job, unless a worker has it. "not-found": it is done, or there is no such record. */
+  async cancel(
+    name: QueueName,
+    job: JobAddress,
+    call: Call,
+  ): Promise<"cancelled" | "locked" | "not-found"> {
+    return await this.#whole(name, "handleJobs", call).cancel(job);
+  }
+
+  /** Forgets all jobs and locks of partitions, and begins them again. */
+  async reset(
+    name: QueueName,
+    to: QueueReset,
+    call: Call,
+  ): Promise<{ readonly failures: readonly PartitionFailure[] }> {
+    return await this.#whole(name, "manageQueue", call).reset(to);
+  }
+
+  /** Answers when the leaders have opened the queue, so that "latest" misses no later record. */
+  async #create(wanted: Omit<CreateQueue, "type" | "queueId">, call: Call): Promise<QueueInfo> {
+    const { finder, controller, random, clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + call.timeoutMs;
+    const command = { type: "create-queue", queueId: randomUuid(random), ...wanted } as const;
+    const { topicId, queue } = await controller.submit(command, { timeoutMs: call.timeoutMs });
+    const shown = (): PlacedQueue | undefined => finder.current({ topicId, number: queue.number });
+    const rest = (): Call => ({
+      ...call,
+      timeoutMs: Math.max(0, deadlineMs - clock.monotonicMs()),
+    });
+    await this.#follow(rest(), () => shown() !== undefined);
+    const placed = shown();
+    // This broker is cut off from the controller, so the answer has only what that returned.
+    if (placed === undefined) {
+      const { queueId: _, firstPartitionCount: partitionCount, ...settings } = queue;
+      const { topic, changes } = wanted;
+      return {
+        ...settings,
+        topic,
+        topicId,
+        partitionCount,
+        removesDone: changes.removesDone ?? false,
+      };
+    }
+    // A new topic's first elections may take long. The queue exists whatever the partitions say.
+    const leaderWaitMs = wanted.newTopic === undefined ? undefined : Infinity;
+    const partitions = new QueuePartitions(this.#options, wanted.topic, rest(), leaderWaitMs);
+    await partitions.tryAll(placed.topic.partitions, (queues) => queues.describe(queue.number));
+    return queueInfo(placed);
+  }
+
+  #checkedChanges(topic: string, wanted: QueueChanges, { principal }: Call): QueueChangeFields {
+    const { lockMs, attempts, backoffMs, backoffMaxMs, isPaused, holdsRecords, removesDone } =
+      wanted;
+    if (removesDone !== undefined) this.#options.access.demand(principal, "alterTopic", topic);
+    const wrong = checkQueueNumbers(wanted);
+    if (wrong !== undefined) throw new CodedError("INVALID_CONFIG", wrong);
+    const all = { lockMs, attempts, backoffMs, backoffMaxMs, isPaused, holdsRecords, removesDone };
+    return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
+  }
+
+  #whole(name: QueueName, operation: QueueOperation, call: Call): WholeQueue {
+    const placed = this.#options.finder.named(name, operation, call.principal);
+    return new WholeQueue(placed, new QueuePartitions(this.#options, placed.topic.name, call));
+  }
+
+  #follow({ timeoutMs }: Call, isDone: () => boolean): Promise<void> {
+    const { metadata, timers } = this.#options;
+    return followChange(metadata, { timers, timeoutMs }, isDone);
+  }
+}
+
+/** Refuses numbers that an existing topic does not have, unless the queue exists too. */
+function checkLayout(topic: TopicImage, creation: QueueCreation): void {
+  // Applications create their queues at every start, and expect QUEUE_ALREADY_EXISTS.
+  if (topic.queues?.some(({ name }) => name === creation.name) === true) return;
+  const { length } = topic.partitions;
+  const { partitionCount = length, replicationFactor = topic.replicationFactor } = creation;
+  if (partitionCount === length && replicationFactor === topic.replicationFactor) return;
+  throw new CodedError(
+    "INVALID_REQUEST",
+    `topic ${topic.name} exists, with ${length} partitions and replication factor ` +
+      `${topic.replicationFactor}; leave these numbers out, or change the topic first`,
+  );
+}
+
+function showsChanges(queue: QueueInfo, changes: QueueChangeFields): boolean {
+  const shown = new Map(Object.entries(queue));
+  return Object.entries(changes).every(([name, value]) => shown.get(name) === value);
+}

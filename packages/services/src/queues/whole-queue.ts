@@ -1,0 +1,224 @@
+import { CodedError, present } from "@stratalog/base";
+import type { PartitionImage, PlacedQueue } from "@stratalog/metadata";
+import {
+  JOB_STATES,
+  type JobFilter,
+  type JobState,
+  type PeekedJobs,
+  type QueueBound,
+  type QueueStatus,
+} from "@stratalog/queues";
+import type { BatchRecoder } from "../ports/batch-recoder.ts";
+import type { ResetTarget } from "../ports/queue-leaders.ts";
+import { partitionOutOfRange } from "../topics/partition-finder.ts";
+import {
+  filterOf,
+  type JobAddress,
+  type JobChoice,
+  type JobListing,
+  type JobPage,
+  type JobTally,
+  type ListedJob,
+} from "./job-query.ts";
+import { jobRecords } from "./job-records.ts";
+import { type QueueInfo, queueInfo } from "./queue-info.ts";
+import type { PartitionFailure, QueuePartitions } from "./queue-partitions.ts";
+import { checkWhole } from "./work-request.ts";
+
+const PAGE_JOBS_MAX = 1_000;
+/** Bytes of records after which a page ends. */
+const PAGE_BYTES_MAX = 1024 * 1024;
+const UNLOCKED_STATES = JOB_STATES.filter((state) => state !== "locked");
+
+/** A queue in one partition, as its leader sees it. */
+export interface QueuePartitionStatus extends QueueStatus {
+  readonly partition: number;
+  readonly leader: number;
+  readonly leaderEpoch: number;
+}
+
+/** A queue and its jobs. The sums leave out the partitions in `failures`. */
+export interface QueueDetails
+  extends QueueInfo,
+    Pick<QueueStatus, "counts" | "oldestMs" | "bounds"> {
+  readonly partitions: readonly QueuePartitionStatus[];
+  readonly failures: readonly PartitionFailure[];
+}
+
+/** Where a queue begins again: in all partitions, or in those that are listed. */
+export type QueueReset =
+  | "earliest"
+  | "latest"
+  | readonly { readonly partition: number; readonly offset: ResetTarget }[];
+
+/** The jobs of a queue over all its partitions, for one call whose rights have been checked. */
+export class WholeQueue {
+  readonly #placed: PlacedQueue;
+  readonly #number: number;
+  readonly #partitions: QueuePartitions;
+
+  constructor(placed: PlacedQueue, partitions: QueuePartitions) {
+    this.#placed = placed;
+    this.#number = placed.queue.number;
+    this.#partitions = partitions;
+  }
+
+  async describe(): Promise<QueueDetails> {
+    const partitions = await this.#partitions.tryAll(this.#images(), async (queues, place) => {
+      const { partition, leader, term: leaderEpoch } = place;
+      return { ...(await queues.describe(this.#number)), partition, leader, leaderEpoch };
+    });
+    const { failures } = this.#partitions;
+    return { ...queueInfo(this.#placed), ...sumOfStatuses(partitions), partitions, failures };
+  }
+
+  async peek(listing: JobListing, recoder: BatchRecoder): Promise<JobPage> {
+    const { start = { partition: 0, offset: 0 }, hasRecords } = listing;
+    const filter = filterOf(listing, JOB_STATES);
+    checkWhole("maxJobs", listing.maxJobs, 1);
+    checkWhole("offset", start.offset, 0);
+    const { failures } = this.#partitions;
+    const jobs: ListedJob[] = [];
+    let leftBytes = PAGE_BYTES_MAX;
+    for (const image of this.#images(listing.partition)) {
+      const { partition } = image;
+      if (partition < start.partition) continue;
+      const maxJobs = Math.min(listing.maxJobs, PAGE_JOBS_MAX) - jobs.length;
+      if (maxJobs <= 0 || leftBytes <= 0) return { jobs, next: { partition, offset: 0 }, failures };
+      const pageOffset = partition === start.partition ? start.offset : 0;
+      const fromOffset = Math.max(filter.fromOffset ?? 0, pageOffset);
+      const request = {
+        ...filter,
+        fromOffset,
+        maxJobs,
+        maxBytes: hasRecords ? leftBytes : undefined,
+      };
+      const peeked = await this.#partitions.try(image, (queues) =>
+        queues.peek(this.#number, request),
+      );
+      if (peeked === undefined) continue;
+      const listed = await listedJobs(partition, peeked, recoder);
+      jobs.push(...listed);
+      for (const { record } of listed)
+        leftBytes -= (record?.key?.length ?? 0) + (record?.value?.length ?? 0);
+      if (peeked.nextOffset !== undefined) {
+        return { jobs, next: { partition, offset: peeked.nextOffset }, failures };
+      }
+    }
+    return { jobs, next: undefined, failures };
+  }
+
+  revive(choice: JobChoice): Promise<JobTally> {
+    return this.#tally("revive", choice, filterOf({ ...choice, states: [] }, ["dead"]));
+  }
+
+  purge(choice: JobChoice): Promise<JobTally> {
+    if (choice.states?.includes("locked") === true) {
+      throw new CodedError("INVALID_REQUEST", "a job that a worker holds cannot be purged");
+    }
+    return this.#tally("purge", choice, filterOf(choice, UNLOCKED_STATES));
+  }
+
+  cancel({ partition, offset }: JobAddress): Promise<"cancelled" | "locked" | "not-found"> {
+    checkWhole("offset", offset, 0);
+    return this.#partitions.ask(this.#image(partition), (queues) =>
+      queues.cancel(this.#number, offset),
+    );
+  }
+
+  async reset(to: QueueReset): Promise<{ readonly failures: readonly PartitionFailure[] }> {
+    const listed =
+      typeof to === "string"
+        ? this.#images().map(({ partition }) => ({ partition, offset: to }))
+        : to;
+    const targets = new Map<number, ResetTarget>();
+    for (const { partition, offset } of listed) {
+      if (typeof offset === "number") checkWhole("offset", offset, 0);
+      if (targets.has(partition)) {
+        throw new CodedError("INVALID_REQUEST", `partition ${partition} is given twice`);
+      }
+      targets.set(partition, offset);
+    }
+    const images = listed.map(({ partition }) => this.#image(partition));
+    await this.#partitions.tryAll(images, (queues, { partition }) =>
+      queues.reset(this.#number, present(targets.get(partition), "a listed partition")),
+    );
+    return { failures: this.#partitions.failures };
+  }
+
+  async #tally(
+    action: "revive" | "purge",
+    choice: JobChoice,
+    filter: JobFilter,
+  ): Promise<JobTally> {
+    const { maxJobs, isDryRun } = choice;
+    checkWhole("maxJobs", maxJobs, 1);
+    const images = this.#images(choice.partition);
+    const { failures } = this.#partitions;
+    if (maxJobs === undefined) {
+      const counts = await this.#partitions.tryAll(images, (queues) =>
+        queues[action](this.#number, { ...filter, isDryRun }),
+      );
+      return { count: counts.reduce((sum, count) => sum + count, 0), failures };
+    }
+    let count = 0;
+    for (const image of images) {
+      const selection = { ...filter, isDryRun, maxJobs: maxJobs - count };
+      count +=
+        (await this.#partitions.try(image, (queues) => queues[action](this.#number, selection))) ??
+        0;
+      // A partition whose outcome is unknown may have used up the rest.
+      if (count >= maxJobs || failures.some(({ error }) => error.outcomeUnknown)) break;
+    }
+    return { count, failures };
+  }
+
+  #images(only?: number): readonly PartitionImage[] {
+    return only === undefined ? this.#placed.topic.partitions : [this.#image(only)];
+  }
+
+  #image(partition: number): PartitionImage {
+    const { topic } = this.#placed;
+    const image = topic.partitions[partition];
+    if (image === undefined) throw partitionOutOfRange(topic, partition);
+    return image;
+  }
+}
+
+/** The counts, the oldest job and the bounds of several partitions. */
+export function sumOfStatuses(
+  statuses: readonly QueueStatus[],
+): Pick<QueueStatus, "counts" | "oldestMs" | "bounds"> {
+  const counts: Record<JobState, number> = {
+    waiting: 0,
+    delayed: 0,
+    locked: 0,
+    retrying: 0,
+    dead: 0,
+  };
+  const bounds = new Set<QueueBound>();
+  let oldestMs = 0;
+  for (const status of statuses) {
+    for (const state of JOB_STATES) counts[state] += status.counts[state];
+    for (const bound of status.bounds) bounds.add(bound);
+    oldestMs = Math.max(oldestMs, status.oldestMs);
+  }
+  return { counts, oldestMs, bounds: [...bounds] };
+}
+
+async function listedJobs(
+  partition: number,
+  { jobs, batches }: PeekedJobs,
+  recoder: BatchRecoder,
+): Promise<readonly ListedJob[]> {
+  const records = new Map<number, ListedJob["record"]>();
+  for (const batch of batches) {
+    try {
+      for (const record of await jobRecords(recoder, [batch])) records.set(record.offset, record);
+    } catch (error) {
+      // A job that is dead because it cannot be read must still be listed.
+      if (CodedError.from(error).code === "THROTTLED") throw error;
+    }
+  }
+  return jobs.map((job) => ({ ...job, partition, record: records.get(job.offset) }));
+}

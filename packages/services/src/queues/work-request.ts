@@ -1,0 +1,98 @@
+import { CodedError } from "@stratalog/base";
+import { checkQueueNumber, QUEUE_RANGES } from "@stratalog/metadata";
+import { type Settlement, type TakenJobs, WORKER_BYTES_MAX } from "@stratalog/queues";
+import type { QueueRef } from "./queue-info.ts";
+
+/** A queue to take from. */
+export interface JobSource {
+  readonly queue: QueueRef;
+  /**
+   * Absent: all that this broker leads, now or during the wait. A lost right or a deleted queue
+   * then rejects the poll. With a list they are failures of its partitions, as is another leader.
+   */
+  readonly partitions?: readonly number[] | undefined;
+}
+
+/** A wait for jobs. */
+export interface WorkRequest {
+  readonly sources: readonly JobSource[];
+  /** 0: one look. */
+  readonly maxWaitMs: number;
+  /** Ends the wait. Jobs whose lock is on its way are still returned. */
+  readonly signal: AbortSignal;
+}
+
+/** A wait that locks the jobs. */
+export interface JobsRequest extends WorkRequest {
+  readonly worker: string;
+  /** Over all partitions. */
+  readonly maxJobs: number;
+  /** The first job of each partition comes whatever its size. */
+  readonly maxBytes: number;
+  /** Default: the queue's. */
+  readonly lockMs?: number | undefined;
+}
+
+/** Jobs of one partition under one lock. */
+export interface PartitionJobs extends TakenJobs {
+  readonly queue: QueueRef;
+  readonly partition: number;
+  /** From the beginning of the poll to that of the lock. */
+  readonly waitedMs: number;
+}
+
+/** A partition that a poll could not take from. */
+export interface SourceFailure {
+  readonly queue: QueueRef;
+  readonly partition: number;
+  readonly error: CodedError;
+}
+
+/** The result of a poll; both lists are empty when its time is over. */
+export interface JobsAnswer {
+  readonly taken: readonly PartitionJobs[];
+  readonly failures: readonly SourceFailure[];
+}
+
+const DELAY_MS_MAX = QUEUE_RANGES.backoffMaxMs.max;
+
+/** Throws INVALID_REQUEST unless the number is absent, or whole and within its range. */
+export function checkWhole(
+  name: string,
+  value: number | undefined,
+  min: number,
+  max = Number.MAX_SAFE_INTEGER,
+): void {
+  if (value === undefined || (Number.isInteger(value) && value >= min && value <= max)) return;
+  const range = max === Number.MAX_SAFE_INTEGER ? `${min} up` : `${min} to ${max}`;
+  throw invalid(`${name} must be a whole number from ${range}, not ${value}`);
+}
+
+/** Throws INVALID_REQUEST for a name that a lock cannot keep. */
+export function checkWorker(worker: string): void {
+  const bytes = Buffer.byteLength(worker);
+  if (bytes >= 1 && bytes <= WORKER_BYTES_MAX) return;
+  throw invalid(`the name of a worker has 1 to ${WORKER_BYTES_MAX} bytes, not ${bytes}`);
+}
+
+/** Throws INVALID_REQUEST for a field that is out of its range. */
+export function checkJobsRequest({ worker, maxJobs, maxBytes, lockMs }: JobsRequest): void {
+  checkWorker(worker);
+  checkWhole("maxJobs", maxJobs, 1);
+  checkWhole("maxBytes", maxBytes, 0);
+  const wrong = checkQueueNumber("lockMs", lockMs);
+  if (wrong !== undefined) throw invalid(wrong);
+}
+
+/** Throws INVALID_REQUEST for a field that is out of its range. */
+export function checkSettlement({ offset, count, holder, delayMs }: Settlement): void {
+  checkWhole("offset", offset, 0);
+  checkWhole("count", count, 1, Number.MAX_SAFE_INTEGER - offset);
+  checkWhole("delayMs", delayMs, 0, DELAY_MS_MAX);
+  if ("token" in holder) checkWhole("token", holder.token, 0);
+  else checkWorker(holder.worker);
+}
+
+function invalid(message: string): CodedError {
+  return new CodedError("INVALID_REQUEST", message);
+}

@@ -1,0 +1,187 @@
+import type { Clock, Random, Timers } from "@stratalog/base";
+import type { PartitionQueues, RefusedRange, Settlement } from "@stratalog/queues";
+import type { RecordView } from "@stratalog/record-batch";
+import type { Access } from "../access/access.ts";
+import type { Principal } from "../access/principal.ts";
+import type { Quotas } from "../access/quotas.ts";
+import type { Call } from "../call.ts";
+import type { BatchRecoder } from "../ports/batch-recoder.ts";
+import type { ClusterMetadata } from "../ports/cluster.ts";
+import type { ServiceMetrics } from "../ports/service-metrics.ts";
+import { jobRecords } from "./job-records.ts";
+import { LongPoll, type LongPollOptions } from "./long-poll.ts";
+import type { QueueFinder } from "./queue-finder.ts";
+import { type QueueInfo, queueInfo, type QueueName, type QueueRef } from "./queue-info.ts";
+import type { QueueJoin, QueueService } from "./queue-service.ts";
+import { WorkLine } from "./work-line.ts";
+import {
+  checkJobsRequest,
+  checkSettlement,
+  checkWhole,
+  checkWorker,
+  type JobsAnswer,
+  type JobsRequest,
+  type PartitionJobs,
+  type WorkRequest,
+} from "./work-request.ts";
+
+export interface WorkServiceOptions {
+  readonly finder: QueueFinder;
+  readonly queues: Pick<QueueService, "join">;
+  readonly access: Access;
+  readonly quotas: Quotas;
+  readonly metadata: ClusterMetadata;
+  readonly metrics: ServiceMetrics;
+  readonly recoder: BatchRecoder;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+}
+
+/** All jobs that a worker holds. */
+export interface JobsInHand {
+  readonly worker: string;
+  readonly action: "retry" | "release";
+  /** Default: all that this broker leads. */
+  readonly partitions?: readonly number[] | undefined;
+}
+
+/** Hands the jobs of this broker's partitions to workers. Rejects with CodedErrors. */
+export class WorkService {
+  readonly #options: WorkServiceOptions;
+  readonly #pollOptions: LongPollOptions;
+  /** By topic id and queue number. */
+  readonly #lines = new Map<string, WorkLine>();
+
+  constructor(options: WorkServiceOptions) {
+    this.#options = options;
+    this.#pollOptions = {
+      ...options,
+      lineOf: (queue) => this.#lineOf(queue),
+      release: (taken) => this.release(taken),
+    };
+  }
+
+  /** The queue of a name, for a caller that may work on it. */
+  resolve(name: QueueName, principal: Principal): QueueInfo {
+    return queueInfo(this.#options.finder.named(name, "takeJobs", principal));
+  }
+
+  /** The queue of a share group on a topic, which is made when there is none. */
+  join(join: QueueJoin, call: Call): Promise<QueueInfo> {
+    return this.#options.queues.join(join, call);
+  }
+
+  /** Waits for jobs and locks them. A user over its quota of fetched bytes waits for that first. */
+  async take(request: JobsRequest, principal: Principal): Promise<JobsAnswer> {
+    const { quotas, metrics } = this.#options;
+    checkJobsRequest(request);
+    const poll = new LongPoll(this.#pollOptions, this.#rotated(request), request, principal);
+    const { taken, failures } = await poll.run();
+    for (const { batches, bytes } of taken) {
+      quotas.charge(principal, "fetch", bytes);
+      metrics.fetched(batches.length, bytes);
+    }
+    return { taken, failures };
+  }
+
+  /** Waits like `take`, but locks nothing. Resolves with whether a take has something to say. */
+  async awaitWork(request: WorkRequest, principal: Principal): Promise<boolean> {
+    const outcome = await new LongPoll(this.#pollOptions, request, undefined, principal).run();
+    return outcome.hasWork || outcome.failures.length > 0;
+  }
+
+  /** Resolves with the jobs that were not the holder's. All others are settled. */
+  async settle(
+    queue: QueueRef,
+    partition: number,
+    settlements: readonly Settlement[],
+    principal: Principal,
+  ): Promise<readonly RefusedRange[]> {
+    const queues = this.#held(queue, partition, principal);
+    settlements.forEach(checkSettlement);
+    return await queues.settle(queue.number, settlements);
+  }
+
+  /** Lets locks last their whole time again. Resolves with the tokens of those that have ended. */
+  async renew(
+    queue: QueueRef,
+    partition: number,
+    tokens: readonly number[],
+    principal: Principal,
+  ): Promise<readonly number[]> {
+    const queues = this.#held(queue, partition, principal);
+    for (const token of tokens) checkWhole("token", token, 0);
+    return await queues.renew(queue.number, tokens);
+  }
+
+  /** Gives back everything that a worker holds. */
+  async giveBack(queue: QueueRef, jobs: JobsInHand, principal: Principal): Promise<void> {
+    const { worker, action } = jobs;
+    this.#options.finder.check(queue, "settleJobs", principal);
+    checkWorker(worker);
+    const partitions = jobs.partitions ?? this.#ledPartitions(queue);
+    await Promise.all(
+      partitions.map(async (partition) => {
+        await this.#local(queue, partition).giveBack(queue.number, worker, action);
+      }),
+    );
+  }
+
+  /** Gives back jobs that were taken and cannot be delivered. No attempt is counted. */
+  release(taken: readonly PartitionJobs[]): void {
+    const { finder } = this.#options;
+    for (const { queue, partition, token, jobs } of taken) {
+      if (finder.current(queue) === undefined) continue;
+      const settlements = jobs.map(({ offset, count }): Settlement => {
+        return { offset, count, holder: { token }, action: "release" };
+      });
+      // After a failure the lock runs out.
+      finder
+        .local(queue, partition)
+        ?.settle(queue.number, settlements)
+        .catch(() => {});
+    }
+  }
+
+  /** Decodes the batches of taken jobs, in any codec. */
+  recordsOf(batches: readonly Uint8Array[]): Promise<readonly RecordView[]> {
+    return jobRecords(this.#options.recoder, batches);
+  }
+
+  #held(queue: QueueRef, partition: number, principal: Principal): PartitionQueues {
+    this.#options.finder.check(queue, "settleJobs", principal);
+    return this.#local(queue, partition);
+  }
+
+  #local(queue: QueueRef, partition: number): PartitionQueues {
+    const { finder } = this.#options;
+    const queues = finder.local(queue, partition);
+    if (queues === undefined) throw finder.absence(queue, partition);
+    return queues;
+  }
+
+  #ledPartitions(queue: QueueRef): readonly number[] {
+    const { finder } = this.#options;
+    const all = finder.current(queue)?.topic.partitions.map(({ partition }) => partition) ?? [];
+    return all.filter((each) => finder.local(queue, each)?.status(queue.number) !== undefined);
+  }
+
+  /** The first source with jobs gets the whole credit, so each must be the first at times. */
+  #rotated(request: WorkRequest): WorkRequest {
+    const { sources } = request;
+    if (sources.length < 2) return request;
+    const first = Math.floor(this.#options.random.fraction() * sources.length);
+    return { ...request, sources: [...sources.slice(first), ...sources.slice(0, first)] };
+  }
+
+  #lineOf(queue: QueueRef): WorkLine {
+    const key = `${queue.topicId}/${queue.number}`;
+    let line = this.#lines.get(key);
+    if (line === undefined) {
+      line = new WorkLine(this.#options, queue, () => this.#lines.delete(key));
+      this.#lines.set(key, line);
+    }
+    return line;
+  }
+}
