@@ -33,8 +33,12 @@ export class PartStore {
    */
   async load({ hasKeyedParts }: { readonly hasKeyedParts: boolean }) {
     const bytes = await this.#store.get(this.key);
-    if (hasKeyedParts) this.#chunks = await this.#readChunks();
     if (bytes === undefined) return undefined;
+    const whole = decodePartitionSnapshot(bytes);
+    // Reading a range is slow beside reading a key, and most replicas have no chunks.
+    const hasNoChunks = typeof whole === "object" && whole.parts === undefined;
+    if (hasKeyedParts && !hasNoChunks) this.#chunks = await this.#readChunks();
+    if (typeof whole === "object") return whole;
     const snapshot = decodePartitionSnapshot(bytes, (part, name) => {
       const key = this.#chunkKey(part, name);
       const chunk = this.#chunks.get(key);
