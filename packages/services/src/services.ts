@@ -1,4 +1,11 @@
-import { type BrokerId, ByteBudget, type Clock, type Random, type Timers } from "@stratalog/base";
+import {
+  type BrokerId,
+  ByteBudget,
+  type Clock,
+  type Random,
+  type Time,
+  type Timers,
+} from "@stratalog/base";
 import { type AccessControl, createAccessControl } from "./access/access-control.ts";
 import { BrokerService } from "./cluster/broker-service.ts";
 import { ClusterService } from "./cluster/cluster-service.ts";
@@ -40,6 +47,8 @@ export interface ServicesOptions {
   readonly brokerId: BrokerId;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** For waits that a test cluster's jumps in time must not end. Default: the two above. */
+  readonly steadyTime?: Time;
   readonly random: Random;
   readonly metrics: ServiceMetrics;
   readonly replicas: ReplicaLookup;
@@ -105,7 +114,8 @@ export function createServices(options: ServicesOptions): Services {
   const recodedReads = new RecodedReads(metrics, options.recoder);
   const topics = new TopicService({ ...topicOptions, topicConfig, finder });
   const queueFinder = new QueueFinder({ access, replicas, metadata });
-  const queues = new QueueService({ ...options, access, topics, finder: queueFinder });
+  const queueOptions = { ...options, ...options.steadyTime, access, finder: queueFinder };
+  const queues = new QueueService({ ...queueOptions, topics });
   return {
     ...accessControl,
     brokerId,
@@ -132,7 +142,7 @@ export function createServices(options: ServicesOptions): Services {
     offsets: new OffsetsService(finder),
     groups: new GroupService({ access, metadata, coordinator: options.coordinator }),
     kafkaGroups: new KafkaGroupService({ access, coordinator: options.coordinator }),
-    work: new WorkService({ ...options, access, quotas, queues, finder: queueFinder }),
+    work: new WorkService({ ...queueOptions, quotas, queues }),
     queues,
     topics,
     topicConfig,

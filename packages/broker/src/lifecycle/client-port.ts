@@ -166,6 +166,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     brokerId: self,
     clock,
     timers,
+    steadyTime: environment.steadyTime,
     random,
     metrics,
     replicas,

@@ -9,7 +9,6 @@ import {
   LeadershipLog,
   type LedGroup,
   LogStartGossip,
-  openQueueLeaders,
   partitionOpener,
   replicaCleaning,
   ReplicaHealth,
@@ -26,6 +25,7 @@ import { forgetState } from "../directory/forget-state.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 import { hostCoordinators } from "./host-coordinators.ts";
+import { hostQueues } from "./host-queues.ts";
 import { moveLeaderships } from "./move-leaderships.ts";
 import { openCleaner } from "./open-cleaner.ts";
 import { openCopies } from "./open-copies.ts";
@@ -59,6 +59,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const cleaner = openCleaner(parts);
+  const queues = hostQueues(parts);
   const clients = partitionOpener({
     clock,
     deadlines,
@@ -68,6 +69,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     pressure: (replicas) =>
       fullDisks.leaveNoMajority(replicas) ? "full" : pressureOf(storage.logs),
     featureLevel: () => view.image.featureLevel,
+    queues: queues.options,
     cleaning: (group) => replicaCleaning({ cleaner, logs: storage.logs, brokerId }, group),
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({
@@ -97,12 +99,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner);
   health.start();
   stops.add("replica reports", () => health.stop());
-  const queueLeaders = openQueueLeaders({
-    self: brokerId,
-    calls: peers.hub.calls,
-    timers: steadyTime.timers,
-    replicaOf: (group) => replicas.runningReplica(group)?.replica,
-  });
+  const queueLeaders = queues.serve(replicas);
   return { replicas, coordinator, drains, elections, repairs, queueLeaders, health };
 }
 

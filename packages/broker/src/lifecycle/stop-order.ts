@@ -25,6 +25,7 @@ export const STOP_ORDER = [
   "cleaner",
   "copies",
   "replicas",
+  "queue recoder",
   "controller",
   "stored metadata",
   "peers",

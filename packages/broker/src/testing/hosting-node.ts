@@ -18,6 +18,7 @@ import { frameCodec, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { emptyImage, type MetadataImage, type TopicImage } from "@stratalog/metadata";
 import { Deadlines, type PartitionService } from "@stratalog/partition";
 import { type PeerAddress, PeerHub, type PeerLink, RaftHost } from "@stratalog/raft-host";
+import { batchTasks } from "@stratalog/record-batch";
 import {
   forgetPartition,
   FullDisks,
@@ -136,6 +137,11 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
     defaults: topicDefaults,
     pressure: () => "none",
     featureLevel: () => options.image.featureLevel,
+    queues: {
+      timers,
+      random: machineRandom,
+      inflate: (batch) => batchTasks.recode(batch, Infinity),
+    },
   });
   const registration = {
     brokerId: id,

@@ -1,11 +1,7 @@
 import type { Clock, GroupNumber, KeyValueStore, Logger, ReplicaIdentity } from "@stratalog/base";
 import { LEVEL, resolveTopicConfig, type TopicConfig, type TopicImage } from "@stratalog/metadata";
-import {
-  type Deadlines,
-  PartitionReplica,
-  PartStore,
-  type StoragePressure,
-} from "@stratalog/partition";
+import { type Deadlines, PartStore, type StoragePressure } from "@stratalog/partition";
+import { openWithQueues, type QueueOptions } from "@stratalog/queues";
 import {
   BATCH_RECORDS_MAX,
   COMPRESSIONS,
@@ -13,6 +9,7 @@ import {
   STORED_RECORDS_MAX,
 } from "@stratalog/record-batch";
 import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
+import { topicQueuesOf } from "../queues/topic-queues.ts";
 import type { HostedLog, ReplicaOpener } from "./hosting.ts";
 
 /** A very short `max.compaction.lag.ms` must not make a file of each write. */
@@ -39,6 +36,7 @@ export interface PartitionOpenerOptions {
   readonly pressure: (replicas: readonly ReplicaIdentity[]) => StoragePressure;
   /** The cluster's feature level now. */
   readonly featureLevel: () => number;
+  readonly queues: QueueOptions;
   /** Without it no replica is compacted. */
   readonly cleaning?: (group: GroupNumber) => ReplicaCleaning;
 }
@@ -51,7 +49,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
     let current = partition;
     const cleaning = options.cleaning?.(partition.group);
     configureLog(log, config);
-    const replica = await PartitionReplica.open({
+    const replicaOptions = {
       topic: topic.name,
       partition: partition.partition,
       log,
@@ -66,13 +64,16 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       recordsMax: () =>
         featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
       snapshots: { store: keyValue, key: snapshotKey(partition.group) },
-    });
+    };
+    const { replica, queues } = await openWithQueues(replicaOptions, options.queues);
     return {
       listener: replica,
       appliedIndex: replica.appliedIndex,
       service: replica,
+      queues,
       attach: (group) => {
         replica.attach(group);
+        queues.update(topicQueuesOf(topic, partition.partition), config);
         cleaning?.update(replica, config, current);
       },
       updateTopic: (changed) => {
@@ -80,9 +81,13 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         const next = effectiveConfig(changed, defaults);
         configureLog(log, next);
         replica.updateConfig(next);
+        queues.update(topicQueuesOf(changed, partition.partition), next);
         cleaning?.update(replica, next, current);
       },
-      maintain: () => replica.maintain(),
+      maintain: () => {
+        queues.maintain();
+        replica.maintain();
+      },
       forgetBelow: (offset) => replica.forgetBelow(offset),
       snapshotAt: (end) => replica.snapshotAt(end),
       close: (reason) => {

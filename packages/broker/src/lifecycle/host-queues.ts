@@ -1,0 +1,50 @@
+import type { QueueOptions } from "@stratalog/queues";
+import { openQueueLeaders, type ReplicaRegistry } from "@stratalog/replicas";
+import type { QueueLeaders } from "@stratalog/services";
+import { type LedQueueStatus, QueueMetrics } from "../telemetry/queue-metrics.ts";
+import type { JoinedParts } from "./broker-parts.ts";
+
+/** What the queues of all partitions on a broker share. */
+export interface QueueHost {
+  /** For opening a replica. */
+  readonly options: QueueOptions;
+  /** Adds the metrics and answers other brokers. Called once. */
+  serve(replicas: ReplicaRegistry): QueueLeaders;
+}
+
+/** Creates the shared parts of queues. None of them runs until a topic has a queue. */
+export function hostQueues(parts: JoinedParts): QueueHost {
+  const { brokerId, environment, peers, stops, metrics, controller } = parts;
+  const { timers } = environment.steadyTime;
+  // Apart from the clients' recoder, so that no job waits behind a replay for an old client.
+  const recoder = environment.openBatchRecoder();
+  stops.add("queue recoder", () => recoder.stop());
+  const queueMetrics = new QueueMetrics();
+  return {
+    options: {
+      timers,
+      random: environment.random,
+      inflate: (batch) => recoder.recode(batch, Infinity),
+      onJobs: (queue, event, jobCount) => queueMetrics.count(queue, event, jobCount),
+    },
+    serve(replicas) {
+      const image = () => controller.node.view.image;
+      queueMetrics.addTo(metrics, { image, led: () => ledQueues(replicas) });
+      return openQueueLeaders({
+        self: brokerId,
+        calls: peers.hub.calls,
+        timers,
+        replicaOf: (group) => replicas.runningReplica(group)?.replica,
+      });
+    },
+  };
+}
+
+function* ledQueues(replicas: ReplicaRegistry): Iterable<LedQueueStatus> {
+  for (const { replica, wanted } of replicas.running()) {
+    for (const { name, number } of wanted.topic.queues ?? []) {
+      const status = replica.queues?.status(number);
+      if (status !== undefined) yield { queue: name, topic: wanted.topic.name, status };
+    }
+  }
+}
