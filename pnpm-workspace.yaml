@@ -35,18 +35,22 @@ catalog:
   "@grpc/grpc-js": 1.14.7
   "@grpc/proto-loader": 0.8.1
   "@grpc/reflection": 1.0.4
+  "@nats-io/jetstream": 3.4.0
+  "@nats-io/transport-node": 3.4.0
   "@node-rs/crc32": 1.10.8
   "@platformatic/kafka": 1.34.0
   "@types/node": 20.19.43
   "@bokuweb/zstd-wasm": 0.0.27
   "@bomb.sh/tab": 0.0.22
   axe-core: 4.14.1
+  bullmq: 6.9.0
   cli-table3: 0.6.5
   commander: 14.0.3
   csv-parse: 7.0.3
   fast-check: 4.10.2
   fzstd: 0.1.1
   grpc-health-check: 2.1.0
+  ioredis: 6.2.0
   jose: 5.10.0
   kafkajs: 2.2.4
   kafkajs-snappy: 1.1.0
