@@ -37,12 +37,26 @@ export function toolOptions<const Kinds extends Record<string, Kind>>(
   try {
     return parseToolOptions(process.argv.slice(2), kinds, wordsMax);
   } catch (error) {
-    const name = process.env["npm_lifecycle_event"] ?? basename(process.argv[1] ?? "");
     // What Node adds to its first sentence is about arguments that begin with a dash.
     const [message] = (error as Error).message.split(". ");
-    process.stderr.write(`${name}: ${message}; --help tells more\n`);
-    process.exit(2);
+    return refuse(`${message}; --help tells more`);
   }
+}
+
+/** The names that a command line has picked, or all without any. An unknown one ends the process. */
+export function chosen<Name extends string>(
+  all: readonly Name[],
+  words: readonly string[] = [],
+): readonly Name[] {
+  const unknown = words.find((word) => !all.some((name) => name === word));
+  if (unknown !== undefined) return refuse(`"${unknown}" is none of ${all.join(", ")}`);
+  return all.filter((name) => words.length === 0 || words.includes(name));
+}
+
+function refuse(message: string): never {
+  const name = process.env["npm_lifecycle_event"] ?? basename(process.argv[1] ?? "");
+  process.stderr.write(`${name}: ${message}\n`);
+  process.exit(2);
 }
 
 export function parseToolOptions<const Kinds extends Record<string, Kind>>(

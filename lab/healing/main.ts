@@ -13,7 +13,7 @@
  * be on each of its replicas once and in order, with no file, learner or flag left over. The exit
  * code is 1 when a claim does not hold; the brokers' logs are then in test-results/healing.
  */
-import { toolOptions } from "../../scripts/tool-options.ts";
+import { chosen, toolOptions } from "../../scripts/tool-options.ts";
 import { growth } from "./growth.ts";
 import { kills, VICTIMS } from "./kills.ts";
 import { leaders } from "./leaders.ts";
@@ -22,17 +22,6 @@ import { runTrial } from "./run-trial.ts";
 import { STEPS } from "./step-watch.ts";
 
 const PARTS = ["loss", "kills", "growth", "leaders"] as const;
-
-function chosen<Name extends string>(
-  all: readonly Name[],
-  words: readonly string[] = [],
-): readonly Name[] {
-  const unknown = words.find((word) => !all.some((name) => name === word));
-  if (unknown === undefined)
-    return all.filter((name) => words.length === 0 || words.includes(name));
-  console.error(`healing: "${unknown}" is none of ${all.join(", ")}`);
-  process.exit(2);
-}
 
 const values = toolOptions({ rate: 20_000, steps: String, victims: String }, PARTS.length);
 const steps = chosen(STEPS, values.steps?.split(","));
