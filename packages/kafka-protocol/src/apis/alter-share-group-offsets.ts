@@ -1,0 +1,31 @@
+import { api } from "../api.ts";
+import { array, int16, int32, int64, string, uuid } from "../schema/kinds.ts";
+
+/** Lets a share group without members begin again at other offsets. */
+export const alterShareGroupOffsetsApi = api({
+  name: "AlterShareGroupOffsets",
+  key: 91,
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: {
+    groupId: string,
+    topics: array({
+      topicName: string,
+      partitions: array({ partitionIndex: int32, startOffset: int64 }),
+    }),
+  },
+  response: {
+    throttleTimeMs: int32.default(0),
+    errorCode: int16,
+    errorMessage: string.nullable().default(null),
+    responses: array({
+      topicName: string,
+      topicId: uuid,
+      partitions: array({
+        partitionIndex: int32,
+        errorCode: int16,
+        errorMessage: string.nullable().default(null),
+      }),
+    }),
+  },
+});
