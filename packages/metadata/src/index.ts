@@ -26,6 +26,7 @@ export { type MetadataRecord, metadataRecordShape } from "./core/records.ts";
 export { replayMetadata } from "./core/replay.ts";
 export type { TopicSettingType } from "./core/topic-setting-rule.ts";
 export { metadataFormat, recordsOf } from "./core/snapshot.ts";
+export { queueValueOf } from "./core/share-group-settings.ts";
 export * from "./core/stored-settings.ts";
 export * from "./core/topic-config.ts";
 export { checkQueueName, checkTopicName } from "./core/topic-name.ts";

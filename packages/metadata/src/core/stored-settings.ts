@@ -1,3 +1,4 @@
+import { SHARE_GROUP_RULES } from "./share-group-settings.ts";
 import { checkSetting, LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 
 /** What has settings in the metadata, besides topics. */
@@ -34,6 +35,7 @@ export const STORED_SETTING_RULES = {
         "Time without a heartbeat after which a Kafka client with group.protocol=consumer is " +
         "removed from the group.",
     },
+    ...SHARE_GROUP_RULES,
   },
   broker: {
     "follower.replication.throttled.rate": rate(

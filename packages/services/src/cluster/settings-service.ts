@@ -3,6 +3,8 @@ import { isGroupId } from "@stratalog/groups";
 import {
   ALL_BROKERS,
   handleControllerCommand,
+  queuesNamed,
+  queueValueOf,
   type SettingOwner,
   STORED_SETTING_RULES,
   storedSettingRule,
@@ -54,8 +56,8 @@ export interface SettingsServiceOptions {
   readonly timers: Timers;
 }
 
-const SESSION = "consumer.session.timeout.ms";
-const INTERVAL = "consumer.heartbeat.interval.ms";
+/** The types of groups that have a session timeout and an interval of heartbeats. */
+const POLLING_TYPES = ["consumer", "share"];
 
 /**
  * Describes and changes the settings of groups, and those of brokers that change while they run. A
@@ -94,7 +96,9 @@ export class SettingsService {
       if (!isSetting) return;
       throw refusalError(verdict);
     }
-    if (owner === "group") this.#checkHeartbeats(name, { set, reset });
+    if (owner === "group") {
+      for (const type of POLLING_TYPES) this.#checkHeartbeats(name, type, { set, reset });
+    }
     if (change.isDryRun) return;
     await controller.submit(command, { timeoutMs: call.timeoutMs });
     await followChange(metadata, { ...call, timers }, () => {
@@ -126,7 +130,14 @@ export class SettingsService {
       const value = this.#options.metadata.image.settings[owner].get(under)?.[setting];
       return value === undefined ? [] : [{ value, source }];
     };
-    if (owner === "group") return [...stored(name, "group"), this.#groupDefault(setting)];
+    if (owner === "group") {
+      const values = [...stored(name, "group"), this.#groupDefault(setting)];
+      // A queue can also be changed by itself, and then its value is in force.
+      const value = queuesNamed(this.#options.metadata.image, name)
+        .map(({ queue }) => queueValueOf(queue, setting))
+        .find((own) => own !== values[0]?.value);
+      return value === undefined ? values : [{ value, source: "group" }, ...values];
+    }
     const own = name === ALL_BROKERS ? [] : stored(name, "broker");
     return [...own, ...stored(ALL_BROKERS, "all-brokers")];
   }
@@ -152,15 +163,16 @@ export class SettingsService {
     throw new CodedError("INVALID_REQUEST", `there is no broker ${name}`);
   }
 
-  #checkHeartbeats(group: string, { set, reset }: Difference): void {
+  #checkHeartbeats(group: string, type: string, { set, reset }: Difference): void {
+    const [session, interval] = [`${type}.session.timeout.ms`, `${type}.heartbeat.interval.ms`];
     const before = this.#options.metadata.image.settings.group.get(group) ?? {};
     const own = (setting: string): string | undefined =>
       set[setting] ?? (reset.includes(setting) ? undefined : before[setting]);
-    if (own(SESSION) === undefined && own(INTERVAL) === undefined) return;
-    const sessionMs = Number(own(SESSION) ?? this.#groupDefault(SESSION).value);
-    const intervalMs = Number(own(INTERVAL) ?? this.#groupDefault(INTERVAL).value);
+    if (own(session) === undefined && own(interval) === undefined) return;
+    const sessionMs = Number(own(session) ?? this.#groupDefault(session).value);
+    const intervalMs = Number(own(interval) ?? this.#groupDefault(interval).value);
     if (sessionMs > intervalMs) return;
-    const message = `${SESSION} (${sessionMs}) must be larger than ${INTERVAL} (${intervalMs})`;
+    const message = `${session} (${sessionMs}) must be larger than ${interval} (${intervalMs})`;
     throw new CodedError("INVALID_CONFIG", message);
   }
 }

@@ -53,13 +53,13 @@ it("a group has the broker's settings until it gets its own, also before it exis
   expect(await admin.read(group(), SESSION)).toEqual([["9000", 8]]);
   const resources = [{ ...group(), configs: [{ name: INTERVAL, value: "700" }] }];
   await admin.client.call(alterConfigsApi, 2, { resources, validateOnly: false });
-  expect((await admin.read(group()))?.flat()).toEqual(["700", 8, "45000", 5]);
+  expect((await admin.read(group(), INTERVAL, SESSION))?.flat()).toEqual(["700", 8, "45000", 5]);
 });
 
 it.each([
   [group(), { [SESSION]: "5000" }, INVALID_CONFIG, "must be larger than"],
   [group(), { [SESSION]: "soon" }, INVALID_CONFIG, "a whole number"],
-  [group(), { "share.auto.offset.reset": "earliest" }, INVALID_CONFIG, "has no setting"],
+  [group(), { "streams.num.standby.replicas": "1" }, INVALID_CONFIG, "has no setting"],
   [group(""), { [SESSION]: "9000" }, INVALID_REQUEST, "name"],
   [broker(), { [RATE]: "5", "num.partitions": "5" }, INVALID_REQUEST, "configuration file"],
   [broker("9"), { [RATE]: "5" }, INVALID_REQUEST, "no broker 9"],

@@ -2,7 +2,11 @@ import { accept, type Done, type Refusal, refuse, shape, type Shaped } from "@st
 import { LEVEL } from "../feature-level.ts";
 import { textMapShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
+import { queuesNamed } from "../placed-queue.ts";
+import type { MetadataRecord } from "../records.ts";
+import { queueNumbersOf } from "../share-group-settings.ts";
 import { checkStoredSettings, SETTING_OWNERS } from "../stored-settings.ts";
+import { queuesRecord } from "./change-queue.ts";
 import type { CommandResult } from "./command-result.ts";
 
 /** Bounds the image: as in Kafka, the settings of a group outlast the group. */
@@ -19,7 +23,7 @@ export const alterSettingsShape = shape.object({
 });
 type AlterSettings = Shaped<typeof alterSettingsShape>;
 
-/** Writes all settings that the group or broker has afterwards. */
+/** Writes all settings that the group or broker has afterwards, and a group's queues with them. */
 export function handleAlterSettings(
   image: MetadataImage,
   { owner, name, set, reset }: AlterSettings,
@@ -28,9 +32,10 @@ export function handleAlterSettings(
   if (tooEarly !== undefined) return tooEarly;
   const problem = checkStoredSettings(owner, set);
   if (problem !== undefined) return refuse("INVALID_CONFIG", problem);
+  const ofQueues = owner === "group" ? queueRecords(image, { name, set, reset }) : [];
   const before = image.settings[owner].get(name);
   if (before === undefined) {
-    if (Object.keys(set).length === 0) return accept([], {});
+    if (Object.keys(set).length === 0) return accept(ofQueues, {});
     if (image.settings[owner].size >= SETTING_OWNERS_MAX) {
       const message = `${SETTING_OWNERS_MAX} ${owner}s have settings already: reset those of some`;
       return refuse("INVALID_REQUEST", message);
@@ -38,7 +43,19 @@ export function handleAlterSettings(
   }
   const kept = Object.entries(before ?? {}).filter(([setting]) => !reset.includes(setting));
   const settings = { ...Object.fromEntries(kept), ...set };
-  return accept([{ type: "settings-changed", owner, name, settings }], {});
+  return accept([{ type: "settings-changed", owner, name, settings }, ...ofQueues], {});
+}
+
+function queueRecords(
+  image: MetadataImage,
+  { name, set, reset }: Omit<AlterSettings, "owner">,
+): readonly MetadataRecord[] {
+  const numbers = queueNumbersOf(set, reset);
+  if (Object.keys(numbers).length === 0) return [];
+  return queuesNamed(image, name).map(({ topic, queue }) => {
+    const queues = topic.queues?.map((each) => (each === queue ? { ...queue, ...numbers } : each));
+    return queuesRecord(topic, queues ?? []);
+  });
 }
 
 function refuseEarlySettings({ featureLevel }: MetadataImage): Refusal | undefined {

@@ -11,6 +11,7 @@ import {
 } from "../queue-image.ts";
 import type { MetadataRecord } from "../records.ts";
 import { replayMetadata } from "../replay.ts";
+import { queueNumbersOf } from "../share-group-settings.ts";
 import { hasCleanupPolicy } from "../topic-config.ts";
 import { checkQueueName } from "../topic-name.ts";
 import {
@@ -61,7 +62,8 @@ export function handleCreateQueue(
   if (found !== undefined) return accept([], { topicId: found.topic.topicId, queue: found.queue });
   const wrong = refuseEarlyQueues(image) ?? refuseName(image, command);
   if (wrong !== undefined) return wrong;
-  const settings = changedSettings(QUEUE_DEFAULTS[origin], changes);
+  const ofGroup = queueNumbersOf(image.settings.group.get(name) ?? {});
+  const settings = changedSettings({ ...QUEUE_DEFAULTS[origin], ...ofGroup }, changes);
   if ("code" in settings) return settings;
 
   const records: MetadataRecord[] = [];
