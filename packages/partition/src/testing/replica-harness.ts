@@ -6,6 +6,7 @@ import { Deadlines } from "../io/deadlines.ts";
 import { PartitionReplica } from "../io/partition-replica.ts";
 import type { PartFactory } from "../io/parts/part.ts";
 import type { SnapshotPlace } from "../io/parts/part-store.ts";
+import type { PartitionReplicaOptions } from "../io/replica-options.ts";
 import {
   PARTITION_CONFIG_DEFAULTS,
   type PartitionConfig,
@@ -31,13 +32,16 @@ export interface HarnessOptions {
   readonly pressure?: () => StoragePressure;
   readonly compressions?: () => readonly Compression[];
   readonly time?: ManualTime;
+  /** In place of `PartitionReplica.open`. */
+  readonly open?: (options: PartitionReplicaOptions) => Promise<PartitionReplica>;
 }
 
 /** A replica that was just opened and has no leader. */
 export async function openReplica(options: HarnessOptions = {}): Promise<ReplicaHarness> {
   const time = options.time ?? new ManualTime();
   const log = options.log ?? new MemoryLog();
-  const replica = await PartitionReplica.open({
+  const { open = (replicaOptions) => PartitionReplica.open(replicaOptions) } = options;
+  const replica = await open({
     topic: "orders",
     partition: 0,
     log,

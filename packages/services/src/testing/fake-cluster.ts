@@ -5,6 +5,7 @@ import {
   CodedError,
   type DirectoryId,
   type GroupNumber,
+  machineTimers,
   present,
   SeededRandom,
   type TopicId,
@@ -15,12 +16,19 @@ import {
   handleControllerCommand,
   type MetadataImage,
   type MetadataRecord,
+  queueRetention,
   replayMetadata,
   type ControllerResponseOf,
   topicByName,
 } from "@stratalog/metadata";
-import type { PartitionService } from "@stratalog/partition";
+import type {
+  PartitionReplica,
+  PartitionReplicaOptions,
+  PartitionService,
+} from "@stratalog/partition";
 import { FakeReplication, openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
+import { openWithQueues, type QueuePart } from "@stratalog/queues";
+import { batchTasks } from "@stratalog/record-batch";
 import type { PreferredElections } from "../ports/elections.ts";
 import type { OperatedQueues, QueueLeaders } from "../ports/queue-leaders.ts";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
@@ -28,6 +36,14 @@ import type { ClusterMetadata, Controller, GroupLeader, Leaders } from "../ports
 import type { Health, OwnTroubles } from "../ports/health.ts";
 
 const UUID = "00000000-0000-4000-8000-00000000000";
+
+/** The queues of a local replica. */
+interface OpenQueues {
+  readonly topicId: TopicId;
+  readonly group: GroupNumber;
+  readonly replica: PartitionService;
+  readonly part: QueuePart;
+}
 
 /**
  * Metadata, controller and replica lookup in one fake, with replicas on fake Raft groups. Broker 1
@@ -51,6 +67,7 @@ export class FakeCluster
   /** Whether new partitions elect their first replica automatically. */
   elects: "at-once" | "by-hand" = "at-once";
   readonly harnesses = new Map<string, ReplicaHarness>();
+  readonly #queues = new Map<PartitionService, OpenQueues>();
   readonly #random = new SeededRandom(7);
   readonly #callbacks = new Set<() => void>();
   readonly #leaders = new Map<GroupNumber, GroupLeader>();
@@ -87,7 +104,9 @@ export class FakeCluster
     await this.submit({ type: "create-topic", topicId, name, partitionCount });
     for (const partition of present(topicByName(this.image, name), name).partitions) {
       this.lead(partition.group, 1);
-      const harness = await openLeader();
+      const harness = await openLeader({
+        open: (options) => this.#open({ topicId, group: partition.group }, options),
+      });
       this.harnesses.set(`${name}/${partition.partition}`, harness);
       this.#commitByItself(harness.raft);
     }
@@ -105,6 +124,7 @@ export class FakeCluster
   apply(record: MetadataRecord): void {
     this.image = [record].reduce(replayMetadata, this.image);
     this.appliedIndex++;
+    if (record.type === "queues-changed") this.#updateQueues();
     for (const callback of this.#callbacks) callback();
   }
 
@@ -196,15 +216,56 @@ export class FakeCluster
   lookup(topic: string, partition: number): ReplicaPlace {
     const harness = this.harnesses.get(`${topic}/${partition}`);
     const replica: PartitionService | undefined = harness?.replica;
-    if (replica !== undefined) return { kind: "local", replica };
+    if (replica !== undefined) {
+      return { kind: "local", replica, queues: this.#queues.get(replica)?.part };
+    }
     const known = topicByName(this.image, topic)?.partitions[partition];
     if (known === undefined) return { kind: "unknown" };
     const leader = this.leaderOf(known.group);
     return { kind: "elsewhere", leader: leader?.leader, leaderEpoch: leader?.term };
   }
 
-  queuesAt(leader: BrokerId): OperatedQueues {
-    throw new CodedError("BROKER_NOT_AVAILABLE", `broker ${leader} cannot be reached`);
+  queuesAt(leader: BrokerId, group: GroupNumber): OperatedQueues {
+    const isHere = leader === 1;
+    const found = [...this.#queues.values()].find((one) => isHere && one.group === group);
+    if (found === undefined) {
+      throw new CodedError("BROKER_NOT_AVAILABLE", `broker ${leader} cannot be reached`);
+    }
+    const { part, replica } = found;
+    return {
+      describe: (queue) => part.describe(queue),
+      peek: (queue, request) => part.peek(queue, request),
+      revive: (queue, selection) => part.revive(queue, selection),
+      purge: (queue, selection) => part.purge(queue, selection),
+      cancel: (queue, offset) => part.cancel(queue, offset),
+      reset: (queue, to) => {
+        const { logStartOffset: earliest, highWatermark: latest } = replica.bounds;
+        return part.reset(queue, typeof to === "number" ? to : { earliest, latest }[to]);
+      },
+    };
+  }
+
+  async #open(
+    place: Pick<OpenQueues, "topicId" | "group">,
+    options: PartitionReplicaOptions,
+  ): Promise<PartitionReplica> {
+    const { replica, queues } = await openWithQueues(options, {
+      timers: machineTimers,
+      random: this.#random,
+      inflate: (batch) => batchTasks.recode(batch, Infinity),
+    });
+    this.#queues.set(replica, { ...place, replica, part: queues });
+    return replica;
+  }
+
+  #updateQueues(): void {
+    for (const { topicId, part } of this.#queues.values()) {
+      const topic = this.image.topics.get(topicId);
+      if (topic === undefined) continue;
+      const { queues = [], nextQueueNumber: nextNumber = 1, config } = topic;
+      const retention = { retentionMs: -1, retentionBytes: -1 };
+      part.update({ queues, nextNumber, ...queueRetention(config) }, retention);
+    }
   }
 
   #elect(): void {
