@@ -56,6 +56,9 @@ export type {
   WorkRequest,
 } from "./queues/work-request.ts";
 export { createServices, type Services } from "./services.ts";
+export type { ShareGroupListing } from "./share/share-group-service.ts";
+export { checkShareMemberId } from "./share/share-heartbeats.ts";
+export type { ShareMember } from "./share/share-members.ts";
 export { RefusedRecords } from "./produce/refused-records.ts";
 export { type SettingEdit, TOPIC_SETTINGS_MAX } from "./topics/topic-config-service.ts";
 export type { TopicCreation } from "./topics/topic-service.ts";

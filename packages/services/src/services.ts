@@ -37,6 +37,7 @@ import { ProducerIds } from "./produce/producer-ids.ts";
 import { QueueFinder } from "./queues/queue-finder.ts";
 import { QueueService } from "./queues/queue-service.ts";
 import { WorkService } from "./queues/work-service.ts";
+import { ShareGroupService } from "./share/share-group-service.ts";
 import { PartitionFinder } from "./topics/partition-finder.ts";
 import { TopicConfigService } from "./topics/topic-config-service.ts";
 import { TopicRefusals } from "./topics/topic-refusals.ts";
@@ -83,6 +84,7 @@ export interface Services extends AccessControl {
   readonly offsets: OffsetsService;
   readonly groups: GroupService;
   readonly kafkaGroups: KafkaGroupService;
+  readonly shareGroups: ShareGroupService;
   readonly work: WorkService;
   readonly queues: QueueService;
   readonly topics: TopicService;
@@ -116,6 +118,7 @@ export function createServices(options: ServicesOptions): Services {
   const queueFinder = new QueueFinder({ access, replicas, metadata });
   const queueOptions = { ...options, ...options.steadyTime, access, finder: queueFinder };
   const queues = new QueueService({ ...queueOptions, topics });
+  const work = new WorkService({ ...queueOptions, quotas, queues });
   return {
     ...accessControl,
     brokerId,
@@ -142,7 +145,8 @@ export function createServices(options: ServicesOptions): Services {
     offsets: new OffsetsService(finder),
     groups: new GroupService({ access, metadata, coordinator: options.coordinator }),
     kafkaGroups: new KafkaGroupService({ access, coordinator: options.coordinator }),
-    work: new WorkService({ ...queueOptions, quotas, queues }),
+    shareGroups: new ShareGroupService({ ...queueOptions, work, queues }),
+    work,
     queues,
     topics,
     topicConfig,
