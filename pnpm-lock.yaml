@@ -586,6 +586,9 @@ importers:
       '@stratalog/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@stratalog/queues':
+        specifier: workspace:*
+        version: link:../queues
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch

@@ -51,6 +51,10 @@ const ERRORS: Readonly<Partial<Record<ErrorCode, KafkaError>>> = {
   UNKNOWN_MEMBER: "UNKNOWN_MEMBER_ID",
   FENCED_MEMBER_EPOCH: "FENCED_MEMBER_EPOCH",
   FENCED_INSTANCE_ID: "FENCED_INSTANCE_ID",
+  QUEUE_NOT_FOUND: "UNKNOWN_TOPIC_OR_PARTITION",
+  // Producers do not retry this error, and show its message, which names the job that holds.
+  QUEUE_FULL: "POLICY_VIOLATION",
+  LOCK_LOST: "INVALID_RECORD_STATE",
   USER_NOT_FOUND: "RESOURCE_NOT_FOUND",
   LAST_ADMINISTRATOR: "POLICY_VIOLATION",
 };

@@ -12,6 +12,7 @@ import { initProducerIdHandler } from "./records/init-producer-id-handler.ts";
 import { listOffsetsHandler } from "./records/list-offsets-handler.ts";
 import { produceHandler } from "./records/produce-handler.ts";
 import { saslHandlers } from "./sasl/sasl-handlers.ts";
+import { shareHandlers } from "./share/share-handlers.ts";
 
 /** The handlers of all APIs that are served. */
 export function kafkaHandlers(settings: KafkaSettings): readonly KafkaHandler[] {
@@ -22,6 +23,7 @@ export function kafkaHandlers(settings: KafkaSettings): readonly KafkaHandler[] 
     listOffsetsHandler,
     initProducerIdHandler,
     ...groupHandlers,
+    ...shareHandlers(),
     ...adminHandlers(settings),
     ...saslHandlers,
     ...aclHandlers,

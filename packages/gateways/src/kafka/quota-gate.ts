@@ -74,7 +74,7 @@ export class QuotaGate {
     this.#waitingSinceMs = undefined;
     if (isUrgent(operation)) this.#urgentCount--;
     // An empty fetch is not charged, and the next fetch keeps its due time.
-    if (owedMs === 0 || operation !== "fetch") {
+    if (owedMs === 0 || !isFetch(operation)) {
       this.#dueMs.delete(operation);
       this.#quotas.chargeRequest(principal, operation);
     }
@@ -107,7 +107,7 @@ export class QuotaGate {
   /** How much longer the first request may be held. */
   #allowedWaitMs(operation: Operation, debtMs: number): number {
     const isHurried = this.#urgentCount > 0 || this.#isEnding;
-    if (isHurried && (operation === "fetch" || debtMs <= HURRIED_DEBT_MS_MAX)) return 0;
+    if (isHurried && (isFetch(operation) || debtMs <= HURRIED_DEBT_MS_MAX)) return 0;
     const nowMs = this.#time.clock.monotonicMs();
     this.#waitingSinceMs ??= nowMs;
     return this.#waitingSinceMs + longestWaitMs(operation) - nowMs;
@@ -118,6 +118,10 @@ function isUrgent(operation: Operation): boolean {
   return NEEDS[operation].slowedBy.length === 0;
 }
 
+function isFetch(operation: Operation): boolean {
+  return NEEDS[operation].slowedBy.includes("fetch");
+}
+
 function longestWaitMs(operation: Operation): number {
-  return operation === "fetch" ? FETCH_WAIT_MS_MAX : WAIT_MS_MAX;
+  return isFetch(operation) ? FETCH_WAIT_MS_MAX : WAIT_MS_MAX;
 }

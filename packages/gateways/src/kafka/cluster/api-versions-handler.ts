@@ -1,4 +1,5 @@
 import { apiVersionsApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
+import { LEVEL } from "@stratalog/metadata";
 import type { KafkaHandler } from "../handler.ts";
 
 /** Software names and versions as Kafka allows them. */
@@ -10,7 +11,7 @@ export function apiVersionsHandler(others: readonly KafkaHandler[]): KafkaHandle
     api: apiVersionsApi,
     operation: "connect",
     answersAnyVersion: true,
-    handle: async (reader, { version, client }) => {
+    handle: async (reader, { version, client, services }) => {
       if (!apiVersionsApi.serves(version)) {
         // The client then asks again in a version of the list.
         const response = { errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION, apiKeys };
@@ -21,8 +22,9 @@ export function apiVersionsHandler(others: readonly KafkaHandler[]): KafkaHandle
       // Requests name the client's software from version 3 on.
       const isValid = version < 3 || (SOFTWARE.test(name) && SOFTWARE.test(software));
       if (isValid && version >= 3) client.software = { name, version: software };
+      const { featureLevel } = services.metadata.image;
       const response = isValid
-        ? { errorCode: KAFKA_ERRORS.NONE, apiKeys }
+        ? { errorCode: KAFKA_ERRORS.NONE, apiKeys, ...featuresAt(featureLevel) }
         : { errorCode: KAFKA_ERRORS.INVALID_REQUEST, apiKeys: [] };
       return (writer) => apiVersionsApi.writeResponse(writer, version, response);
     },
@@ -34,4 +36,18 @@ export function apiVersionsHandler(others: readonly KafkaHandler[]): KafkaHandle
     })
     .toSorted((a, b) => a.apiKey - b.apiKey);
   return self;
+}
+
+/**
+ * Kafka's feature for share groups, once the cluster has queues. Their APIs are always listed, as in
+ * Kafka: a client that finds one missing gives up, also at a broker that is only behind.
+ */
+function featuresAt(featureLevel: number) {
+  if (featureLevel < LEVEL.queues) return {};
+  const name = "share.version";
+  return {
+    supportedFeatures: [{ name, minVersion: 1, maxVersion: 1 }],
+    finalizedFeaturesEpoch: featureLevel,
+    finalizedFeatures: [{ name, minVersionLevel: 1, maxVersionLevel: 1 }],
+  };
 }

@@ -73,7 +73,10 @@ function refuseKeyType(keyType: number, call: KafkaCall): Answer {
         "transactions are not supported: leave transactional.id unset",
       );
     case KEY_TYPE.share:
-      return refuse("CLUSTER_AUTHORIZATION_FAILED", "share groups are not supported");
+      return refuse(
+        "CLUSTER_AUTHORIZATION_FAILED",
+        "the state of share groups is in their partitions, and has no coordinator",
+      );
     default:
       return refuse("INVALID_REQUEST", `there are no coordinators of type ${keyType}`);
   }

@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import {
   deleteGroupsApi,
   describeGroupsApi,
@@ -5,17 +6,21 @@ import {
   listGroupsApi,
   type ResponseTo,
 } from "@stratalog/kafka-protocol";
-import type { ClassicDetails, GroupListing } from "@stratalog/services";
+import type { ClassicDetails, GroupListing, ShareGroupListing } from "@stratalog/services";
 import { withGroupOperations } from "../access/authorized-operations.ts";
 import { distinct } from "../distinct.ts";
 import { coordinatorErrorOf, groupSearchErrorOf } from "../error-codes.ts";
-import { kafkaHandler } from "../handler.ts";
+import { type KafkaCall, kafkaHandler } from "../handler.ts";
+import { groupFailure } from "../share/share-errors.ts";
+import { shareStateToWire } from "../share/share-group-handlers.ts";
 import { fromBase64, hostToWire } from "./member-fields.ts";
 
 type DescribedGroup = ResponseTo<typeof describeGroupsApi>["groups"][number];
 
 /** Protocol type of groups whose partitions the coordinator assigns. */
 const CONSUMERS = "consumer";
+/** Type and protocol type of share groups. */
+const SHARE = "share";
 
 /** Kafka's state names for "classic" groups, whose members assign the partitions themselves. */
 const PHASES = {
@@ -33,7 +38,11 @@ export const listGroupsHandler = kafkaHandler(
     const states = new Set(request.statesFilter.map((state) => state.toLowerCase()));
     const types = new Set(request.typesFilter.map((type) => type.toLowerCase()));
     try {
-      const listed = (await call.services.groups.list(call)).map(listingToWire);
+      const wantsShare = types.size === 0 || types.has(SHARE);
+      const listed = [
+        ...(await call.services.groups.list(call)).map(listingToWire),
+        ...(wantsShare ? await call.services.shareGroups.list(call) : []).map(shareListingToWire),
+      ];
       const groups = listed.filter(({ groupState, groupType }) => {
         const matchesState = states.size === 0 || states.has(groupState.toLowerCase());
         return matchesState && (types.size === 0 || types.has(groupType));
@@ -72,15 +81,35 @@ export const deleteGroupsHandler = kafkaHandler(
   async (request, call) => {
     const results = request.groupsNames.map(async (groupId) => {
       try {
-        await call.services.groups.delete(groupId, call);
+        await deleteGroup(groupId, call);
         return { groupId, errorCode: KAFKA_ERRORS.NONE };
       } catch (error) {
-        return { groupId, errorCode: coordinatorErrorOf(error, call) };
+        return { groupId, errorCode: groupFailure(error, call).errorCode };
       }
     });
     return { results: await Promise.all(results) };
   },
 );
+
+/** The request does not say which type of group it means, so a name that both have is refused. */
+async function deleteGroup(groupId: string, call: KafkaCall): Promise<void> {
+  const { groups, shareGroups, access } = call.services;
+  const isShare =
+    access.allows(call.principal, "deleteGroup", groupId) && shareGroups.exists(groupId);
+  if (!isShare) return await groups.delete(groupId, call);
+  if ((await groups.list(call)).some((group) => group.groupId === groupId)) {
+    const message =
+      `${groupId} names a consumer group and a share group: delete the first by ` +
+      "`strata group delete`, or the second by `strata queue delete`";
+    throw new CodedError("INVALID_REQUEST", message);
+  }
+  await shareGroups.delete(groupId, call);
+}
+
+function shareListingToWire({ groupId, memberCount }: ShareGroupListing) {
+  const groupState = shareStateToWire(memberCount);
+  return { groupId, protocolType: SHARE, groupState, groupType: SHARE };
+}
 
 function listingToWire({ groupId, state, classic }: GroupListing) {
   return {
