@@ -9,6 +9,7 @@ import type { FetchService } from "./gen/fetch.ts";
 import type { GroupService } from "./gen/groups.ts";
 import type { MetadataService } from "./gen/metadata.ts";
 import type { ProduceService } from "./gen/produce.ts";
+import type { QueueService } from "./gen/queues.ts";
 import { Malformed } from "./malformed.ts";
 import type { Input } from "./method.ts";
 
@@ -22,6 +23,7 @@ export interface Contract {
   readonly MetadataService: MetadataService;
   readonly AdminService: AdminService;
   readonly GroupService: GroupService;
+  readonly QueueService: QueueService;
   readonly AccessService: AccessService;
 }
 

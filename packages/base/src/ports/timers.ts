@@ -20,6 +20,11 @@ export interface Timers {
    * responses of the same turn.
    */
   endOfStep(task: () => void): void;
+  /**
+   * Only in a test cluster: runs `task` after each jump of its clock, before the timers that fell
+   * due. Returns a function that unsubscribes.
+   */
+  onSkip?(task: () => void): () => void;
 }
 
 /**

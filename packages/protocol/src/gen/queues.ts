@@ -53,7 +53,7 @@ export interface TakeRequest {
   readonly queue: string;
   /** Its topic. Needed only for a name that share groups use on several topics. */
   readonly topic: string;
-  /** Name of the worker, for people. At most 128 bytes. Empty: the client's address. */
+  /** Name of the worker, for people. At most 128 bytes. Empty: "unnamed". */
   readonly worker: string;
   /** Jobs at most. 0: the default of 1. At most 10,000. */
   readonly maxJobs: number;
@@ -198,8 +198,13 @@ export interface WorkRequest {
   readonly reports: readonly WorkReport[];
   /** Ends the wait of all earlier asks. They may still be answered with jobs. */
   readonly recall: boolean;
-  /** Requests for jobs. Each gets one WorkDelivery. At most 64 may be unanswered. */
+  /** Requests for jobs. Each gets one WorkDelivery. At most 16 may be unanswered. */
   readonly asks: readonly WorkAsk[];
+  /**
+   * The worker lets its locks run out from now on. A test cluster keeps the locks of other
+   * connected workers while its clock is moved.
+   */
+  readonly stopsRenewing: boolean;
 }
 
 /** Says who works on which queue. */
@@ -213,7 +218,7 @@ export interface WorkOpen {
    * checked.
    */
   readonly queueId: string;
-  /** As in TakeRequest. */
+  /** As in TakeRequest. Empty: the client's address. */
   readonly worker: string;
   /** As in TakeRequest. */
   readonly lockMs: number;
@@ -223,7 +228,7 @@ export interface WorkOpen {
 export interface WorkAsk {
   /** Chosen by the client; the delivery carries it. */
   readonly id: number;
-  /** Jobs at most, 1 to 10,000. */
+  /** As in TakeRequest. */
   readonly maxJobs: number;
   /** As in TakeRequest. */
   readonly maxWaitMs: number;
@@ -586,7 +591,7 @@ export interface JobLock {
   readonly leftMs: number;
 }
 
-/** Dead jobs to revive. A request with neither a count nor a filter is refused. */
+/** Dead jobs to revive. Only a dry run may have neither a count nor a filter. */
 export interface ReviveJobsRequest {
   /** Name of the queue. */
   readonly queue: string;

@@ -1,4 +1,4 @@
-import type { Clock, Random, Timers } from "@stratalog/base";
+import { type Clock, present, type Random, type Timers } from "@stratalog/base";
 import type { PartitionQueues, RefusedRange, Settlement } from "@stratalog/queues";
 import type { RecordView } from "@stratalog/record-batch";
 import type { Access } from "../access/access.ts";
@@ -24,6 +24,11 @@ import {
   type PartitionJobs,
   type WorkRequest,
 } from "./work-request.ts";
+import { WorkSession } from "./work-session.ts";
+import type { QueueLayout, WorkerOnStream } from "./work-stream.ts";
+
+/** The streams of all workers of a queue share one look at its partitions in this time. */
+const LAYOUT_AGE_MS = 100;
 
 export interface WorkServiceOptions {
   readonly finder: QueueFinder;
@@ -50,6 +55,8 @@ export interface JobsInHand {
 export class WorkService {
   readonly #options: WorkServiceOptions;
   readonly #pollOptions: LongPollOptions;
+  /** By the topic's image, which changes with its partitions, and the queue's number. */
+  readonly #layouts = new WeakMap<object, Map<number, QueueLayout & { readonly atMs: number }>>();
   /** By topic id and queue number. */
   readonly #lines = new Map<string, WorkLine>();
 
@@ -65,6 +72,26 @@ export class WorkService {
   /** The queue of a name, for a caller that may work on it. */
   resolve(name: QueueName, principal: Principal): QueueInfo {
     return queueInfo(this.#options.finder.named(name, "takeJobs", principal));
+  }
+
+  /** Serves a worker's stream. Throws when the worker may not work on the queue. */
+  openSession(worker: WorkerOnStream): WorkSession {
+    return new WorkSession(this, this.#options.timers, worker);
+  }
+
+  /** What this broker serves of a queue, for a caller that may still work on it. */
+  layoutOf(queue: QueueRef, principal: Principal): QueueLayout {
+    const { finder, clock } = this.#options;
+    finder.check(queue, "takeJobs", principal);
+    const { topic } = present(finder.current(queue), "the queue has just been checked");
+    const atMs = clock.monotonicMs();
+    const layouts = this.#layouts.get(topic) ?? new Map<number, QueueLayout & { atMs: number }>();
+    const known = layouts.get(queue.number);
+    if (known !== undefined && atMs - known.atMs < LAYOUT_AGE_MS) return known;
+    const partitions = this.#ledPartitions(queue);
+    const layout = { partitionCount: topic.partitions.length, partitions, atMs };
+    this.#layouts.set(topic, layouts.set(queue.number, layout));
+    return layout;
   }
 
   /** The queue of a share group on a topic, which is made when there is none. */

@@ -9,6 +9,7 @@ import { metadataMethods } from "./metadata-methods.ts";
 import type { AnyMethod, MethodEnvironment, ServiceMethods } from "./method.ts";
 import { METHOD_OPERATIONS } from "./method-operations.ts";
 import { produceMethods } from "./produce-methods.ts";
+import { queueMethods } from "./queue-methods.ts";
 
 const METADATA_TOPICS_DEFAULT = 1_000;
 
@@ -27,6 +28,7 @@ export function contractMethods(
     MetadataService: metadataMethods(environment, limits.metadataTopics ?? METADATA_TOPICS_DEFAULT),
     AdminService: adminMethods(environment),
     GroupService: groupMethods(environment),
+    QueueService: queueMethods(environment),
     AccessService: accessMethods(services),
   };
   const admitted = mapMethods(methods, (method, operation) =>

@@ -1,0 +1,57 @@
+import {
+  checkCount,
+  type Input,
+  invalidRequest,
+  type JobAction,
+  type JobSettlement,
+  type RefusedJobs,
+} from "@stratalog/protocol";
+import type { QueueRef, Services } from "@stratalog/services";
+
+type Settlement = Parameters<Services["work"]["settle"]>[2][number];
+type RefusedRange = Awaited<ReturnType<Services["work"]["settle"]>>[number];
+const TAKE_JOBS_MAX = 10_000;
+
+/** The range of `max_wait_ms`. */
+export const MAX_WAIT_MS = { name: "max_wait_ms", absent: 0, min: 0, max: 300_000 };
+/** The range of `max_jobs` in a take. */
+export const MAX_JOBS = { name: "max_jobs", absent: 1, min: 1, max: TAKE_JOBS_MAX };
+
+const ITEMS_MAX = 10_000;
+
+const ACTIONS: Readonly<Partial<Record<JobAction, Settlement["action"]>>> = {
+  JOB_ACTION_DONE: "done",
+  JOB_ACTION_RETRY: "retry",
+  JOB_ACTION_FAIL: "fail",
+  JOB_ACTION_RELEASE: "release",
+};
+
+/** The id that tells a queue from earlier ones of its name. */
+export function queueIdOf({ topicId, number }: QueueRef): string {
+  return `${topicId}/${number}`;
+}
+
+/** Throws INVALID_REQUEST for too few or too many, and for one without an action. */
+export function settlementsFromWire(wire: readonly JobSettlement[], min: number): Settlement[] {
+  checkCount(wire, { name: "settlements", min, max: ITEMS_MAX });
+  return wire.map(({ token, offset, count, delayMs, failure, ...rest }) => {
+    const action = ACTIONS[rest.action];
+    if (action === undefined) throw invalidRequest("a settlement needs an action");
+    if (count > TAKE_JOBS_MAX) {
+      throw invalidRequest(`count is ${count}; it may be 1 to ${TAKE_JOBS_MAX}`);
+    }
+    const holder = { token };
+    return { holder, offset, count: count || 1, action, delayMs, failure: failure ?? undefined };
+  });
+}
+
+/** Throws INVALID_REQUEST for too few or too many. */
+export function tokensFromWire(tokens: readonly number[], min: number): readonly number[] {
+  checkCount(tokens, { name: "tokens", min, max: ITEMS_MAX });
+  return tokens;
+}
+
+/** Refused jobs for an answer. */
+export function refusedToWire({ index, offset, count, reason }: RefusedRange): Input<RefusedJobs> {
+  return { index, offset, count, finished: reason === "finished" };
+}

@@ -1,0 +1,174 @@
+import {
+  type Contract,
+  type CreateQueueRequest,
+  type Input,
+  invalidRequest,
+  type JobFilter,
+  type JobPlace,
+  numberFromWire,
+  offsetFromWire,
+  type PurgeJobsRequest,
+  type QueueChanges as WireChanges,
+  type QueueDescription,
+  type QueueFailure,
+  recordToWire,
+  type ReviveJobsRequest,
+  toWireError,
+} from "@stratalog/protocol";
+import {
+  type JobAddress,
+  type JobChoice,
+  type JobQuery,
+  type PartitionFailure,
+  type QueueChanges,
+  type QueueCreation,
+  type QueueInfo,
+  type QueueName,
+} from "@stratalog/services";
+import { queueIdOf } from "./job-messages.ts";
+import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
+import { workMethods } from "./work-methods.ts";
+
+const JOB_STATES = ["waiting", "delayed", "locked", "retrying", "dead"] as const;
+const PEEK_JOBS = { name: "max_jobs", absent: 100, min: 1, max: 1_000 };
+
+/** The methods of stratalog.v1.QueueService. */
+export function queueMethods(
+  environment: MethodEnvironment,
+): ServiceMethods<Contract["QueueService"]> {
+  const { queues } = environment.services;
+  const failuresOf = (failures: readonly PartitionFailure[]): Input<QueueFailure>[] =>
+    failures.map(({ partition, error }) => {
+      return { partition, error: toWireError(localized(environment, error)) };
+    });
+  return {
+    ...workMethods(environment),
+    createQueue: unary(async (request, call) => {
+      return { queue: queueToWire(await queues.create(creationOf(request), call)) };
+    }),
+    alterQueue: unary(async (request, call) => ({
+      queue: queueToWire(await queues.alter(nameOf(request), changesOf(request.settings), call)),
+    })),
+    deleteQueue: unary(async (request, call) => {
+      await queues.delete(nameOf(request), call);
+      return {};
+    }),
+    listQueues: unary(({ topic }, call) => ({
+      queues: queues.list({ topic: topic || undefined }, call).map(queueToWire),
+    })),
+    describeQueue: unary(async (request, call) => {
+      if (request.settingsOnly) return { queue: queueToWire(queues.info(nameOf(request), call)) };
+      const details = await queues.describe(nameOf(request), call);
+      return {
+        queue: queueToWire(details),
+        counts: { ...details.counts, oldestMs: details.oldestMs },
+        partitions: details.partitions.map(({ counts, oldestMs, ...state }) => {
+          return { ...state, counts: { ...counts, oldestMs } };
+        }),
+        failures: failuresOf(details.failures),
+      };
+    }),
+    peekJobs: unary(async (request, call) => {
+      const listing = {
+        ...queryOf(request.filter),
+        maxJobs: numberFromWire(request.maxJobs, PEEK_JOBS),
+        hasRecords: !request.withoutRecords,
+        start: request.start === null ? undefined : addressOf(request.start),
+      };
+      const { jobs, next, failures } = await queues.peek(nameOf(request), listing, call);
+      const listed = jobs.map(({ record, ...job }) => ({
+        ...job,
+        record: record && recordToWire(record),
+      }));
+      return { jobs: listed, next, failures: failuresOf(failures) };
+    }),
+    reviveJobs: unary(async (request, call) => {
+      const { count, failures } = await queues.revive(nameOf(request), revivalOf(request), call);
+      return { count, failures: failuresOf(failures) };
+    }),
+    purgeJobs: unary(async (request, call) => {
+      const { count, failures } = await queues.purge(nameOf(request), choiceOf(request), call);
+      return { count, failures: failuresOf(failures) };
+    }),
+    cancelJob: unary(async (request, call) => ({
+      outcome: await queues.cancel(nameOf(request), addressOf(request.job), call),
+    })),
+  };
+}
+
+function nameOf({ queue, topic }: { readonly queue: string; readonly topic: string }): QueueName {
+  return { name: queue, topic: topic || undefined };
+}
+
+function creationOf(request: CreateQueueRequest): QueueCreation {
+  return {
+    ...nameOf(request),
+    partitionCount: request.partitionCount || undefined,
+    replicationFactor: request.replicationFactor || undefined,
+    from: request.fromLatest ? "latest" : "earliest",
+    isOrderedByKey: request.orderedByKey,
+    ...changesOf(request.settings),
+  };
+}
+
+function changesOf(wire: WireChanges | null): QueueChanges {
+  return {
+    lockMs: wire?.lockMs,
+    attempts: wire?.attempts,
+    backoffMs: wire?.backoffMs,
+    backoffMaxMs: wire?.maxBackoffMs,
+    isPaused: wire?.paused,
+    holdsRecords: wire?.holdsRecords,
+    removesDone: wire?.removeDone,
+  };
+}
+
+function queueToWire(queue: QueueInfo): Input<QueueDescription> {
+  const { name, topic, partitionCount, lockMs, attempts, backoffMs, holdsRecords } = queue;
+  return {
+    name,
+    topic,
+    queueId: queueIdOf(queue),
+    partitionCount,
+    joined: queue.origin === "joined",
+    fromLatest: queue.from === "latest",
+    orderedByKey: queue.isOrderedByKey,
+    lockMs,
+    attempts,
+    backoffMs,
+    maxBackoffMs: queue.backoffMaxMs,
+    paused: queue.isPaused,
+    holdsRecords,
+    removeDone: queue.removesDone,
+  };
+}
+
+function queryOf(filter: JobFilter | null): JobQuery {
+  if (filter === null) return {};
+  const { partition, fromOffset, endOffset, code, sinceMs, untilMs } = filter;
+  const states = filter.states.map((name) => {
+    const state = JOB_STATES.find((each) => each === name);
+    if (state !== undefined) return state;
+    throw invalidRequest(`a job's state is one of ${JOB_STATES.join(", ")}`);
+  });
+  return { states: [...new Set(states)], partition, fromOffset, endOffset, code, sinceMs, untilMs };
+}
+
+function choiceOf({ filter, maxJobs, dryRun }: PurgeJobsRequest): JobChoice {
+  return { ...queryOf(filter), maxJobs, isDryRun: dryRun };
+}
+
+/** A dry run needs no bound: it tells how many there are. */
+function revivalOf(request: ReviveJobsRequest): JobChoice {
+  const choice = choiceOf(request);
+  const { states = [], isDryRun, ...bounds } = choice;
+  if (states.some((state) => state !== "dead")) throw invalidRequest("only dead jobs are revived");
+  if (isDryRun === true || Object.values(bounds).some((bound) => bound !== undefined))
+    return choice;
+  throw invalidRequest("reviving needs a count or a filter; a dry run tells how many are dead");
+}
+
+function addressOf(place: JobPlace | null): JobAddress {
+  if (place === null) throw invalidRequest("job is missing: give its partition and offset");
+  return { partition: place.partition, offset: offsetFromWire(place.offset, "offset") };
+}

@@ -1,0 +1,77 @@
+import type { CodedError } from "@stratalog/base";
+import type { RefusedRange, Settlement } from "@stratalog/queues";
+import type { Principal } from "../access/principal.ts";
+import type { QueueRef } from "./queue-info.ts";
+import type { JobsAnswer, JobsRequest, PartitionJobs, WorkRequest } from "./work-request.ts";
+
+/** What a broker serves of a queue. */
+export interface QueueLayout {
+  readonly partitionCount: number;
+  /** The partitions that it leads. */
+  readonly partitions: readonly number[];
+}
+
+/** Settlements and renewals for one partition. */
+export interface WorkReport {
+  readonly id: number;
+  readonly partition: number;
+  readonly settlements: readonly Settlement[];
+  readonly renewTokens: readonly number[];
+}
+
+/** The answer to a report. */
+export type WorkReceipt =
+  | { id: number; refused: readonly RefusedRange[]; endedTokens: readonly number[] }
+  | { id: number; error: CodedError };
+
+/** The answer to an ask. */
+export interface JobDelivery {
+  readonly id: number;
+  readonly locks: readonly PartitionJobs[];
+}
+
+/** One message to a worker. */
+export interface WorkNews {
+  readonly layout: QueueLayout | undefined;
+  readonly receipts: readonly WorkReceipt[];
+  readonly deliveries: readonly JobDelivery[];
+  readonly hasJobs: boolean;
+}
+
+/** A worker's stream. */
+export interface WorkStream {
+  readonly isWritable: boolean;
+  send(news: WorkNews): void;
+  setReading(isReading: boolean): void;
+  end(): void;
+  fail(error: unknown): void;
+}
+
+/** Who works on what. */
+export interface WorkerOnStream {
+  readonly queue: QueueRef;
+  readonly worker: string;
+  readonly lockMs: number | undefined;
+  readonly principal: Principal;
+  readonly stream: WorkStream;
+}
+
+/** The calls that a session makes for its worker. */
+export interface WorkCalls {
+  take(request: JobsRequest, principal: Principal): Promise<JobsAnswer>;
+  awaitWork(request: WorkRequest, principal: Principal): Promise<boolean>;
+  settle(
+    queue: QueueRef,
+    partition: number,
+    settlements: readonly Settlement[],
+    principal: Principal,
+  ): Promise<readonly RefusedRange[]>;
+  renew(
+    queue: QueueRef,
+    partition: number,
+    tokens: readonly number[],
+    principal: Principal,
+  ): Promise<readonly number[]>;
+  release(taken: readonly PartitionJobs[]): void;
+  layoutOf(queue: QueueRef, principal: Principal): QueueLayout;
+}
