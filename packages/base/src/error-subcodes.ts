@@ -19,4 +19,6 @@ export const SUBCODE = {
   directoryRefused: "directory-refused",
   /** A data directory has no log of the topic. */
   topicNotStored: "topic-not-stored",
+  /** A job's signal has aborted because of the worker's `timeoutMs`. */
+  handlerTimedOut: "handler-timed-out",
 } as const;

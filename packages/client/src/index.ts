@@ -71,6 +71,16 @@ export type { AppendRequest, SendBatch, WaitOptions } from "./io/producer/produc
 export type { SendResult } from "./io/producer/send-waiter.ts";
 export type { ProducerOptions } from "./io/producer/producer-options.ts";
 export type { HeadersInput, ProducerRecord, RecordContent } from "./io/producer/producer-record.ts";
+export type { JobError } from "./core/queue/job-error.ts";
+export type { JobTiming } from "./io/queue/job-timing.ts";
+export { Job } from "./io/queue/job.ts";
+export type { JobFilter, JobSelection, PeekOptions } from "./io/queue/job-filter.ts";
+export { jobHeaders, type NewJob } from "./io/queue/new-job.ts";
+export { Queue } from "./io/queue/queue.ts";
+export type { QueueOptions } from "./io/queue/queue-options.ts";
+export type * from "./io/queue/queue-types.ts";
+export type { JobContext, JobHandler, JobsOptions, WorkOptions } from "./io/queue/work-options.ts";
+export { Worker } from "./io/queue/worker.ts";
 export { Replay } from "./io/replay/replay.ts";
 export type { PartitionProgress, ReplayProgress } from "./io/replay/replay-progress.ts";
 export type { ReplayOptions, ReplayPoint } from "./io/replay/replay-options.ts";

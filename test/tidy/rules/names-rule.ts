@@ -6,6 +6,7 @@ import {
   type Violation,
 } from "../source-tree.ts";
 
+const PUBLIC_FORM = "the SDK has its own form for users, and imports nothing of the broker";
 const FITS_BY_STRUCTURE = "log-store implements raft-host's ports without importing them";
 const IN_BOTH_TABLES = "a type in the tables of the client's options and of Kafka's messages";
 
@@ -17,7 +18,14 @@ export const SHARED_NAMES: Readonly<Record<string, string>> = {
   Frame: FITS_BY_STRUCTURE,
   FrameKind: FITS_BY_STRUCTURE,
   GroupWrite: FITS_BY_STRUCTURE,
+  JobFilter: PUBLIC_FORM,
+  JobSelection: PUBLIC_FORM,
+  JobState: PUBLIC_FORM,
   LogReset: FITS_BY_STRUCTURE,
+  QueueBound: PUBLIC_FORM,
+  QueueName: PUBLIC_FORM,
+  QueueOptions: PUBLIC_FORM,
+  QueueSettings: PUBLIC_FORM,
   StoredHardState: FITS_BY_STRUCTURE,
   string: IN_BOTH_TABLES,
 };

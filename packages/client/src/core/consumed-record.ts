@@ -18,6 +18,12 @@ export interface RecordOrigin<Key, Value> {
   readonly serdes: ConsumerSerdes<Key, Value>;
 }
 
+/** What a record takes from the cursor of its batch. */
+type RecordFields = Pick<
+  RecordCursor,
+  "offset" | "timestampMs" | "keyStart" | "keyLength" | "valueStart" | "valueLength" | "headers"
+> & { readonly views: Pick<RecordCursor["views"], "of"> };
+
 /**
  * A record that was read. Key and value are decoded on each access, so an unread one costs nothing.
  * Their bytes are views that keep the whole batch in memory: copy them to keep them for long.
@@ -28,14 +34,14 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
   /** The offset as a plain number: the same as `offset`, for arithmetic. */
   readonly position: number;
   readonly #origin: RecordOrigin<Key, Value>;
-  readonly #views: RecordCursor["views"];
+  readonly #views: RecordFields["views"];
   readonly #keyStart: number;
   readonly #keyLength: number;
   readonly #valueStart: number;
   readonly #valueLength: number;
   readonly #headers: readonly RecordHeader[];
 
-  constructor(origin: RecordOrigin<Key, Value>, cursor: RecordCursor) {
+  constructor(origin: RecordOrigin<Key, Value>, cursor: RecordFields) {
     this.#origin = origin;
     this.timestamp = cursor.timestampMs;
     this.position = cursor.offset;

@@ -11,6 +11,8 @@ import { MATERIALIZE_OPTIONS, type MaterializeOptions } from "./materialize/mate
 import { MaterializedView } from "./materialize/materialized-view.ts";
 import { Producer } from "./producer/producer.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "./producer/producer-options.ts";
+import { Queue } from "./queue/queue.ts";
+import { QUEUE_OPTIONS, type QueueOptions } from "./queue/queue-options.ts";
 import { Replay } from "./replay/replay.ts";
 import { REPLAY_OPTIONS, type ReplayOptions } from "./replay/replay-options.ts";
 import { Scope } from "./scope.ts";
@@ -28,7 +30,7 @@ export interface ClientOptions {
   readonly requestTimeoutMs?: number;
 }
 
-/** A producer or consumer, which the client closes. */
+/** A producer, consumer or queue, which the client closes. */
 interface Closable {
   close(options?: { readonly timeoutMs?: number }): Promise<void>;
 }
@@ -36,8 +38,8 @@ interface Closable {
 const REQUEST_TIMEOUT_MS = 30_000;
 
 /**
- * A client of one cluster: makes producers, consumers, replays and admin. The first call dials.
- * Made by `connect`.
+ * A client of one cluster: makes producers, consumers, queues, replays and admin. The first call
+ * dials. Made by `connect`.
  */
 export class Stratalog implements AsyncDisposable {
   readonly #scope: Scope;
@@ -78,6 +80,14 @@ export class Stratalog implements AsyncDisposable {
     this.#scope.check();
     const taken = takeOptions(CONSUMER_OPTIONS, options, this.#logger);
     return this.#keep(new Consumer(this.#cluster, taken));
+  }
+
+  /** Adds jobs to a queue and works on them. It dials at the first call. */
+  queue<Key = Uint8Array, Value = Uint8Array>(
+    options: QueueOptions<Key, Value>,
+  ): Queue<Key, Value> {
+    this.#scope.check();
+    return this.#keep(new Queue(this.#cluster, takeOptions(QUEUE_OPTIONS, options, this.#logger)));
   }
 
   /** Reads the existing records of a topic, then ends. Dials when it is iterated. */

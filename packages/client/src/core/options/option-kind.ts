@@ -47,6 +47,16 @@ export function numberFrom(min: number, max = Number.POSITIVE_INFINITY): OptionK
   };
 }
 
+/** The same for what goes on the wire as an integer, which would drop a fraction in silence. */
+export function wholeNumberFrom(min: number, max = Number.POSITIVE_INFINITY): OptionKind {
+  const kind = numberFrom(min, max);
+  return {
+    ...kind,
+    allowed: kind.allowed.replace("a number", "a whole number"),
+    accepts: (value) => kind.accepts(value) && Number.isSafeInteger(value),
+  };
+}
+
 /** A kind with further values that stand for accepted ones. */
 export function orForms(
   kind: OptionKind,

@@ -217,10 +217,23 @@ function timestampOf(timestamp: number | Date): number {
   );
 }
 
-function encodeHeaders(headers: HeadersInput): readonly RecordHeader[] {
+/** Headers as a list. Throws INVALID_REQUEST for what is neither an object nor a list. */
+export function headerList(
+  headers: HeadersInput,
+): readonly { readonly key: string; readonly value: HeaderValue }[] {
+  checkHeaders(headers);
+  if (isHeaderList(headers)) return headers;
+  return Object.entries(headers).map(([key, value]) => ({ key, value }));
+}
+
+function checkHeaders(headers: HeadersInput): void {
   if (typeof headers !== "object" || hidesHeaders(headers)) {
     throw new CodedError("INVALID_REQUEST", "headers: give an object, or a list of { key, value }");
   }
+}
+
+function encodeHeaders(headers: HeadersInput): readonly RecordHeader[] {
+  checkHeaders(headers);
   if (isHeaderList(headers)) return headers.map(({ key, value }) => encodeHeader(key, value));
   return Object.entries(headers).map(([key, value]) => encodeHeader(key, value));
 }

@@ -1,0 +1,73 @@
+import type { Input, JobAction, JobSettlement, RefusedJobs } from "@stratalog/protocol";
+import type { JobError } from "./job-error.ts";
+
+/** What became of a job. */
+export interface Outcome {
+  readonly action: "done" | "retry" | "fail" | "release";
+  readonly delayMs?: number | undefined;
+  readonly failure?: JobError | undefined;
+}
+
+/** Jobs with the same object as their outcome can share one settlement. */
+export const JOB_DONE: Outcome = { action: "done" };
+export const JOB_RELEASED: Outcome = { action: "release" };
+
+/** An outcome on its way to a broker. */
+export interface Settling {
+  readonly token: number;
+  readonly offset: number;
+  readonly outcome: Outcome;
+  /** An earlier try may have taken effect. */
+  isRepeated: boolean;
+}
+
+const ACTIONS: Readonly<Record<Outcome["action"], JobAction>> = {
+  done: "JOB_ACTION_DONE",
+  retry: "JOB_ACTION_RETRY",
+  fail: "JOB_ACTION_FAIL",
+  release: "JOB_ACTION_RELEASE",
+};
+
+/** Sorts outcomes of one partition, and joins neighbours that are alike into runs. */
+export function runsOf<Item extends Settling>(items: Item[]): Item[][] {
+  items.sort((a, b) => a.offset - b.offset);
+  const runs: Item[][] = [];
+  let run: Item[] = [];
+  let last: Item | undefined;
+  for (const item of items) {
+    const isNext = last?.token === item.token && last.offset + 1 === item.offset;
+    if (isNext && last?.outcome === item.outcome) run.push(item);
+    else {
+      run = [item];
+      runs.push(run);
+    }
+    last = item;
+  }
+  return runs;
+}
+
+/** A run, which is never empty, for the wire. */
+export function settlementOf(run: readonly Settling[]): Input<JobSettlement> {
+  const { token, offset, outcome } = run[0] as Settling;
+  const { action, delayMs, failure } = outcome;
+  return { token, offset, count: run.length, action: ACTIONS[action], delayMs, failure };
+}
+
+/**
+ * The outcomes that did not count. A repeated one is refused also when its first try took effect,
+ * so it counts, unless it says "done" of a job that is still in the queue.
+ */
+export function lostOf<Item extends Settling>(
+  runs: readonly (readonly Item[])[],
+  refused: readonly RefusedJobs[],
+): Set<Item> {
+  const lost = new Set<Item>();
+  for (const { index, offset, count, finished } of refused) {
+    const run = runs[index] ?? [];
+    const start = offset - (run[0]?.offset ?? 0);
+    for (const item of run.slice(start, start + count)) {
+      if (!item.isRepeated || (item.outcome.action === "done" && !finished)) lost.add(item);
+    }
+  }
+  return lost;
+}

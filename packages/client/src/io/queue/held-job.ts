@@ -1,0 +1,110 @@
+import { CodedError, type Deferred, deferred, type Timer } from "@stratalog/base";
+import type { JobRange } from "@stratalog/protocol";
+import type { HeldLock } from "../../core/queue/held-lock.ts";
+import { type Outcome, JOB_RELEASED, type Settling } from "../../core/queue/settlement.ts";
+import type { Job, JobHandle } from "./job.ts";
+
+/** Sends the outcomes of jobs to their leaders. */
+export interface Settler {
+  send(job: HeldJob): void;
+}
+
+/** A job from its arrival at a worker until a broker has its outcome. */
+export class HeldJob implements JobHandle, Settling {
+  readonly lock: HeldLock<HeldJob>;
+  readonly offset: number;
+  readonly attempt: number;
+  readonly priority: number;
+  readonly arrivedMs: number;
+  /** Undefined until its batch has been read. */
+  record: Job<unknown, unknown> | undefined;
+  /** The application has got it. */
+  isStarted = false;
+  isSettled = false;
+  /** Counts once it is settled. */
+  outcome: Outcome = JOB_RELEASED;
+  settledMs = 0;
+  isRepeated = false;
+  /** Present when the application has settled it by hand. */
+  answer: Deferred<void> | undefined;
+  /** Is cancelled when the job is settled. */
+  timer: Timer | undefined;
+  /** Why its signal has aborted. */
+  abortReason: CodedError | undefined;
+  readonly #settler: Settler;
+  /** Made on demand, because it costs more than a quick job. */
+  #controller: AbortController | undefined;
+
+  constructor(
+    lock: HeldLock<HeldJob>,
+    range: JobRange,
+    offset: number,
+    arrival: { readonly settler: Settler; readonly nowMs: number },
+  ) {
+    this.lock = lock;
+    this.offset = offset;
+    this.attempt = range.attempt;
+    this.priority = range.priority;
+    this.arrivedMs = arrival.nowMs;
+    this.#settler = arrival.settler;
+    lock.jobs.add(this);
+  }
+
+  get token(): number {
+    return this.lock.token;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      if (this.abortReason !== undefined) this.#controller.abort(this.abortReason);
+    }
+    return this.#controller.signal;
+  }
+
+  /** Whether the application may have cut its work short because of the signal. */
+  get mayHaveStopped(): boolean {
+    return this.#controller !== undefined && this.abortReason !== undefined;
+  }
+
+  abort(reason: CodedError): void {
+    this.abortReason ??= reason;
+    this.#controller?.abort(reason);
+  }
+
+  /** Sends the outcome, unless the job has one. */
+  settle(outcome: Outcome): void {
+    if (this.isSettled) return;
+    this.isSettled = true;
+    this.outcome = outcome;
+    this.timer?.cancel();
+    this.lock.jobs.delete(this);
+    this.#settler.send(this);
+  }
+
+  /** Settles the job over the application's head, and tells it by the signal. */
+  takeAway(outcome: Outcome, reason: CodedError): void {
+    this.settle(outcome);
+    this.abort(reason);
+  }
+
+  settleByHand(outcome: Outcome): Promise<void> {
+    if (this.isSettled) return this.#settleAgain(outcome);
+    this.answer = deferred<void>();
+    // A handler need not await the answer: the worker logs a refusal.
+    this.answer.promise.catch(() => {});
+    this.settle(outcome);
+    return this.answer.promise;
+  }
+
+  #settleAgain({ action }: Outcome): Promise<void> {
+    if (this.answer !== undefined && action === this.outcome.action) return this.answer.promise;
+    const { abortReason: cause } = this;
+    const why = cause?.message ?? `it has been settled as "${this.outcome.action}"`;
+    const message = `the job at ${this.lock.partition}/${this.offset} is no longer held: ${why}`;
+    const refusal = Promise.reject(new CodedError("LOCK_LOST", message, { cause }));
+    // As above; the signal has aborted already.
+    refusal.catch(() => {});
+    return refusal;
+  }
+}

@@ -1,0 +1,135 @@
+import { CodedError, type Logger } from "@stratalog/base";
+import type { Input, JobFilter as WireFilter, JobPlace as WirePlace } from "@stratalog/protocol";
+import { checkOptions, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
+import {
+  aText,
+  checkedLater,
+  either,
+  flag,
+  listOf,
+  oneOf,
+  signal,
+  wholeNumberFrom,
+} from "../../core/options/option-kind.ts";
+import { fromPublicOffset } from "../../core/public-offset.ts";
+import { fromPublicTime } from "../../core/public-time.ts";
+import { takeOptions } from "../take-options.ts";
+import type { JobPlace, JobState } from "./queue-types.ts";
+
+/** Selects jobs. Every field that is given must fit. */
+export interface JobFilter {
+  readonly state?: JobState | readonly JobState[] | undefined;
+  readonly partition?: number | undefined;
+  /** Lowest offset; needs `partition`. */
+  readonly fromOffset?: bigint | number | undefined;
+  /** Offset after the last one; needs `partition`. */
+  readonly endOffset?: bigint | number | undefined;
+  /** Code of the last error. */
+  readonly code?: string | undefined;
+  /** Bounds of a job's `timeMs`; the second is exclusive. */
+  readonly since?: Date | number | undefined;
+  readonly until?: Date | number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Options of `queue.peek`. */
+export interface PeekOptions extends JobFilter {
+  /** Jobs at most. Default 100. */
+  readonly max?: number | undefined;
+  /** Whether to read the jobs' records. Default true. */
+  readonly records?: boolean | undefined;
+  /** Continues a list after this job. */
+  readonly after?: JobPlace | undefined;
+}
+
+/** Options of `queue.purge` and `queue.revive`. */
+export interface JobSelection extends JobFilter {
+  /** Jobs at most; may be Infinity. Default: all that fit. */
+  readonly max?: number | undefined;
+  /** Only counts them. Default false. */
+  readonly dryRun?: boolean | undefined;
+}
+
+const STATE = oneOf("waiting", "delayed", "locked", "retrying", "dead");
+const PARTITION = wholeNumberFrom(0, 2 ** 31);
+const COUNT = wholeNumberFrom(1);
+const MAX = {
+  kind: { ...COUNT, accepts: (value: unknown) => COUNT.accepts(value) || value === Infinity },
+  otherWords: ["count", "limit", "maxJobs"],
+};
+
+const FILTER_RULES: OptionSetOf<JobFilter>["rules"] = {
+  state: {
+    kind: either(STATE, listOf(STATE, "a list of these")),
+    otherWords: ["states", "status"],
+  },
+  partition: { kind: PARTITION },
+  fromOffset: { kind: checkedLater("an offset"), otherWords: ["offset"] },
+  endOffset: { kind: checkedLater("an offset") },
+  code: { kind: aText, otherWords: ["error", "errorCode"] },
+  since: { kind: checkedLater("a time"), otherWords: ["sinceMs"] },
+  until: { kind: checkedLater("a time"), otherWords: ["untilMs"] },
+  signal: { kind: signal },
+};
+
+/** The rules of the options of `peek`. */
+export const PEEK_OPTIONS: OptionSetOf<PeekOptions> = {
+  owner: "peek",
+  code: "INVALID_REQUEST",
+  rules: {
+    ...FILTER_RULES,
+    max: MAX,
+    records: { kind: flag },
+    after: { kind: checkedLater("a job") },
+  },
+};
+
+const SELECTION_RULES: OptionSetOf<JobSelection>["rules"] = {
+  ...FILTER_RULES,
+  max: MAX,
+  dryRun: { kind: flag, otherWords: ["validateOnly", "isDryRun"] },
+};
+
+/** Checks a selection. An unknown field is refused, because without it more jobs would be hit. */
+export function takeSelection(owner: string, given: JobSelection, logger: Logger): JobSelection {
+  const set: OptionSet = { owner, code: "INVALID_REQUEST", rules: SELECTION_RULES };
+  const unknown = checkOptions(set, given).warnings.find(({ option }) => !(option in set.rules));
+  if (unknown === undefined) return takeOptions(set, given, logger);
+  const known = Object.keys(set.rules).join(", ");
+  throw invalid(`${owner}: there is no option "${unknown.option}"; it takes ${known}`);
+}
+
+/** A checked filter for the wire. */
+export function wireFilter(filter: JobFilter): Input<WireFilter> {
+  const { state, partition, fromOffset, endOffset, code } = filter;
+  const states = typeof state === "string" ? [state] : state;
+  if (states?.length === 0) throw invalid("state is an empty list: name a state, or leave it out");
+  return {
+    states,
+    partition,
+    fromOffset: fromOffset === undefined ? undefined : fromPublicOffset(fromOffset, "fromOffset"),
+    endOffset: endOffset === undefined ? undefined : fromPublicOffset(endOffset, "endOffset"),
+    code,
+    sinceMs: timeOf("since", filter.since),
+    untilMs: timeOf("until", filter.until),
+  };
+}
+
+/** A job's place for the wire. Throws INVALID_REQUEST. */
+export function wirePlace(place: JobPlace): WirePlace {
+  if (typeof place !== "object" || place === null || !PARTITION.accepts(place.partition)) {
+    throw invalid("name the job by { partition, offset }, as add returns it");
+  }
+  return { partition: place.partition, offset: fromPublicOffset(place.offset) };
+}
+
+function timeOf(name: string, time: Date | number | undefined): number | undefined {
+  if (time === undefined) return undefined;
+  const timeMs = Math.ceil(fromPublicTime(time));
+  if (Number.isSafeInteger(timeMs) && timeMs >= 0) return timeMs;
+  throw invalid(`${name} is ${String(time)}; it may be a Date, or milliseconds since 1970`);
+}
+
+function invalid(message: string): CodedError {
+  return new CodedError("INVALID_REQUEST", message);
+}

@@ -1,0 +1,111 @@
+import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { jobErrorOf } from "../../core/queue/job-error.ts";
+import type { Cluster } from "../cluster.ts";
+import type { HeldJob } from "./held-job.ts";
+import type { Job } from "./job.ts";
+import { JobSupply, type JobTaker, type SupplyOptions } from "./job-supply.ts";
+import { limitJob } from "./job-timeout.ts";
+import { CLOSE_TIMEOUT_MS } from "./worker.ts";
+
+/** A loop that holds so many jobs has probably forgotten to settle them. */
+const UNSETTLED_WARNED = 1_000;
+/** How often a loop that has ended looks whether its last jobs are settled. */
+const LINGER_MS = 50;
+
+/** Locks one job for each turn of a `for await` loop, and none ahead. */
+export class JobLoop implements JobTaker {
+  readonly supply: JobSupply;
+  readonly #cluster: Cluster;
+  readonly #queue: string;
+  readonly #timeoutMs: number | undefined;
+  /** Jobs that the loop has got; settled ones are removed now and then. */
+  #given: HeldJob[] = [];
+  #turn: Deferred<HeldJob | undefined> | undefined;
+  #isOver = false;
+  #failure: CodedError | undefined;
+
+  constructor(options: SupplyOptions, timeoutMs: number | undefined) {
+    this.#cluster = options.cluster;
+    this.#queue = options.queue.name;
+    this.#timeoutMs = timeoutMs;
+    this.supply = new JobSupply(options, this);
+    void this.supply.ended.then((error) => {
+      if (!this.#isOver) this.#failure = error;
+      this.#stop();
+    });
+  }
+
+  get freeCount(): number {
+    return this.#turn === undefined ? 0 : 1;
+  }
+
+  aheadCount(): number {
+    return 0;
+  }
+
+  onSurplus(): void {}
+
+  onJobs(): void {
+    if (this.#turn === undefined) return;
+    const job = this.supply.next(this.#cluster.environment.clock.monotonicMs());
+    if (job === undefined) return;
+    this.#turn.resolve(job);
+    this.#turn = undefined;
+  }
+
+  /** The next job; undefined after `close`. Rejects with ABORTED when the signal aborts. */
+  async next(signal: AbortSignal | undefined): Promise<Job<unknown, unknown> | undefined> {
+    let job: HeldJob | undefined;
+    if (!this.#isOver) {
+      this.#turn = deferred();
+      const { promise } = this.#turn;
+      this.onJobs();
+      this.supply.flushSoon();
+      job = await this.#cluster.scope.race(promise, signal);
+    }
+    if (this.#failure !== undefined) throw this.#failure;
+    if (job !== undefined) this.#keep(job);
+    return job?.record;
+  }
+
+  /**
+   * The loop has ended. Its jobs can be settled until their locks run out, because a `break` may
+   * come before `done`. They are not renewed, because a throw may have come instead.
+   */
+  async leave(): Promise<void> {
+    this.#stop();
+    this.supply.stopRenewing();
+    const { scope } = this.#cluster;
+    while (this.#given.some((job) => !job.isSettled && !job.lock.isLost)) {
+      await scope.waitFor(this.supply.ended, LINGER_MS);
+    }
+    // A release would let a job that makes the loop throw come again without end.
+    for (const job of this.#given)
+      job.settle({ action: "retry", failure: jobErrorOf(job.abortReason) });
+    await this.close();
+  }
+
+  /** Ends the loop, and gives back the jobs that have not been settled. */
+  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    this.#stop();
+    const reason = new CodedError("CLOSED", "the queue was closed");
+    return this.supply.close(reason, options.timeoutMs ?? CLOSE_TIMEOUT_MS);
+  }
+
+  #stop(): void {
+    this.#isOver = true;
+    this.supply.stop();
+    this.#turn?.resolve(undefined);
+    this.#turn = undefined;
+  }
+
+  #keep(job: HeldJob): void {
+    const { timers, logger } = this.#cluster.environment;
+    const timeoutMs = this.#timeoutMs;
+    if (timeoutMs !== undefined) limitJob(job, { timers, timeoutMs });
+    this.#given = this.#given.filter(({ isSettled }) => !isSettled);
+    if (this.#given.push(job) !== UNSETTLED_WARNED) return;
+    const text = `a loop holds ${UNSETTLED_WARNED} jobs: call done, retry, fail or release on each`;
+    logger.warn({ queue: this.#queue }, text);
+  }
+}

@@ -1,0 +1,284 @@
+import { CodedError, deferred, type Timer } from "@stratalog/base";
+import type { LockedJobs, QueueDescription } from "@stratalog/protocol";
+import type { ConsumerSerdes } from "../../core/consumed-record.ts";
+import { planAsks } from "../../core/queue/ask-plan.ts";
+import { HeldLock } from "../../core/queue/held-lock.ts";
+import { JobPile } from "../../core/queue/job-pile.ts";
+import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
+import type { Cluster } from "../cluster.ts";
+import { HeldJob, type Settler } from "./held-job.ts";
+import { LeaderLinks } from "./leader-links.ts";
+import { LockWatch, TICK_MS } from "./lock-watch.ts";
+import { loadCodecsOf, readJobs } from "./read-jobs.ts";
+import { ReportBox } from "./report-box.ts";
+
+/** Who runs the jobs of a supply. */
+export interface JobTaker {
+  /** Jobs that it could begin now. */
+  readonly freeCount: number;
+  /** Jobs to lock beyond those. */
+  aheadCount(nowMs: number, jobBytes: number): number;
+  /** `next` may have a job. */
+  onJobs(): void;
+  /** Jobs have waited too long, and were given back. */
+  onSurplus(): void;
+}
+
+/** Which jobs a supply locks, and in whose name. */
+export interface SupplyOptions {
+  readonly cluster: Cluster;
+  readonly queue: QueueDescription;
+  readonly serdes: ConsumerSerdes<unknown, unknown>;
+  readonly worker: string;
+  readonly lockMs: number | undefined;
+}
+
+/** A job that has not begun after this time goes back, because another worker may be idle. */
+const PILE_MS_MAX = 200;
+/** With so many unanswered outcomes a worker takes no more jobs. */
+const OUTCOMES_MAX = 50_000;
+/** Ticks between two searches for callers who have waited too long. */
+const GIVE_UP_TICKS = 10;
+
+/** Locks jobs for a worker, keeps their locks, and brings their outcomes to the brokers. */
+export class JobSupply implements Settler {
+  readonly locks: LockWatch;
+  readonly #options: SupplyOptions;
+  readonly #taker: JobTaker;
+  readonly #links: LeaderLinks;
+  readonly #reports: ReportBox;
+  readonly #pile = new JobPile<HeldJob>();
+  readonly #accepted = deferred<void>();
+  readonly #ended = deferred<CodedError | undefined>();
+  readonly #stopWatching: () => void;
+  /** "stopped": it locks no more jobs. "closing": it ends when nothing is on its way. */
+  #state: "running" | "stopped" | "closing" | "ended" = "running";
+  /** Jobs whose codec is being loaded. */
+  #unreadCount = 0;
+  /** Mean size of the jobs that came last. */
+  #jobBytes = 1;
+  #lastAskId = 0;
+  #isFlushDue = false;
+  #tickCount = 0;
+  #timer: Timer;
+
+  constructor(options: SupplyOptions, taker: JobTaker) {
+    const { cluster, queue, worker, lockMs } = options;
+    this.#options = options;
+    this.#taker = taker;
+    this.locks = new LockWatch(queue.name, cluster.environment.logger, this.#now());
+    const tooLate = "the broker has ended it";
+    this.#reports = new ReportBox({
+      onLockEnded: (lock) => this.locks.lose(lock, this.#now(), tooLate),
+      onRefused: ([job]) => this.#explainRefusal(job as HeldJob, tooLate),
+      onFailed: (link, partition, error) => this.#links.noteRefusal(link, partition, error),
+      onFailure: (error) => this.#end(error),
+    });
+    const open = { queue: queue.name, topic: queue.topic, queueId: queue.queueId, worker, lockMs };
+    this.#links = new LeaderLinks(cluster, open, {
+      onLayout: () => this.#accepted.resolve(),
+      onReceipt: (_link, receipt) => this.#reports.onReceipt(receipt),
+      onJobs: (jobs, askedMs) => this.#onJobs(jobs, askedMs),
+      onChange: () => this.#onChange(),
+      onEnd: (ended) => this.#reports.takeBack((link) => link === ended),
+      onNewLeader: (partition) => this.#onNewLeader(partition),
+      onFailure: (error) => this.#end(error),
+    });
+    this.#timer = cluster.environment.timers.after(TICK_MS, () => this.#tick());
+    this.#stopWatching = cluster.scope.onClose(() => this.#end(cluster.scope.closedError()));
+    this.#links.connect();
+  }
+
+  /** Resolves when a broker has accepted the worker, or at the end. */
+  get accepted(): Promise<void> {
+    return this.#accepted.promise;
+  }
+
+  /** Resolves at the end, with the error unless `close` was the reason. */
+  get ended(): Promise<CodedError | undefined> {
+    return this.#ended.promise;
+  }
+
+  get hasEnded(): boolean {
+    return this.#state === "ended";
+  }
+
+  /** The next job to begin. */
+  next(nowMs: number): HeldJob | undefined {
+    for (let job = this.#pile.take(); job !== undefined; job = this.#pile.take()) {
+      if (job.isSettled || !this.locks.check(job.lock, nowMs)) continue;
+      job.isStarted = true;
+      return job;
+    }
+    return undefined;
+  }
+
+  send(job: HeldJob): void {
+    if (this.#state === "ended") return;
+    if (job.answer !== undefined) job.settledMs = this.#now();
+    this.#reports.add(job);
+    this.flushSoon();
+  }
+
+  /** Sends outcomes and asks at the end of this turn, so that each broker gets one message. */
+  flushSoon(): void {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    this.#options.cluster.environment.timers.endOfTurn(() => this.#flush());
+  }
+
+  /** Locks no more jobs, and gives back those that have not begun. */
+  stop(): void {
+    if (this.#state !== "running") return;
+    this.#state = "stopped";
+    for (const job of this.locks.jobs()) if (!job.isStarted) job.settle(JOB_RELEASED);
+    this.flushSoon();
+  }
+
+  /** Lets the locks run out. */
+  stopRenewing(): void {
+    this.locks.stopRenewing();
+    for (const link of this.#links.all) link.stopRenewing();
+  }
+
+  /** Gives back all jobs, and waits up to `timeoutMs` for the brokers to answer. */
+  async close(reason: CodedError, timeoutMs: number): Promise<void> {
+    const { cluster, queue } = this.#options;
+    this.stop();
+    if (this.#state === "stopped") this.#state = "closing";
+    for (const job of this.locks.jobs()) job.takeAway(JOB_RELEASED, reason);
+    this.flushSoon();
+    await cluster.scope.waitFor(this.ended, timeoutMs);
+    const count = this.#reports.outcomeCount;
+    if (this.#state !== "ended" && count > 0) {
+      const text = `no broker has confirmed the outcome of ${count} jobs: they may run again`;
+      cluster.environment.logger.warn({ queue: queue.name, count }, text);
+    }
+    this.#end(undefined);
+  }
+
+  #onJobs(locked: LockedJobs, askedMs: number): void {
+    const arrival = { settler: this, nowMs: this.#now() };
+    // A test cluster's clock may have jumped while the ask waited.
+    const lock = new HeldLock<HeldJob>(locked, Math.min(askedMs + locked.waitedMs, arrival.nowMs));
+    const jobs: HeldJob[] = [];
+    for (const range of locked.ranges.toSorted((a, b) => a.offset - b.offset)) {
+      for (let offset = range.offset; offset < range.offset + range.count; offset++) {
+        jobs.push(new HeldJob(lock, range, offset, arrival));
+      }
+    }
+    this.locks.add(lock);
+    if (this.#state !== "running") {
+      for (const job of jobs) job.settle(JOB_RELEASED);
+      return;
+    }
+    const loading = loadCodecsOf(locked.batches);
+    if (loading === undefined) this.#read(jobs, locked);
+    else void this.#readAfter(loading, jobs, locked);
+  }
+
+  async #readAfter(loading: Promise<unknown>, jobs: HeldJob[], locked: LockedJobs): Promise<void> {
+    this.#unreadCount += jobs.length;
+    // Without the codec, reading fails and says why.
+    await loading.catch(() => {});
+    this.#unreadCount -= jobs.length;
+    this.#read(jobs, locked);
+    this.#onChange();
+  }
+
+  #read(jobs: readonly HeldJob[], { partition, batches }: LockedJobs): void {
+    const { queue, serdes } = this.#options;
+    const message = readJobs(jobs, batches, { topic: queue.topic, partition, serdes });
+    const unreadable: Outcome = { action: "retry", failure: { code: "UNREADABLE", message } };
+    this.#jobBytes = batches.reduce((sum, batch) => sum + batch.length, 1) / jobs.length;
+    for (const job of jobs) {
+      if (job.record === undefined) job.settle(unreadable);
+      else this.#pile.add(job);
+    }
+  }
+
+  #onChange(): void {
+    this.flushSoon();
+    if (this.#pile.size > 0) this.#taker.onJobs();
+  }
+
+  #onNewLeader(partition: number): void {
+    const leader = this.#links.linkOf(partition);
+    this.#reports.takeBack((link, reported) => reported === partition && link !== leader);
+    this.flushSoon();
+  }
+
+  #explainRefusal(job: HeldJob, why: string): CodedError {
+    if (job.abortReason?.code === "LOCK_LOST") return job.abortReason;
+    return this.locks.explain(job, this.#now(), why);
+  }
+
+  #flush(): void {
+    this.#isFlushDue = false;
+    if (this.#state === "ended") return;
+    const nowMs = this.#now();
+    const links = this.#links;
+    this.#reports.send((partition) => links.linkOf(partition), nowMs);
+    this.#ask(nowMs);
+    let isIdle = this.#reports.outcomeCount === 0;
+    for (const link of links.all) {
+      link.flush();
+      isIdle &&= link.openCount === 0;
+    }
+    if (isIdle && this.#state === "closing") this.#end(undefined);
+  }
+
+  #ask(nowMs: number): void {
+    const { serving, all } = this.#links;
+    const isTaking = this.#state === "running" && this.#reports.outcomeCount < OUTCOMES_MAX;
+    const slack = isTaking ? this.#taker.aheadCount(nowMs, this.#jobBytes) : 0;
+    let room = isTaking ? this.#taker.freeCount + slack - this.#pile.size - this.#unreadCount : 0;
+    for (const link of all) {
+      if (serving.includes(link)) continue;
+      room -= link.askedCount;
+      if (link.isWaiting) link.recall();
+    }
+    const { recalls, asks } = planAsks(serving, { room, slack });
+    for (const link of recalls) link.recall();
+    for (const { source, maxJobs, waits } of asks) {
+      this.#lastAskId = (this.#lastAskId + 1) >>> 0;
+      source.ask(this.#lastAskId, { maxJobs, waits, askedMs: nowMs });
+    }
+  }
+
+  #tick(): void {
+    const { environment, options } = this.#options.cluster;
+    this.#timer = environment.timers.after(TICK_MS, () => this.#tick());
+    const nowMs = this.#now();
+    for (const lock of this.locks.tick(nowMs)) this.#reports.renew(lock);
+    const surplus = this.#pile.takeOlder(nowMs - PILE_MS_MAX);
+    for (const job of surplus) job.settle(JOB_RELEASED);
+    if (surplus.length > 0) this.#taker.onSurplus();
+    this.#reports.tick();
+    if (++this.#tickCount % GIVE_UP_TICKS === 0) {
+      const message =
+        "no leader has confirmed the job's outcome in time; the worker goes on trying";
+      const timedOut = (): CodedError => new CodedError("REQUEST_TIMED_OUT", message);
+      this.#reports.giveUp(nowMs - options.requestTimeoutMs, timedOut);
+    }
+    this.#links.tick(TICK_MS, nowMs);
+    this.flushSoon();
+  }
+
+  #end(error: CodedError | undefined): void {
+    if (this.#state === "ended") return;
+    this.#state = "ended";
+    const reason = error ?? new CodedError("CLOSED", "the worker was closed");
+    this.#timer.cancel();
+    this.#stopWatching();
+    this.#links.close();
+    for (const job of this.locks.jobs()) job.takeAway(JOB_RELEASED, reason);
+    this.#reports.giveUp(Number.POSITIVE_INFINITY, () => reason);
+    this.#ended.resolve(error);
+    this.#accepted.resolve();
+  }
+
+  #now(): number {
+    return this.#options.cluster.environment.clock.monotonicMs();
+  }
+}

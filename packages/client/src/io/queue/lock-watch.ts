@@ -1,0 +1,101 @@
+import { CodedError, type Logger } from "@stratalog/base";
+import type { HeldLock } from "../../core/queue/held-lock.ts";
+import { JOB_RELEASED } from "../../core/queue/settlement.ts";
+import type { HeldJob } from "./held-job.ts";
+
+type Lock = HeldLock<HeldJob>;
+
+/** How often a worker looks at its locks, links and waiting jobs. */
+export const TICK_MS = 100;
+/** Many locks end for one reason, which is logged once in this time. */
+const WARNING_PAUSE_MS = 1_000;
+
+/** A worker's locks: finds those to renew, and tells the application of those that have ended. */
+export class LockWatch {
+  readonly #queue: string;
+  readonly #logger: Logger;
+  readonly #locks = new Set<Lock>();
+  #isRenewing = true;
+  #tickedMs: number;
+  /** The last time that the event loop stood still for longer than a tick. */
+  #block = { endMs: Number.NEGATIVE_INFINITY, durationMs: 0 };
+  #warnedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(queue: string, logger: Logger, nowMs: number) {
+    this.#queue = queue;
+    this.#logger = logger;
+    this.#tickedMs = nowMs;
+  }
+
+  add(lock: Lock): void {
+    this.#locks.add(lock);
+  }
+
+  /** Lets the locks run out. */
+  stopRenewing(): void {
+    this.#isRenewing = false;
+  }
+
+  /** The jobs that have not been settled. */
+  jobs(): HeldJob[] {
+    return [...this.#locks].flatMap((lock) => [...lock.jobs]);
+  }
+
+  /** Returns the locks that are due for a renewal. */
+  tick(nowMs: number): Lock[] {
+    this.#noteBlock(nowMs);
+    this.#tickedMs = nowMs;
+    const due: Lock[] = [];
+    for (const lock of this.#locks) {
+      if (lock.jobs.size === 0) this.#locks.delete(lock);
+      else if (this.check(lock, nowMs) && lock.needsRenewal(nowMs)) due.push(lock);
+    }
+    return this.#isRenewing ? due : [];
+  }
+
+  /** Whether a lock holds. One that has run out is lost from now on. */
+  check(lock: Lock, nowMs: number): boolean {
+    if (lock.isValid(nowMs)) return true;
+    const why = this.#isRenewing
+      ? "no leader has answered its renewal in time"
+      : "its loop has ended, and it was not settled";
+    this.lose(lock, nowMs, why);
+    return false;
+  }
+
+  /** Aborts the signals of a lock's running jobs, and gives the others back. */
+  lose(lock: Lock, nowMs: number, why: string): void {
+    if (lock.isLost || lock.jobs.size === 0) return;
+    lock.isLost = true;
+    const error = this.explain([...lock.jobs][0] as HeldJob, nowMs, why);
+    for (const job of lock.jobs) {
+      if (job.isStarted) job.abort(error);
+      else job.settle(JOB_RELEASED);
+    }
+  }
+
+  /** Logs that a job's lock has ended, and returns that as an error. */
+  explain({ lock, offset }: HeldJob, nowMs: number, why: string): CodedError {
+    this.#noteBlock(nowMs);
+    const { partition, lockMs } = lock;
+    const blockedMs = Math.round(this.#block.durationMs);
+    const wasBlocked = blockedMs > lockMs / 2 && nowMs - this.#block.endMs < lockMs;
+    const reason = wasBlocked
+      ? `the event loop was blocked for ${blockedMs} ms; raise lockMs, or use a worker thread`
+      : why;
+    const queue = this.#queue;
+    const details = { queue, partition, offset, lockMs, ...(wasBlocked ? { blockedMs } : {}) };
+    const job = `job ${partition}/${offset} of queue ${queue}`;
+    const message = `${job} has lost its lock of ${lockMs} ms: ${reason}`;
+    if (nowMs - this.#warnedMs >= WARNING_PAUSE_MS) {
+      this.#warnedMs = nowMs;
+      this.#logger.warn(details, message);
+    }
+    return new CodedError("LOCK_LOST", message, { details });
+  }
+
+  #noteBlock(nowMs: number): void {
+    const durationMs = nowMs - this.#tickedMs;
+    if (durationMs > 2 * TICK_MS) this.#block = { endMs: nowMs, durationMs };
+  }
+}

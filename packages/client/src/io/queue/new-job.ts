@@ -1,0 +1,82 @@
+import { CodedError, type Logger, machineClock } from "@stratalog/base";
+import { checkOptions, type OptionSetOf } from "../../core/options/option-check.ts";
+import { checkedLater } from "../../core/options/option-kind.ts";
+import { checkTimingHeader, type JobTiming, timingHeaders } from "./job-timing.ts";
+import { headerList, type ProducerRecord } from "../producer/producer-record.ts";
+import { takeOptions } from "../take-options.ts";
+
+/** A job to add: a record, and when it runs. */
+export interface NewJob<Key = unknown, Value = unknown>
+  extends Omit<ProducerRecord<Key, Value>, "topic">,
+    JobTiming {}
+
+/** The producer checks these values. */
+const ANY = { kind: checkedLater("anything") };
+
+const TIMING_FIELDS: OptionSetOf<JobTiming> = {
+  owner: "jobHeaders",
+  code: "INVALID_REQUEST",
+  rules: {
+    delayMs: { ...ANY, otherWords: ["delay", "delaySeconds"] },
+    at: { ...ANY, otherWords: ["runAt", "deliverAt", "startAfter"] },
+    priority: ANY,
+  },
+};
+
+const JOB_FIELDS: OptionSetOf<NewJob> = {
+  owner: "a job",
+  code: "INVALID_REQUEST",
+  rules: {
+    key: ANY,
+    value: { ...ANY, otherWords: ["payload", "data", "body"] },
+    headers: ANY,
+    timestamp: ANY,
+    partition: ANY,
+    ...TIMING_FIELDS.rules,
+  },
+  elsewhere: {
+    attempts: "it is a setting of the queue",
+    backoff: "it is a setting of the queue",
+    topic: "a job goes to the topic of its queue",
+  },
+};
+
+/**
+ * The headers that delay a record of any producer, or give it a priority, in the queues of its
+ * topic. `delayMs` counts from `nowMs`. Throws INVALID_REQUEST for what cannot be read.
+ */
+export function jobHeaders(
+  timing: JobTiming,
+  nowMs: number = machineClock.wallMs(),
+): Record<string, string> {
+  return timingHeaders(checkOptions(TIMING_FIELDS, timing).options, nowMs);
+}
+
+/** The record of a job, without a topic yet. Throws INVALID_REQUEST. */
+export function recordOf<Key, Value>(
+  job: NewJob<Key, Value>,
+  nowMs: number,
+  logger: Logger,
+): Omit<ProducerRecord<Key, Value>, "topic"> {
+  // The whole check costs more than sending, so it runs only for a job with a strange field.
+  if (!hasKnownFields(job)) takeOptions(JOB_FIELDS, job, logger);
+  if (job.value === undefined) {
+    throw new CodedError("INVALID_REQUEST", "a job has no value: write add({ value })");
+  }
+  if (job.headers === undefined && !("delayMs" in job || "at" in job || "priority" in job)) {
+    return job;
+  }
+  const { delayMs, at, priority, ...record } = job;
+  const own = job.headers ? headerList(job.headers) : [];
+  for (const { key, value } of own) checkTimingHeader(key, value);
+  const timing = timingHeaders({ delayMs, at, priority }, nowMs);
+  // A job that is added again from a record has that record's headers.
+  const kept = own.filter(({ key }) => !Object.hasOwn(timing, key));
+  return { ...record, headers: [...kept, ...headerList(timing)] };
+}
+
+function hasKnownFields(job: object): boolean {
+  if (typeof job !== "object" || job === null) return false;
+  for (const name in job) if (!(name in JOB_FIELDS.rules)) return false;
+  return true;
+}

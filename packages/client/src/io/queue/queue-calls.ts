@@ -1,0 +1,95 @@
+import { CodedError } from "@stratalog/base";
+import {
+  fromWireError,
+  type JobCounts,
+  type QueueDescription as WireQueue,
+  type QueueFailure,
+} from "@stratalog/protocol";
+import { isUnknownMethod } from "../../core/access-errors.ts";
+import { LEADER_BACKOFF } from "../../core/backoff.ts";
+import type { MethodRequest, MethodResponse, UnaryName } from "../../ports/transport.ts";
+import type { Cluster } from "../cluster.ts";
+import { retryUntil } from "../retry-until.ts";
+import type { QueueCounts, QueueName } from "./queue-types.ts";
+
+type Method = UnaryName<"QueueService">;
+
+const READS: readonly Method[] = ["listQueues", "describeQueue", "peekJobs"];
+/** Brokers hear of a new queue with a delay. */
+const UNKNOWN_QUEUE_MS = 500;
+/** A broker asks the leaders, and waits for a partition that is between two of them. */
+const READ_TIMEOUT_MS = 5_000;
+
+/** Calls any broker about a queue. */
+export async function callQueue<M extends Method>(
+  cluster: Cluster,
+  method: M,
+  request: MethodRequest<"QueueService", M>,
+  signal: AbortSignal | undefined,
+): Promise<MethodResponse<"QueueService", M>> {
+  const effect = READS.includes(method) ? "read" : "change";
+  const call = { service: "QueueService", method, request, effect, signal } as const;
+  const limits = { backoff: LEADER_BACKOFF, leftMs: cluster.timeLeft(UNKNOWN_QUEUE_MS), signal };
+  return await retryUntil(cluster, limits, async () => {
+    try {
+      const value = await cluster.callAny({ ...call, attemptTimeoutMs: READ_TIMEOUT_MS });
+      return { ok: true, value };
+    } catch (thrown) {
+      const error = CodedError.from(thrown);
+      if (error.code === "QUEUE_NOT_FOUND") return { ok: false, error };
+      if (!isUnknownMethod(error)) throw error;
+      const message =
+        "this broker has no queues, which need feature level 3: upgrade every broker, then run " +
+        "`strata cluster upgrade finish`";
+      throw new CodedError(error.code, message, { cause: error });
+    }
+  });
+}
+
+/** Repeats a read until every partition has answered, for at most the client's request timeout. */
+export async function readAllPartitions<
+  Answer extends { readonly failures: readonly QueueFailure[] },
+>(cluster: Cluster, signal: AbortSignal | undefined, read: () => Promise<Answer>): Promise<Answer> {
+  const limits = { backoff: LEADER_BACKOFF, leftMs: cluster.timeLeft(), signal };
+  return await retryUntil(cluster, limits, async () => {
+    const value = await read();
+    if (value.failures[0] === undefined) return { ok: true, value };
+    const error = errorOf(value.failures[0]);
+    if (!error.retriable) throw error;
+    return { ok: false, error };
+  });
+}
+
+/** A queue's settings, without a call to its leaders. */
+export async function findQueue(
+  cluster: Cluster,
+  name: QueueName,
+  signal?: AbortSignal,
+): Promise<WireQueue> {
+  const request = { ...nameFields(name), settingsOnly: true };
+  return requiredPart((await callQueue(cluster, "describeQueue", request, signal)).queue);
+}
+
+/** The fields that name a queue in a request. */
+export function nameFields(name: QueueName): { queue: string; topic: string | undefined } {
+  const { name: queue, topic } = typeof name === "object" && name !== null ? name : { name };
+  if (typeof queue === "string" && queue !== "") return { queue, topic };
+  throw new CodedError("INVALID_REQUEST", "give the name of a queue, or { name, topic }");
+}
+
+/** A part of an answer that brokers always send. */
+export function requiredPart<Part>(part: Part | null): Part {
+  if (part !== null) return part;
+  throw new CodedError("INTERNAL", "a broker's answer about a queue is incomplete");
+}
+
+/** Why a partition has not answered. */
+export function errorOf({ error }: QueueFailure): CodedError {
+  return fromWireError(requiredPart(error));
+}
+
+/** Counts as a plain object. */
+export function countsOf(counts: JobCounts | null): QueueCounts {
+  const { waiting, delayed, locked, retrying, dead, oldestMs } = requiredPart(counts);
+  return { waiting, delayed, locked, retrying, dead, oldestMs };
+}

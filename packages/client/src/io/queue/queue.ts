@@ -1,0 +1,212 @@
+import { CodedError } from "@stratalog/base";
+import type { ConsumerSerdes } from "../../core/consumed-record.ts";
+import type { AdminCallOptions } from "../admin/admin-types.ts";
+import type { Cluster } from "../cluster.ts";
+import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
+import type { WaitOptions } from "../producer/producer-requests.ts";
+import type { SendResult } from "../producer/send-waiter.ts";
+import { Scope } from "../scope.ts";
+import { takeOptions } from "../take-options.ts";
+import { warnOnce } from "../warn-once.ts";
+import { HandlerSlots } from "./handler-slots.ts";
+import type { Job } from "./job.ts";
+import { JobLoop } from "./job-loop.ts";
+import { JobSender } from "./job-sender.ts";
+import type { SupplyOptions } from "./job-supply.ts";
+import { type NewJob, recordOf } from "./new-job.ts";
+import { QueueAdmin } from "./queue-admin.ts";
+import { findQueue } from "./queue-calls.ts";
+import { QueueJobs } from "./queue-jobs.ts";
+import type { QueueOptions } from "./queue-options.ts";
+import {
+  JOBS_OPTIONS,
+  type JobHandler,
+  type JobsOptions,
+  WORK_OPTIONS,
+  type WorkOptions,
+} from "./work-options.ts";
+import { CLOSE_TIMEOUT_MS, Worker } from "./worker.ts";
+
+/** Without a serde, jobs are read as bytes, and anything can be written. */
+type Written<Read> = [Read] extends [Uint8Array] ? unknown : Read;
+
+const DRAIN_TIMEOUT_MS = 1_000;
+/** `work` waits this long for a leader to accept the worker, which then goes on trying. */
+const ACCEPT_MS = 2_000;
+/** A name has at most 128 bytes. */
+const CLIENT_ID_CHARACTERS = 40;
+
+/** Adds jobs to a queue, works on them, and looks at them. Made by `Stratalog.queue`. */
+export class Queue<Key = Uint8Array, Value = Uint8Array>
+  extends QueueJobs<Key, Value>
+  implements AsyncIterable<Job<Key, Value>>, AsyncDisposable
+{
+  /** Name of the queue. */
+  readonly name: string;
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #address: { readonly name: string; readonly topic: string | undefined };
+  readonly #serdes: ConsumerSerdes<Key, Value>;
+  readonly #sender: JobSender<unknown, unknown>;
+  readonly #takers = new Set<Worker | JobLoop>();
+  /** `work` has resolved in this turn. */
+  #hasNewWorker = false;
+  #closing: Promise<void> | undefined;
+
+  /** @internal */
+  constructor(cluster: Cluster, options: QueueOptions<Key, Value>) {
+    const { name, topic, key, value } = options;
+    super(cluster, { name, topic }, { key, value });
+    const { timers, logger } = cluster.environment;
+    const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, logger);
+    this.name = name;
+    this.#cluster = cluster;
+    this.#address = { name, topic };
+    this.#serdes = { key, value };
+    // `add` has the types of the serdes.
+    const sending = { key, value, ...producer } as ProducerOptions;
+    this.#sender = new JobSender(cluster, this.#address, sending);
+    this.#scope = new Scope("queue", timers, cluster.scope);
+  }
+
+  /** Resolves when the queue is closed, for whatever reason. */
+  get closed(): Promise<void> {
+    return this.#sender.producer.closed;
+  }
+
+  /** Adds a job and waits until it is stored. The result names it, for `cancel`. */
+  add(job: NewJob<Written<Key>, Written<Value>>, options: WaitOptions = {}): Promise<SendResult> {
+    try {
+      this.#scope.check();
+      const { clock, logger } = this.#cluster.environment;
+      const record = recordOf(job, clock.wallMs(), logger);
+      const sender = this.#sender;
+      return sender.withTopic(
+        (topic) => sender.producer.send({ topic, ...record }, options),
+        options.signal,
+      );
+    } catch (error) {
+      return Promise.reject(CodedError.from(error));
+    }
+  }
+
+  /** Adds jobs and waits until all are stored. None is sent when the timing of one is refused. */
+  async addBatch(
+    jobs: readonly NewJob<Written<Key>, Written<Value>>[],
+    options: WaitOptions = {},
+  ): Promise<readonly SendResult[]> {
+    this.#scope.check();
+    if (!Array.isArray(jobs)) throw new CodedError("INVALID_REQUEST", "give a list of jobs");
+    const { clock, logger } = this.#cluster.environment;
+    const nowMs = clock.wallMs();
+    const records = jobs.map((job: NewJob) => recordOf(job, nowMs, logger));
+    const sender = this.#sender;
+    return await sender.withTopic(
+      (topic) => sender.producer.sendBatch({ topic, records }, options),
+      options.signal,
+    );
+  }
+
+  /**
+   * Starts a worker, which calls a handler for each job until it or the queue is closed. Unlike
+   * `consumer.run`, this resolves as soon as the worker runs; `worker.finished` waits for its end.
+   */
+  async work(options: WorkOptions<Key, Value>): Promise<Worker> {
+    const cluster = this.#cluster;
+    const { logger, timers } = cluster.environment;
+    const taken = takeOptions(WORK_OPTIONS, options, logger);
+    const { concurrency = 1, timeoutMs, drainTimeoutMs = DRAIN_TIMEOUT_MS, signal } = taken;
+    // The supply reads the jobs with this queue's serdes.
+    const handler = taken.handler as JobHandler<unknown, unknown>;
+    const supply = await this.#supplyOptions(taken);
+    this.#scope.check(signal);
+    if (this.#closing !== undefined) throw this.#scope.closedError();
+    const slots = new HandlerSlots(supply, { handler, concurrency, timeoutMs });
+    const worker = new Worker(cluster, slots, { drainTimeoutMs, signal });
+    this.#keep(worker, slots.supply.ended);
+    await cluster.scope.waitFor(slots.supply.accepted, ACCEPT_MS);
+    if (slots.supply.hasEnded) await worker.finished;
+    worker.finished.catch((error: CodedError) => {
+      const fields = { queue: this.name, code: error.code };
+      logger.error(fields, `a worker of queue ${this.name} has stopped: ${error.message}`);
+    });
+    this.#hasNewWorker = true;
+    timers.endOfTurn(() => (this.#hasNewWorker = false));
+    return worker;
+  }
+
+  /**
+   * Locks one job for each turn of a loop, which settles it by hand, in that turn or later. Locks
+   * are renewed while the loop lasts. It ends when the queue is closed.
+   */
+  async *jobs(options: JobsOptions = {}): AsyncGenerator<Job<Key, Value>, void, void> {
+    const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
+    const { signal } = taken;
+    const supply = await this.#supplyOptions(taken);
+    if (this.#closing !== undefined) return;
+    const loop = new JobLoop(supply, taken.timeoutMs);
+    this.#keep(loop, loop.supply.ended);
+    try {
+      for (let job = await loop.next(signal); job !== undefined; job = await loop.next(signal)) {
+        yield job as Job<Key, Value>;
+      }
+    } finally {
+      void loop.leave();
+    }
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value>, void, void> {
+    return this.jobs();
+  }
+
+  /** Lets the queue hand out nothing, to any worker. */
+  async pause(options: AdminCallOptions = {}): Promise<void> {
+    await new QueueAdmin(this.#cluster).pauseQueue(this.#address, options);
+  }
+
+  /** Lets the queue hand out jobs again. */
+  async resume(options: AdminCallOptions = {}): Promise<void> {
+    await new QueueAdmin(this.#cluster).resumeQueue(this.#address, options);
+  }
+
+  /** Closes this object's workers and loops, and waits until its added jobs are stored. */
+  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    this.#closing ??= this.#close(options);
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    if (this.#hasNewWorker && this.#closing === undefined) {
+      const text =
+        "a queue is disposed of right after work(), which resolves when the worker has started: " +
+        "await worker.finished to keep it running";
+      warnOnce(this.#cluster.environment.logger, { queue: this.name }, text);
+    }
+    return this.close();
+  }
+
+  async #close(options: { readonly timeoutMs?: number }): Promise<void> {
+    const leftMs = this.#cluster.timeLeft(options.timeoutMs);
+    // Handlers that are finishing may still add jobs, so the producer closes last.
+    await Promise.all([...this.#takers].map((taker) => taker.close(options)));
+    this.#scope.close();
+    await this.#sender.close(options.timeoutMs === undefined ? CLOSE_TIMEOUT_MS : leftMs());
+  }
+
+  async #supplyOptions({ name, lockMs, signal }: JobsOptions): Promise<SupplyOptions> {
+    const cluster = this.#cluster;
+    this.#scope.check(signal);
+    const queue = await findQueue(cluster, this.#address, signal);
+    // The cache may know an earlier topic of that name.
+    await cluster.refresh([queue.topic], signal);
+    await cluster.topic(queue.topic, signal);
+    const suffix = Math.floor(cluster.environment.random.fraction() * 36 ** 6).toString(36);
+    const worker = name ?? `${cluster.options.clientId.slice(0, CLIENT_ID_CHARACTERS)}-${suffix}`;
+    return { cluster, queue, serdes: this.#serdes, worker, lockMs };
+  }
+
+  #keep(taker: Worker | JobLoop, ended: Promise<unknown>): void {
+    this.#takers.add(taker);
+    void ended.then(() => this.#takers.delete(taker));
+  }
+}

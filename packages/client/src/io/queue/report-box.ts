@@ -1,0 +1,156 @@
+import type { CodedError } from "@stratalog/base";
+import { fromWireError, type WorkReceipt } from "@stratalog/protocol";
+import { isAccessError } from "../../core/access-errors.ts";
+import type { HeldLock } from "../../core/queue/held-lock.ts";
+import { lostOf, runsOf, settlementOf } from "../../core/queue/settlement.ts";
+import type { HeldJob } from "./held-job.ts";
+import type { WorkLink } from "./work-link.ts";
+
+type Lock = HeldLock<HeldJob>;
+
+/** Gets what the receipts say. */
+export interface ReportListener {
+  onLockEnded(lock: Lock): void;
+  /** Outcomes that came too late. Returns the error for those who wait for them. */
+  onRefused(jobs: ReadonlySet<HeldJob>): CodedError;
+  /** The report will be sent again. */
+  onFailed(link: WorkLink, partition: number, error: CodedError): void;
+  /** No retry helps. */
+  onFailure(error: CodedError): void;
+}
+
+/** What waits to be sent for one partition. */
+interface Unsent {
+  readonly jobs: HeldJob[];
+  readonly locks: Lock[];
+  /** The link that has just failed to serve the partition; it is tried again at the next tick. */
+  failedAt?: WorkLink | undefined;
+}
+
+interface Report {
+  readonly link: WorkLink;
+  readonly partition: number;
+  readonly runs: readonly (readonly HeldJob[])[];
+  readonly locks: readonly Lock[];
+  readonly sentMs: number;
+}
+
+const ITEMS_MAX = 5_000;
+/** Unanswered reports; brokers take twice as many. */
+const REPORTS_MAX = 5_000;
+
+/** Sends outcomes and renewals to the partitions' leaders, again and again until one answers. */
+export class ReportBox {
+  /** Outcomes that no broker has answered. */
+  outcomeCount = 0;
+  readonly #listener: ReportListener;
+  readonly #unsent = new Map<number, Unsent>();
+  readonly #sent = new Map<number, Report>();
+  #lastId = 0;
+
+  constructor(listener: ReportListener) {
+    this.#listener = listener;
+  }
+
+  add(job: HeldJob): void {
+    this.outcomeCount++;
+    this.#unsentOf(job.lock.partition).jobs.push(job);
+  }
+
+  renew(lock: Lock): void {
+    lock.isRenewing = true;
+    this.#unsentOf(lock.partition).locks.push(lock);
+  }
+
+  /** Hands what waits to the links of its leaders. */
+  send(linkOf: (partition: number) => WorkLink | undefined, nowMs: number): void {
+    for (const [partition, unsent] of this.#unsent) {
+      const link = linkOf(partition);
+      if (link === undefined || link === unsent.failedAt) continue;
+      if (this.#sent.size >= REPORTS_MAX) return;
+      const runs = runsOf(unsent.jobs.splice(0, ITEMS_MAX));
+      const locks = unsent.locks.splice(0, ITEMS_MAX);
+      if (unsent.jobs.length + unsent.locks.length === 0) this.#unsent.delete(partition);
+      const id = (this.#lastId = (this.#lastId + 1) >>> 0);
+      this.#sent.set(id, { link, partition, runs, locks, sentMs: nowMs });
+      const renewTokens = locks.map((lock) => lock.token);
+      link.report({ id, partition, settlements: runs.map(settlementOf), renewTokens });
+    }
+  }
+
+  onReceipt({ id, refused, endedTokens, error }: WorkReceipt): void {
+    const report = this.#sent.get(id);
+    if (report === undefined) return;
+    this.#sent.delete(id);
+    if (error !== null) {
+      this.#onError(report, fromWireError(error));
+      return;
+    }
+    const lost = lostOf(report.runs, refused);
+    const refusal = lost.size === 0 ? undefined : this.#listener.onRefused(lost);
+    for (const run of report.runs) {
+      this.outcomeCount -= run.length;
+      for (const job of run) {
+        if (refusal !== undefined && lost.has(job)) job.answer?.reject(refusal);
+        else job.answer?.resolve();
+      }
+    }
+    const ended = new Set(endedTokens);
+    for (const lock of report.locks) {
+      if (ended.has(lock.token)) this.#listener.onLockEnded(lock);
+      else lock.noteRenewed(report.sentMs);
+    }
+  }
+
+  /** Stops waiting for the answers to some reports, and sends them again. */
+  takeBack(isMeant: (link: WorkLink, partition: number) => boolean): void {
+    for (const [id, report] of this.#sent) {
+      if (!isMeant(report.link, report.partition)) continue;
+      this.#sent.delete(id);
+      this.#putBack(report, true);
+    }
+  }
+
+  /** Lets failed reports be sent again. */
+  tick(): void {
+    for (const unsent of this.#unsent.values()) unsent.failedAt = undefined;
+  }
+
+  /** Tells those who wait for an outcome from before `beforeMs` that it is unknown. */
+  giveUp(beforeMs: number, reason: () => CodedError): void {
+    const unsent = [...this.#unsent.values()].map(({ jobs }) => jobs);
+    for (const jobs of [...unsent, ...[...this.#sent.values()].flatMap(({ runs }) => runs)]) {
+      for (const job of jobs) {
+        if (job.answer === undefined || job.settledMs >= beforeMs) continue;
+        job.answer.reject(reason().withOutcomeUnknown());
+        job.answer = undefined;
+      }
+    }
+  }
+
+  #onError(report: Report, error: CodedError): void {
+    this.#putBack(report, error.outcomeUnknown).failedAt = report.link;
+    const isFinal = ["QUEUE_NOT_FOUND", "INVALID_REQUEST"].includes(error.code);
+    if (isFinal || isAccessError(error)) this.#listener.onFailure(error);
+    else this.#listener.onFailed(report.link, report.partition, error);
+  }
+
+  #putBack({ partition, runs, locks }: Report, mayHaveCounted: boolean): Unsent {
+    const unsent = this.#unsentOf(partition);
+    for (const job of runs.flat()) {
+      job.isRepeated ||= mayHaveCounted;
+      unsent.jobs.push(job);
+    }
+    unsent.locks.push(...locks);
+    return unsent;
+  }
+
+  #unsentOf(partition: number): Unsent {
+    let unsent = this.#unsent.get(partition);
+    if (unsent === undefined) {
+      unsent = { jobs: [], locks: [] };
+      this.#unsent.set(partition, unsent);
+    }
+    return unsent;
+  }
+}
