@@ -25,7 +25,7 @@ export class BrokerRun {
   constructor(real: Environment, disk: TestDisk, time: Time) {
     this.#disk = disk;
     const timers = new StoppableTimers(time.timers);
-    const steadyTimers = new StoppableTimers(machineTime.timers);
+    const steadyTimers = new StoppableTimers(machineTime.timers, time.timers);
     this.#timers = [timers, steadyTimers];
     this.environment = {
       ...real,
@@ -83,11 +83,14 @@ export class BrokerRun {
 /** Timers that can all be stopped: no task runs after `stop`. */
 class StoppableTimers implements Timers {
   readonly #real: Timers;
+  readonly #movable: Timers;
   readonly #set = new Set<Timer>();
   #isStopped = false;
 
-  constructor(real: Timers) {
+  /** `movable` are the timers whose jumps `onSkip` reports. */
+  constructor(real: Timers, movable = real) {
     this.#real = real;
+    this.#movable = movable;
   }
 
   after(delayMs: number, task: () => void): Timer {
@@ -116,6 +119,13 @@ class StoppableTimers implements Timers {
     this.#real.endOfStep(() => {
       if (!this.#isStopped) task();
     });
+  }
+
+  onSkip(task: () => void): () => void {
+    const stop = this.#movable.onSkip?.(() => {
+      if (!this.#isStopped) task();
+    });
+    return () => stop?.();
   }
 
   stop(): void {

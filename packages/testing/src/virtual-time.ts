@@ -14,6 +14,7 @@ const STEP_SHARE = 1 / 8;
 const STEP_MS_MIN = 250;
 /** Real time to wait after each step, so that the timers that fell due can fire. */
 const STEP_PAUSE_MS = 2;
+const LISTEN_MS = 20;
 
 interface PendingTimer {
   /** On the virtual monotonic clock. */
@@ -31,6 +32,7 @@ export class VirtualTime implements Time {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly #pending = new Set<PendingTimer>();
+  readonly #skipTasks = new Set<() => void>();
   #aheadMs = 0;
 
   constructor() {
@@ -42,6 +44,10 @@ export class VirtualTime implements Time {
       after: (delayMs, task) => this.#after(delayMs, task),
       endOfTurn: (task) => machineTime.timers.endOfTurn(task),
       endOfStep: (task) => machineTime.timers.endOfStep(task),
+      onSkip: (task) => {
+        this.#skipTasks.add(task);
+        return () => void this.#skipTasks.delete(task);
+      },
     };
   }
 
@@ -57,6 +63,8 @@ export class VirtualTime implements Time {
     if (!(durationMs >= 0 && durationMs <= ADVANCE_MS_MAX)) {
       throw new RangeError(`time goes on by 0 to ${ADVANCE_MS_MAX} ms, not by ${durationMs}`);
     }
+    // Brokers first hear what is on its way, such as the end of a worker's connection.
+    if (this.#skipTasks.size > 0) await sleep(machineTime.timers, LISTEN_MS);
     let leftMs = Math.ceil(durationMs);
     while (leftMs > 0) {
       const stepMs = Math.min(leftMs, Math.max(STEP_MS_MIN, Math.ceil(leftMs * STEP_SHARE)));
@@ -91,5 +99,6 @@ export class VirtualTime implements Time {
       pending.real.cancel();
       pending.real = machineTime.timers.after(Math.max(0, pending.dueMs - nowMs), pending.task);
     }
+    for (const task of this.#skipTasks) task();
   }
 }

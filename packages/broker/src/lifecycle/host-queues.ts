@@ -22,7 +22,8 @@ export function hostQueues(parts: JoinedParts): QueueHost {
   const queueMetrics = new QueueMetrics();
   return {
     options: {
-      timers,
+      // Locks run on the clock of the partitions, which a test cluster moves.
+      timers: environment.timers,
       random: environment.random,
       inflate: (batch) => recoder.recode(batch, Infinity),
       onJobs: (queue, event, jobCount) => queueMetrics.count(queue, event, jobCount),
