@@ -8,8 +8,11 @@ import { faultsOf, KEY_COUNT, ProducerLoad } from "./producer-load.ts";
 import { asSent, inOrder, sampleRecords, type StoredRecord } from "./records.ts";
 
 const PARTITIONS = 6;
-/** The shortest that Kafka allows, because the test waits for it once. */
-const SESSION_TIMEOUT_MS = 6_000;
+/**
+ * Short, because the test waits for it once. But kafkajs sends a heartbeat only when its fetch of
+ * 5 s has ended and the last one is 3 s old, so an idle member may be silent for 8 s.
+ */
+const SESSION_TIMEOUT_MS = 12_000;
 const START_MS = Date.UTC(2026, 0, 1);
 
 /** What every client of Kafka does against a server, with its own default settings. */

@@ -6,10 +6,21 @@ import { StratalogServer } from "./stratalog-server.ts";
 
 // Kafka's clients for Node, unmodified, against Stratalog.
 
+/**
+ * Leaders change only when a test kills one. A consumer of @platformatic/kafka looks its
+ * coordinator up once, and after NOT_COORDINATOR it sends no heartbeat again. It would miss every
+ * later rebalance if the broker that an earlier test killed got its leaderships back, or if a pause
+ * of the machine caused an election.
+ */
+const STEADY_LEADERS = {
+  "auto.leader.rebalance.enable": "false",
+  "raft.election.ms": 5_000,
+};
+
 let server: KafkaServer;
 
 beforeAll(async () => {
-  server = await StratalogServer.start();
+  server = await StratalogServer.start(STEADY_LEADERS);
 });
 
 afterAll(async () => {

@@ -1,6 +1,6 @@
 import { connect, type Stratalog } from "@stratalog/client";
 import { eventually } from "../../integration/eventually.ts";
-import { ProcessCluster } from "../../integration/process-cluster.ts";
+import { ProcessCluster, type ProcessClusterOptions } from "../../integration/process-cluster.ts";
 import type { GroupState, KafkaServer } from "./kafka-server.ts";
 import type { SentRecord, StoredRecord } from "./records.ts";
 
@@ -14,8 +14,12 @@ export class StratalogServer implements KafkaServer {
     this.client = connect({ brokers: cluster.addresses });
   }
 
-  static async start(): Promise<StratalogServer> {
-    const settings = { "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 200 };
+  static async start(more: ProcessClusterOptions["settings"] = {}): Promise<StratalogServer> {
+    const settings = {
+      "group.initial.rebalance.delay.ms": 0,
+      "log.cleaner.backoff.ms": 200,
+      ...more,
+    };
     const cluster = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
     return new StratalogServer(cluster);
   }
