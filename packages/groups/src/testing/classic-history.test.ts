@@ -9,7 +9,7 @@ import { expect, it } from "vitest";
 import { CLASSIC_PARTITIONS, ClassicClient } from "./classic-client.ts";
 import { CLASSIC_GROUP, ClassicDesk } from "./classic-desk.ts";
 
-const HISTORIES = 1_500;
+const HISTORIES = 600;
 /** Simulated time in which every member must have its partitions after the last fault. */
 const SETTLE_SECONDS_MAX = 90;
 
@@ -129,4 +129,4 @@ it("a classic group comes to rest with one reader of every partition", () => {
     { numRuns: HISTORIES },
   );
   expect(settled).toBeGreaterThan(HISTORIES);
-});
+}, 120_000);

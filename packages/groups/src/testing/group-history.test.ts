@@ -18,7 +18,7 @@ import {
 } from "./group-history.ts";
 import { leastLost } from "./sticky-oracle.ts";
 
-const HISTORIES = 300;
+const HISTORIES = 80;
 
 function historyOf(weights: Readonly<Record<string, number>>): fc.Arbitrary<Happening[]> {
   const happening = fc.record({

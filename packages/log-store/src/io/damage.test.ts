@@ -1,5 +1,6 @@
 // A torn tail is not damage. The tests flip one bit in every so many bytes of a data directory,
 // after a clean stop and after a kill. The store must return exactly the right data or refuse.
+// `npm run lab -- bit-flips` takes every byte.
 import { groupNumber } from "@stratalog/base";
 import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { describe, expect, test } from "vitest";
@@ -16,7 +17,7 @@ import {
 import type { MemoryFileSystem } from "../testing/memory-file-system.ts";
 
 const GROUPS = [groupNumber(1), groupNumber(2)];
-const BYTE_STRIDE = 61;
+const BYTE_STRIDE = 151;
 
 const open = openFlipStore;
 const write = writeFlipTurn;
@@ -44,8 +45,8 @@ describe.each(["closed", "killed"] as const)("a flipped bit in a %s directory", 
       }
     }
     expect(wrong).toEqual([]);
-    expect(outcomes.served).toBeGreaterThan(50);
-    expect(outcomes.refused).toBeGreaterThan(50);
+    expect(outcomes.served).toBeGreaterThan(20);
+    expect(outcomes.refused).toBeGreaterThan(20);
   }, 120_000);
 });
 

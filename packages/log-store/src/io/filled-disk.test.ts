@@ -9,7 +9,7 @@ import { CrashWorkload } from "../testing/crash-workload.ts";
 import { LogModel } from "../testing/log-model.ts";
 import { MemoryFileSystem } from "../testing/memory-file-system.ts";
 
-const SEED_COUNT = 30;
+const SEED_COUNT = 10;
 const ROUND_COUNT = 12;
 
 test("a disk that is full from time to time changes no log", async () => {

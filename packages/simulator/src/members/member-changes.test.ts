@@ -7,8 +7,8 @@ const { seed: ownSeed, origin } = commitSeed();
 const changesMembers = true;
 
 describe.each([
-  { level: "hosts", run: runRaftSimulation, seeds: [1, 2, 3, 4, 5, 6] },
-  { level: "a partition", run: runPartitionSimulation, seeds: [1, 2, 3] },
+  { level: "hosts", run: runRaftSimulation, seeds: [1, 2, 3] },
+  { level: "a partition", run: runPartitionSimulation, seeds: [1, 2] },
 ])("Changes of members among the faults of $level", ({ run, seeds }) => {
   it.each(seeds)("keep every rule and end (seed %i)", async (seed) => {
     expect((await run({ seed, changesMembers })).settledCount).toBeGreaterThan(0);

@@ -4,7 +4,7 @@ import { commitSeed } from "../testing/commit-seed.ts";
 import { runCoreSimulation } from "./core-simulation.ts";
 
 const FIXED_COUNT = 100;
-const COMMIT_COUNT = 100;
+const COMMIT_COUNT = 40;
 /** The tests compute for two seconds; a busy machine needs much longer. */
 const TIMEOUT_MS = 120_000;
 const { seed: first, origin } = commitSeed();

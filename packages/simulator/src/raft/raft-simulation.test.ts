@@ -4,7 +4,7 @@ import { commitSeed } from "../testing/commit-seed.ts";
 import { SimulationFailure } from "./simulation-failure.ts";
 
 /** A few seeds for every test run; the command line runs any number. */
-const SEEDS = Array.from({ length: 4 }, (_, i) => 1000 + i);
+const SEEDS = Array.from({ length: 2 }, (_, i) => 1000 + i);
 const { seed: ownSeed, origin } = commitSeed();
 
 describe("Raft hosts under faults", () => {

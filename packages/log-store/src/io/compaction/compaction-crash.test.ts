@@ -6,4 +6,4 @@ test("a crash at any point of compaction leaves the view of the full log (seed 1
   const { failures, counts } = await crashCompactionEverywhere({ seed: 1, steps: 32, density });
   expect(failures).toEqual([]);
   expect(counts["tombstone removals"]).toBeGreaterThan(0);
-});
+}, 120_000);
