@@ -2,6 +2,7 @@
 // Input is what `tsc -b` has made. What the package's manifest names stays outside.
 import { readFileSync } from "node:fs";
 import { dts } from "rolldown-plugin-dts";
+import { quickStrataBuild } from "./packages/cli/build.mjs";
 import { consoleBuilds } from "./packages/console/build.mjs";
 
 /** Packages that users never see by name. */
@@ -74,6 +75,7 @@ export default [
     format: "es",
     below: "strata",
   }),
+  quickStrataBuild,
   // Beside each copy of the module that reads them. Last, because the bundles empty their folders.
   ...consoleBuilds(
     ["broker/dist/node", "testing/lib", "cli/lib/strata"].map(

@@ -7,6 +7,7 @@ import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { blocksOf } from "../docs/told-commands.ts";
 import { repositoryRoot } from "../skips.ts";
+import { STRATA } from "../strata-program.ts";
 
 it("the guide leads from open to enforced", async () => {
   await using cluster = await startTestCluster();
@@ -16,7 +17,7 @@ it("the guide leads from open to enforced", async () => {
   const env = {
     XDG_CONFIG_HOME: cwd,
     NODE: process.execPath,
-    PROGRAM: join(repositoryRoot, "packages/cli/bin/strata.js"),
+    PROGRAM: STRATA,
   };
   const run = async (line: string): Promise<string> => {
     const script = `strata() { "$NODE" "$PROGRAM" "$@"; }; ${line.replace("127.0.0.1:9105", address)}`;

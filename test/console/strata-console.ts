@@ -2,19 +2,14 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
-import { repositoryRoot } from "../skips.ts";
+import { STRATA } from "../strata-program.ts";
 
 /** Runs `strata console` for the running test. Resolves with its address, or rejects with its error. */
 export async function strataConsole(
   brokers: readonly string[],
   variables: Record<string, string>,
 ): Promise<string> {
-  const args = [
-    `${repositoryRoot}packages/cli/bin/strata.js`,
-    "console",
-    "--brokers",
-    brokers.join(),
-  ];
+  const args = [STRATA, "console", "--brokers", brokers.join()];
   const child = spawn(process.execPath, args, { env: { ...process.env, ...variables } });
   const exited = once(child, "exit");
   onTestFinished(async () => {

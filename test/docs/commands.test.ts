@@ -10,6 +10,7 @@ import { loadBrokerConfig, readConfigFile } from "@stratalog/broker";
 import { describe, expect, it } from "vitest";
 import { readSourceTree } from "../tidy/source-tree.ts";
 import { repositoryRoot } from "../skips.ts";
+import { STRATA } from "../strata-program.ts";
 import {
   blocksOf,
   isCommand,
@@ -19,7 +20,6 @@ import {
 } from "./told-commands.ts";
 
 const run = promisify(execFile);
-const STRATA = join(repositoryRoot, "packages/cli/bin/strata.js");
 
 const told = toldCommands();
 const manifest: unknown = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8"));

@@ -8,9 +8,7 @@ import { join } from "node:path";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { freePorts } from "../integration/free-ports.ts";
-import { repositoryRoot } from "../skips.ts";
-
-const STRATA = join(repositoryRoot, "packages/cli/bin/strata.js");
+import { localEnvironment, STRATA } from "../strata-program.ts";
 
 interface Mistake {
   readonly what: string;
@@ -215,7 +213,7 @@ function strata(
   args: readonly string[],
   stdout: "pipe" | number = "pipe",
 ): Promise<{ code: number | null; stderr: string }> {
-  const env = { ...process.env, XDG_CONFIG_HOME: folder };
+  const env = { ...localEnvironment(), XDG_CONFIG_HOME: folder };
   const stdio = ["ignore", stdout, "pipe"] as const;
   const child = spawn(process.execPath, [STRATA, ...args], { cwd: folder, env, stdio: [...stdio] });
   let stderr = "";

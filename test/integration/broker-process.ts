@@ -1,14 +1,17 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
+import { get, type IncomingMessage } from "node:http";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
+import { localEnvironment, STRATA } from "../strata-program.ts";
 
-const PROGRAM = fileURLToPath(new URL("../../packages/cli/bin/strata.js", import.meta.url));
 const READY_MS_MAX = 60_000;
 const END_MS_MAX = 60_000;
-const POLL_MS = 20;
+const ANSWER_MS_MAX = 15_000;
+const POLL_MS = 50;
 
 /** Where one broker listens and keeps its data. */
 export interface BrokerPlan {
@@ -26,7 +29,7 @@ export interface BrokerPlan {
 export class BrokerProcess {
   readonly plan: BrokerPlan;
   /** The `strata` that it is started with from now on. */
-  program: string = PROGRAM;
+  program: string = STRATA;
   #child: ChildProcess | undefined;
   #ended: Promise<number | NodeJS.Signals | null> = Promise.resolve(null);
 
@@ -66,11 +69,11 @@ export class BrokerProcess {
     );
     await writeFile(config, lines.join(""));
     const log = openSync(this.logPath, "a");
-    // A test's broker ends before optimized code repays its compilation. Lab and benchmarks keep it.
+    // A test's broker, a released one too, ends before optimized code repays its compilation.
     const flags = process.env["VITEST"] === undefined ? [] : ["--no-opt"];
     const child = spawn(process.execPath, [...flags, this.program, "broker", "--config", config], {
       stdio: ["ignore", log, log],
-      env: { UV_THREADPOOL_SIZE: "8", ...process.env },
+      env: { UV_THREADPOOL_SIZE: "8", ...localEnvironment() },
     });
     closeSync(log);
     this.#child = child;
@@ -103,12 +106,19 @@ export class BrokerProcess {
     await this.ready();
   }
 
-  /** An HTTP answer, or undefined when there is none. */
-  async get(path: string): Promise<{ status: number; body: string } | undefined> {
+  /** An HTTP answer, or undefined when there is none in time. */
+  async get(
+    path: string,
+    timeoutMs = ANSWER_MS_MAX,
+  ): Promise<{ status: number; body: string } | undefined> {
     try {
+      // Not `fetch`, which costs several times as much for each of many polls.
       const url = `http://127.0.0.1:${this.plan.httpPort}${path}`;
-      const answer = await fetch(url, { signal: AbortSignal.timeout(1_000) });
-      return { status: answer.status, body: await answer.text() };
+      const request = get(url, { agent: false, signal: AbortSignal.timeout(timeoutMs) });
+      const [answer] = (await once(request, "response")) as [IncomingMessage];
+      // A failure from now on also ends the reading of the body.
+      request.on("error", () => undefined);
+      return { status: answer.statusCode ?? 0, body: await text(answer) };
     } catch {
       // No broker listens or answers: the result is undefined.
       return undefined;
@@ -147,7 +157,7 @@ export class BrokerProcess {
   }
 
   async logTail(lineCount = 15): Promise<string> {
-    const text = await readFile(this.logPath, "utf8");
-    return text.trimEnd().split("\n").slice(-lineCount).join("\n");
+    const log = await readFile(this.logPath, "utf8");
+    return log.trimEnd().split("\n").slice(-lineCount).join("\n");
   }
 }

@@ -3,7 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { repositoryRoot } from "../skips.ts";
-import { strata } from "../tour/strata-process.ts";
+import { INSTALLED_STRATA } from "../strata-program.ts";
+import { RunningProgram, strata } from "../tour/strata-process.ts";
 import { ProcessCluster } from "./process-cluster.ts";
 
 const MANIFEST = join(repositoryRoot, "package.json");
@@ -57,7 +58,8 @@ describe("strata broker", () => {
   it.runIf(process.platform === "linux")("has 16 threads for disks and names", async () => {
     const probe = join(import.meta.dirname, "count-threads.cjs");
     const env = { NODE_OPTIONS: `--require=${probe}`, UV_THREADPOOL_SIZE: "" };
-    const { stderr } = await strata(["broker", ...REQUIRED], { env });
+    const args = [INSTALLED_STRATA, "broker", ...REQUIRED];
+    const { stderr } = await new RunningProgram(process.execPath, args, { env }).finished;
     expect(Number(/(\d+) threads/.exec(stderr)?.[1])).toBeGreaterThan(16);
   });
 });

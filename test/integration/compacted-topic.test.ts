@@ -1,14 +1,12 @@
 // A topic with records becomes a compacted one, as the clients of both releases see it.
-import { join } from "node:path";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { repositoryRoot } from "../skips.ts";
+import { STRATA } from "../strata-program.ts";
 import { RunningProgram } from "../tour/strata-process.ts";
 import { releasedProgram } from "../upgrade/releases.ts";
 import { eventually } from "./eventually.ts";
 import { ProcessCluster } from "./process-cluster.ts";
 
-const NEW = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
 const OLD = releasedProgram("0.1.0", "old readers of a compacted topic");
 const COMPACT = { "cleanup.policy": "compact", "max.compaction.lag.ms": "1" };
 const topic = "prices";
@@ -54,7 +52,7 @@ afterAll(async () => {
 
 describe("a compacted topic", () => {
   it("is described by the command line", async () => {
-    expect(await strata(NEW, "topic", "describe", topic)).toMatch(/compacted to\D+0\D+10\D/i);
+    expect(await strata(STRATA, "topic", "describe", topic)).toMatch(/compacted to\D+0\D+10\D/i);
   });
 
   it.skipIf(OLD === undefined)("is read by the first release", async () => {

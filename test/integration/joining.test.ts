@@ -2,9 +2,9 @@ import { spawn } from "node:child_process";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { connect, type Stratalog } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
+import { STRATA } from "../strata-program.ts";
 import { AcknowledgedLoad, doubled, missing, replayAll } from "./acknowledged-load.ts";
 import { BrokerProcess, type BrokerPlan } from "./broker-process.ts";
 import { freePorts } from "./free-ports.ts";
@@ -12,7 +12,6 @@ import { ProcessCluster } from "./process-cluster.ts";
 
 // Brokers that are no seeds: they come to a cluster that others formed, and hold data of it.
 
-const PROGRAM = fileURLToPath(new URL("../../packages/cli/bin/strata.js", import.meta.url));
 const TOPIC = "spread";
 const PARTITIONS = 12;
 const WAIT = { interval: 50 };
@@ -124,7 +123,7 @@ describe("strata dev", () => {
     "has a cluster of %i brokers ready",
     async (count) => {
       const directory = await mkdtemp(join(tmpdir(), "stratalog-dev-"));
-      const args = [PROGRAM, "dev", "--brokers", `${count}`, "--data", join(directory, "data")];
+      const args = [STRATA, "dev", "--brokers", `${count}`, "--data", join(directory, "data")];
       const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
       const ended = new Promise((resolve) => {
         child.once("exit", (code, signal) => resolve(code ?? signal));

@@ -3,7 +3,7 @@ import type { ProcessCluster } from "./process-cluster.ts";
 
 const FIGURE = /^stratalog_(log_end_offset|high_watermark)_sum (\d+)$/gm;
 const WAIT_MS_MAX = 60_000;
-const POLL_MS = 20;
+const POLL_MS = 100;
 
 /** Waits until all brokers hold the same records, and all of them are committed. */
 export async function settled(cluster: ProcessCluster): Promise<void> {

@@ -8,11 +8,10 @@ import { type ClientTls, connect, type Stratalog } from "@stratalog/client";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../integration/process-cluster.ts";
-import { repositoryRoot } from "../skips.ts";
+import { STRATA } from "../strata-program.ts";
 import { canMakeCertificates, makeCertificates, pemOf, tlsSettings } from "./certificates.ts";
 
 const run = promisify(execFile);
-const PROGRAM = join(repositoryRoot, "packages/cli/bin/strata.js");
 
 let directory = "";
 let cluster: ProcessCluster | undefined;
@@ -130,7 +129,7 @@ describe.skipIf(!canMakeCertificates("clusters over TLS"))("three brokers over m
 
   it("are reached by the command line with flags and with variables", async () => {
     const file = (name: string): string => join(directory, name);
-    const command = [PROGRAM, "cluster", "status", "-o", "json", "--brokers", addresses().join()];
+    const command = [STRATA, "cluster", "status", "-o", "json", "--brokers", addresses().join()];
     const flags = ["--tls-ca", "ca.crt", "--tls-cert", "client.crt", "--tls-key", "client.key"];
     const named = flags.map((flag) => (flag.startsWith("--") ? flag : file(flag)));
     const byFlags = await run(process.execPath, [...command, ...named]);

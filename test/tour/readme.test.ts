@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { OPERATIONS_PAGES } from "../docs/told-commands.ts";
 import { repositoryRoot } from "../skips.ts";
+import { STRATA } from "../strata-program.ts";
 import { RunningProgram, startStrata } from "./strata-process.ts";
 
 interface CodeBlock {
@@ -130,8 +131,7 @@ describe("the guide to operations", () => {
 /** Runs a reader's command against the test's cluster; gives its output. */
 async function runCommand(command: string, cwd = repositoryRoot): Promise<string> {
   // Without npx, which takes longer than the command and finds it from inside the repository only.
-  const program = join(repositoryRoot, "packages/cli/bin/strata.js");
-  const script = command.replaceAll("npx stratalog", `node ${program}`);
+  const script = command.replaceAll("npx stratalog", `node ${STRATA}`);
   const env = { STRATALOG_BROKERS: addresses };
   const run = new RunningProgram("sh", ["-c", script], { cwd, env });
   run.child.stdin?.end();

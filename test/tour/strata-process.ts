@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { join } from "node:path";
 import { repositoryRoot } from "../skips.ts";
+import { localEnvironment, STRATA } from "../strata-program.ts";
 
 /** What a finished command left. */
 export interface Finished {
@@ -11,7 +11,7 @@ export interface Finished {
 
 /** Environment of a child that must not know how this test was started. */
 function plainEnvironment(extra: Readonly<Record<string, string>>): NodeJS.ProcessEnv {
-  const own = Object.entries(process.env).filter(
+  const own = Object.entries(localEnvironment()).filter(
     ([name]) => !name.startsWith("STRATALOG_") && !name.startsWith("VITEST"),
   );
   return { ...Object.fromEntries(own), ...extra };
@@ -79,6 +79,5 @@ export function startStrata(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): RunningProgram {
-  const bin = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
-  return new RunningProgram(process.execPath, [bin, ...args], { env });
+  return new RunningProgram(process.execPath, [STRATA, ...args], { env });
 }

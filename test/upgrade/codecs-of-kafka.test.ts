@@ -1,16 +1,14 @@
-import { join } from "node:path";
 import { callUnary, createServiceClient } from "@stratalog/protocol";
 import { patchProducer } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it } from "vitest";
 import { ProcessCluster } from "../integration/process-cluster.ts";
-import { repositoryRoot } from "../skips.ts";
+import { STRATA } from "../strata-program.ts";
 import { RunningProgram } from "../tour/strata-process.ts";
 import { releasedProgram } from "./releases.ts";
 
 // Batches in snappy and lz4 and the clients of both releases. The last one does not know the codecs.
 
-const NEW = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
 const OLD = releasedProgram("0.1.0", "readers of snappy and lz4");
 const TOPIC = "orders";
 
@@ -54,7 +52,7 @@ describe.skipIf(OLD === undefined)("batches in snappy and lz4", () => {
     const lines = FOREIGN_BATCHES.flatMap(({ records }) =>
       records.map(({ key, value }) => `${key}\t${value}`),
     );
-    const programs = [NEW, OLD ?? ""];
+    const programs = [STRATA, OLD ?? ""];
     for (const program of programs) {
       expect(await replay(program, address)).toEqual({ lines, stderr: "" });
     }

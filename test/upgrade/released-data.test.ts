@@ -5,14 +5,13 @@ import { describe, expect, it } from "vitest";
 import { AcknowledgedLoad, doubled, missing, replayAll } from "../integration/acknowledged-load.ts";
 import { Operator } from "../integration/operator.ts";
 import { ProcessCluster } from "../integration/process-cluster.ts";
-import { repositoryRoot } from "../skips.ts";
+import { STRATA } from "../strata-program.ts";
 import { strata } from "../tour/strata-process.ts";
 import { releasedProgram } from "./releases.ts";
 
 // Data directories that the first release wrote are repaired and recovered by this build.
 
 const TOPIC = "orders";
-const NEW = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
 const OLD = releasedProgram("0.1.0", "repairs of released data");
 
 /**
@@ -31,7 +30,7 @@ async function writeAndEnd(cluster: ProcessCluster): Promise<() => Promise<void>
   for (const partition of [0, 1])
     await client.producer().send({ topic: TOPIC, partition, value: `last-${partition}` });
   await Promise.all(cluster.brokers.map((broker) => broker.kill()));
-  for (const broker of cluster.brokers) broker.program = NEW;
+  for (const broker of cluster.brokers) broker.program = STRATA;
   return async () => {
     await using reader = connect({ brokers: cluster.addresses });
     const records = await replayAll(reader, TOPIC);

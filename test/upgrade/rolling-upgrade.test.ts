@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import { connect, type Stratalog } from "@stratalog/client";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
@@ -14,14 +13,13 @@ import { figureOf } from "../failover/caught-up.ts";
 import { ProcessCluster } from "../integration/process-cluster.ts";
 import { settled } from "../integration/settled.ts";
 import { storedRecords } from "../integration/stored-records.ts";
-import { repositoryRoot } from "../skips.ts";
+import { STRATA } from "../strata-program.ts";
 import { RunningProgram } from "../tour/strata-process.ts";
 import { RELEASES, releasedProgram } from "./releases.ts";
 
 // Brokers of a release and of this build in one cluster, as during an upgrade.
 
 const TOPIC = "orders";
-const NEW = join(repositoryRoot, "packages", "cli", "bin", "strata.js");
 const OLD = RELEASES.map((release) => ({
   ...release,
   old: releasedProgram(release.version, `rolling upgrades from ${release.version}`) ?? "",
@@ -147,9 +145,9 @@ describe.each(OLD)(
         const acknowledged: Acknowledged[] = [];
         const controllers = new Set<string>();
         for (const [tag, program] of [
-          ["forth", NEW],
+          ["forth", STRATA],
           ["back", old],
-          ["again", NEW],
+          ["again", STRATA],
         ] as const) {
           if (tag !== "again") await answers(program, cluster.addresses, tag);
           const onMixed = async (controller: string): Promise<void> => {
@@ -161,7 +159,7 @@ describe.each(OLD)(
           };
           acknowledged.push(...(await roll(cluster, client, { tag, program, onMixed })));
         }
-        expect(controllers).toEqual(new Set([old, NEW]));
+        expect(controllers).toEqual(new Set([old, STRATA]));
         const upgraded = await client.admin().describeUpgrade();
         expect(upgraded).toMatchObject({ featureLevel: level, isHeld: false });
         expect(await writesOnce(cluster, client, "before")).toBe(level > 1);
@@ -187,10 +185,10 @@ describe.each(OLD)(
         const broker = cluster.broker(1);
         const client = connect({ brokers: cluster.addresses });
         const values: string[] = [];
-        for (const program of [old, NEW, old, NEW]) {
+        for (const program of [old, STRATA, old, STRATA]) {
           broker.program = program;
           await broker.start();
-          if (program === NEW) {
+          if (program === STRATA) {
             expect(await client.admin().describeUpgrade()).toMatchObject({ featureLevel: level });
           }
           await client.admin().createTopic({ name: TOPIC, ifNotExists: true });

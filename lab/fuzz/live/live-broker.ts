@@ -96,9 +96,9 @@ export class LiveBroker implements AsyncDisposable {
   /** A busy machine may be late with an answer; a broker that hangs gives none. */
   async #checkHealth(): Promise<void> {
     const deadlineMs = performance.now() + SETTLE_MS_MAX;
-    let health = await this.broker.get("/healthz");
+    let health = await this.broker.get("/healthz", 1_000);
     while (health === undefined && performance.now() < deadlineMs) {
-      health = await this.broker.get("/healthz");
+      health = await this.broker.get("/healthz", 1_000);
     }
     must(health?.status === 200, `the broker says of itself: ${health?.status} ${health?.body}`);
   }

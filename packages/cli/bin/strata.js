@@ -6,20 +6,8 @@ const { existsSync } = require("node:fs");
 const path = require("node:path");
 const process = require("node:process");
 const { pathToFileURL } = require("node:url");
-const { setFlagsFromString } = require("node:v8");
 
-// Brokers need threads for reads beside the syncs of the write-ahead log; libuv's default is four.
-process.env.UV_THREADPOOL_SIZE ||= "16";
-
-// V8 reads these flags at each use, so setting them here is early enough. decisions/limits-of-throughput.md has what each gains.
-const BROKER_FLAGS = [
-  // A broker's heap is small, and its buffers are outside of it. V8 counts them against the growth limit of the heap, and so would
-  // run a full collection for every few megabytes of records. V8's limit of 64 MiB between two collections still bounds them.
-  "--heap-growing-percent=400",
-  // Records wait while young objects are collected. On a busy machine half of that pause would be the wait for helper threads.
-  "--no-parallel-scavenge",
-];
-if (process.argv[2] === "broker") for (const flag of BROKER_FLAGS) setFlagsFromString(flag);
+require("./tune-process.js");
 
 const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
 if (major < 20 || (major === 20 && minor < 19)) {

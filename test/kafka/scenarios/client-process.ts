@@ -3,6 +3,7 @@ import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { repositoryRoot } from "../../skips.ts";
+import { localEnvironment } from "../../strata-program.ts";
 import type { StoredRecord } from "./records.ts";
 
 /** Exit code of a Java program that ended by SIGTERM. */
@@ -27,6 +28,7 @@ export class ClientProcess implements AsyncDisposable {
     this.#child = spawn(program, [...first, ...args.map(String)], {
       stdio: ["pipe", "pipe", "pipe"],
       cwd: repositoryRoot,
+      env: localEnvironment(),
     });
     // A program that has ended reads no more: its exit code and its errors say why.
     this.#child.stdin.on("error", () => undefined);
