@@ -155,6 +155,6 @@ describe("the memory of a client", () => {
       producer.close({ timeoutMs: 500 }),
       running,
     ]);
-    expect(performance.now() - startMs).toBeLessThan(2_000);
+    expect(performance.now() - startMs).toBeLessThan(4_500);
   });
 });

@@ -23,5 +23,5 @@ test("a test cluster compacts its files in memory, and tombstones expire by the 
     for await (const { offset } of client.replay({ topic: "state" })) offsets.push(offset);
     return offsets;
   };
-  await expect.poll(offsetsLater, { timeout: 20_000 }).toEqual([3n]);
+  await expect.poll(offsetsLater).toEqual([3n]);
 });

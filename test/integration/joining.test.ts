@@ -119,33 +119,29 @@ describe("a broker that is no seed", () => {
 });
 
 describe("strata dev", () => {
-  it.each([2, 4])(
-    "has a cluster of %i brokers ready",
-    async (count) => {
-      const directory = await mkdtemp(join(tmpdir(), "stratalog-dev-"));
-      const args = [STRATA, "dev", "--brokers", `${count}`, "--data", join(directory, "data")];
-      const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
-      const ended = new Promise((resolve) => {
-        child.once("exit", (code, signal) => resolve(code ?? signal));
-      });
-      try {
-        let said = "";
-        for (const stream of [child.stdout, child.stderr]) {
-          stream.setEncoding("utf8").on("data", (text: string) => {
-            said += text;
-          });
-        }
-        await expect.poll(() => said, WAIT).toContain("Ctrl-C stops");
-        expect(said.match(/http:\/\/127\.0\.0\.1:\d+\/metrics/g)).toHaveLength(count);
-        child.kill("SIGINT");
-        expect(await ended).toBe(0);
-      } finally {
-        // Its brokers end by themselves once it is gone.
-        child.kill("SIGKILL");
-        await ended;
-        await rm(directory, { recursive: true, force: true });
+  it.each([2, 4])("has a cluster of %i brokers ready", async (count) => {
+    const directory = await mkdtemp(join(tmpdir(), "stratalog-dev-"));
+    const args = [STRATA, "dev", "--brokers", `${count}`, "--data", join(directory, "data")];
+    const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
+    const ended = new Promise((resolve) => {
+      child.once("exit", (code, signal) => resolve(code ?? signal));
+    });
+    try {
+      let said = "";
+      for (const stream of [child.stdout, child.stderr]) {
+        stream.setEncoding("utf8").on("data", (text: string) => {
+          said += text;
+        });
       }
-    },
-    90_000,
-  );
+      await expect.poll(() => said, WAIT).toContain("Ctrl-C stops");
+      expect(said.match(/http:\/\/127\.0\.0\.1:\d+\/metrics/g)).toHaveLength(count);
+      child.kill("SIGINT");
+      expect(await ended).toBe(0);
+    } finally {
+      // Its brokers end by themselves once it is gone.
+      child.kill("SIGKILL");
+      await ended;
+      await rm(directory, { recursive: true, force: true });
+    }
+  });
 });

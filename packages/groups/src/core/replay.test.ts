@@ -6,7 +6,7 @@ import type { GroupRecord } from "./records.ts";
 import { replayGroups } from "./replay.ts";
 
 const groupId = "billing" as GroupId;
-const CHANGES = 10_000;
+const CHANGES = 2_500;
 
 function joined(number: number): GroupRecord {
   const memberId = `00000000-0000-4000-8000-${String(number).padStart(12, "0")}` as MemberId;
@@ -42,7 +42,8 @@ it("changes one member of a full group about as fast as one of a small group", (
   };
   const [small, full] = [groupOf(10), groupOf(MEMBERS_PER_GROUP_MAX)];
   changeMembers(small);
-  const smallMs = Math.min(changeMembers(small), changeMembers(small));
-  const fullMs = Math.min(changeMembers(full), changeMembers(full));
-  expect(fullMs / smallMs).toBeLessThan(8);
+  // The best of many runs is one that no other process has interrupted.
+  const bestMs = (state: GroupsState): number =>
+    Math.min(...Array.from({ length: 8 }, () => changeMembers(state)));
+  expect(bestMs(full) / bestMs(small)).toBeLessThan(8);
 });

@@ -260,10 +260,10 @@ describe("a producer", () => {
     const startMs = performance.now();
     await producer.send({ topic: "orders", partition: 0, value: "lingers" });
     expect(performance.now() - startMs).toBeGreaterThan(120);
-    await producer.enqueue({ topic: "orders", partition: 0, value: "flushed" });
-    const flushMs = performance.now();
-    await producer.flush();
-    expect(performance.now() - flushMs).toBeLessThan(120);
+    // This one would linger for longer than the test may take.
+    const patient = log.producer({ lingerMs: 60_000 });
+    await patient.enqueue({ topic: "orders", partition: 0, value: "flushed" });
+    await patient.flush();
     expect(stored(0)).toEqual(["warm", "lingers", "flushed"]);
   });
 

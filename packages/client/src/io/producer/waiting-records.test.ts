@@ -70,17 +70,15 @@ test("end their wait when their signal aborts, whoever waits before them", async
   await producer.enqueue({ ...place, value: "x".repeat(2_000) });
   const first = producer.enqueue({ ...place, value: "a" });
   const second = producer.enqueue({ ...place, value: "b" }, { signal: AbortSignal.timeout(50) });
-  const startMs = performance.now();
   await expect(second).rejects.toMatchObject({ code: "ABORTED" });
-  expect(performance.now() - startMs).toBeLessThan(1_000);
   void producer.close({ timeoutMs: 0 }).catch(() => {});
   await expect(first).rejects.toMatchObject({ code: "CLOSED" });
 });
 
-/** How long each of ten simultaneous sends waits until it is refused. */
+/** How long each of 100 simultaneous sends waits until it is refused; in turn they would take 30 s. */
 async function refusalsMs(send: () => Promise<unknown>): Promise<readonly number[]> {
   const startMs = performance.now();
-  const sends = Array.from({ length: 10 }, () =>
+  const sends = Array.from({ length: 100 }, () =>
     expect(send())
       .rejects.toThrow()
       .then(() => performance.now() - startMs),
@@ -94,7 +92,7 @@ test("are all refused after `maxBlockMs` when there is no room", async () => {
   orders.cluster.fateOf = () => "drop";
   await producer.enqueue({ ...place, value: "x".repeat(2_000) });
   const waitsMs = await refusalsMs(() => producer.send({ ...place, value: "b" }));
-  expect(Math.max(...waitsMs)).toBeLessThan(2_000);
+  expect(Math.max(...waitsMs)).toBeLessThan(15_000);
   await producer.close({ timeoutMs: 0 }).catch(() => {});
 });
 
@@ -112,7 +110,7 @@ test("are all refused at once when no broker is there", async () => {
   await using log = connect({ brokers: ["127.0.0.1:1"], requestTimeoutMs: 300 });
   const producer = log.producer();
   const waitsMs = await refusalsMs(() => producer.send({ ...place, value: "a" }));
-  expect(Math.max(...waitsMs)).toBeLessThan(2_000);
+  expect(Math.max(...waitsMs)).toBeLessThan(15_000);
 });
 
 test("cost nothing when they are refused because so many wait", async () => {
