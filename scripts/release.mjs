@@ -1,7 +1,15 @@
 // Runs `strata` of a release: `node scripts/release.mjs 0.2.0 broker --config FILE`. With the
 // version alone it prints where that program is. The first call makes, installs and builds it.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -23,27 +31,38 @@ function fail(message) {
   process.exit(1);
 }
 
-/** The files of the release, whole or not there at all. */
-function checkOut() {
-  if (existsSync(folder)) return;
+function setUp(place) {
+  const setup = [join(place, "scripts", "setup.mjs")];
+  const { status, stderr } = spawnSync(process.execPath, setup, { encoding: "utf8" });
+  if (status !== 0) fail(`the release cannot be built\n${stderr}`);
+}
+
+/** The built release, whole or not there at all: several tests may ask for it at the same time. */
+function make() {
   const git = ["-C", root];
   if (spawnSync("git", [...git, "cat-file", "-e", `${commit}^{commit}`]).status !== 0) {
     fail(`the history lacks commit ${commit.slice(0, 12)}; fetch all of it`);
   }
   mkdirSync(releases, { recursive: true });
   const half = mkdtempSync(join(releases, "new-"));
+  process.once("exit", () => rmSync(half, { recursive: true, force: true }));
   const archive = join(half, "release.tar");
   execFileSync("git", [...git, "archive", "--output", archive, commit]);
   execFileSync("tar", ["-xf", archive, "-C", half]);
   rmSync(archive);
-  renameSync(half, folder);
+  // The types of a release have been checked, and that is half of the compiler's work.
+  const options = join(half, "tsconfig.base.json");
+  writeFileSync(options, readFileSync(options, "utf8").replace('"strict"', '"noCheck": true, $&'));
+  setUp(half);
+  try {
+    renameSync(half, folder);
+  } catch (error) {
+    if (!existsSync(folder)) throw error;
+  }
 }
 
-checkOut();
-const setup = spawnSync(process.execPath, [join(folder, "scripts", "setup.mjs")], {
-  encoding: "utf8",
-});
-if (setup.status !== 0) fail(`the release cannot be built\n${setup.stderr}`);
+if (existsSync(folder)) setUp(folder);
+else make();
 const program = join(folder, "packages", "cli", "bin", "strata.js");
 if (args.length === 0) {
   process.stdout.write(`${program}\n`);
