@@ -1,16 +1,14 @@
 // Every command that the pages tell their readers to run names a script, file or command that
 // exists. A command that no rule below knows fails.
-import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { readFile, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
 import { loadBrokerConfig, readConfigFile } from "@stratalog/broker";
 import { describe, expect, it } from "vitest";
+import { runStrata } from "../access/in-process-strata.ts";
 import { readSourceTree } from "../tidy/source-tree.ts";
 import { repositoryRoot } from "../skips.ts";
-import { STRATA } from "../strata-program.ts";
 import {
   blocksOf,
   isCommand,
@@ -18,8 +16,6 @@ import {
   toldCommands,
   type ToldCommand,
 } from "./told-commands.ts";
-
-const run = promisify(execFile);
 
 const told = toldCommands();
 const manifest: unknown = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8"));
@@ -109,7 +105,7 @@ describe("the commands that the pages tell", () => {
     const distinct = new Set(paths.map((path) => path.join(" ")));
     expect(distinct.size).toBeGreaterThan(10);
     for (const path of distinct) {
-      const { stdout } = await run(process.execPath, [STRATA, ...path.split(" "), "--help"]);
+      const { stdout } = await runStrata(`${path} --help`, {});
       expect(stdout.replace("group|groups", "group")).toContain(`Usage: strata ${path}`);
     }
   });

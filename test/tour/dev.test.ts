@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { canRun, sharedFolder } from "../skips.ts";
+import { canRun, isRequired, sharedFolder } from "../skips.ts";
 import { type RunningProgram, startStrata, strata } from "./strata-process.ts";
 
 let folder = "";
@@ -73,28 +73,32 @@ describe("strata dev", () => {
   });
 
   it("leaves no broker behind when it is killed", async () => {
-    const killed = await startDev();
+    const killed = await startDev("--brokers", "1");
     const pids = brokerPids(killed);
+    expect(pids).toHaveLength(1);
     killed.child.kill("SIGKILL");
     await killed.finished;
-    for (let i = 0; i < 400 && pids.some(isAlive); i++) {
-      await new Promise((resolve) => {
-        setTimeout(resolve, 50);
-      });
-    }
-    expect(pids.filter(isAlive)).toEqual([]);
+    await expect.poll(() => pids.filter(isAlive)).toEqual([]);
   });
 });
 
 const data = sharedFolder("data");
-const hasData = canRun({
-  need: "data",
-  isMet: data !== undefined,
-  name: "the tour on another project's history",
-  reason: "../shared/data is not there",
-});
+const TOUR = "the tour on another project's history";
+const runs =
+  canRun({
+    need: "slow",
+    isMet: isRequired("slow"),
+    name: TOUR,
+    reason: "`npm start` is tested with ours; STRATALOG_REQUIRE=slow runs it",
+  }) &&
+  canRun({
+    need: "data",
+    isMet: data !== undefined,
+    name: TOUR,
+    reason: "../shared/data is not there",
+  });
 
-describe.skipIf(!hasData)("the tour with --events", () => {
+describe.skipIf(!runs)("the tour with --events", () => {
   it("rebuilds git's tree at every mark, and leaves its own trees to compare", async () => {
     const events = join(data!, "repo-history", "kafkajs.jsonl");
     const flags = ["--data", folder, "--tour", "--exit", "--events", events];

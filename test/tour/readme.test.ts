@@ -1,6 +1,6 @@
 // Runs what the README and the guides tell their readers to run: the two commands, the SDK example
 // and the command lines.
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -153,5 +153,6 @@ describe("npm start", () => {
     const { code, stdout } = await run.finished;
     expect(stdout).toMatch(/All \d+ comparisons held/);
     expect(code).toBe(0);
+    expect(await readdir(join(folder, "tour"))).toContainEqual(expect.stringMatching(/^tree-at-/));
   });
 });

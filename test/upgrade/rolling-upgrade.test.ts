@@ -13,6 +13,7 @@ import { figureOf } from "../failover/caught-up.ts";
 import { ProcessCluster } from "../integration/process-cluster.ts";
 import { settled } from "../integration/settled.ts";
 import { storedRecords } from "../integration/stored-records.ts";
+import { canRun, isRequired } from "../skips.ts";
 import { STRATA } from "../strata-program.ts";
 import { RunningProgram } from "../tour/strata-process.ts";
 import { RELEASES, releasedProgram } from "./releases.ts";
@@ -29,6 +30,16 @@ const COMMAND_MS_MAX = 60_000;
 
 /** Nine restarts under load and twenty commands take minutes on a busy machine. */
 const TEST_MS_MAX = 900_000;
+
+/** Whether three brokers go back to a release and forth again. One broker does so with each. */
+function rollsBack(version: string): boolean {
+  return canRun({
+    need: "slow",
+    isMet: version === RELEASES.at(-1)?.version || isRequired("slow"),
+    name: `the way of three brokers back to ${version}`,
+    reason: "they go back to the last release; STRATALOG_REQUIRE=slow takes all",
+  });
+}
 
 /** The broker that is the controller. */
 async function controllerOf(client: Stratalog): Promise<number> {
@@ -132,7 +143,7 @@ async function refuseOld(broker: BrokerProcess, old: string): Promise<void> {
 
 describe.each(OLD)(
   "an upgrade from $version, broker by broker, and the way back",
-  ({ old, level }) => {
+  ({ old, level, version }) => {
     it.skipIf(old === "")(
       "lose no acknowledged record, whichever release the controller runs",
       { timeout: TEST_MS_MAX },
@@ -144,12 +155,7 @@ describe.each(OLD)(
         await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
         const acknowledged: Acknowledged[] = [];
         const controllers = new Set<string>();
-        for (const [tag, program] of [
-          ["forth", STRATA],
-          ["back", old],
-          ["again", STRATA],
-        ] as const) {
-          if (tag !== "again") await answers(program, cluster.addresses, tag);
+        const rollTo = async (program: string, tag: string): Promise<void> => {
           const onMixed = async (controller: string): Promise<void> => {
             controllers.add(controller);
             const early = client.admin().changeUpgrade("finish");
@@ -158,8 +164,16 @@ describe.each(OLD)(
             );
           };
           acknowledged.push(...(await roll(cluster, client, { tag, program, onMixed })));
+        };
+        await answers(STRATA, cluster.addresses, "forth");
+        await rollTo(STRATA, "forth");
+        expect(controllers).toContain(old);
+        await answers(old, cluster.addresses, "back");
+        if (rollsBack(version)) {
+          await rollTo(old, "back");
+          await rollTo(STRATA, "again");
+          expect(controllers).toContain(STRATA);
         }
-        expect(controllers).toEqual(new Set([old, STRATA]));
         const upgraded = await client.admin().describeUpgrade();
         expect(upgraded).toMatchObject({ featureLevel: level, isHeld: false });
         expect(await writesOnce(cluster, client, "before")).toBe(level > 1);
