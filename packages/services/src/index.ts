@@ -55,6 +55,8 @@ export type {
   PartitionJobs,
   WorkRequest,
 } from "./queues/work-request.ts";
+export type { WorkSession } from "./queues/work-session.ts";
+export type { WorkNews } from "./queues/work-stream.ts";
 export { createServices, type Services } from "./services.ts";
 export type { ShareGroupListing } from "./share/share-group-service.ts";
 export { checkShareMemberId } from "./share/share-heartbeats.ts";

@@ -6,11 +6,8 @@ import {
   type JobSettlement,
   type RefusedJobs,
 } from "@stratalog/protocol";
-import type { QueueRef, Services } from "@stratalog/services";
-
-type Settlement = Parameters<Services["work"]["settle"]>[2][number];
-type RefusedRange = Awaited<ReturnType<Services["work"]["settle"]>>[number];
-const TAKE_JOBS_MAX = 10_000;
+import { type RefusedRange, type Settlement, TAKE_JOBS_MAX } from "@stratalog/queues";
+import type { QueueRef } from "@stratalog/services";
 
 /** The range of `max_wait_ms`. */
 export const MAX_WAIT_MS = { name: "max_wait_ms", absent: 0, min: 0, max: 300_000 };

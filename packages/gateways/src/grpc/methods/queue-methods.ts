@@ -15,6 +15,7 @@ import {
   type ReviveJobsRequest,
   toWireError,
 } from "@stratalog/protocol";
+import { JOB_STATES } from "@stratalog/queues";
 import {
   type JobAddress,
   type JobChoice,
@@ -29,7 +30,6 @@ import { queueIdOf } from "./job-messages.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
 import { workMethods } from "./work-methods.ts";
 
-const JOB_STATES = ["waiting", "delayed", "locked", "retrying", "dead"] as const;
 const PEEK_JOBS = { name: "max_jobs", absent: 100, min: 1, max: 1_000 };
 
 /** The methods of stratalog.v1.QueueService. */

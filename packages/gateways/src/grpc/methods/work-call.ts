@@ -8,7 +8,7 @@ import {
   type WorkRequest,
   type WorkResponse,
 } from "@stratalog/protocol";
-import type { Services } from "@stratalog/services";
+import type { WorkNews, WorkSession } from "@stratalog/services";
 import {
   MAX_JOBS,
   MAX_WAIT_MS,
@@ -23,9 +23,6 @@ import {
   type OpenStream,
   type StreamHandler,
 } from "./method.ts";
-
-type WorkSession = ReturnType<Services["work"]["openSession"]>;
-type WorkNews = Parameters<Parameters<Services["work"]["openSession"]>[0]["stream"]["send"]>[0];
 
 /** One work stream. Its first message creates the session. */
 export class WorkCall implements StreamHandler<WorkRequest> {
