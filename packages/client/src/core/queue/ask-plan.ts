@@ -51,7 +51,9 @@ export function planAsks<Source extends AskSource>(
     // A broker gets no more than its share, so that one that hangs does not collect all room.
     let left = Math.min(free, share - source.askedCount);
     const size = Math.min(ASK_JOBS_MAX, waits ? Math.ceil(share / WAITING_ASKS) : share);
-    for (let open = source.openCount; left > 0 && open < OPEN_ASKS_MAX; open++) {
+    // A small ask would soon be filled, and that would look like a backlog.
+    const minJobs = source.isWaiting && waits ? size / 2 : 1;
+    for (let open = source.openCount; left >= minJobs && open < OPEN_ASKS_MAX; open++) {
       const maxJobs = Math.min(left, size);
       asks.push({ source, maxJobs, waits });
       left -= maxJobs;

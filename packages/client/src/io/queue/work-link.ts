@@ -152,7 +152,7 @@ export class WorkLink implements AskSource {
         for (const range of jobs.ranges) count += range.count;
         listener.onJobs(jobs, ask.askedMs);
       }
-      this.hasJobs = count >= ask.maxJobs;
+      this.hasJobs = count >= ask.maxJobs && !this.isWaiting;
     }
     this.hasJobs ||= hasJobs;
     listener.onChange();
