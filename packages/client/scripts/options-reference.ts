@@ -7,6 +7,9 @@ import { CONSUMER_OPTIONS } from "../src/io/consume/consumer-options.ts";
 import { RUN_OPTIONS } from "../src/io/consume/run-options.ts";
 import { MATERIALIZE_OPTIONS } from "../src/io/materialize/materialize-options.ts";
 import { PRODUCER_OPTIONS } from "../src/io/producer/producer-options.ts";
+import { NEW_QUEUE_OPTIONS } from "../src/io/queue/queue-admin.ts";
+import { QUEUE_OPTIONS } from "../src/io/queue/queue-options.ts";
+import { WORK_OPTIONS } from "../src/io/queue/work-options.ts";
 import { REPLAY_OPTIONS } from "../src/io/replay/replay-options.ts";
 
 /** Calls, their options, and the files whose types say what each option means. */
@@ -26,6 +29,9 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     ["io/materialize/materialize-options.ts", "io/replay/replay-options.ts"],
   ],
   ["log.admin().createTopic(options)", NEW_TOPIC_OPTIONS, ["io/admin/admin-types.ts"]],
+  ["log.admin().createQueue(options)", NEW_QUEUE_OPTIONS, ["io/queue/queue-types.ts"]],
+  ["log.queue(options)", QUEUE_OPTIONS, ["io/queue/queue-options.ts"]],
+  ["queue.work(options)", WORK_OPTIONS, ["io/queue/work-options.ts"]],
 ];
 
 /** The page with every option, whole: rules say what each may be, the types what it means. */
@@ -48,7 +54,7 @@ ${chapters.join("\n\n")}
 /** A file from its first type of options on: what stands before has members of the same names. */
 function typesOf(file: string): string {
   const text = readFileSync(join(import.meta.dirname, "../src", file), "utf8");
-  return text.slice(text.search(/interface (?:\w+Options|NewTopic)\b/));
+  return text.slice(text.search(/interface (?:\w+Options|NewTopic|QueueSettings)\b/));
 }
 
 function rowsOf(set: OptionSet, source: string, prefix: string): readonly string[] {

@@ -115,7 +115,8 @@ export class TestCluster implements AsyncDisposable {
    * Advances a virtual clock by up to a century. Resolves a few tenths of a second later, when the
    * timers that fell due have run. To the brokers, every client was silent for `durationMs`. So
    * group members with a shorter session timeout are removed; those still running join again by
-   * themselves. RangeError when the clock is the machine's.
+   * themselves. Only connected workers of the SDK keep the locks of their jobs. RangeError when
+   * the clock is the machine's.
    */
   async advance(durationMs: number): Promise<void> {
     if (!(this.#time instanceof VirtualTime)) {
