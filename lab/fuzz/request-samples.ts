@@ -8,6 +8,7 @@ const SERVICES: readonly ServiceName[] = [
   "MetadataService",
   "AdminService",
   "GroupService",
+  "QueueService",
 ];
 
 /** A method and requests of it that are as they should be. */
@@ -19,6 +20,7 @@ export interface SampledMethod {
 }
 
 const MEMBER = "5a8e4a4e-0000-4000-8000-000000000001";
+const SETTLEMENT = { token: 1, offset: 0, action: "JOB_ACTION_RETRY", delayMs: 5 };
 
 /** Requests by method; a method without one is asked with an empty message. */
 const REQUESTS: Readonly<Record<string, readonly (readonly [string, object])[]>> = {
@@ -110,6 +112,15 @@ const REQUESTS: Readonly<Record<string, readonly (readonly [string, object])[]>>
   ListGroups: [["ListGroupsRequest", { prefix: "n" }]],
   DescribeGroup: [["DescribeGroupRequest", { groupId: "noise" }]],
   DeleteGroup: [["DeleteGroupRequest", { groupId: "noise" }]],
+  CreateQueue: [["CreateQueueRequest", { queue: "noise-jobs", settings: { attempts: 2 } }]],
+  Take: [["TakeRequest", { queue: "noise-jobs", maxJobs: 2, maxWaitMs: 50 }]],
+  Settle: [["SettleRequest", { queue: "noise-jobs", settlements: [SETTLEMENT] }]],
+  Renew: [["RenewRequest", { queue: "noise-jobs", tokens: [1] }]],
+  Work: [
+    ["WorkRequest", { open: { queue: "noise-jobs" }, asks: [{ id: 1, maxJobs: 2 }] }],
+    ["WorkRequest", { reports: [{ id: 1, settlements: [SETTLEMENT] }], recall: true }],
+  ],
+  PeekJobs: [["PeekJobsRequest", { queue: "noise-jobs", filter: { states: ["dead"] } }]],
 };
 
 /** All methods of all services. */
