@@ -1,0 +1,177 @@
+import { brokerId, randomUuid, SeededRandom, type TopicId } from "@stratalog/base";
+import { describe, expect, it } from "vitest";
+import {
+  type ControllerCommand,
+  controllerCommandShape,
+  handleControllerCommand,
+} from "../controller-command.ts";
+import { LEVEL } from "../feature-level.ts";
+import { emptyImage, topicByName } from "../image.ts";
+import { allQueues, queuesNamed } from "../placed-queue.ts";
+import { QUEUE_RANGES } from "../queue-image.ts";
+import { metadataRecordShape } from "../records.ts";
+import { replayMetadata } from "../replay.ts";
+import { recordsOf } from "../snapshot.ts";
+
+type CreateQueue = Extract<ControllerCommand, { type: "create-queue" }>;
+
+/** One broker and the topic "orders". Commands and records pass through their wire formats. */
+function controller(level: number = LEVEL.queues) {
+  const random = new SeededRandom(1);
+  const uuid = () => randomUuid(random) as TopicId;
+  const apply = (record: unknown): void => {
+    const read = metadataRecordShape.read(JSON.parse(JSON.stringify(record)), "");
+    self.image = replayMetadata(self.image, read);
+  };
+  const self = {
+    image: emptyImage(),
+    /** "ok", or the refusal. */
+    run(command: ControllerCommand): string {
+      const read = controllerCommandShape.read(JSON.parse(JSON.stringify(command)), "");
+      const verdict = handleControllerCommand(self.image, read, { random });
+      if (!verdict.ok) return `${verdict.code}: ${verdict.message}`;
+      verdict.records.forEach(apply);
+      return "ok";
+    },
+    queue(name: string, fields: Partial<CreateQueue> = {}): CreateQueue {
+      const { topic = "orders" } = fields;
+      const newTopic = { topicId: uuid(), name: topic, partitionCount: 2 };
+      const rest = { origin: "created", from: "latest", isOrderedByKey: false } as const;
+      return {
+        type: "create-queue",
+        queueId: uuid(),
+        name,
+        topic,
+        newTopic,
+        changes: {},
+        ...rest,
+        ...fields,
+      };
+    },
+    create: (name: string, fields?: Partial<CreateQueue>) => self.run(self.queue(name, fields)),
+    configure: (set: Record<string, string>) =>
+      self.run({ type: "alter-topic-config", name: "orders", set, reset: [] }),
+    orders: () => topicByName(self.image, "orders")!,
+  };
+  apply({ type: "feature-level-raised", level });
+  apply({ type: "cluster-formed", clusterId: uuid(), voters: [brokerId(1)] });
+  apply({
+    type: "broker-registered",
+    brokerId: 1,
+    directoryId: uuid(),
+    incarnation: uuid(),
+    brokerEpoch: 1,
+    clientListeners: [],
+    peerAddress: { host: "b", port: 1 },
+    isFenced: false,
+  });
+  self.run({ type: "create-topic", topicId: uuid(), name: "orders" });
+  return self;
+}
+
+describe("a queue", () => {
+  it("is created with its topic, at its first record, or neither is", () => {
+    const cluster = controller();
+    const before = cluster.image;
+    expect(cluster.create("mail", { topic: "mail", changes: { attempts: 0 } })).toContain(
+      "attempts",
+    );
+    expect(cluster.create("mail", { topic: "no way" })).toContain("INVALID_TOPIC");
+    expect(cluster.image).toBe(before);
+    expect(cluster.create("mail", { topic: "mail", changes: { removesDone: true } })).toBe("ok");
+    expect(topicByName(cluster.image, "mail")).toMatchObject({
+      config: { "remove.done": "true" },
+      queues: [{ number: 1, from: "earliest", firstPartitionCount: 2, holdsRecords: true }],
+    });
+  });
+
+  it("is created and deleted once, however often the commands come", () => {
+    const cluster = controller();
+    const creation = cluster.queue("mail");
+    expect([cluster.run(creation), cluster.run(creation)]).toEqual(["ok", "ok"]);
+    expect(cluster.create("mail")).toBe("QUEUE_ALREADY_EXISTS: queue mail exists already");
+    const deletion = {
+      type: "delete-queue",
+      topicId: cluster.orders().topicId,
+      number: 1,
+    } as const;
+    expect([cluster.run(deletion), cluster.create("mail"), cluster.run(deletion)]).toEqual([
+      "ok",
+      "ok",
+      "ok",
+    ]);
+    expect(cluster.orders().queues).toMatchObject([{ name: "mail", number: 2 }]);
+  });
+
+  it("has its name alone, except for those that joins make", () => {
+    const cluster = controller();
+    cluster.create("mail", { topic: "other" });
+    expect(cluster.create("mail")).toContain("exists already, on another topic");
+    for (const name of ["mail", "mail", "my group", "idle"]) {
+      expect(cluster.create(name, { origin: "joined" })).toBe("ok");
+    }
+    expect(queuesNamed(cluster.image, "mail")).toHaveLength(2);
+    expect(cluster.orders().queues?.[2]).toMatchObject({ backoffMs: 0, holdsRecords: false });
+    expect(cluster.create("idle")).toContain("a share group made it by joining");
+    const { topicId } = cluster.orders();
+    cluster.run({ type: "alter-queue", topicId, number: 3, changes: { holdsRecords: true } });
+    expect(cluster.orders().queues?.[2]).toMatchObject({ name: "idle", holdsRecords: true });
+  });
+
+  it("has a name of up to 249 characters, and up to 15 others beside it", () => {
+    const cluster = controller();
+    expect(cluster.create("q".repeat(250))).toMatch(
+      /^INVALID_GROUP_ID: queue name .* 250 characters/,
+    );
+    expect(cluster.create("q".repeat(249))).toBe("ok");
+    for (let count = 2; count <= 16; count++) expect(cluster.create(`q${count}`)).toBe("ok");
+    expect(cluster.create("more", { origin: "joined" })).toContain(
+      "INVALID_REQUEST: topic orders has 16",
+    );
+  });
+
+  it("takes each setting up to the ends of its range", () => {
+    const cluster = controller();
+    cluster.create("mail");
+    const { topicId } = cluster.orders();
+    const alter = (changes: CreateQueue["changes"]) =>
+      cluster.run({ type: "alter-queue", topicId, number: 1, changes });
+    for (const [name, { min, max }] of Object.entries(QUEUE_RANGES)) {
+      for (const value of [min, max]) expect(alter({ [name]: value })).toBe("ok");
+      for (const value of [min - 1, max + 1])
+        expect(alter({ [name]: value })).toContain(`INVALID_CONFIG: ${name}`);
+    }
+    expect(alter({ backoffMs: 2, backoffMaxMs: 1 })).toContain("must not exceed");
+  });
+
+  it("and compaction refuse each other", () => {
+    const cluster = controller();
+    cluster.configure({ "cleanup.policy": "compact,delete" });
+    expect(cluster.create("mail")).toContain("INVALID_CONFIG: topic orders is compacted");
+    cluster.configure({ "cleanup.policy": "delete" });
+    cluster.create("mail");
+    expect(cluster.configure({ "cleanup.policy": "compact" })).toContain("has a queue");
+    cluster.run({ type: "delete-queue", topicId: cluster.orders().topicId, number: 1 });
+    expect(cluster.configure({ "cleanup.policy": "compact" })).toBe("ok");
+  });
+
+  it("and the topic's settings for it are refused below their feature level", () => {
+    const cluster = controller(LEVEL.queues - 1);
+    expect(cluster.create("mail")).toMatch(/^UNSUPPORTED_VERSION: .* upgrade finish/);
+    expect(cluster.configure({ "remove.done": "true" })).toContain("feature level 3");
+    expect(cluster.configure({ "hold.max.bytes": "1" })).toContain("feature level 3");
+  });
+
+  it("is in snapshots, as is the number of a deleted one, and goes with its topic", () => {
+    const cluster = controller();
+    cluster.create("mail", { topic: "mail" });
+    cluster.create("gone");
+    cluster.run({ type: "delete-queue", topicId: cluster.orders().topicId, number: 1 });
+    const records = recordsOf(cluster.image).map((record) => metadataRecordShape.read(record, ""));
+    const restored = records.reduce(replayMetadata, emptyImage());
+    expect(allQueues(restored)).toEqual(allQueues(cluster.image));
+    expect(topicByName(restored, "orders")?.nextQueueNumber).toBe(2);
+    cluster.run({ type: "delete-topic", name: "mail" });
+    expect(allQueues(cluster.image)).toEqual([]);
+  });
+});
