@@ -21,4 +21,6 @@ export const SUBCODE = {
   topicNotStored: "topic-not-stored",
   /** A job's signal has aborted because of the worker's `timeoutMs`. */
   handlerTimedOut: "handler-timed-out",
+  /** QUEUE_FULL on a produce stream, where SDKs before 0.3.0 would take that code for INTERNAL. */
+  queueFull: "queue-full",
 } as const;

@@ -41,6 +41,7 @@ export {
   fromCallError,
   fromWireError,
   toCallStatus,
+  toWireAppendError,
   toWireError,
 } from "./status.ts";
 export { callUnary, type UnaryInvoke } from "./unary-call.ts";

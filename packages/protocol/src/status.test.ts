@@ -10,6 +10,7 @@ import {
   fromCallError,
   fromWireError,
   toCallStatus,
+  toWireAppendError,
   toWireError,
 } from "./status.ts";
 
@@ -42,6 +43,13 @@ describe("status mapping", () => {
         expect(back.retriable).toBe(ERROR_CODES[code].retriable);
       }
     }
+  });
+
+  it("gives released producers a code that they know in place of QUEUE_FULL", () => {
+    const full = new CodedError("QUEUE_FULL", "the job at offset 7", { details: { offset: 7 } });
+    const wire = codec.decode(codec.encode(toWireAppendError(full)));
+    expect(wire).toMatchObject({ code: "INVALID_REQUEST", message: full.message });
+    expect(fromWireError(wire)).toMatchObject({ code: "QUEUE_FULL", details: { offset: 7 } });
   });
 
   it("carries details of every kind, exact up to 2^53", () => {

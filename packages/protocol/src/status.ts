@@ -6,6 +6,7 @@ import {
   type ErrorCode,
   type ErrorDetails,
   isErrorCode,
+  SUBCODE,
 } from "@stratalog/base";
 import { messageCodec } from "./definitions.ts";
 import { failureSubcode, failureText } from "./failure-text.ts";
@@ -120,6 +121,16 @@ export function toWireError(error: unknown): Input<WireError> {
   return { code: error.code, message, details, leader };
 }
 
+/**
+ * Encodes the error of an append on a produce stream. Released SDKs do not know QUEUE_FULL, so it
+ * travels under a code that they do not retry, and `fromWireError` restores it.
+ */
+export function toWireAppendError(error: unknown): Input<WireError> {
+  if (!CodedError.is(error) || error.code !== "QUEUE_FULL") return toWireError(error);
+  const details = { subcode: SUBCODE.queueFull, ...error.details };
+  return toWireError(new CodedError("INVALID_REQUEST", error.message, { details }));
+}
+
 /** Decodes an error. A code from a later release becomes INTERNAL and is named in the message. */
 export function fromWireError(wire: WireError): CodedError {
   const details: Record<string, string | number | boolean> = {};
@@ -131,7 +142,8 @@ export function fromWireError(wire: WireError): CodedError {
   if (!isErrorCode(wire.code)) {
     return new CodedError("INTERNAL", `unknown error ${wire.code}: ${wire.message}`, { details });
   }
-  return new CodedError(wire.code, wire.message, { details });
+  const code = details["subcode"] === SUBCODE.queueFull ? "QUEUE_FULL" : wire.code;
+  return new CodedError(code, wire.message, { details });
 }
 
 /** The status with which to end a call. */

@@ -12,7 +12,7 @@ import {
   recordFromWire,
   type Contract,
   safeInteger,
-  toWireError,
+  toWireAppendError,
 } from "@stratalog/protocol";
 import { type AppendOptions, type AppendOutcome, ProduceSession } from "@stratalog/services";
 import {
@@ -129,5 +129,9 @@ function appendOptions(
 function resultOf(environment: MethodEnvironment, outcome: AppendOutcome): Input<AppendResult> {
   const { correlation } = outcome;
   if ("result" in outcome) return { correlation, ...outcome.result };
-  return { correlation, baseOffset: -1, error: toWireError(localized(environment, outcome.error)) };
+  return {
+    correlation,
+    baseOffset: -1,
+    error: toWireAppendError(localized(environment, outcome.error)),
+  };
 }
