@@ -21,5 +21,6 @@ export { PreferredLeaders } from "./leaders/preferred-leaders.ts";
 export { openElections } from "./leaders/requested-elections.ts";
 export type { LocalBroker } from "./local-broker.ts";
 export { openQueueLeaders } from "./queues/queue-leaders.ts";
+export { restartedQueues } from "./queues/restarted-queues.ts";
 export type { RepairConfig } from "./repair/repair-config.ts";
 export { type RunningRepairs, startRepairs } from "./repair/start-repairs.ts";

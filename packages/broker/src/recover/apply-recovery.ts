@@ -83,7 +83,9 @@ async function restartGroup(
   const { replica, term } = present(planned.restart, "the group's voter");
   const descriptor = newDescriptor(planned, replica.replicaEpoch);
   const source = planned.remains.best?.setAside;
-  if (source !== undefined) await copySetAside(stopped, source, descriptor);
+  if (source !== undefined) {
+    await copySetAside(stopped, source, descriptor, present(topic, "the partition's topic"));
+  }
   const log = await logs.createGroup(descriptor);
   const hardState = { term, vote: 0, commit: log.hardState.commit };
   await write(logs, { group, frames: [], hardState });

@@ -31,7 +31,13 @@ import { newestMetadata, withNewerPartitions } from "./surviving-metadata.ts";
  * How far a recovery advances each counter. The lost brokers may have given out numbers that no
  * survivor has seen. Each jump is far beyond those, and leaves room for hundreds of recoveries.
  */
-const JUMP = { groups: 10_000_000, epochs: 10_000_000, producerIds: 10 ** 12, terms: 1_000_000 };
+const JUMP = {
+  groups: 10_000_000,
+  epochs: 10_000_000,
+  producerIds: 10 ** 12,
+  terms: 1_000_000,
+  queues: 1_000_000,
+};
 
 /** What becomes of one Raft group. */
 export interface PlannedGroup extends PlacedGroup {
@@ -95,7 +101,10 @@ export function planRecovery(given: readonly DirectorySurvey[]): RecoveryPlan {
     const replicas = [restart.replica];
     return [{ type: "replicas-changed", address, set: { replicas, founders: replicas, revision } }];
   });
-  const image = [...brokerRecords(base, surveys), ...restarts].reduce(replayMetadata, base);
+  const image = [...brokerRecords(base, surveys), ...queueRecords(base), ...restarts].reduce(
+    replayMetadata,
+    base,
+  );
   return {
     formerClusterId,
     clusterId,
@@ -147,6 +156,19 @@ function jumpRecords(image: MetadataImage): readonly MetadataRecord[] {
   const level = LEVEL.replicaChanges;
   if (image.featureLevel >= level) return [counters];
   return [counters, { type: "feature-level-raised", level }, ...markGrowingTopics(image)];
+}
+
+/**
+ * A partition may remember a queue that the surviving metadata lacks. With its number below the
+ * next one it counts as deleted: it holds no records, and no new queue inherits its jobs.
+ */
+function queueRecords(image: MetadataImage): readonly MetadataRecord[] {
+  if (image.featureLevel < LEVEL.queues) return [];
+  return [...image.topics.values()]
+    .filter(({ kind }) => kind === "clients")
+    .map(({ topicId, queues = [], nextQueueNumber = 1 }) => {
+      return { type: "queues-changed", topicId, queues, nextNumber: nextQueueNumber + JUMP.queues };
+    });
 }
 
 function restartOf(

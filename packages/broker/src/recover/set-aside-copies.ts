@@ -6,7 +6,8 @@ import {
   restoreSetAside,
   type SetAsideLog,
 } from "@stratalog/log-store";
-import { allGroups, LEVEL, type MetadataImage } from "@stratalog/metadata";
+import { allGroups, LEVEL, type MetadataImage, type TopicImage } from "@stratalog/metadata";
+import { restartedQueues } from "@stratalog/replicas";
 import type { SetAsideSurvey } from "./directory-survey.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
 
@@ -41,6 +42,7 @@ export async function copySetAside(
   { fileSystem, directory, logs }: StoppedDirectory,
   source: SetAsideSurvey,
   descriptor: GroupDescriptor,
+  topic: TopicImage,
 ): Promise<void> {
   if (logs.group(descriptor.group) !== undefined) return;
   const isSource = ({ group, replicaEpoch, setAsideMs }: SetAsideLog): boolean =>
@@ -53,5 +55,9 @@ export async function copySetAside(
     const message = `the old files of ${name} have left ${directory.path} since its survey: put them back`;
     throw new CodedError("DIRECTORY_UNUSABLE", message);
   }
-  await logs.copies.fill(descriptor, (copy) => restoreSetAside(fileSystem, log, copy));
+  await logs.copies.fill(descriptor, (copy) =>
+    restoreSetAside(fileSystem, log, copy, (start) =>
+      restartedQueues(descriptor.group, topic, { ...start, lastIndex: source.lastIndex }),
+    ),
+  );
 }

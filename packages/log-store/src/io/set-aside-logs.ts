@@ -1,6 +1,6 @@
 // Reads the logs that were set aside. Their checkpoints are gone, so all that is known of them is in
 // the names and frames of their segments.
-import { CodedError } from "@stratalog/base";
+import { CodedError, type KeyValueChange } from "@stratalog/base";
 import {
   KEPT_SUFFIX,
   parseSegmentFileName,
@@ -85,12 +85,14 @@ export async function readSetAside(
 
 /**
  * Makes the frames of a log that was set aside the log of a new replica, and leaves its files as
- * they are. Rejects with STORAGE_FULL or STORAGE_DAMAGED.
+ * they are. `stateAt` gives what is stored with a log that lacks its beginning. Rejects with
+ * STORAGE_FULL or STORAGE_DAMAGED.
  */
 export async function restoreSetAside(
   fileSystem: FileSystem,
   log: SetAsideLog,
   copy: LogCopy,
+  stateAt?: (start: { firstIndex: number; firstOffset: number }) => KeyValueChange,
 ): Promise<void> {
   const { problems, sizeBytes } = await readSetAside(fileSystem, log);
   if (problems.length > 0 || sizeBytes === 0) {
@@ -98,13 +100,16 @@ export async function restoreSetAside(
   }
   await copy.discard();
   await copy.expect(sizeBytes);
+  const alongWith: KeyValueChange[] = [];
   let open: { readonly segment: SegmentHeader; readonly sink: ExtentSink } | undefined;
   await readSetAside(fileSystem, log, async (frames, segment) => {
     const [first] = frames;
     if (open === undefined && first !== undefined) {
       // The term before a trimmed log is lost. No other replica is left to compare it with.
       const termBefore = first.index === 1 ? 0 : first.term;
-      await copy.begin({ firstIndex: first.index, firstOffset: first.baseOffset, termBefore });
+      const start = { firstIndex: first.index, firstOffset: first.baseOffset };
+      await copy.begin({ ...start, termBefore });
+      if (first.index > 1 && stateAt !== undefined) alongWith.push(stateAt(start));
     }
     if (open?.segment !== segment) {
       const range = { position: SEGMENT_HEADER_BYTES, endPosition: Number.POSITIVE_INFINITY };
@@ -114,7 +119,7 @@ export async function restoreSetAside(
     await open.sink(Buffer.concat(parts))(SYNC_BYTES);
   });
   // The replica applies the whole log again, and so finds its start and its producers.
-  await copy.adopt({ logStartOffset: 0, alongWith: [] });
+  await copy.adopt({ logStartOffset: 0, alongWith });
 }
 
 class SetAsideReader implements SetAsideContent {

@@ -86,7 +86,7 @@ export interface TopicImage {
   /** Settings that were set; others have their defaults. See `resolveTopicConfig`. */
   readonly config: TopicConfigOverrides;
   readonly partitions: readonly PartitionImage[];
-  /** This and the next are absent until the topic's first queue. */
+  /** This and the next are absent until the topic's first queue, or a recovery. */
   readonly queues?: readonly QueueImage[];
   readonly nextQueueNumber?: number;
 }

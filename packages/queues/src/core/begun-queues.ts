@@ -1,0 +1,19 @@
+import type { Chunks } from "@stratalog/partition";
+import type { QueueDefinition } from "./queue-definition.ts";
+import { QueueSet } from "./queue-set.ts";
+import { saveQueues } from "./queue-snapshot.ts";
+
+/** The name of the part, in keys and snapshots. */
+export const QUEUES_PART = "queues";
+
+/** The stored state of queues to which every record from `offset` on is a new job. */
+export function begunQueues(
+  queues: readonly Pick<QueueDefinition, "number" | "isOrderedByKey">[],
+  offset: number,
+): Chunks {
+  const set = new QueueSet();
+  for (const { number: queue, isOrderedByKey } of queues) {
+    set.apply({ type: "open", queue, offset, isOrderedByKey });
+  }
+  return saveQueues(set);
+}
