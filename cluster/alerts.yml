@@ -96,6 +96,19 @@ groups:
         annotations:
           summary: lag grows
           description: "Group {{ $labels.group }} lacks {{ $value }} records of {{ $labels.topic }}."
+      - alert: StratalogJobsWait
+        # By queue, so that the time goes on when another broker leads the partition.
+        expr: max by (job, queue, topic) (stratalog_queue_oldest_job_seconds) > 600
+        for: 5m
+        annotations:
+          summary: jobs wait
+          description: "A job of queue {{ $labels.queue }} has waited for {{ $value | humanizeDuration }}."
+      - alert: StratalogQueueAtBound
+        expr: max by (job, queue, topic, bound) (stratalog_queue_at_bound) > 0
+        for: 1m
+        annotations:
+          summary: a queue is at a bound
+          description: "Queue {{ $labels.queue }} is at its bound of {{ $labels.bound }}."
       - alert: StratalogLogInsFail
         expr: rate(stratalog_access_events_total{event="log-in-failed"}[5m]) > 0.1
         for: 10m

@@ -2,6 +2,7 @@ import { configReference } from "@stratalog/broker";
 import { CONFIGURED_LIMITS } from "./configured-limits.ts";
 import { FIXED_LIMITS } from "./fixed-limits.ts";
 import { OTHER_LIMITS } from "./other-limits.ts";
+import { QUEUE_ROWS } from "./queue-rows.ts";
 
 /** A setting as the schema has it. */
 export interface Setting {
@@ -27,7 +28,7 @@ spread such writes over some seconds, or raise \`raft.election.ms\`.
 
 * Keys and headers in a batch: \`max.message.bytes\` bounds them together. A broker stores a batch
   without reading its records, unless its topic is compacted or bounds timestamps, or its header
-  lacks the largest timestamp.
+  lacks the largest timestamp. A queue reads them after they are stored.
 * The size of a batch after decompression is bounded by its reader: the SDK stops at 64 MiB with
   MESSAGE_TOO_LARGE, \`Fetch\` at 16 MiB. A topic that is compacted or bounds timestamps refuses
   more than 64 MiB. For that, and for too many records, Kafka's clients get RECORD_LIST_TOO_LARGE,
@@ -76,6 +77,7 @@ export function limitsPage(): string {
     code,
   ]);
   const others = OTHER_LIMITS.map(({ what, bound, beyond }) => [what, bound, beyond]);
+  const queues = QUEUE_ROWS.map(({ what, bound, beyond }) => [what, bound, beyond]);
   return `${INTRODUCTION}
 ## With a setting
 
@@ -86,6 +88,10 @@ ${table(["setting", "default", "beyond it"], configured)}
 ## Fixed
 
 ${table(["what", "most", "beyond it"], [...fixed, ...others])}
+
+## Queues
+
+${table(["what", "most", "beyond it"], queues)}
 
 ${NOTES}`;
 }

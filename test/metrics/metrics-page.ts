@@ -11,8 +11,8 @@ const INTRODUCTION = `# Metrics
 
 What a broker shows at \`/metrics\` of its port for operators (default 9644 + 10 * node.id), in
 Prometheus' text format. Names end with their unit; counters end with \`_total\`; histograms have
-\`_bucket\`, \`_sum\` and \`_count\`. Labels are methods, error codes, and the groups and topics that
-are furthest behind: nothing is per partition or per client. \`cluster/grafana-dashboard.json\` shows
+\`_bucket\`, \`_sum\` and \`_count\`. Labels are methods, error codes, and the groups, queues and topics
+that are furthest behind: nothing is per partition or per client. \`cluster/grafana-dashboard.json\` shows
 them. A test writes this page (\`npx vitest run test/metrics -u\`) and holds the dashboard to it.
 `;
 

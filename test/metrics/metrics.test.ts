@@ -140,6 +140,7 @@ describe("the dashboard", () => {
       "stratalog_fetch_bytes_total",
       "stratalog_produce_seconds_bucket",
       "stratalog_group_lag_records",
+      "stratalog_queue_oldest_job_seconds",
       "stratalog_under_replicated_partitions",
       "stratalog_partitions_leaderless",
       "stratalog_wal_sync_seconds_total",

@@ -1,0 +1,26 @@
+import { emptyImage } from "@stratalog/metadata";
+import type { QueueBound } from "@stratalog/queues";
+import { expect, it } from "vitest";
+import { BrokerMetrics } from "./broker-metrics.ts";
+import { type LedQueueStatus, QueueMetrics } from "./queue-metrics.ts";
+
+function led(queue: string, oldestMs: number, bounds: QueueBound[] = []): LedQueueStatus {
+  const counts = { waiting: 1, delayed: 0, locked: 0, retrying: 0, dead: 0 };
+  const offsets = { startOffset: 0, doneOffset: 0, endOffset: 1, lostCount: 0 };
+  return { queue, topic: "t", status: { counts, oldestMs, bounds, ...offsets } };
+}
+
+it("100 queues have series: those that an alarm would be about, and no deleted one", async () => {
+  const [metrics, queues] = [new BrokerMetrics(), new QueueMetrics()];
+  const all = Array.from({ length: 150 }, (_, at) => led(`q${at}`, at * 1_000));
+  for (const { queue } of all) queues.count(queue, "done", 2);
+  queues.addTo(metrics, { image: emptyImage, led: () => [...all, led("q0", 5, ["locks"])] });
+  const text = await metrics.registry.metrics();
+  expect(text.match(/^stratalog_queue_oldest_job_seconds/gm)).toHaveLength(100);
+  expect(text).toContain('stratalog_queue_oldest_job_seconds{queue="q149",topic="t"} 149');
+  expect(text).toContain('stratalog_queue_jobs{queue="q0",topic="t",state="waiting"} 2');
+  expect(text).toContain('stratalog_queue_at_bound{queue="q0",topic="t",bound="locks"} 1');
+  expect(text.match(/^stratalog_queue_job_events_total.*/gm)).toEqual([
+    'stratalog_queue_job_events_total{queue="",event="done"} 100',
+  ]);
+});

@@ -1,0 +1,93 @@
+import {
+  ATTEMPTS_MAX,
+  CODE_BYTES_MAX,
+  CODES_MAX,
+  FAILURES_MAX,
+  MESSAGE_BYTES_MAX,
+  QUEUE_LIMITS,
+  TAKE_JOBS_MAX,
+  WORKER_BYTES_MAX,
+} from "@stratalog/queues";
+import type { OtherLimit, Proof } from "./limit.ts";
+
+const proofsIn =
+  (file: string) =>
+  (claim: string): Proof => ({ file, claim });
+const inMetadata = proofsIn("packages/metadata/src/core/commands/create-queue.test.ts");
+const inWork = proofsIn("packages/services/src/queues/work-service.test.ts");
+const inPart = proofsIn("packages/queues/src/io/queue-part.test.ts");
+const inCounts = proofsIn("test/limits/queue-counts.test.ts");
+
+const NAMES = inMetadata("has a name of up to 249 characters, and up to 15 others beside it");
+const RANGES = inMetadata("takes each setting up to the ends of its range");
+const REQUEST = inWork("has a name of up to 128 bytes, and a delay of up to 366 days");
+
+function row(what: string, bound: number | string, beyond: string, proof: Proof): OtherLimit {
+  return { what, bound: bound.toLocaleString("en-US"), beyond, proof };
+}
+
+/** The limits of queues. Each names the test that proves it. */
+export const QUEUE_ROWS: readonly OtherLimit[] = [
+  row("name of a queue", "249 characters", "INVALID_GROUP_ID", NAMES),
+  row("queues of a topic, with those of share groups", 16, "INVALID_REQUEST", NAMES),
+  row(
+    "time of a lock, between two renewals",
+    "12 hours, and at least 1 s",
+    "INVALID_CONFIG",
+    RANGES,
+  ),
+  row("attempts", ATTEMPTS_MAX, "INVALID_CONFIG", RANGES),
+  row("back-off", "366 days", "INVALID_CONFIG", RANGES),
+  row("delay of a retry or a release", "366 days", "INVALID_REQUEST", REQUEST),
+  row("name of a worker", `${WORKER_BYTES_MAX} bytes`, "INVALID_REQUEST", REQUEST),
+  row(
+    "jobs in one take",
+    TAKE_JOBS_MAX,
+    "the rest comes with the next",
+    inWork("get at most 10,000 jobs at a time"),
+  ),
+  row("jobs in one page of a peek", 1_000, "the rest is on the next page", {
+    file: "packages/services/src/queues/queue-service.test.ts",
+    claim: "is listed in pages of up to 1,000 jobs, each job once",
+  }),
+  row(
+    "`entries` of a partition: a job with a time or a history of its own, or a run of neighbours that are alike",
+    QUEUE_LIMITS.entriesMax,
+    "new records wait in the log until jobs are done or removed; what is due is still handed out",
+    inPart("the queue says so, and loses nothing"),
+  ),
+  row(
+    "`look-ahead`: waiting jobs of a partition among which a queue that is ordered by key finds a free key",
+    QUEUE_LIMITS.lookAheadMax,
+    "later jobs wait, whatever their key",
+    inPart("says when one key fills its look-ahead, and goes on after a purge"),
+  ),
+  row(
+    "`locks` of a partition; the jobs of one take share one",
+    QUEUE_LIMITS.locksMax,
+    "nothing is handed out until one ends",
+    inCounts("a partition has up to locksMax locks, and hands out more when one ends"),
+  ),
+  row(
+    "`hold`: bytes of a partition that stay only for a queue",
+    "the topic's `hold.max.bytes`, 10 GiB by default",
+    "QUEUE_FULL, which names the job. SDKs before 0.3.0 get INVALID_REQUEST, and Kafka's producers POLICY_VIOLATION",
+    inPart("outlast retention for a job, up to the hold's bound"),
+  ),
+  row(
+    "code and message of a failure",
+    `${CODE_BYTES_MAX} and ${MESSAGE_BYTES_MAX} bytes`,
+    "they are cut",
+    inCounts("a failure keeps 64 bytes of its code and 200 of its message"),
+  ),
+  row(
+    "failures of a partition that keep their message",
+    FAILURES_MAX,
+    `older ones keep only their code, of ${CODES_MAX} different ones a queue, with its own three`,
+    inCounts("older failures than FAILURES_MAX lose their message"),
+  ),
+  row("queues in the metrics of a broker", 100, "those with the youngest jobs are left out", {
+    file: "packages/broker/src/telemetry/queue-metrics.test.ts",
+    claim: "100 queues have series",
+  }),
+];
