@@ -10,13 +10,15 @@ import type {
   TakenRange,
 } from "./job.ts";
 import { JobPicker, waitingJobs } from "./job-picker.ts";
-import { ascending, countOf, endOf, type JobRun, sliceOf } from "./job-run.ts";
+import { ascending, countOf, endOf, type JobRun, sharesOf, sliceOf } from "./job-run.ts";
 import { KeyOrder } from "./key-order.ts";
 import { isOverfull, type QueueDraft } from "./queue-draft.ts";
 import { WORKER_BYTES_MAX } from "./queue-limits.ts";
 
 /** A back-off is longer by up to this share, so that jobs which failed together come back apart. */
 const JITTER_SHARE = 0.25;
+/** Each time costs a change and an entry, and one lock may have thousands of jobs. */
+const JITTER_TIMES_MAX = 16;
 const NO_FAILURE: JobFailure = { code: "", message: "" };
 
 /** A lock that was decided. */
@@ -179,29 +181,37 @@ export class Dispatcher {
       draft.count("released", countOf(held));
     } else {
       const failure = cutFailure(answer.failure ?? NO_FAILURE);
-      for (const run of held) this.#fail(run, failure, action === "fail" ? "never" : delayMs, now);
+      const delay = action === "fail" ? "never" : delayMs;
+      for (const runs of byFailedCount(held)) this.#fail(runs, failure, delay, now);
     }
     for (const { stamp } of held) if (!draft.state.locks.has(stamp)) this.#forget(stamp);
   }
 
-  #fail(run: JobRun, failure: JobFailure, delayMs: number | "never" | undefined, nowMs: number) {
+  /** `runs` have all failed equally often. */
+  #fail(
+    runs: readonly JobRun[],
+    failure: JobFailure,
+    delay: number | "never" | undefined,
+    nowMs: number,
+  ) {
     const draft = this.#draft;
     const { attempts, backoffMs, backoffMaxMs } = draft.definition;
-    if (delayMs === "never" || run.failedCount + 1 >= attempts) {
+    const [ranges, failedCount] = [ascending(runs), runs[0]?.failedCount ?? 0];
+    if (delay === "never" || failedCount + 1 >= attempts) {
       const dead = { state: "dead", timeMs: nowMs, isCounted: true, failure } as const;
-      draft.decide({ type: "back", ranges: [run], ...dead });
-      draft.count("dead", run.count);
+      draft.decide({ type: "back", ranges, ...dead });
+      draft.count("dead", countOf(ranges));
       return;
     }
-    draft.count("retried", run.count);
-    if (delayMs !== undefined || backoffMs === 0) {
-      this.#back([run], nowMs, delayMs ?? 0, failure);
+    draft.count("retried", countOf(ranges));
+    if (delay !== undefined || backoffMs === 0) {
+      this.#back(ranges, nowMs, delay ?? 0, failure);
       return;
     }
-    const waitMs = Math.min(backoffMs * 2 ** run.failedCount, backoffMaxMs);
-    for (let offset = run.offset; offset < endOf(run); offset++) {
+    const waitMs = Math.min(backoffMs * 2 ** failedCount, backoffMaxMs);
+    for (const share of sharesOf(ranges, JITTER_TIMES_MAX)) {
       const jitterMs = waitMs * JITTER_SHARE * this.#random.fraction();
-      this.#back([{ offset, count: 1 }], nowMs, waitMs + jitterMs, failure);
+      this.#back(share, nowMs, waitMs + jitterMs, failure);
     }
   }
 
@@ -217,4 +227,14 @@ export class Dispatcher {
     this.#lockRanges.delete(token);
     this.#timer.stop(token);
   }
+}
+
+function byFailedCount(runs: readonly JobRun[]): Iterable<readonly JobRun[]> {
+  const groups = new Map<number, JobRun[]>();
+  for (const run of runs) {
+    const group = groups.get(run.failedCount) ?? [];
+    groups.set(run.failedCount, group);
+    group.push(run);
+  }
+  return groups.values();
 }

@@ -9,6 +9,11 @@ export const INVALID_HEADER = "INVALID_HEADER";
 export const UNREADABLE = "UNREADABLE";
 const OWN_CODES = [LOCK_EXPIRED, INVALID_HEADER, UNREADABLE];
 
+/** Whether the queue could not read a job. A worker may use the same code, after an attempt. */
+export function isUnreadableJob(failure: JobFailure | undefined, failedCount: number): boolean {
+  return failure?.code === UNREADABLE && failedCount === 0;
+}
+
 /** A text of at most `bytesMax` in UTF-8, cut between two characters. */
 export function cutText(text: string, bytesMax: number): string {
   const bytes = encodeUtf8(text.slice(0, bytesMax + 1));

@@ -3,6 +3,8 @@ import type { QueueBound } from "./job.ts";
 import { ascending, endOf, type JobRun, joined } from "./job-run.ts";
 import { hasRoomFor, isOverfull, type QueueDraft } from "./queue-draft.ts";
 
+const LOOK_AHEAD_SHARE = 1.02;
+
 /** The bound that keeps a queue from looking at further records. */
 export function scanBound(draft: QueueDraft): QueueBound | undefined {
   const { state, limits, set } = draft;
@@ -18,8 +20,7 @@ export function nextScan(
   endOffset: number,
   nowMs: number,
 ): ScanRequest | undefined {
-  const { state, limits, set } = draft;
-  const { jobs, scannedTo, isOrderedByKey: wantsKeys } = state;
+  const { jobs, isOrderedByKey: wantsKeys } = draft.state;
   if (jobs.counts.folded > 0 && !isOverfull(draft)) {
     const [due] = jobs.dueRuns(["folded"], nowMs);
     if (due !== undefined) {
@@ -27,10 +28,21 @@ export function nextScan(
       return { ...range, wantsKeys, isRepeated: true, runsMax: Infinity, jobsMax: Infinity };
     }
   }
-  if (scannedTo >= endOffset || scanBound(draft) !== undefined) return undefined;
+  return scanBound(draft) === undefined ? newRecordsScan(draft, endOffset) : undefined;
+}
+
+/**
+ * What a read that has begun may add. It goes a little beyond the look-ahead: otherwise each job
+ * that leaves a backlog would cost a read of its own.
+ */
+export function newRecordsScan(draft: QueueDraft, endOffset: number): ScanRequest | undefined {
+  const { state, limits, set } = draft;
+  const { jobs, scannedTo: fromOffset, isOrderedByKey: wantsKeys } = state;
   const runsMax = Math.min(limits.stepJobsMax, limits.entriesMax - set.entryCount);
-  const jobsMax = wantsKeys ? limits.lookAheadMax - jobs.counts.waiting : Infinity;
-  return { fromOffset: scannedTo, endOffset, wantsKeys, isRepeated: false, runsMax, jobsMax };
+  const waitingMax = Math.floor(limits.lookAheadMax * LOOK_AHEAD_SHARE);
+  const jobsMax = wantsKeys ? waitingMax - jobs.counts.waiting : Infinity;
+  if (fromOffset >= endOffset || runsMax <= 0 || jobsMax <= 0) return undefined;
+  return { fromOffset, endOffset, wantsKeys, isRepeated: false, runsMax, jobsMax };
 }
 
 /** Makes jobs of what a scan has found. */

@@ -80,3 +80,23 @@ export function ascending(ranges: readonly JobRange[]): readonly JobRange[] {
 export function countOf(ranges: readonly JobRange[]): number {
   return ranges.reduce((sum, { count }) => sum + count, 0);
 }
+
+/** The jobs of ranges in at most `shareCount` parts, of equal size but for the last. */
+export function sharesOf(ranges: readonly JobRange[], shareCount: number): readonly JobRange[][] {
+  const size = Math.ceil(countOf(ranges) / shareCount);
+  const shares: JobRange[][] = [];
+  let room = 0;
+  for (const range of ranges) {
+    for (let { offset } = range; offset < endOf(range); ) {
+      if (room === 0) {
+        shares.push([]);
+        room = size;
+      }
+      const count = Math.min(room, endOf(range) - offset);
+      shares.at(-1)?.push({ offset, count });
+      offset += count;
+      room -= count;
+    }
+  }
+  return shares;
+}

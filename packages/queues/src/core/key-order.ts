@@ -1,8 +1,10 @@
 import { type DueEntry, DueQueue, present } from "@stratalog/base";
 import { PRIORITY_MAX } from "@stratalog/record-batch";
 import type { ReadyJobs } from "./job-picker.ts";
-import { endOf, type JobRun, sliceOf } from "./job-run.ts";
+import { type JobRun, sliceOf } from "./job-run.ts";
 import type { JobTable } from "./job-table.ts";
+
+const SPLICED_MAX = 4_096;
 
 /** The jobs of one key that count for its order. Dead and new delayed ones do not. */
 interface Line {
@@ -61,11 +63,7 @@ export class KeyOrder implements ReadyJobs {
     if (from === "holder") line.holder = undefined;
     if (from === "waiting") line.waiting.splice(at, run.count);
     if (to === "holder") line.holder = run.offset;
-    if (to === "waiting") {
-      const later = line.waiting.splice(at);
-      for (let offset = run.offset; offset < endOf(run); offset++) line.waiting.push(offset);
-      for (const offset of later) line.waiting.push(offset);
-    }
+    if (to === "waiting") insertOffsets(line.waiting, at, run);
     this.#renewHead(run.keyHash, line);
   }
 
@@ -107,4 +105,12 @@ function insertionPoint(offsets: readonly number[], offset: number): number {
     else low = middle + 1;
   }
   return low;
+}
+
+/** `splice` moves the rest of a long line at the speed of memory, but takes few arguments. */
+function insertOffsets(offsets: number[], at: number, { offset, count }: JobRun): void {
+  for (let done = 0; done < count; done += SPLICED_MAX) {
+    const length = Math.min(SPLICED_MAX, count - done);
+    offsets.splice(at + done, 0, ...Array.from({ length }, (_, next) => offset + done + next));
+  }
 }

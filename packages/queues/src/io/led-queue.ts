@@ -7,6 +7,7 @@ import { queueStatus } from "../core/inspection.ts";
 import { ascending, endOf } from "../core/job-run.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import { TAKE_JOBS_MAX } from "../core/queue-limits.ts";
+import { checkStorableBounds, checkStorable } from "../core/request-check.ts";
 import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
 import type { JobRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
@@ -34,6 +35,8 @@ export class LedQueue {
   readonly #leader: LeaderTools;
   /** By token, on the monotonic clock. */
   readonly #locks: DeadlineHeap<number>;
+  /** Tokens of takes that have not been answered. */
+  readonly #undelivered = new Set<number>();
   #firstScan: { readonly endOffset: number; readonly untilMs: number } | undefined;
   #isClosed = false;
 
@@ -42,7 +45,11 @@ export class LedQueue {
     const { clock, state } = context;
     this.#leader = leader;
     this.draft = draft;
-    const onDue = (token: number): void => this.dispatcher.expire(token, clock.wallMs());
+    const onDue = (token: number): void => {
+      // A slow commit or read is no failed attempt: the worker has not seen the jobs yet.
+      if (this.#undelivered.has(token)) this.dispatcher.renew(token);
+      else this.dispatcher.expire(token, clock.wallMs());
+    };
     this.#locks = new DeadlineHeap({ clock, timers, onDue });
     this.dispatcher = new Dispatcher(draft, random, {
       start: (token, lockMs) => this.#locks.set(token, lockMs),
@@ -88,13 +95,17 @@ export class LedQueue {
     ) {
       this.#firstScan = undefined;
     }
-    return jobs.earliestDueMs;
+    // Folded jobs stay due while they wait for a read or for room. A timer for them would spin.
+    const dueMs = jobs.earliestDueMs;
+    return dueMs > nowMs ? dueMs : Infinity;
   }
 
   take(request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
     if (!this.hasWork) return undefined;
     const { context, records } = this.#leader;
     const { worker, maxBytes, lockMs = this.draft.definition.lockMs } = request;
+    checkStorable({ lockMs }, 1);
+    checkStorableBounds({ maxJobs: request.maxJobs });
     const fitting = Math.max(1, Math.floor(maxBytes / records.jobBytes));
     const maxJobs = Math.min(request.maxJobs, fitting, TAKE_JOBS_MAX);
     const lock = this.dispatcher.take({ worker, maxJobs, lockMs }, context.clock.wallMs());
@@ -113,6 +124,7 @@ export class LedQueue {
   ): Promise<TakenJobs | undefined> {
     const { commands, records, context } = this.#leader;
     const ranges = ascending(jobs);
+    this.#undelivered.add(token);
     try {
       const [, read] = await Promise.all([commands.settled(), records.read(ranges, maxBytes)]);
       const { batches, bytes, stopOffset = Infinity } = read;
@@ -128,6 +140,8 @@ export class LedQueue {
     } catch (error) {
       this.#release(token, ranges, 0);
       throw error;
+    } finally {
+      this.#undelivered.delete(token);
     }
   }
 

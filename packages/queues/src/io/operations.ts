@@ -1,8 +1,9 @@
 import { CodedError } from "@stratalog/base";
-import { UNREADABLE } from "../core/failures.ts";
+import { isUnreadableJob } from "../core/failures.ts";
 import { select, unscannedCount, viewsOf } from "../core/inspection.ts";
 import type { JobView, QueueStatus } from "../core/job.ts";
 import { ascending, countOf, type JobRun } from "../core/job-run.ts";
+import { checkStorableBounds, checkStorable } from "../core/request-check.ts";
 import type { JobSelection, PeekedJobs, PeekRequest } from "../ports/partition-queues.ts";
 import type { LeaderTools, LedQueue } from "./led-queue.ts";
 
@@ -23,10 +24,14 @@ export class Operations {
 
   async describe(): Promise<QueueStatus> {
     await this.#catchUp();
-    return this.#queue.status;
+    const { status } = this.#queue;
+    // The counts include what was decided meanwhile, which a change of leader could still undo.
+    if (!this.#leader.commands.isEmpty) await this.#commit();
+    return status;
   }
 
   async peek(request: PeekRequest): Promise<PeekedJobs> {
+    checkSelection(request);
     await this.#catchUp();
     const { draft, dispatcher } = this.#queue;
     const facts = {
@@ -44,7 +49,9 @@ export class Operations {
       await this.#commit();
     }
     if (request.maxBytes === undefined) return { jobs, batches: [], nextOffset };
-    const readable = jobs.filter(({ failure }) => failure?.code !== UNREADABLE);
+    const readable = jobs.filter(
+      ({ failure, failedCount }) => !isUnreadableJob(failure, failedCount),
+    );
     const ranges = ascending(readable.map(({ offset }) => ({ offset, count: 1 })));
     const { batches, stopOffset } = await this.#leader.records.read(ranges, request.maxBytes);
     if (stopOffset === undefined) return { jobs, batches, nextOffset };
@@ -60,7 +67,7 @@ export class Operations {
     const { draft } = this.#queue;
     return this.#change({ ...selection, states: ["dead"] }, (selected) => {
       const runs = selected.filter((run) => {
-        return draft.state.failures.of(run, run.offset)?.code !== UNREADABLE;
+        return !isUnreadableJob(draft.state.failures.of(run, run.offset), run.failedCount);
       });
       if (runs.length > 0 && selection.isDryRun !== true) {
         const timeMs = this.#leader.context.clock.wallMs();
@@ -107,6 +114,7 @@ export class Operations {
   /** Gives `change` the selected jobs that existed at the start, and adds up its results. */
   async #change(selection: JobSelection, change: (runs: readonly JobRun[]) => number) {
     const { draft, scanner } = this.#queue;
+    checkSelection(selection);
     await this.#catchUp();
     const { highWatermark } = this.#leader.context.state;
     const endOffset = Math.min(selection.endOffset ?? Infinity, highWatermark);
@@ -150,4 +158,9 @@ export class Operations {
     const message = `the queue of ${name} got another leader, or was reset or deleted, during the call`;
     throw new CodedError("OUTCOME_UNKNOWN", message);
   }
+}
+
+function checkSelection({ fromOffset, endOffset, maxJobs }: JobSelection): void {
+  checkStorable({ fromOffset });
+  checkStorableBounds({ endOffset, maxJobs });
 }

@@ -35,9 +35,9 @@ export class QueueLeader implements LeaderTools {
   readonly random: Random;
   readonly commands: CommandStream;
   readonly records: JobRecords;
+  readonly draft: QueueSet;
   readonly #options: QueueOptions;
   readonly #limits: QueueLimits;
-  readonly #draft: QueueSet;
   readonly #onWork: () => void;
   readonly #queues = new Map<number, LedQueue>();
   #definitions = new Map<number, QueueDefinition>();
@@ -55,7 +55,7 @@ export class QueueLeader implements LeaderTools {
     this.records = new JobRecords(context.state, options.inflate);
     this.#options = options;
     this.#limits = { ...QUEUE_LIMITS, ...options.limits };
-    this.#draft = draft;
+    this.draft = draft;
     this.#onWork = onWork;
   }
 
@@ -72,7 +72,7 @@ export class QueueLeader implements LeaderTools {
   /** Opens new queues and drops deleted ones. */
   update(topic: TopicQueues): void {
     const { log, highWatermark } = this.context.state;
-    const draft = this.#draft;
+    const { draft } = this;
     const sorted = topic.queues.toSorted((a, b) => a.number - b.number);
     this.#definitions = new Map(sorted.map((definition) => [definition.number, definition]));
     for (const queue of draft.queues.keys()) {
@@ -110,9 +110,9 @@ export class QueueLeader implements LeaderTools {
   /** For every second. */
   maintain(committed: QueueSet | undefined): void {
     this.records.forget();
-    const isLarge = this.#draft.entryCount >= SHARED_ENTRIES_MIN;
+    const isLarge = this.draft.entryCount >= SHARED_ENTRIES_MIN;
     if (!this.#isMemoryShared && isLarge && this.commands.isEmpty && committed !== undefined) {
-      this.#draft.shareMemoryWith(committed);
+      this.draft.shareMemoryWith(committed);
       this.#isMemoryShared = true;
     }
     this.commands.flush("all");
@@ -162,8 +162,8 @@ export class QueueLeader implements LeaderTools {
         return definitionOf();
       },
       limits: this.#limits,
-      state: present(this.#draft.queues.get(queue), "the state of an opened queue"),
-      set: this.#draft,
+      state: present(this.draft.queues.get(queue), "the state of an opened queue"),
+      set: this.draft,
       decide: (change) => this.#decide({ queue, ...change }),
       count: (event, jobCount) => this.#options.onJobs?.(name, event, jobCount),
     });
@@ -176,7 +176,7 @@ export class QueueLeader implements LeaderTools {
   }
 
   #decide(change: QueueChange): void {
-    this.#draft.apply(change);
+    this.draft.apply(change);
     this.#isMemoryShared = false;
     this.commands.add(change);
   }

@@ -15,6 +15,7 @@ import type { QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
 import type { TopicQueues } from "../core/queue-definition.ts";
 import { QueueSet } from "../core/queue-set.ts";
 import { restoreQueues, saveQueues } from "../core/queue-snapshot.ts";
+import { checkStorable } from "../core/request-check.ts";
 import type {
   JobSelection,
   PartitionQueues,
@@ -55,8 +56,13 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#options = options;
   }
 
+  /** A reset that has not committed yet holds too: a deletion would follow it in the log. */
   get firstHeldOffset(): number | undefined {
-    return holdOf(this.#topic, this.#committed)?.offset;
+    const sets = [this.#committed, this.#leader?.draft ?? this.#committed];
+    const offsets = sets.flatMap((set) => holdOf(this.#topic, set)?.offset ?? []);
+    if (offsets.length === 0) return undefined;
+    // A new leader's log may have one that it has not applied yet.
+    return this.#context.state.replication.isLeaderReady ? Math.min(...offsets) : 0;
   }
 
   attach(replica: Replica): void {
@@ -81,8 +87,9 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const hold = holdOf(topic, set);
     const { state, logger } = this.#context;
     const isOwn = topic.queues.some(({ holdsRecords }) => holdsRecords);
-    if (topic.removesDone && isOwn && hold !== undefined) {
-      this.#replica?.proposeLogStart(Math.min(hold.offset, state.highWatermark));
+    const heldOffset = topic.removesDone && isOwn ? this.firstHeldOffset : undefined;
+    if (heldOffset !== undefined) {
+      this.#replica?.proposeLogStart(Math.min(heldOffset, state.highWatermark));
     }
     const wasFull = this.refusal !== undefined;
     this.refusal =
@@ -131,6 +138,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     queue: number,
     settlements: readonly Settlement[],
   ): Promise<readonly RefusedRange[]> {
+    for (const { offset, count } of settlements) checkStorable({ offset, count });
     const { leader, led } = this.#serve(queue);
     const refused = led.dispatcher.settle(settlements, this.#context.clock.wallMs());
     await leader.commands.settled();
@@ -172,6 +180,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   }
 
   async cancel(queue: number, offset: number): Promise<"cancelled" | "locked" | "not-found"> {
+    checkStorable({ offset });
     return await this.#operations(queue).cancel(offset);
   }
 
@@ -180,6 +189,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const { state } = this.#context;
     const isInside = offset >= state.log.logStartOffset && offset <= state.highWatermark;
     if (!isInside) throw offsetOutOfRange(state, offset);
+    checkStorable({ offset });
     leader.open(queue, offset);
     await leader.commands.settled();
   }

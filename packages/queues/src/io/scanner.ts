@@ -8,7 +8,7 @@ import {
   openBatch,
 } from "@stratalog/record-batch";
 import { scanBatch, type ScanRequest, type ScanResult } from "../core/batch-scan.ts";
-import { admit, nextScan } from "../core/intake.ts";
+import { admit, newRecordsScan, nextScan } from "../core/intake.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import type { JobRecords } from "./job-records.ts";
 
@@ -34,8 +34,10 @@ export class Scanner {
 
   /** Begins a read, if there is something to look at. One from memory ends within the call. */
   step(): void {
-    const request = this.#isBusy ? undefined : this.#next();
-    if (request === undefined) return;
+    if (this.#isBusy) return;
+    const request = this.#next();
+    // A call may wait for a read that another queue's entries or a deletion have made void.
+    if (request === undefined) return this.#endRound();
     this.#isBusy = true;
     void this.#scan(request);
   }
@@ -45,7 +47,7 @@ export class Scanner {
     return this.#isClosed || this.#draft.state.scannedTo >= offset || this.#next() === undefined;
   }
 
-  /** Resolves when a read has ended, or has failed. */
+  /** Resolves when a read has ended or failed, or none is needed. */
   nextRound(): Promise<void> {
     this.#wake();
     return (this.#nextRound ??= deferred<void>()).promise;
@@ -91,8 +93,7 @@ export class Scanner {
   #restOf(request: ScanRequest): ScanRequest | undefined {
     if (this.#isClosed) return undefined;
     if (request.isRepeated) return request;
-    const next = this.#next();
-    return next?.isRepeated === false ? next : undefined;
+    return newRecordsScan(this.#draft, this.#context.state.highWatermark);
   }
 
   /** An earlier policy of the topic has compacted these offsets away. */
