@@ -5,6 +5,7 @@ import {
   type RaftSimulationReport,
   runCoreSimulation,
   runPartitionSimulation,
+  runQueueSimulation,
   runRaftSimulation,
 } from "@stratalog/simulator";
 
@@ -20,6 +21,8 @@ export interface SimulationLevel {
   readonly dependsOn: readonly string[];
   /** One run, described in a line. Throws `SimulationFailure`. */
   readonly run: (seed: number) => string | Promise<string>;
+  /** Lines about what the runs so far have covered. */
+  readonly covered?: () => readonly string[];
 }
 
 const KERNEL = ["packages/simulator/src/kernel", "packages/simulator/src/raft/violation.ts"];
@@ -77,6 +80,32 @@ const compaction: SimulationLevel = {
   },
 };
 
+function queueLevel(): SimulationLevel {
+  const sums = new Map<string, { count: number; seedCount: number }>();
+  const { dependsOn, chunkSeeds } = partitionLevel(false);
+  return {
+    name: "queues",
+    flags: " --level queues",
+    chunkSeeds,
+    dependsOn: [...dependsOn, "packages/queues/src", "packages/simulator/src/queues"],
+    run: async (seed) => {
+      const { covered, eventCount, simulatedMs, digest, faults } = await runQueueSimulation(seed);
+      for (const [name, count] of covered) {
+        const sum = sums.get(name) ?? { count: 0, seedCount: 0 };
+        sums.set(name, { count: sum.count + count, seedCount: sum.seedCount + Math.sign(count) });
+      }
+      return (
+        `seed ${seed}: ${eventCount} events, ${(simulatedMs / 1000).toFixed(1)} s simulated, ` +
+        `${covered.get("job")} jobs, ${covered.get("done")} done, ${digest} (${faults.join(" ")})`
+      );
+    },
+    covered: () =>
+      Array.from(sums, ([name, { count, seedCount }]) => {
+        return `${String(count).padStart(8)} in ${String(seedCount).padStart(5)} seeds  ${name}`;
+      }),
+  };
+}
+
 /** The level that a command line names; throws `RangeError` when it names none. */
 export function levelOf(options: {
   readonly level?: string | undefined;
@@ -90,8 +119,9 @@ export function levelOf(options: {
   if (name === "core" && !isLogStore) return core;
   if (name === "partition" && !isLogStore) return partitionLevel(changesMembers);
   if (name === "compaction" && !isLogStore) return compaction;
+  if (name === "queues" && !isLogStore) return queueLevel();
   throw new RangeError(
-    "--level is core, host, partition or compaction, and --log-store goes with host",
+    "--level is core, host, partition, compaction or queues, and --log-store goes with host",
   );
 }
 

@@ -1,7 +1,7 @@
 /**
  * Simulates replicas on machines and networks that fail, each run from one seed:
  * `npm run lab -- raft-sim [--seeds 20] [--from 1] [--level LEVEL] [--log-store]`.
- * LEVEL is core, host, partition or compaction.
+ * LEVEL is core, host, partition, compaction or queues.
  * With `--members` the replicas of hosts or of a partition change all the time.
  * `--seed N` with the same level shows one run again. Ends with 0 only when nothing broke; otherwise
  * prints the rule that broke, the last events and the command that repeats them. An interrupted run
@@ -103,6 +103,7 @@ async function main(): Promise<boolean> {
   const seeds = all.filter((seed) => !passed.has(seed));
   const startMs = machineClock.monotonicMs();
   if (!(await runSeeds({ level, commit, ledger }, seeds))) return false;
+  for (const line of level.covered?.() ?? []) print(line);
   const seconds = ((machineClock.monotonicMs() - startMs) / 1000).toFixed(1);
   const pace = seeds.length === 0 ? "" : `, ${seedsPerHour(seeds.length)} an hour of one core`;
   const earlier = count === seeds.length ? "" : `, ${count - seeds.length} before`;

@@ -7,6 +7,7 @@ export {
   type PartitionSimulationReport,
   runPartitionSimulation,
 } from "./partition/partition-simulation.ts";
+export { type QueueSimulationReport, runQueueSimulation } from "./queues/queue-simulation.ts";
 export { type CoreSimulationReport, runCoreSimulation } from "./raft-core/core-simulation.ts";
 export { SimulationFailure } from "./raft/simulation-failure.ts";
 export { Violation } from "./raft/violation.ts";

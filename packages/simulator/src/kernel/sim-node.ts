@@ -14,6 +14,8 @@ export class SimNode {
   readonly kernel: SimKernel;
   readonly timers: Timers;
   readonly clock: Clock;
+  /** What this machine's clocks show more than the kernel's. Set `monotonicMs` only while down. */
+  readonly skew = { wallMs: 0, monotonicMs: 0 };
   #random: Random;
   #state: SimNodeState = "down";
   #runNumber = 0;
@@ -22,7 +24,10 @@ export class SimNode {
   constructor(kernel: SimKernel, id: number) {
     this.kernel = kernel;
     this.id = id;
-    this.clock = kernel;
+    this.clock = {
+      wallMs: () => kernel.wallMs() + this.skew.wallMs,
+      monotonicMs: () => kernel.monotonicMs() + this.skew.monotonicMs,
+    };
     this.timers = {
       after: (delayMs, task) => this.#after(delayMs, task),
       endOfTurn: (task) => this.schedule(0, task),

@@ -23,6 +23,8 @@ import {
   type PartitionMember,
   PartitionProcess,
   type PartitionWorld,
+  type ReplicaEvent,
+  type ReplicaExtension,
 } from "./partition-process.ts";
 import type { PlantedFault } from "./planted-fault.ts";
 import { RecordLedger } from "./record-ledger.ts";
@@ -38,6 +40,9 @@ export interface PartitionClusterOptions {
   readonly reserveBytes: number;
   readonly fault: PlantedFault | undefined;
   readonly compacts: boolean;
+  /** Sizes of the log store's files. Default "tiny". */
+  readonly sizes?: "tiny" | "usual";
+  readonly extension?: ReplicaExtension;
 }
 
 const RESTART_MS = 500;
@@ -57,6 +62,8 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
   ]);
   readonly fault: PlantedFault | undefined;
   readonly compaction: SimCompaction | undefined;
+  readonly extension: ReplicaExtension | undefined;
+  readonly eventCounts = new Map<ReplicaEvent, number>();
   readonly #random: Random;
   readonly #commits: CommitLedger;
   readonly #wire: WireRules;
@@ -65,6 +72,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     this.kernel = kernel;
     this.network = new SimNetwork(kernel);
     this.fault = options.fault;
+    this.extension = options.extension;
     this.compaction = options.compacts ? new SimCompaction(this) : undefined;
     this.#random = kernel.random.fork("restarts");
     this.members = Array.from({ length: options.nodeCount }, (_, i) =>
@@ -131,6 +139,10 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     return this.#commits;
   }
 
+  count(event: ReplicaEvent): void {
+    this.eventCounts.set(event, (this.eventCounts.get(event) ?? 0) + 1);
+  }
+
   raftOf({ process }: PartitionMember): RaftGroup | undefined {
     return process?.raft;
   }
@@ -153,13 +165,15 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     for (const delivered of frames) {
       const frame = this.compaction?.ledger.restore(delivered) ?? delivered;
       this.#commits.deliver(member.id, frame);
-      this.records.commit(frame);
+      if (this.extension === undefined) this.records.commit(frame);
+      else this.extension.onCommitted(frame);
     }
   }
 
   onRole(member: PartitionMember, { self, role, term }: RaftGroup): void {
     this.kernel.note(`role ${member.id} ${role} ${term}`);
     if (role !== "leader") return;
+    this.count("leader elected");
     this.#wire.checkLeader(PARTITION_GROUP, term, self);
     this.#commits.checkLeader(self, term, this.#logOf(member));
   }
@@ -191,7 +205,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     const id = brokerId(number);
     const disk = new LogStoreDisk(node, {
       latencyMs: options.latencyMs,
-      sizes: "tiny",
+      sizes: options.sizes ?? "tiny",
       reserveBytes: options.reserveBytes,
       onFatal: (error) => this.#handleFailure(this.#memberOf(id), node.runNumber, error),
     });

@@ -1,12 +1,17 @@
 import { CodedError, present, silentLogger } from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
 import type { GroupLog } from "@stratalog/log-store/testing";
-import { type Cleaner, Deadlines, PartitionReplica } from "@stratalog/partition";
+import {
+  type Cleaner,
+  Deadlines,
+  PartitionReplica,
+  type PartitionReplicaOptions,
+} from "@stratalog/partition";
 import { PARTITION_CONFIG_DEFAULTS } from "@stratalog/partition/testing";
 import type { Frame, RaftGroup } from "@stratalog/raft-host";
 import type { SimNetwork } from "../network/sim-network.ts";
 import type { CommitLedger } from "../raft/commit-ledger.ts";
-import { type SimHost, startHost } from "../raft/sim-host.ts";
+import { type SimHost, type SimHostOptions, startHost } from "../raft/sim-host.ts";
 import { must } from "../raft/violation.ts";
 import { PARTITION_GROUP, snapshotKeyOf } from "./partition-names.ts";
 import { hastyStorage, type PlantedFault, withoutProducers } from "./planted-fault.ts";
@@ -17,13 +22,28 @@ import type { SimMachine } from "./sim-machine.ts";
 /** A machine that runs brokers with one partition. */
 export type PartitionMember = SimMachine<PartitionProcess>;
 
+/** Gives the replicas of a run more parts, and checks those in place of the producers' batches. */
+export interface ReplicaExtension {
+  /** Settings of the Raft host, in place of the usual ones. */
+  readonly hostOptions: Pick<SimHostOptions, "limits" | "electionMs" | "tickMs">;
+  open(member: PartitionMember, options: PartitionReplicaOptions): Promise<PartitionReplica>;
+  /** A replica is about to apply a committed entry. */
+  onCommitted(frame: Frame): void;
+  onApplied(replica: PartitionReplica): void;
+}
+
+/** Rare events in the life of replicas. */
+export type ReplicaEvent = "leader elected" | "snapshot installed" | "copy adopted";
+
 /** What a process needs from the simulated cluster, and the events that it reports to it. */
 export interface PartitionWorld {
   readonly network: SimNetwork;
   readonly members: readonly PartitionMember[];
   readonly fault: PlantedFault | undefined;
   readonly compaction: SimCompaction | undefined;
+  readonly extension: ReplicaExtension | undefined;
   ledger(): CommitLedger;
+  count(event: ReplicaEvent): void;
   /** A process has recovered its log and has not sent anything yet. */
   onRecovered(member: PartitionMember, self: number): void;
   /** A replica is about to apply committed entries. */
@@ -59,6 +79,7 @@ export class PartitionProcess {
         world.fault === "acknowledges-before-sync" ? hastyStorage(store, member.node) : store,
       codec: member.disk.codec,
       limits: PROCESS_LIMITS,
+      ...world.extension?.hostOptions,
       takesRecords: () => store.takesRecords,
       onGroupFailed: (_group, { reason }) => {
         must(false, `no replica stops: ${member.id}: ${reason}`);
@@ -97,26 +118,31 @@ export class PartitionProcess {
 
   /** The log, for a broker that copies it. Throws when that broker may not have it. */
   logFor(asker: number): GroupLog {
-    const placed = this.cleaner?.replicas.get(PARTITION_GROUP)?.placed() ?? [];
-    if (this.replica === undefined || !placed.includes(asker)) {
+    if (this.replica === undefined || !this.#placed().includes(asker)) {
       throw new CodedError("BROKER_NOT_AVAILABLE", `no log for replica ${asker}`);
     }
     return this.store.view(PARTITION_GROUP);
   }
 
+  /** The replicas that this broker knows of. */
+  #placed(): readonly number[] {
+    return [...new Set(this.#world.ledger().placements.viewOf(this.#member.id).sets.flat())];
+  }
+
   async #copySometimes(self: number): Promise<void> {
-    const [{ compaction, members }, member, store] = [this.#world, this.#member, this.store];
-    if (compaction === undefined || member.node.random.below(3) === 0) return;
+    const [world, member, store] = [this.#world, this.#member, this.store];
+    const { compaction, extension, members } = world;
+    if ((compaction ?? extension) === undefined || member.node.random.below(3) === 0) return;
     await member.disk.place(PARTITION_GROUP, undefined);
     await simCopy({ member, store, self, sources: members.filter((each) => each !== member) });
-    if (store.group(PARTITION_GROUP) !== undefined) compaction.copyCount++;
+    if (store.group(PARTITION_GROUP) !== undefined) world.count("copy adopted");
   }
 
   async #open(self: number): Promise<void> {
     const [world, member, store] = [this.#world, this.#member, this.store];
     const { node, disk } = member;
     const snapshots = { store: disk.keyValue, key: snapshotKeyOf(self) };
-    const replica = await PartitionReplica.open({
+    const options: PartitionReplicaOptions = {
       topic: "simulated",
       partition: 0,
       log: present(store.group(PARTITION_GROUP), "log"),
@@ -127,14 +153,16 @@ export class PartitionProcess {
       limits: REPLICA_LIMITS,
       ...(world.fault === "forgets-producers" ? {} : { snapshots }),
       pressure: () => (store.isOverloaded || member.isBusy ? "busy" : "none"),
-    });
+    };
+    const replica = await (world.extension?.open(member, options) ??
+      PartitionReplica.open(options));
     world.onRecovered(member, self);
     this.replica = replica;
     this.raft = this.#addGroup(replica, self);
     replica.attach(this.raft);
     this.cleaner?.set(PARTITION_GROUP, {
       self,
-      placed: () => [...new Set(world.ledger().placements.viewOf(member.id).sets.flat())],
+      placed: () => this.#placed(),
       policy: present(world.compaction, "compaction").policy,
       log: store.openCleaner(PARTITION_GROUP),
       replica,
@@ -172,6 +200,7 @@ export class PartitionProcess {
         onCommitted: (frames) => {
           world.onCommitted(member, raft, frames);
           replica.onCommitted(isForgotten(frames) ? withoutProducers(frames) : frames);
+          world.extension?.onApplied(replica);
         },
         onRole: (change) => {
           world.onRole(member, raft);
@@ -180,7 +209,10 @@ export class PartitionProcess {
         onCommitIndex: (index, term) => replica.onCommitIndex(index, term),
         onDurable: (lastIndex) => replica.onDurable(lastIndex),
         describeLogStart: (nextOffset) => replica.describeLogStart(nextOffset),
-        onSnapshot: (snapshot) => replica.onSnapshot(snapshot),
+        onSnapshot: (snapshot) => {
+          world.count("snapshot installed");
+          return replica.onSnapshot(snapshot);
+        },
       },
     });
     return raft;

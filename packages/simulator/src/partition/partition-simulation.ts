@@ -119,7 +119,7 @@ async function simulate(
     compaction: compaction && {
       roundCount: compaction.roundCount,
       gapCount: compaction.ledger.gapCount,
-      copyCount: compaction.copyCount,
+      copyCount: cluster.eventCounts.get("copy adopted") ?? 0,
     },
     faults: faults.kinds,
     digest: kernel.trace.digest,

@@ -38,7 +38,6 @@ interface CompactedCluster {
 export class SimCompaction {
   readonly ledger = new ViewLedger();
   readonly policy: CompactionPolicy;
-  copyCount = 0;
   readonly #cluster: CompactedCluster;
   readonly #random: Random;
   readonly #cleaners: Cleaner[] = [];

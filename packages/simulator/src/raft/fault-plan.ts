@@ -40,6 +40,8 @@ const PAUSE_BETWEEN_MS = 900;
  * recorded seed.
  */
 export class FaultPlan<Member extends FaultMember> {
+  /** Faults that were caused, by kind. */
+  readonly counts = new Map<string, number>();
   readonly #cluster: FaultTarget<Member>;
   readonly #random: Random;
   readonly #kinds: readonly string[];
@@ -92,6 +94,7 @@ export class FaultPlan<Member extends FaultMember> {
     const { kernel, members, network } = this.#cluster;
     const other = this.#pick(members);
     kernel.note(`fault ${kind} ${member.id} ${other.id}`);
+    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
     switch (kind) {
       case "crash":
         this.#crash(member);

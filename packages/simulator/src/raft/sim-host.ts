@@ -7,7 +7,10 @@ import type { SimNetwork } from "../network/sim-network.ts";
 import { SimPeerLink } from "../network/sim-peer-link.ts";
 
 export interface SimHostOptions
-  extends Pick<RaftHostOptions, "storage" | "codec" | "limits" | "takesRecords" | "onGroupFailed"> {
+  extends Pick<
+    RaftHostOptions,
+    "storage" | "codec" | "limits" | "takesRecords" | "onGroupFailed" | "electionMs" | "tickMs"
+  > {
   readonly network: SimNetwork;
   readonly node: SimNode;
   /** All brokers, including this one. */

@@ -1,0 +1,4 @@
+export { isQueueCommand, readChanges } from "../core/command-codec.ts";
+export type { JobChange, QueueChange } from "../core/queue-change.ts";
+export type { QueueSet } from "../core/queue-set.ts";
+export { restoreQueues } from "../core/queue-snapshot.ts";

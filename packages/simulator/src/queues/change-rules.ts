@@ -1,0 +1,218 @@
+import { present } from "@stratalog/base";
+import type { JobRange } from "@stratalog/queues";
+import type { JobChange } from "@stratalog/queues/testing";
+import { must } from "../raft/violation.ts";
+import type { Coverage } from "./coverage.ts";
+import type { LeaderClocks } from "./leader-clocks.ts";
+import {
+  endingOf,
+  type LedgerJob,
+  type LedgerLock,
+  type LedgerQueue,
+  type LockEnding,
+} from "./ledger-queue.ts";
+import { type LockLedger, offsetsOf } from "./lock-ledger.ts";
+import type { RequestBook, Verdict } from "./request-book.ts";
+import { TurnRules } from "./turn-rules.ts";
+
+/** What the rules need of the whole partition. */
+export interface ChangeContext {
+  readonly requests: RequestBook;
+  readonly clocks: LeaderClocks;
+  readonly locks: LockLedger;
+  readonly coverage: Coverage;
+  /** At its bound of entries a queue passes over jobs that would need another one. */
+  readonly hasRoom: boolean;
+  readonly logStartOffset: number;
+  onLocked(queue: number, lock: LedgerLock): void;
+  onFinished(queue: number, offset: number): void;
+}
+
+type Change<Type> = Extract<JobChange, { type: Type }>;
+
+const JITTER_FACTOR = 1.25;
+
+/** Applies the committed changes of one queue to its plain map, and checks that each was right. */
+export class ChangeRules {
+  readonly queue: LedgerQueue;
+  readonly #context: ChangeContext;
+  readonly #turns: TurnRules;
+  readonly #number: number;
+
+  constructor(queue: LedgerQueue, context: ChangeContext) {
+    this.queue = queue;
+    this.#context = context;
+    this.#turns = new TurnRules(context.coverage);
+    this.#number = queue.definition.number;
+  }
+
+  apply(change: JobChange, term: number): void {
+    switch (change.type) {
+      case "scan":
+        return this.#scan(change);
+      case "take":
+        return this.#take(change, term);
+      case "done":
+        for (const job of this.#jobsIn(change.ranges)) this.#done(job, term);
+        return;
+      case "back":
+        // A record with a bad header may have been cancelled before the queue looked at it.
+        for (const offset of change.ranges.flatMap(offsetsOf)) this.#back(offset, change);
+        return;
+      case "due":
+        for (const job of this.#jobsIn(change.ranges)) this.#makeDue(job);
+        return;
+      case "revive":
+        for (const job of this.#jobsIn(change.ranges)) this.#revive(job);
+        return;
+      case "skip":
+        return this.#skip(change.offset);
+    }
+  }
+
+  #jobsIn(ranges: readonly JobRange[]): readonly LedgerJob[] {
+    return ranges.flatMap(offsetsOf).map((offset) => {
+      const job = this.queue.jobs.get(offset);
+      must(job !== undefined, `a job that is done stays done: ${this.#name({ offset })}`);
+      return job;
+    });
+  }
+
+  #name({ offset }: Pick<LedgerJob, "offset">): string {
+    return `offset ${offset} of queue ${this.#number}`;
+  }
+
+  #scan({ runs, endOffset }: Change<"scan">): void {
+    for (const run of runs) {
+      for (const offset of offsetsOf(run)) {
+        const job = this.queue.jobs.get(offset);
+        if (job?.state !== "unseen" && job?.state !== "delayed") continue;
+        job.state = run.state === "waiting" ? "waiting" : "delayed";
+        if (run.state === "folded") this.#context.coverage.add("job folded");
+        const isOnTime = run.state === "waiting" || run.stamp <= job.dueMs;
+        must(isOnTime, `a job waits no longer than asked: ${this.#name(job)}`);
+      }
+    }
+    for (const job of this.queue.inState("unseen")) {
+      must(job.offset >= endOffset, `no job is passed over: ${this.#name(job)}`);
+    }
+  }
+
+  #take({ ranges, token, worker, lockMs }: Change<"take">, term: number): void {
+    const { clocks, coverage, hasRoom } = this.#context;
+    const jobs = this.#jobsIn(ranges);
+    for (const job of jobs) {
+      const name = this.#name(job);
+      must(job.state === "waiting", `only waiting jobs go out: ${name} is ${job.state}`);
+      must(job.dueMs <= clocks.latestMs, `no job goes out early: ${name} is due at ${job.dueMs}`);
+      must(!job.made.hasBadHeader || job.isRevived, `a bad header makes a dead letter: ${name}`);
+    }
+    this.#turns.checkKeys(this.queue, jobs);
+    if (hasRoom) this.#turns.checkPriorities(this.queue, jobs, term);
+    const attempts = new Map(jobs.map((job) => [job.offset, job.failedCount + 1]));
+    const lock = { token, term, worker, lockMs, attempts, endings: new Map<number, LockEnding>() };
+    this.#context.onLocked(this.#number, lock);
+    for (const job of jobs) {
+      coverage.add(job.lock === undefined ? "taken" : "taken again");
+      job.state = "locked";
+      job.lock = lock;
+    }
+  }
+
+  #done(job: LedgerJob, term: number): void {
+    const { requests, coverage } = this.#context;
+    if (job.state === "locked") {
+      const isDone = this.#verdictsOn(job).some(({ action }) => action === "done");
+      must(isDone, `only its holder ends a locked job: ${this.#name(job)}`);
+      job.lock?.endings.set(job.offset, "done");
+      if (job.lock?.term !== term) coverage.add("done under a later leader");
+    } else {
+      const isPurged = requests.isOrdered("purge", this.#number, job);
+      must(isPurged, `no job is passed over: ${this.#name(job)} was ${job.state}`);
+    }
+    coverage.add(job.state === "locked" ? "done" : "purged");
+    this.#finish(job);
+  }
+
+  #back(offset: number, change: Change<"back">): void {
+    const { locks, coverage } = this.#context;
+    const [job, name] = [this.queue.jobs.get(offset), this.#name({ offset })];
+    if (change.failure?.code === "INVALID_HEADER") {
+      if (job === undefined) return;
+      const isBad = job.made.hasBadHeader && job.lock === undefined;
+      must(isBad && change.state === "dead" && !change.isCounted, `its header is good: ${name}`);
+      job.state = "dead";
+      return;
+    }
+    must(job?.state === "locked", `only a locked job comes back: ${name} is ${job?.state}`);
+    const lock = present(job.lock, "lock");
+    const isExpired = change.failure?.code === "LOCK_EXPIRED";
+    if (isExpired) locks.onExpired(lock.token);
+    const verdicts = isExpired ? [{ action: "retry", askedMs: 0 } as const] : this.#verdictsOn(job);
+    const verdict = verdicts.find((each) => this.#follows(job, each, change));
+    // The broker itself releases what did not fit into its answer.
+    const isTold = locks.isTold(this.#number, offset, lock.token);
+    const isReturned = !isTold && !change.isCounted && change.state === "waiting";
+    must(
+      verdict !== undefined || isReturned,
+      `a job comes back as its holder said: ${name} after ${job.failedCount} failures is ` +
+        `${change.state} from ${change.timeMs}, by ${JSON.stringify(verdicts)}`,
+    );
+    const action = verdict?.action ?? "release";
+    lock.endings.set(offset, isExpired ? "expired" : endingOf(action));
+    job.state = change.state;
+    job.dueMs = change.state === "retrying" ? change.timeMs : 0;
+    if (change.isCounted) job.failedCount++;
+    if (job.state === "dead")
+      coverage.add(action === "fail" ? "dead by its worker" : "dead by attempts");
+    else coverage.add(isExpired ? "expired" : action === "retry" ? "retried" : "released");
+  }
+
+  /** Whether a change is what a verdict asks for: the attempt, the state and the time. */
+  #follows(job: LedgerJob, { action, delayMs, askedMs }: Verdict, change: Change<"back">): boolean {
+    const { attempts, backoffMs, backoffMaxMs } = this.queue.definition;
+    if (action === "done" || change.isCounted !== (action !== "release")) return false;
+    const isLast = action === "fail" || (action === "retry" && job.failedCount + 1 >= attempts);
+    if (isLast) return change.state === "dead";
+    const usualMs = action === "retry" ? Math.min(backoffMs << job.failedCount, backoffMaxMs) : 0;
+    const [leastMs, mostMs] = [delayMs ?? usualMs, delayMs ?? usualMs * JITTER_FACTOR];
+    if (leastMs === 0) return change.state === "waiting";
+    const { latestMs, isSkewed } = this.#context.clocks;
+    const isLateEnough = isSkewed || change.timeMs >= askedMs + leastMs;
+    return change.state === "retrying" && isLateEnough && change.timeMs <= latestMs + mostMs;
+  }
+
+  #verdictsOn({ offset, lock }: LedgerJob): readonly Verdict[] {
+    return this.#context.requests.verdictsOn(this.#number, offset, present(lock, "lock"));
+  }
+
+  #makeDue(job: LedgerJob): void {
+    const isTimed = job.state === "delayed" || job.state === "retrying";
+    must(isTimed, `only a job with a time becomes due: ${this.#name(job)} is ${job.state}`);
+    job.state = "waiting";
+  }
+
+  #revive(job: LedgerJob): void {
+    const isOrdered =
+      job.state === "dead" && this.#context.requests.isOrdered("revive", this.#number, job);
+    must(isOrdered, `only an operator revives, and only the dead: ${this.#name(job)}`);
+    Object.assign(job, { state: "waiting", failedCount: 0, isRevived: true, dueMs: 0 });
+    this.#context.coverage.add("revived");
+  }
+
+  #skip(offset: number): void {
+    const { logStartOffset, coverage } = this.#context;
+    must(offset <= logStartOffset, `only jobs without a record are lost: below ${offset}`);
+    for (const job of this.queue.jobs.values()) {
+      if (job.offset >= offset) break;
+      this.queue.lostCount++;
+      coverage.add("lost to a deletion");
+      this.#finish(job);
+    }
+  }
+
+  #finish({ offset }: LedgerJob): void {
+    this.queue.jobs.delete(offset);
+    this.#context.onFinished(this.#number, offset);
+  }
+}

@@ -1,0 +1,142 @@
+import { present } from "@stratalog/base";
+import type { JobSelection, QueueStatus } from "@stratalog/queues";
+import { must } from "../raft/violation.ts";
+import { ClientLink, type Served } from "./client-link.ts";
+import { Dice } from "./dice.ts";
+import type { LedgerJob, LedgerQueue } from "./ledger-queue.ts";
+import type { QueueRun } from "./queue-run.ts";
+
+const PROGRESS_MS = 40_000;
+/** A job that is due later than this is not waited for. */
+const FAR_MS = 20_000;
+const POLL_MS = 100;
+
+/**
+ * The end of a run, without faults. Workers must finish every job that is due. Then an operator
+ * revives the dead and purges those of a far time, and nothing may be left on any replica.
+ */
+export class QueueEnding {
+  readonly #run: QueueRun;
+  readonly #link: ClientLink;
+  #deadlineMs = 0;
+
+  constructor(run: QueueRun) {
+    this.#run = run;
+    this.#link = new ClientLink(run, new Dice(run.clock.random.fork("ending")));
+  }
+
+  async check(): Promise<void> {
+    const { jobs, topic, cluster, answers } = this.#run;
+    const numbersOf = (queues: readonly { number: number }[]): string =>
+      queues.map(({ number }) => number).join();
+    this.#deadlineMs = this.#run.clock.monotonicMs() + PROGRESS_MS;
+    await this.#until("queues are opened and dropped", () => {
+      return numbersOf(jobs.queues.map((q) => q.definition)) === numbersOf(topic.newest.queues);
+    });
+    await Promise.all(topic.newest.queues.map(({ number }) => this.#drain(number)));
+    await this.#until("done records are removed", () => {
+      const { removesDone, queues } = topic.newest;
+      const removes = removesDone && queues.some(({ holdsRecords }) => holdsRecords);
+      return !removes || jobs.logStartOffset === jobs.stored.length;
+    });
+    await this.#until("every replica has everything", () => cluster.isCaughtUp);
+    answers.checkAcknowledged();
+    if (jobs.queues.every((queue) => queue.jobs.size === 0)) this.#checkEmpty();
+  }
+
+  async #drain(number: number): Promise<void> {
+    const { jobs } = this.#run;
+    const queue = (): LedgerQueue => present(jobs.queueOf(number), `queue ${number}`);
+    do {
+      await this.#until(`the jobs of queue ${number} are done`, () => this.#isAtRest(queue()));
+      await this.#compareCounts(number);
+      const farMs = this.#run.clock.wallMs() + FAR_MS;
+      const left = [...queue().jobs.values()];
+      if (left.some(({ state }) => state === "dead")) {
+        await this.#order("revive", number, { states: ["dead"] });
+      }
+      // A folded job has the time of its earliest neighbour, so the time would not select it.
+      for (const { offset, dueMs, state } of left) {
+        if (dueMs <= farMs || state === "dead") continue;
+        const range = { fromOffset: offset, endOffset: offset + 1 };
+        await this.#order("purge", number, { states: ["delayed", "retrying"], ...range });
+      }
+      await this.#until(`queue ${number} empties`, () => true);
+    } while (queue().jobs.size > 0);
+  }
+
+  /** Whether only an operator can move the queue on. */
+  #isAtRest(queue: LedgerQueue): boolean {
+    const farMs = this.#run.clock.wallMs() + FAR_MS;
+    const isParked = ({ state, dueMs }: LedgerJob): boolean =>
+      state === "dead" || ((state === "delayed" || state === "retrying") && dueMs > farMs);
+    const active = [...queue.jobs.values()].filter((job) => !isParked(job));
+    if (active.length === 0) return true;
+    const { leader } = this.#run.cluster;
+    const served = leader && this.#run.servedBy(leader);
+    const bounds = served?.queues.status(queue.definition.number)?.bounds ?? [];
+    if (bounds.includes("entries")) return true;
+    // The others wait behind a key that a parked job holds.
+    const isBehind = ({ state }: LedgerJob): boolean =>
+      state === "waiting" || (state === "unseen" && bounds.includes("look-ahead"));
+    return active.every(isBehind) && queue.ready().length === 0;
+  }
+
+  /** The counts are compared when no change has committed during the call. */
+  async #compareCounts(number: number): Promise<void> {
+    const { jobs } = this.#run;
+    await this.#link.call(async ({ queues }) => {
+      const before = jobs.lastIndex;
+      const status = await queues.describe(number);
+      const queue = jobs.queueOf(number);
+      if (queue === undefined || jobs.lastIndex !== before) return;
+      const [found, expected] = [summaryOf(status), summaryOfLedger(queue, jobs.stored.length)];
+      must(found === expected, `counts are true: queue ${number} has ${expected}, not ${found}`);
+      jobs.coverage.add("counts compared");
+    });
+  }
+
+  async #order(type: "revive" | "purge", queue: number, selection: JobSelection): Promise<void> {
+    const { requests } = this.#run.jobs;
+    await this.#link.call(({ queues }: Served) =>
+      requests.carryOut({ type, queue, selection }, () => queues[type](queue, selection)),
+    );
+  }
+
+  #checkEmpty(): void {
+    const { cluster, replicas } = this.#run;
+    for (const { id, process } of cluster.members) {
+      const set = process?.replica && replicas.states.check(process.replica);
+      for (const { jobs, locks, cancelled, failures } of set?.queues.values() ?? []) {
+        const leftCount = jobs.blocks.length + locks.size + cancelled.size + failures.size;
+        must(leftCount === 0, `a queue without jobs takes no memory: replica ${id}`);
+      }
+    }
+  }
+
+  /** Waits at least once. */
+  async #until(what: string, isReached: () => boolean): Promise<void> {
+    do {
+      const isInTime = this.#run.clock.monotonicMs() < this.#deadlineMs;
+      must(isInTime, `progress without faults: ${what}; left: ${this.#describeLeft()}`);
+      await this.#link.sleep(POLL_MS);
+    } while (!isReached());
+  }
+
+  #describeLeft(): string {
+    if (this.#run.clock.monotonicMs() < this.#deadlineMs) return "";
+    const jobs = this.#run.jobs.queues.flatMap((queue) => [...queue.jobs.values()]);
+    return jobs.map(({ offset, state }) => `${offset} ${state}`).join(", ");
+  }
+}
+
+function summaryOf({ counts, doneOffset, lostCount }: QueueStatus): string {
+  const { waiting, delayed, locked, retrying, dead } = counts;
+  return [waiting, delayed, locked, retrying, dead, doneOffset, lostCount].join();
+}
+
+function summaryOfLedger(queue: LedgerQueue, endOffset: number): string {
+  const states = [["waiting", "unseen"], ["delayed"], ["locked"], ["retrying"], ["dead"]] as const;
+  const counts = states.map((each) => queue.inState(...each).length);
+  return [...counts, Math.min(queue.firstOffset, endOffset), queue.lostCount].join();
+}

@@ -1,0 +1,51 @@
+import { must } from "../raft/violation.ts";
+import type { Coverage } from "./coverage.ts";
+import type { LedgerJob, LedgerQueue } from "./ledger-queue.ts";
+
+/** Jobs that may go ahead of the oldest one before it is that one's turn. */
+const OVERTAKINGS_MAX = 15;
+
+/** Checks whose turn it was in each take of one queue: by key, by priority and by age. */
+export class TurnRules {
+  readonly #coverage: Coverage;
+  #term = 0;
+  #overtakingCount = 0;
+  /** Jobs that went out since the last one that went before a more urgent one. */
+  #urgentCount = 0;
+
+  constructor(coverage: Coverage) {
+    this.#coverage = coverage;
+  }
+
+  checkKeys(queue: LedgerQueue, taken: readonly LedgerJob[]): void {
+    if (!queue.definition.isOrderedByKey) return;
+    const ready = queue.ready();
+    for (const job of taken) {
+      must(ready.includes(job), `a key's jobs go out one by one, in order: offset ${job.offset}`);
+    }
+    if (ready.length < queue.inState("waiting").length)
+      this.#coverage.add("taken ahead of its key");
+  }
+
+  /** A leader counts overtakings from the start of its term. */
+  checkPriorities(queue: LedgerQueue, taken: readonly LedgerJob[], term: number): void {
+    const ready = queue.ready();
+    const left = ready.filter((job) => !taken.includes(job));
+    const oldestLeft = left[0]?.offset ?? Infinity;
+    if (term !== this.#term) [this.#term, this.#overtakingCount] = [term, 0];
+    const isOldestLeft = left.length > 0 && left[0] === ready[0];
+    this.#overtakingCount = isOldestLeft ? this.#overtakingCount + taken.length : 0;
+    must(this.#overtakingCount <= OVERTAKINGS_MAX, `no job starves: offset ${oldestLeft}`);
+    if (isOldestLeft) this.#coverage.add("taken before an older job");
+    this.#urgentCount += taken.length;
+    for (const { offset, made } of taken) {
+      const isInLine = !left.some((j) => j.made.priority === made.priority && j.offset < offset);
+      must(isInLine, `jobs of one priority go out in order: offset ${offset}`);
+      if (!left.some((job) => job.made.priority > made.priority)) continue;
+      const isItsTurn = offset < oldestLeft && this.#urgentCount > OVERTAKINGS_MAX;
+      must(isItsTurn, `urgent jobs go first: offset ${offset} of priority ${made.priority}`);
+      this.#urgentCount = taken.length - 1;
+      this.#coverage.add("taken before a more urgent job");
+    }
+  }
+}
