@@ -2,6 +2,7 @@ import type { MutantSuite } from "./mutant.ts";
 import { PLANTED_IN_ACCESS } from "./planted/access.ts";
 import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
+import { PLANTED_IN_QUEUES } from "./planted/queues.ts";
 import { PLANTED_IN_RAFT_HOST } from "./planted/raft-host.ts";
 import { PLANTED_IN_RAFT } from "./planted/raft.ts";
 import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
@@ -71,6 +72,12 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_REWRITES,
     dependsOn: [...packages("record-batch", "log-store"), "lab/mutants"],
     checks: [[...COMPACTION_CHECK, "crashes"]],
+  },
+  {
+    name: "queues",
+    planted: PLANTED_IN_QUEUES,
+    dependsOn: [...packages("partition", "queues", "simulator"), "lab/mutants"],
+    checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/queues-check.ts"]],
   },
   {
     name: "rollback",

@@ -1,0 +1,178 @@
+import type { Mutant } from "../mutant.ts";
+
+/** Bugs that the simulator's level of queues must find by itself, the suite `queues`. */
+export const PLANTED_IN_QUEUES: readonly Mutant[] = [
+  {
+    id: "records are sent before their take commits",
+    path: "packages/queues/src/io/led-queue.ts",
+    find: "[commands.settled(), records.read",
+    replace: "[void commands.settled().catch(() => {}), records.read",
+  },
+  {
+    id: "a new leader counts a lock from the old leader's take",
+    path: "packages/queues/src/io/led-queue.ts",
+    find: "    this.scanner = new Scanner(",
+    replace:
+      "    for (const [token, { takenMs, lockMs }] of draft.state.locks) {\n      this.#locks.set(token, takenMs + lockMs - clock.wallMs());\n    }\n    this.scanner = new Scanner(",
+  },
+  {
+    id: "a renewal is answered without a quorum",
+    path: "packages/queues/src/io/queue-part.ts",
+    find: "    await leader.commands.settled();\n    return ended;",
+    replace: "    return ended;",
+  },
+  {
+    id: "a leader answers without a quorum when it has nothing to write",
+    path: "packages/queues/src/io/command-stream.ts",
+    find: "this.#context.state.replication.confirmLeadership()",
+    replace: "Promise.resolve()",
+  },
+  {
+    id: "done with an old lock is accepted",
+    path: "packages/queues/src/core/dispatcher.ts",
+    find: "return holder.token === stamp;",
+    replace: "return holder.token <= stamp;",
+  },
+  {
+    id: "a job goes out again before the end of its lock commits",
+    path: "packages/queues/src/io/command-stream.ts",
+    find: "    if (hasCommands) {\n      turn.index = index;",
+    replace:
+      "    if (hasCommands) {\n      turn.index = index;\n      if (this.#waiting.size > 1) turn.answer.resolve();",
+  },
+  {
+    id: "commands below the state's index are applied again",
+    path: "packages/partition/src/io/parts/part-set.ts",
+    find: "if (index <= slot.index) return false;",
+    replace: "if (index <= slot.index && !slot.isKeyed) return false;",
+  },
+  {
+    id: "the index of the queues in a snapshot is one too high",
+    path: "packages/partition/src/io/parts/part-set.ts",
+    find: "parts.set(part.name, { index, chunks })",
+    replace: "parts.set(part.name, { index: end ? index : index + 1, chunks })",
+  },
+  {
+    id: "a copy comes without the state of the queues",
+    path: "packages/partition/src/io/partition-replica.ts",
+    find: "undefined : this.#parts.handOver(end);",
+    replace:
+      "undefined : end.index === this.appliedIndex ? this.#parts.handOver(end) : new TextEncoder().encode(JSON.stringify({ version: 1, ...end, logStartOffset: 0, producers: [] }));",
+  },
+  {
+    id: "the done offset jumps over a locked job",
+    path: "packages/queues/src/core/queue-state.ts",
+    find: "return this.jobs.runAfter(0)?.offset ?? this.scannedTo;",
+    replace:
+      'return [...this.jobs.runs(["waiting", "delayed", "folded", "retrying", "dead"])][0]?.offset ?? this.scannedTo;',
+  },
+  {
+    id: "a delay counts as an attempt",
+    path: "packages/queues/src/core/dispatcher.ts",
+    find: "const isCounted = failure !== undefined;",
+    replace: "const isCounted = failure !== undefined || delayMs > 0;",
+  },
+  {
+    id: "due times are lost with leadership",
+    path: "packages/queues/src/core/dispatcher.ts",
+    find: "    const ranges = new Map(",
+    replace:
+      '    const timed = ascending([...jobs.runs(["retrying"])]);\n    if (timed.length > 0) draft.decide({ type: "due", ranges: timed });\n    const ranges = new Map(',
+  },
+  {
+    id: "a revived job keeps its attempts",
+    path: "packages/queues/src/core/queue-state.ts",
+    find: "stamp: change.timeMs, failedCount: 0,",
+    replace: "stamp: change.timeMs,",
+  },
+  {
+    id: "the number of a deleted queue is used again",
+    path: "packages/queues/src/io/queue-leader.ts",
+    find: "if (number > draft.lastNumber) {",
+    replace: "if (!draft.queues.has(number)) {",
+  },
+  {
+    id: "a leader drops a queue that its metadata does not have yet",
+    path: "packages/queues/src/io/queue-leader.ts",
+    find: " || queue >= topic.nextNumber) continue;",
+    replace: ") continue;",
+  },
+  {
+    id: "a job goes out before its time",
+    path: "packages/queues/src/core/intake.ts",
+    find: "[dueMs > nowMs ? later",
+    replace: "[dueMs > nowMs + 50 ? later",
+  },
+  {
+    id: "tokens begin again after a restart",
+    path: "packages/queues/src/core/queue-snapshot.ts",
+    find: "set.lastToken = root.number();",
+    replace: "root.number();",
+  },
+  {
+    id: "the oldest job goes first, whatever the priorities",
+    path: "packages/queues/src/core/job-picker.ts",
+    find: "if (urgent === oldest) return",
+    replace: "if (true) return",
+  },
+  {
+    id: "urgent jobs starve the others",
+    path: "packages/queues/src/core/job-picker.ts",
+    find: "const OVERTAKINGS_MAX = 15;",
+    replace: "const OVERTAKINGS_MAX = 1e6;",
+  },
+  {
+    id: "a job that comes back is not found again",
+    path: "packages/queues/src/core/job-table.ts",
+    find: 'if (after?.state === "waiting") {',
+    replace: 'if (after?.state === "waiting" && before?.state !== "locked") {',
+  },
+  {
+    id: "a job that waits for its next attempt does not hold its key",
+    path: "packages/queues/src/core/key-order.ts",
+    find: ' || run?.state === "retrying") return "holder";',
+    replace: ') return "holder";',
+  },
+  {
+    id: "a new leader forgets which keys are out",
+    path: "packages/queues/src/core/key-order.ts",
+    find: '["waiting", "locked", "retrying"]',
+    replace: '["waiting", "retrying"]',
+  },
+  {
+    id: "a dead job holds its key",
+    path: "packages/queues/src/core/key-order.ts",
+    find: 'if (run?.state !== "waiting") return undefined;',
+    replace: 'if (run?.state !== "waiting") return run?.state === "dead" ? "holder" : undefined;',
+  },
+  {
+    id: "a folded run is due with its last job",
+    path: "packages/queues/src/core/job-run.ts",
+    find: "Math.min(a.stamp, b.stamp)",
+    replace: "Math.max(a.stamp, b.stamp)",
+  },
+  {
+    id: "retention does not wait for a queue",
+    path: "packages/partition/src/io/parts/log-start.ts",
+    find: "Math.min(highWatermark, firstKept)",
+    replace: "highWatermark",
+  },
+  {
+    id: "records go when the fastest queue has done them",
+    path: "packages/queues/src/core/hold.ts",
+    find: "if (offset < (hold?.offset ?? Infinity))",
+    replace: "if (offset < Infinity && offset > (hold?.offset ?? -1))",
+  },
+  {
+    id: "jobs that are lost to a deletion are not counted",
+    path: "packages/queues/src/core/queue-state.ts",
+    find: "(run) => (this.lostCount += run.count)",
+    replace: "undefined",
+  },
+  {
+    id: "waiting workers are not woken",
+    path: "packages/queues/src/io/queue-leader.ts",
+    find: "if (hasWork) this.#onWork();",
+    replace: "",
+  },
+];
