@@ -38,20 +38,14 @@ export { type AppendOutcome, ProduceSession } from "./produce/produce-session.ts
 export type {
   JobAddress,
   JobChoice,
-  JobListing,
-  JobPage,
   JobQuery,
-  JobTally,
-  ListedJob,
 } from "./queues/job-query.ts";
 export type { QueueInfo, QueueName, QueueRef } from "./queues/queue-info.ts";
 export type { PartitionFailure } from "./queues/queue-partitions.ts";
 export type { QueueChanges, QueueCreation } from "./queues/queue-service.ts";
 export { type QueueDetails, type QueueReset, sumOfStatuses } from "./queues/whole-queue.ts";
 export type {
-  JobsAnswer,
   JobSource,
-  JobsRequest,
   PartitionJobs,
   WorkRequest,
 } from "./queues/work-request.ts";
