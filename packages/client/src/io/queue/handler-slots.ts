@@ -1,7 +1,7 @@
-import { type Deferred, deferred, type Timer } from "@stratalog/base";
+import { CodedError, type Deferred, deferred, type ErrorCode, type Timer } from "@stratalog/base";
 import { isPromiseLike } from "../../core/json-form.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
-import { JOB_DONE, type Outcome } from "../../core/queue/settlement.ts";
+import { JOB_DONE, JOB_RELEASED, type Outcome } from "../../core/queue/settlement.ts";
 import { WorkPace } from "../../core/queue/work-pace.ts";
 import { isRetriable } from "../../core/retry-policy.ts";
 import type { ClientEnvironment } from "../../ports/environment.ts";
@@ -20,6 +20,8 @@ export interface SlotOptions {
 
 /** Handlers run back to back for this long. Then sockets and timers get a turn, for renewals. */
 const SLICE_MS = 5;
+/** These are final for the handler's own call, but say nothing against its job. */
+const PASSING: readonly ErrorCode[] = ["ABORTED", "CLOSED", "LOCK_LOST", "QUEUE_FULL"];
 
 /** Runs a handler for the jobs of a supply, `concurrency` at a time. */
 export class HandlerSlots implements JobTaker {
@@ -89,12 +91,14 @@ export class HandlerSlots implements JobTaker {
         ? undefined
         : limitJob(job, { timers, timeoutMs }, () => this.#onTimeout(job));
     this.#running.set(job, timer);
+    // Only jobs with a record reach the pile. An outcome on its way must not keep the batch.
+    const record = job.record as Job<unknown, unknown>;
+    job.record = undefined;
     let result: unknown;
     try {
-      // Only jobs with a record reach the pile.
-      result = handler(job.record as Job<unknown, unknown>, contextOf(job));
+      result = handler(record, new HandlerContext(job));
     } catch (error) {
-      this.#finish(job, failureOf(error), startMs);
+      this.#finish(job, this.#failureOf(error), startMs);
       return;
     }
     if (!isPromiseLike(result)) {
@@ -107,8 +111,16 @@ export class HandlerSlots implements JobTaker {
     };
     Promise.resolve(result).then(
       () => end(JOB_DONE),
-      (error: unknown) => end(failureOf(error)),
+      (error: unknown) => end(this.#failureOf(error)),
     );
+  }
+
+  #failureOf(error: unknown): Outcome {
+    const code = error instanceof CodedError ? error.code : undefined;
+    // A client that closes takes its producers from the handlers that are finishing.
+    if (code === "CLOSED" && !this.supply.isRunning) return JOB_RELEASED;
+    const mayPass = isRetriable(error) || (code !== undefined && PASSING.includes(code));
+    return { action: mayPass ? "retry" : "fail", failure: jobErrorOf(error) };
   }
 
   #onTimeout(job: HeldJob): void {
@@ -138,17 +150,24 @@ export class HandlerSlots implements JobTaker {
   }
 }
 
-function failureOf(error: unknown): Outcome {
-  return { action: isRetriable(error) ? "retry" : "fail", failure: jobErrorOf(error) };
-}
-
-/** The signal is an own property, so that spreading the context keeps it. */
-function contextOf(job: HeldJob): JobContext {
-  return {
-    attempt: job.attempt,
-    token: job.token,
-    get signal() {
-      return job.signal;
+class HandlerContext implements JobContext {
+  /** An own property survives a spread; a getter for each object would cost more than a job. */
+  static readonly #signal: PropertyDescriptor = {
+    enumerable: true,
+    get(this: HandlerContext) {
+      return this.#job.signal;
     },
   };
+
+  readonly attempt: number;
+  readonly token: number;
+  declare readonly signal: AbortSignal;
+  readonly #job: HeldJob;
+
+  constructor(job: HeldJob) {
+    this.attempt = job.attempt;
+    this.token = job.token;
+    this.#job = job;
+    Object.defineProperty(this, "signal", HandlerContext.#signal);
+  }
 }

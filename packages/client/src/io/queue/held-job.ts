@@ -16,7 +16,7 @@ export class HeldJob implements JobHandle, Settling {
   readonly attempt: number;
   readonly priority: number;
   readonly arrivedMs: number;
-  /** Undefined until its batch has been read. */
+  /** Undefined until its batch has been read, and after a handler has got it. */
   record: Job<unknown, unknown> | undefined;
   /** The application has got it. */
   isStarted = false;

@@ -99,6 +99,10 @@ export class JobSupply implements Settler {
     return this.#ended.promise;
   }
 
+  get isRunning(): boolean {
+    return this.#state === "running";
+  }
+
   get hasEnded(): boolean {
     return this.#state === "ended";
   }

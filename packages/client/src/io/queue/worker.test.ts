@@ -113,6 +113,22 @@ describe("an outcome", () => {
     expect(script.warnings.join()).toContain("does not serve mail/0");
   });
 
+  it("of an error is final only when the error is about the job", async () => {
+    const codes = ["SERDE_FAILED", "QUEUE_FULL", "CLOSED", "CLOSED"] as const;
+    const { script, time, worker } = await start({
+      handler: async ({ position }, context) => {
+        expect({ ...context }).toMatchObject({ attempt: 1, signal: { aborted: false } });
+        await sleep(time, 100);
+        throw new CodedError(codes[position]!, "a call has failed");
+      },
+    });
+    script.add(4);
+    await time.advanceAsync(350);
+    void worker.close();
+    await time.advanceAsync(200);
+    expect(script.settled()).toEqual(["0 fail", "1 retry", "2 retry", "3 release"]);
+  });
+
   it("refuses a delay that it would lose", async () => {
     const { job } = await holding();
     expect(() => job.retry(5_000 as never)).toThrow("retry takes { delayMs, error }");
