@@ -13,7 +13,7 @@ export interface JobHandle {
   settleByHand(outcome: Outcome): Promise<void>;
 }
 
-const DELAY_MS_MAX = 365 * 86_400_000;
+const DELAY_MS_MAX = 366 * 86_400_000;
 
 /**
  * A record that this worker has locked. The first of `done`, `retry`, `fail` and `release` counts.
