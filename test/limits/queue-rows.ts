@@ -40,6 +40,10 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
   row("back-off", "366 days", "INVALID_CONFIG", RANGES),
   row("delay of a retry or a release", "366 days", "INVALID_REQUEST", REQUEST),
   row("name of a worker", `${WORKER_BYTES_MAX} bytes`, "INVALID_REQUEST", REQUEST),
+  row("unanswered asks and reports on a worker's stream", "16 and 10,000", "INVALID_REQUEST", {
+    file: "packages/services/src/queues/work-session.test.ts",
+    claim: "has up to 16 asks and 10,000 reports unanswered",
+  }),
   row(
     "jobs in one take",
     TAKE_JOBS_MAX,

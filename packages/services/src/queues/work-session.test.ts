@@ -1,0 +1,71 @@
+import { describe, expect, it } from "vitest";
+import { ANONYMOUS } from "../access/principal.ts";
+import { scriptedQueue } from "../testing/scripted-queues.ts";
+import type { WorkNews } from "./work-stream.ts";
+
+const WAIT = { maxJobs: 2, maxWaitMs: 5_000 };
+
+async function open() {
+  const rig = await scriptedQueue(1);
+  const sent: WorkNews[] = [];
+  const stream = {
+    isWritable: true,
+    isReading: true,
+    isEnded: false,
+    send: (news: WorkNews) => void sent.push(news),
+    setReading: (isReading: boolean) => void (stream.isReading = isReading),
+    end: () => void (stream.isEnded = true),
+    fail: (error: unknown) => expect.unreachable(String(error)),
+  };
+  const worker = { queue: rig.queue, worker: "ann", lockMs: undefined, principal: ANONYMOUS };
+  const session = rig.services.work.openSession({ ...worker, stream });
+  await rig.time.advanceAsync(0);
+  expect(sent.splice(0)).toMatchObject([{ layout: { partitionCount: 1, partitions: [0] } }]);
+  return { ...rig, session, stream, sent };
+}
+
+describe("a worker's stream", () => {
+  it("says once that jobs wait, and again only after an ask", async () => {
+    const { session, sent, at, time } = await open();
+    at(0).add(5);
+    await time.advanceAsync(1_000);
+    expect(sent.splice(0)).toMatchObject([{ hasJobs: true, deliveries: [] }]);
+    session.ask({ id: 7, ...WAIT });
+    await time.advanceAsync(100);
+    expect(sent.flatMap(({ deliveries }) => deliveries)).toMatchObject([{ id: 7, locks: [{}] }]);
+    expect(sent.filter(({ hasJobs }) => hasJobs)).toHaveLength(1);
+  });
+
+  it("answers waiting asks at a recall, and before its end", async () => {
+    const { session, sent, stream, time } = await open();
+    session.ask({ id: 1, ...WAIT });
+    session.recall();
+    session.ask({ id: 2, ...WAIT });
+    await time.advanceAsync(0);
+    expect(sent.splice(0)).toMatchObject([{ deliveries: [{ id: 1, locks: [] }] }]);
+    session.end();
+    await time.advanceAsync(0);
+    expect([sent, stream.isEnded]).toMatchObject([[{ deliveries: [{ id: 2 }] }], true]);
+  });
+
+  it("stops reading a worker that does not read, and gives back what it could not send", async () => {
+    const { session, stream, at, time } = await open();
+    stream.isWritable = false;
+    at(0).add(2);
+    session.ask({ id: 1, ...WAIT });
+    await time.advanceAsync(0);
+    expect([stream.isReading, at(0).settled]).toEqual([false, []]);
+    session.close();
+    await time.advanceAsync(0);
+    expect(at(0).settled).toMatchObject([{ action: "release", count: 2 }]);
+  });
+
+  it("has up to 16 asks and 10,000 reports unanswered", async () => {
+    const { session } = await open();
+    const report = { partition: 0, settlements: [], renewTokens: [] };
+    for (let id = 0; id < 16; id++) session.ask({ id, ...WAIT });
+    for (let id = 0; id < 10_000; id++) session.report({ id, ...report });
+    expect(() => session.ask({ id: 0, ...WAIT })).toThrow("16 unanswered asks");
+    expect(() => session.report({ id: 0, ...report })).toThrow("10000 unanswered reports");
+  });
+});
