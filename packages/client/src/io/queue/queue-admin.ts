@@ -184,7 +184,8 @@ function changesOf(settings: QueueSettings): Input<QueueChanges> {
   return { lockMs, attempts, backoffMs, maxBackoffMs, holdsRecords, removeDone };
 }
 
-function summaryOf(wire: WireQueue | null): QueueSummary {
+/** A queue of the wire as users see it. */
+export function summaryOf(wire: WireQueue | null): QueueSummary {
   const queue = requiredPart(wire);
   return {
     name: queue.name,

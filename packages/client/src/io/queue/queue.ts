@@ -14,10 +14,11 @@ import { JobLoop } from "./job-loop.ts";
 import { JobSender } from "./job-sender.ts";
 import type { SupplyOptions } from "./job-supply.ts";
 import { type NewJob, recordOf } from "./new-job.ts";
-import { QueueAdmin } from "./queue-admin.ts";
+import { QueueAdmin, summaryOf } from "./queue-admin.ts";
 import { findQueue } from "./queue-calls.ts";
 import { QueueJobs } from "./queue-jobs.ts";
 import type { QueueOptions } from "./queue-options.ts";
+import type { QueueSummary } from "./queue-types.ts";
 import {
   JOBS_OPTIONS,
   type JobHandler,
@@ -157,6 +158,11 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
 
   [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value>, void, void> {
     return this.jobs();
+  }
+
+  /** The queue's topic and settings. It asks no leader, and the right to add jobs is enough. */
+  async settings({ signal }: AdminCallOptions = {}): Promise<QueueSummary> {
+    return summaryOf(await findQueue(this.#cluster, this.#address, signal));
   }
 
   /** Lets the queue hand out nothing, to any worker. */
