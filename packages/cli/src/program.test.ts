@@ -68,6 +68,15 @@ describe("the command line", () => {
     [["produce", "a", "--key-separator", ""], "every record an empty key"],
     [["produce", "a", "--separator", ";"], "need --csv"],
     [["produce", "a", "--repartition"], "need --json"],
+    [["queue", "revive", "mail"], "say which jobs"],
+    [["queue", "purge", "mail"], "confirm with --yes"],
+    [["queue", "purge", "mail", "--state", "locked", "--yes"], "waiting, delayed, retrying, dead"],
+    [["queue", "alter", "mail"], "name what to change"],
+    [["queue", "cancel", "mail", "17"], "as in 0/17"],
+    [["queue", "add", "mail", "--delay", "10"], "like 90s"],
+    [["queue", "add", "mail", "--at", "1767225600"], "read as milliseconds"],
+    [["queue", "add", "mail", "--separator", ";"], "need --csv"],
+    [["queue", "work", "mail", "ls", "-l"], "go after --"],
     [["broker", "--bogus"], "unknown option"],
   ])("refuses %j before doing anything", async (args, expected) => {
     const { root, errors } = program();
@@ -79,6 +88,7 @@ describe("the command line", () => {
 describe("completion", () => {
   it.each([
     [["access", "gr"], "grant"],
+    [["queue", "rev"], "revive"],
     [["topic", "cr"], "create"],
     [["topic", "create", "--part"], "--partitions"],
     [["topic", "list", "--output", ""], "json"],

@@ -14,6 +14,7 @@ import { addGroupCommand } from "./commands/group-command.ts";
 import { addLogCommand } from "./commands/log-command.ts";
 import { addProduceCommand } from "./commands/produce-command.ts";
 import { addProfileCommand } from "./commands/profile-command.ts";
+import { addQueueCommand } from "./commands/queue-command.ts";
 import { addQuotaCommand } from "./commands/quota-command.ts";
 import { addReplayCommand } from "./commands/replay-command.ts";
 import { addTokenCommand } from "./commands/token-command.ts";
@@ -67,6 +68,7 @@ function createTree(context: CliContext): Command {
   addConsumeCommand(program, context);
   addReplayCommand(program, context);
   addGroupCommand(program, context);
+  addQueueCommand(program, context);
   addDlqCommand(program, context);
   addConsoleCommand(program, context);
   addClusterCommand(program, context);

@@ -75,33 +75,38 @@ async function profileFor(options: ConnectionOptions): Promise<ConnectionOptions
 }
 
 /** A subcommand that deletes an object after `--yes`. */
-export interface Deletion {
+export interface Deletion<Options> {
   /** Name of the argument, as in "topic". */
   readonly what: string;
   readonly description: string;
   /** What the deletion loses besides the object. */
   readonly loss: string;
   readonly example: string;
-  readonly run: (client: Stratalog, name: string, signal: AbortSignal) => Promise<void>;
+  readonly run: (
+    client: Stratalog,
+    name: string,
+    signal: AbortSignal,
+    options: Options,
+  ) => Promise<void>;
 }
 
-/** Adds `delete` to a command. */
-export function addDeletion(parent: Command, context: CliContext, deletion: Deletion): void {
+/** Adds `delete` to a command, and returns it. */
+export function addDeletion<Options extends ConnectionOptions>(
+  parent: Command,
+  context: CliContext,
+  deletion: Deletion<Options>,
+): Command {
   const { what, description, loss, example, run } = deletion;
-  withClusterOption(parent.command(`delete <${what}>`))
+  return withClusterOption(parent.command(`delete <${what}>`))
     .description(description)
     .option("--yes", "confirm the deletion")
     .addHelpText("after", `\nExamples:\n  ${example} --yes`)
     .action(
-      async (
-        name: string,
-        options: ConnectionOptions & { readonly yes?: boolean },
-        command: Command,
-      ) => {
+      async (name: string, options: Options & { readonly yes?: boolean }, command: Command) => {
         if (options.yes !== true) {
           command.error(`error: this deletes ${name} and ${loss}; confirm with --yes`);
         }
-        await useClient(options, (client) => run(client, name, context.signal));
+        await useClient(options, (client) => run(client, name, context.signal, options));
         context.output.line(`deleted ${name}`);
       },
     );

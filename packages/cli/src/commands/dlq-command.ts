@@ -47,13 +47,18 @@ Examples:
 
 function addList(dlq: Command, context: CliContext): void {
   withFormatOptions(dlq.command("list [topics...]"))
-    .description("Lists dead-letter topics: those whose names end in .dlq, or those named.")
+    .description(
+      "Lists dead-letter topics (those whose names end in .dlq, or those named), and queues with dead jobs.",
+    )
     .addHelpText(
       "after",
       `
 Examples:
   strata dlq list
-  strata dlq list orders.dlq failed-payments -o json`,
+  strata dlq list orders.dlq failed-payments -o json
+
+The dead letters of a queue stay in it: "strata queue peek --state dead" shows them, and
+"strata queue revive" sends them back.`,
     )
     .action(async (topics: readonly string[], options: DlqListOptions) => {
       const { runDlqList } = await import("../dlq/run-dlq.ts");

@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from "commander";
+import { durationAsFlag, parseDuration } from "../records/duration-text.ts";
 import { isEncodingName } from "../records/encoding-name.ts";
 import { LineSet } from "../records/line-set.ts";
 
@@ -11,17 +12,19 @@ export function wholeNumber(min: number, max: number): (text: string) => number 
   };
 }
 
-const DAY_MS = 86_400_000;
-const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: DAY_MS };
+/** Parses the number of a topic's partitions, up to the bound in docs/limits.md. */
+export const partitionCount = wholeNumber(1, 2_000);
+
+/** Parses a replication factor. */
+export const replicaCount = wholeNumber(1, 7);
 
 /** A commander parser for a duration such as 90s, 30m, 2h or 7d, in milliseconds. */
-export function duration(maxMs: number): (text: string) => number {
+export function duration(maxMs: number, minMs = 1_000): (text: string) => number {
   return (text) => {
-    const [, count = "", unit = ""] = /^(\d+)([smhd])$/.exec(text) ?? [];
-    const durationMs = Number(count) * (UNITS_MS[unit] ?? 0);
-    if (durationMs > 0 && durationMs <= maxMs) return durationMs;
-    const most = maxMs > DAY_MS ? `${maxMs / DAY_MS}d` : `${maxMs / 3_600_000}h`;
-    throw new InvalidArgumentError(`Write it like 90s, 30m or 2h, at most ${most}.`);
+    const durationMs = parseDuration(text);
+    if (durationMs !== undefined && durationMs >= minMs && durationMs <= maxMs) return durationMs;
+    const range = `from ${durationAsFlag(minMs)} to ${durationAsFlag(maxMs)}`;
+    throw new InvalidArgumentError(`Write it like 90s, 30m or 2h, ${range}.`);
   };
 }
 

@@ -51,9 +51,19 @@ are stored unchanged.`;
 export function addProduceCommand(program: Command, context: CliContext): void {
   const produce = withClusterOption(program.command("produce <topic>"))
     .summary("write lines or rows of CSV as records")
-    .description("Writes the lines of standard input, or of a file, as records.")
-    .option("--file <file>", "read this instead of standard input");
-  withCsvOptions(withLineOptions(produce))
+    .description("Writes the lines of standard input, or of a file, as records.");
+  withInputOptions(produce)
+    .addHelpText("after", EXAMPLES)
+    .action(async (topic: string, options: ProduceCommandOptions) => {
+      const { runProduce } = await import("../records/run-produce.ts");
+      context.setExitCode(await runProduce(topic, options, context));
+    });
+}
+
+/** Adds the options that say how input becomes records, and refuses those without an effect. */
+export function withInputOptions(command: Command): Command {
+  command.option("--file <file>", "read this instead of standard input");
+  return withCsvOptions(withLineOptions(command))
     .option("--header <name=value>", "a header of each record; may be given again", collectPairs)
     .option("--lines <list>", "only these lines, such as 3,7-9,12-", lineSet)
     .option(
@@ -67,12 +77,9 @@ export function addProduceCommand(program: Command, context: CliContext): void {
         .choices(["none", "gzip", "zstd"])
         .default("none"),
     )
-    .addHelpText("after", EXAMPLES)
-    .action(async (topic: string, options: ProduceCommandOptions, command: Command) => {
-      const problem = problemOf(options);
+    .hook("preAction", () => {
+      const problem = problemOf(command.opts<ProduceCommandOptions>());
       if (problem !== undefined) command.error(`error: ${problem}`);
-      const { runProduce } = await import("../records/run-produce.ts");
-      context.setExitCode(await runProduce(topic, options, context));
     });
 }
 

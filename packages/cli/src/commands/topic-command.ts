@@ -3,6 +3,7 @@ import type {
   OffsetLookup,
   PartitionCompaction,
   PartitionDescription,
+  Stratalog,
   TopicClient,
   TopicDescription,
 } from "@stratalog/client";
@@ -20,11 +21,7 @@ import {
 import type { CliContext } from "./cli-context.ts";
 import { formatCounted } from "../output/figures.ts";
 import { addDeleteRecords } from "./delete-records-command.ts";
-import { collect, collectSetting, wholeNumber } from "./option-parsers.ts";
-
-/** Partitions per topic, as documented in docs/limits.md. */
-const PARTITIONS_MAX = 2_000;
-const REPLICAS_MAX = 7;
+import { collect, collectSetting, partitionCount, replicaCount } from "./option-parsers.ts";
 
 /** Adds `strata topic`. */
 export function addTopicCommand(program: Command, context: CliContext): void {
@@ -45,10 +42,14 @@ Examples:
   addDescribe(topic, context);
   addDeletion(topic, context, {
     what: "topic",
-    description: "Deletes a topic and all its records, for good.",
-    loss: "all its records",
+    description: "Deletes a topic and all its records, for good. Its queues go too.",
+    loss: "all its records and queues",
     example: "strata topic delete clicks",
-    run: (client, name, signal) => client.admin().deleteTopic(name, { signal }),
+    run: async (client, name, signal) => {
+      const queues = await queuesOf(client, name, signal);
+      await client.admin().deleteTopic(name, { signal });
+      for (const queue of queues) context.output.note(`its queue ${queue} is deleted too`);
+    },
   });
   addDeleteRecords(topic, context);
   addAddPartitions(topic, context);
@@ -74,8 +75,8 @@ interface CreateOptions extends ConnectionOptions, SettingOptions {
 function addCreate(topic: Command, context: CliContext): void {
   withClusterOption(topic.command("create <topic>"))
     .description("Creates a topic.")
-    .option("-p, --partitions <count>", "partitions", wholeNumber(1, PARTITIONS_MAX))
-    .option("-r, --replication-factor <count>", "replicas of each", wholeNumber(1, REPLICAS_MAX))
+    .option("-p, --partitions <count>", "partitions", partitionCount)
+    .option("-r, --replication-factor <count>", "replicas of each", replicaCount)
     .option("-c, --config <name=value>", "configuration; may be given again", collectSetting)
     .option("--set <name=value>", "the same as --config", collectSetting)
     .option("--if-not-exists", "succeed when the topic exists already")
@@ -90,7 +91,7 @@ Examples:
 Configuration: segment.bytes, segment.ms, retention.ms, retention.bytes, max.message.bytes,
 cleanup.policy, min.compaction.lag.ms, max.compaction.lag.ms, delete.retention.ms,
 min.cleanable.dirty.ratio, message.timestamp.type, message.timestamp.before.max.ms,
-message.timestamp.after.max.ms.`,
+message.timestamp.after.max.ms, remove.done, hold.max.bytes.`,
     )
     .action(async (name: string, options: CreateOptions) => {
       await useClient(options, async (client) => {
@@ -152,7 +153,9 @@ Examples:
 
 function addDescribe(topic: Command, context: CliContext): void {
   withFormatOptions(topic.command("describe <topic>"))
-    .description("Shows partitions, leaders, offsets, compaction and configuration of a topic.")
+    .description(
+      "Shows partitions, leaders, offsets, compaction, configuration and queues of a topic.",
+    )
     .addHelpText(
       "after",
       `
@@ -180,8 +183,9 @@ Examples:
         const asked = { partitions: lookup.partitions, signal };
         const compaction = await client.admin().describeCompaction(name, asked);
         const clients = await client.admin().listTopicClients(name, { signal });
+        const queues = await queuesOf(client, name, signal);
         await printFacts(context, options, {
-          json: { ...described, partitions, compaction, clients },
+          json: { ...described, partitions, compaction, clients, queues },
           headings: ["partition", "leader", "epoch", "replicas", "start", "end"],
           rows: partitions.map((each) => [
             each.partition,
@@ -197,9 +201,20 @@ Examples:
           context.output.line("");
           await printConfig(context, options, described);
           await printClients(context, clients);
+          if (queues.length > 0) context.output.line(`\nqueues: ${queues.join(", ")}`);
         }
       });
     });
+}
+
+/** The names of a topic's queues that the user may see. */
+async function queuesOf(
+  client: Stratalog,
+  topic: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { queuesIfAny } = await import("../queue/find-queues.ts");
+  return (await queuesIfAny(client, { topic, signal })).map(({ name }) => name);
 }
 
 function replicasText({ replicas, move }: PartitionDescription): string {
@@ -251,7 +266,7 @@ async function printClients(context: CliContext, clients: readonly TopicClient[]
 }
 
 async function offsetsOf(
-  client: Parameters<Parameters<typeof useClient>[1]>[0],
+  client: Stratalog,
   lookup: OffsetLookup,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<number, bigint>> {
@@ -274,7 +289,7 @@ async function printConfig(
 function addAddPartitions(topic: Command, context: CliContext): void {
   withClusterOption(topic.command("add-partitions <topic>"))
     .description("Grows a topic. Keys move to other partitions from then on; it cannot shrink.")
-    .requiredOption("--total <count>", "total number of partitions", wholeNumber(1, PARTITIONS_MAX))
+    .requiredOption("--total <count>", "total number of partitions", partitionCount)
     .addHelpText(
       "after",
       `
@@ -298,7 +313,7 @@ interface AlterOptions extends ChangeOptions, SettingOptions {
 function addAlter(topic: Command, context: CliContext): void {
   withChangeOptions(topic.command("alter <topic>"))
     .description("Changes configuration or the replication factor of a topic; the rest stays.")
-    .option("-r, --replication-factor <count>", "replicas of each", wholeNumber(1, REPLICAS_MAX))
+    .option("-r, --replication-factor <count>", "replicas of each", replicaCount)
     .option("--set <name=value>", "sets; may be given again", collectSetting)
     .option("-c, --config <name=value>", "the same as --set", collectSetting)
     .option("--reset <name>", "back to the default; may be given again", collect, [])

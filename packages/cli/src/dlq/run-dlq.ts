@@ -3,37 +3,51 @@ import { printFacts, useClient } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import type { DlqListOptions, DlqRedriveOptions, DlqShowOptions } from "../commands/dlq-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
+import { formatTable } from "../output/table.ts";
+import { describeQueues, queuesIfAny } from "../queue/find-queues.ts";
 import { describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
 import { letterAsJson, letterAsText } from "./letter-text.ts";
 import { redrive } from "./redrive.ts";
 
 const ENDING = ".dlq";
 
-/** Prints the dead-letter topics, or those that are named. */
+/** Prints the dead-letter topics, or those that are named, and the queues with dead jobs. */
 export async function runDlqList(
   topics: readonly string[],
   options: DlqListOptions,
   context: CliContext,
 ): Promise<void> {
   const { signal } = context;
-  const found = await useClient(options, async (client) => {
+  const [found, queues] = await useClient(options, async (client) => {
     const named =
       topics.length > 0
         ? topics
         : (await client.admin().listTopics({ signal }))
             .map(({ name }) => name)
             .filter((name) => name.endsWith(ENDING));
-    return await Promise.all(
+    const states = await Promise.all(
       named.toSorted().map((topic) => describeDeadLetters(client, topic, signal)),
     );
+    const listed = await queuesIfAny(client, { signal });
+    const wanted = listed.filter(({ topic }) => topics.length === 0 || topics.includes(topic));
+    return [states, await describeQueues(client, wanted, context)] as const;
   });
   const facts = found.map((state) => ({
     topic: state.topic,
     records: state.partitions.reduce((sum, { start, end }) => sum + end - start, 0n),
     waiting: waitingCount(state),
   }));
+  const dead = queues
+    .filter(({ counts }) => counts.dead > 0)
+    .map(({ name: queue, topic, counts }) => ({ queue, topic, dead: counts.dead }));
+  if (options.output === "table" && dead.length > 0) {
+    const rows = dead.map((each) => [each.queue, each.topic, each.dead]);
+    context.output.line(formatTable(["queue", "topic", "dead jobs"], rows));
+    if (facts.length === 0) return;
+    context.output.line("");
+  }
   await printFacts(context, options, {
-    json: facts,
+    json: [...facts, ...dead],
     headings: ["topic", "records", "not redriven"],
     rows: facts.map(({ topic, records, waiting }) => [topic, Number(records), Number(waiting)]),
   });

@@ -18,11 +18,13 @@ export function formatRate(count: number, durationMs: number): string {
   return `${formatCount((count * 1000) / Math.max(1, durationMs))}/s`;
 }
 
-/** A longer time in its largest fitting unit: 40 s, 9 min, 3 h. */
+/** A longer time in its largest fitting unit: 40 s, 9 min, 3 h, 12 days. */
 export function formatSpan(spanMs: number): string {
   const seconds = Math.round(spanMs / 1000);
   if (seconds < 120) return `${seconds} s`;
-  return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
+  if (seconds < 7_200) return `${Math.round(seconds / 60)} min`;
+  const hours = Math.round(seconds / 3_600);
+  return hours < 72 ? `${hours} h` : `${Math.round(hours / 24)} days`;
 }
 
 const BAR_COLUMNS = 30;

@@ -1,8 +1,11 @@
+/** The headers of a record. */
+export type InputHeaders = readonly { readonly key: string; readonly value: Uint8Array | null }[];
+
 /** A record as an input of `strata produce` describes it. */
 export interface InputRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
-  readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | null }[];
+  readonly headers?: InputHeaders;
   /** Default: the current time. */
   readonly timestamp?: number | undefined;
   /** Where the record was, if it is a copy. */

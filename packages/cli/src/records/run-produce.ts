@@ -13,7 +13,7 @@ import {
   formatRate,
   progressBar,
 } from "../output/figures.ts";
-import type { InputRecord } from "./input-record.ts";
+import type { InputHeaders, InputRecord } from "./input-record.ts";
 import { LineSet } from "./line-set.ts";
 import { RecordPlacement } from "./record-placement.ts";
 import { highestPartitionIn, readInput } from "./produce-input.ts";
@@ -31,12 +31,10 @@ export async function runProduce(
   options: ProduceCommandOptions,
   context: CliContext,
 ): Promise<number> {
-  const { output, signal, force } = context;
+  const { output, signal } = context;
   const startMs = machineClock.monotonicMs();
   const run = await useClient(options, async (client) => {
-    const sending = new ProduceRun(client, { topic, options, context });
-    const forget = whenAborted(force, () => output.note(sending.describeUnsettled()));
-    await sending.send().finally(forget);
+    const sending = await sendInput(client, { topic, options, context });
     // Without a record nothing has checked that the topic exists; this call does.
     if (sending.storedCount === 0 && !signal.aborted) {
       await client.admin().listOffsets({ topic, at: "latest" }, { signal });
@@ -58,11 +56,22 @@ export async function runProduce(
   return EXIT.ok;
 }
 
+/** Sends an input until its end or Ctrl-C; rejects with the first failure and the lines left. */
+export async function sendInput(client: Stratalog, request: ProduceRequest): Promise<ProduceRun> {
+  const { output, force } = request.context;
+  const run = new ProduceRun(client, request);
+  const forget = whenAborted(force, () => output.note(run.describeUnsettled()));
+  await run.send().finally(forget);
+  return run;
+}
+
 /** Input of a run. */
 interface ProduceRequest {
   readonly topic: string;
   readonly options: ProduceCommandOptions;
   readonly context: CliContext;
+  /** Changes the headers of a line's record, or throws to refuse the line. */
+  readonly headersOf?: (headers: InputHeaders, line: number) => InputHeaders;
 }
 
 /** Sends the lines of an input until its end or the first failure. */
@@ -101,6 +110,10 @@ class ProduceRun {
 
   get storedCount(): number {
     return this.#sent.storedCount;
+  }
+
+  get firstStored(): SentLines["firstStored"] {
+    return this.#sent.firstStored;
   }
 
   /** The progress so far, and the option that continues from there. */
@@ -148,7 +161,7 @@ class ProduceRun {
           const prepared = this.#placement.prepare(record);
           if (prepared !== undefined) await prepared;
           if (sizeBytes === 0) this.#emptyCount++;
-          this.#sent.send(line, addFields(record, this.#placement.partitionOf(record, line)));
+          this.#sent.send(line, addFields(record, this.#placement.partitionOf(record, line), line));
           const room = this.#sent.room();
           if (room !== undefined) await room;
         }
@@ -163,12 +176,17 @@ class ProduceRun {
    * Returns a function that adds the fields that all records share. It copies fields one by one,
    * because spreading an object costs more than a send.
    */
-  #addSharedFields(): (record: InputRecord, partition: number | undefined) => ProducerRecord {
-    const { topic, options } = this.#request;
+  #addSharedFields(): (
+    record: InputRecord,
+    partition: number | undefined,
+    line: number,
+  ) => ProducerRecord {
+    const { topic, options, headersOf } = this.#request;
     const { header = [] } = options;
     const common = header.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
-    return ({ key, value, headers = [], timestamp }, partition) => {
-      const all = common.length === 0 ? headers : [...common, ...headers];
+    return ({ key, value, headers = [], timestamp }, partition, line) => {
+      const own = common.length === 0 ? headers : [...common, ...headers];
+      const all = headersOf === undefined ? own : headersOf(own, line);
       const record: Writable<ProducerRecord> = { topic, key, value, headers: all };
       if (partition !== undefined) record.partition = partition;
       if (timestamp !== undefined) record.timestamp = timestamp;

@@ -15,6 +15,7 @@ export class SentLines {
   readonly #producer: Pick<Producer, "bufferedBytes" | "enqueue">;
   readonly #failedLines: number[] = [];
   #storedCount = 0;
+  #firstStored: { readonly partition: number; readonly offset: number } | undefined;
   /** Failed lines that the broker may have stored nevertheless. */
   #unsureCount = 0;
   #pendingCount = 0;
@@ -29,6 +30,11 @@ export class SentLines {
   /** Number of acknowledged lines. */
   get storedCount(): number {
     return this.#storedCount;
+  }
+
+  /** Where the first acknowledged line is. */
+  get firstStored(): { readonly partition: number; readonly offset: number } | undefined {
+    return this.#firstStored;
   }
 
   /** The first reason for which a line was not stored. */
@@ -86,7 +92,8 @@ export class SentLines {
   }
 
   // One function for all lines, of which there may be millions.
-  readonly #onStored = (): void => {
+  readonly #onStored = (partition: number, offset: number): void => {
+    this.#firstStored ??= { partition, offset };
     this.#storedCount++;
     this.#settleOne();
   };

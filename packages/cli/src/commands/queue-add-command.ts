@@ -1,0 +1,39 @@
+import { type Command, Option } from "commander";
+import type { CliContext } from "./cli-context.ts";
+import { withClusterOption } from "./client-command.ts";
+import { duration, wholeNumber } from "./option-parsers.ts";
+import { type ProduceCommandOptions, withInputOptions } from "./produce-command.ts";
+import { moment, type QueueNameOptions, withQueueTopic, YEAR_MS } from "./queue-options.ts";
+
+/** Options of `strata queue add`. */
+export interface QueueAddOptions extends ProduceCommandOptions, QueueNameOptions {
+  readonly delay?: number;
+  readonly at?: number;
+  readonly priority?: number;
+}
+
+const EXAMPLES = `
+Examples:
+  echo ann@example.com | strata queue add mail
+  echo '{"order":17}' | strata queue add refunds --key-field order --priority 9
+  strata queue add reminders --file due.csv --csv --at 2027-01-31T09:00
+  echo ping | strata queue add checks --delay 10m
+
+Each line is one job; "strata produce --help" explains the formats. A delay counts from when the
+line is read. A time without a zone is local.`;
+
+/** Adds `strata queue add`. */
+export function addQueueAdd(queue: Command, context: CliContext): void {
+  const at = new Option("--at <time>", "no worker gets the jobs before, as in 2027-01-31T09:00");
+  const add = withClusterOption(queue.command("add <queue>"))
+    .description("Adds the lines of standard input, or of a file, as jobs.")
+    .option("--delay <duration>", "the jobs wait this long, as in 10m", duration(YEAR_MS, 0))
+    .addOption(at.argParser(moment).conflicts("delay"))
+    .option("--priority <number>", "0 to 9; larger goes first; default 4", wholeNumber(0, 9));
+  withQueueTopic(withInputOptions(add))
+    .addHelpText("after", EXAMPLES)
+    .action(async (name: string, options: QueueAddOptions) => {
+      const { runQueueAdd } = await import("../queue/run-queue-add.ts");
+      context.setExitCode(await runQueueAdd(name, options, context));
+    });
+}

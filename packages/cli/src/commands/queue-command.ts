@@ -1,0 +1,204 @@
+import type { QueueSettings } from "@stratalog/client";
+import { type Command, Option } from "commander";
+import { formatCounted } from "../output/figures.ts";
+import type { CliContext } from "./cli-context.ts";
+import {
+  addDeletion,
+  type FormatOptions,
+  useClient,
+  withClusterOption,
+  withFormatOptions,
+} from "./client-command.ts";
+import { addJobCommands } from "./job-commands.ts";
+import { duration, partitionCount, replicaCount, wholeNumber } from "./option-parsers.ts";
+import { LOCK_MS_MAX, type QueueNameOptions, withQueueTopic, YEAR_MS } from "./queue-options.ts";
+import { addQueueAdd } from "./queue-add-command.ts";
+import { addQueueWork } from "./queue-work-command.ts";
+
+const ATTEMPTS_MAX = 10_000;
+
+/** Adds `strata queue`. */
+export function addQueueCommand(program: Command, context: CliContext): void {
+  const queue = program
+    .command("queue")
+    .summary("add jobs, work on them, see what they wait for")
+    .description("Manages queues, which hand out the records of a topic as jobs, one by one.")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata queue create mail
+  echo ann@example.com | strata queue add mail --delay 10m
+  strata queue work mail -- ./send-mail.sh
+  strata queue describe mail`,
+    );
+  addCreate(queue, context);
+  addList(queue, context);
+  addDescribe(queue, context);
+  addQueueAdd(queue, context);
+  addQueueWork(queue, context);
+  addJobCommands(queue, context);
+  addPause(queue, context);
+  addAlter(queue, context);
+  const deletion = addDeletion<QueueNameOptions>(queue, context, {
+    what: "queue",
+    description: "Deletes a queue. Its topic stays, with the records.",
+    loss: "what it knows of its jobs, dead ones too",
+    example: "strata queue delete mail",
+    run: (client, name, signal, { topic }) =>
+      client.admin().deleteQueue({ name, topic }, { signal }),
+  });
+  withQueueTopic(deletion);
+}
+
+interface SettingOptions {
+  readonly attempts?: number;
+  readonly backoff?: number;
+  readonly maxBackoff?: number;
+  readonly lock?: number;
+  readonly holdRecords?: boolean;
+  readonly removeDone?: boolean;
+}
+
+function withSettings(command: Command): Command {
+  const wait = duration(YEAR_MS, 0);
+  return command
+    .option("--attempts <count>", "attempts before a job is dead", wholeNumber(1, ATTEMPTS_MAX))
+    .option("--backoff <duration>", "wait after the first failure; it doubles", wait)
+    .option("--max-backoff <duration>", "longest wait between attempts", wait)
+    .option("--lock <duration>", "how long a dead worker keeps its jobs", duration(LOCK_MS_MAX))
+    .option("--hold-records", "retention waits for jobs that are not done")
+    .option("--no-hold-records", "retention deletes them too")
+    .option("--remove-done", "the topic drops the records that all of its queues have done")
+    .option("--no-remove-done", "it keeps them");
+}
+
+function settingsOf(options: SettingOptions): QueueSettings {
+  const { attempts, backoff: backoffMs, maxBackoff: maxBackoffMs, lock: lockMs } = options;
+  const { holdRecords: holdsRecords, removeDone } = options;
+  return { attempts, backoffMs, maxBackoffMs, lockMs, holdsRecords, removeDone };
+}
+
+interface CreateOptions extends QueueNameOptions, SettingOptions {
+  readonly partitions?: number;
+  readonly replicationFactor?: number;
+  readonly from?: "start" | "end" | "earliest" | "latest";
+  readonly orderBy?: "key" | "none";
+  readonly ifNotExists?: boolean;
+}
+
+function addCreate(queue: Command, context: CliContext): void {
+  const from = new Option("--from <where>", "end: the records that the topic has are no jobs");
+  const order = new Option("--order-by <what>", "key: one job of a key at a time, in order");
+  const create = withClusterOption(queue.command("create <queue>"))
+    .description("Creates a queue, and its topic when that is missing.")
+    .option("--topic <name>", "the topic whose records are the jobs; default: the queue's name")
+    .option("-p, --partitions <count>", "partitions of a new topic", partitionCount)
+    .option("-r, --replication-factor <count>", "replicas of each", replicaCount)
+    .addOption(from.choices(["start", "end", "earliest", "latest"]))
+    .addOption(order.choices(["key", "none"]));
+  withSettings(create)
+    .option("--if-not-exists", "succeed when the queue exists already, and leave it as it is")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata queue create mail
+  strata queue create webhooks --order-by key --attempts 20 --max-backoff 10m --remove-done
+  strata queue create invoicing --topic orders --from end
+
+Defaults: --from start --order-by none --attempts 5 --backoff 1s --max-backoff 1h --lock 30s
+--hold-records. Only the topic, --from and --order-by cannot be altered later.`,
+    )
+    .action(async (name: string, options: CreateOptions) => {
+      const { topic, partitions, replicationFactor, orderBy, ifNotExists } = options;
+      const from = options.from === "end" || options.from === "latest" ? "latest" : "earliest";
+      const layout = { topic, partitions, replicationFactor, orderBy, ifNotExists };
+      const wanted = { name, from, ...layout, ...settingsOf(options) } as const;
+      const made = await useClient(options, (client) =>
+        client.admin().createQueue(wanted, { signal: context.signal }),
+      );
+      const size = formatCounted(made.partitionCount, "partition");
+      context.output.line(
+        made.isNew ? `created ${name} on the topic ${made.topic}: ${size}` : `${name} exists`,
+      );
+    });
+}
+
+function addList(queue: Command, context: CliContext): void {
+  withFormatOptions(queue.command("list"))
+    .description("Lists queues, with the number of their jobs in each state.")
+    .option("--topic <name>", "only the queues of this topic")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata queue list
+  strata queue list --topic orders -o json`,
+    )
+    .action(async (options: FormatOptions & QueueNameOptions) => {
+      const { runQueueList } = await import("../queue/run-queue-list.ts");
+      await runQueueList(options, context);
+    });
+}
+
+function addDescribe(queue: Command, context: CliContext): void {
+  withQueueTopic(withFormatOptions(queue.command("describe <queue>")))
+    .description("Shows what a queue's jobs wait for, who holds them, and its settings.")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata queue describe mail
+  strata queue describe mail -o json`,
+    )
+    .action(async (name: string, options: FormatOptions & QueueNameOptions) => {
+      const { runQueueDescribe } = await import("../queue/run-queue-describe.ts");
+      await runQueueDescribe(name, options, context);
+    });
+}
+
+function addPause(queue: Command, context: CliContext): void {
+  const { output, signal } = context;
+  withQueueTopic(withClusterOption(queue.command("pause <queue>")))
+    .description("Hands out no jobs. Running ones go on, and new ones can be added.")
+    .addHelpText("after", "\nExamples:\n  strata queue pause mail")
+    .action(async (name: string, options: QueueNameOptions) => {
+      const { topic } = options;
+      await useClient(options, (client) => client.admin().pauseQueue({ name, topic }, { signal }));
+      output.line(`paused ${name}`);
+    });
+  withQueueTopic(withClusterOption(queue.command("resume <queue>")))
+    .description("Hands out the jobs of a paused queue again.")
+    .addHelpText("after", "\nExamples:\n  strata queue resume mail")
+    .action(async (name: string, options: QueueNameOptions) => {
+      const { topic } = options;
+      await useClient(options, (client) => client.admin().resumeQueue({ name, topic }, { signal }));
+      output.line(`resumed ${name}`);
+    });
+}
+
+function addAlter(queue: Command, context: CliContext): void {
+  type Options = FormatOptions & QueueNameOptions & SettingOptions;
+  withQueueTopic(withSettings(withFormatOptions(queue.command("alter <queue>"))))
+    .description("Changes settings of a queue; the others and its jobs stay as they are.")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata queue alter mail --attempts 10 --backoff 30s
+  strata queue alter mail --no-remove-done`,
+    )
+    .action(async (name: string, options: Options, command: Command) => {
+      const changes = settingsOf(options);
+      if (Object.values(changes).every((value) => value === undefined)) {
+        command.error("error: name what to change, such as --attempts 10");
+      }
+      const { topic } = options;
+      const changed = await useClient(options, (client) =>
+        client.admin().alterQueue({ name, topic }, changes, { signal: context.signal }),
+      );
+      const { printSettings } = await import("../queue/run-queue-describe.ts");
+      await printSettings(changed, options, context);
+    });
+}

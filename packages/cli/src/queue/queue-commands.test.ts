@@ -1,0 +1,206 @@
+import { execFileSync } from "node:child_process";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { CodedError, type NewQueue, type Stratalog } from "@stratalog/client";
+import { startTestCluster, type TestCluster } from "@stratalog/testing";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { errorLine } from "../output/error-line.ts";
+import { exitCodeOf } from "../output/exit-codes.ts";
+import { createProgram } from "../program.ts";
+
+let cluster: TestCluster;
+let log: Stratalog;
+let folder: string;
+
+beforeAll(async () => {
+  cluster = await startTestCluster();
+  log = cluster.connect();
+  folder = await mkdtemp(join(tmpdir(), "stratalog-queue-"));
+});
+
+afterAll(async () => {
+  await log.close();
+  await cluster.stop();
+  await rm(folder, { recursive: true });
+});
+
+/** Starts a command line in this process; `script` is what `work` runs by sh. */
+function start(line: string, script?: string) {
+  const [interrupt, force] = [new AbortController(), new AbortController()];
+  const result = { code: 0, out: "", err: "" };
+  const print = (text: string): void => void (result.out += `${text}\n`);
+  const note = (text: string): void => void (result.err += `${text}\n`);
+  const fields = (parts: readonly Uint8Array[]): void => print(Buffer.concat(parts).toString());
+  const program = createProgram({
+    output: { line: print, fields, note, progress: () => {} },
+    signal: interrupt.signal,
+    force: force.signal,
+    outliveTerminal: () => {},
+    setExitCode: (code) => void (result.code = code),
+  });
+  const [first = "", second = "", ...rest] = line.split(" ");
+  const command = script === undefined ? [] : ["--", "sh", "-c", script];
+  const args = [first, second, "--brokers", cluster.addresses.join(","), ...rest, ...command];
+  const finished = program.parseAsync(args, { from: "user" }).then(
+    () => result,
+    (error: unknown) => {
+      note(errorLine(error));
+      return { ...result, code: exitCodeOf(CodedError.from(error)) };
+    },
+  );
+  return { result, finished, interrupt, force };
+}
+
+const run = (line: string, script?: string) => start(line, script).finished;
+
+async function add(line: string, input: string) {
+  const file = join(folder, "input");
+  await writeFile(file, input);
+  return await run(`queue add ${line} --file ${file}`);
+}
+
+async function queueOf(name: string, values: readonly string[], settings?: Partial<NewQueue>) {
+  await log.admin().createQueue({ name, partitions: 1, ...settings });
+  const queue = log.queue({ name });
+  await queue.addBatch(values.map((value) => ({ value })));
+  return queue;
+}
+
+describe("strata queue", () => {
+  it("creates, alters, pauses, lists and deletes a queue", async () => {
+    const create = "queue create a --topic t -p 2 --order-by key --backoff 250ms --remove-done";
+    expect((await run(create)).out).toBe("created a on the topic t: 2 partitions\n");
+    expect(await run(create)).toMatchObject({ code: 6, err: expect.stringContaining("describe") });
+    expect((await run(`${create} --if-not-exists`)).out).toBe("a exists\n");
+    const altered = await run("queue alter a --lock 10m --no-hold-records");
+    expect(altered.out).toMatch(/backoff +250ms\n.*lock +10m\n.*key\n.*records +no\n.*done +yes/s);
+    await run("queue pause a");
+    expect((await run("queue list --topic t")).out).toMatch(/^a +t( +0){5} +- +paused$/m);
+    await run("queue resume a");
+    expect((await run("queue describe a")).out).toMatch(/^a: running, on the topic t/);
+    expect((await run("queue delete a --yes")).out).toBe("deleted a\n");
+    expect(await run("queue peek a")).toMatchObject({
+      code: 3,
+      err: expect.stringContaining("list"),
+    });
+  });
+
+  it("names a topic's queues, which go with it", async () => {
+    await queueOf("b", [], { topic: "of-b" });
+    expect((await run("topic describe of-b")).out).toMatch(/^queues: b$/m);
+    expect((await run("topic delete of-b --yes")).err).toBe("its queue b is deleted too\n");
+  });
+
+  it("adds lines with time and priority, and refuses headers that make dead letters", async () => {
+    const queue = await queueOf("c", [], { topic: "of-c" });
+    const one = await add("c --delay 2h --priority 9 --key-separator :", "k:v\n");
+    expect(one.err).toBe("job 0/0 added to c, due in 2h\n");
+    const line = '{"value":"x","headers":[{"key":"deliver.priority","value":"high"}]}\n';
+    await add("c --json --priority 1 --at 2400-01-01T00:00Z", line);
+    const refused = await add("c --json", `{"value":"y"}\n${line}`);
+    expect(refused.err).toMatch(/line 2 .* deliver.priority .*; 1 record stored; --lines 2-/);
+    expect(await queue.peek()).toMatchObject([
+      { state: "delayed", priority: 9 },
+      { state: "delayed", priority: 1, timeMs: Date.UTC(2400, 0) },
+      { state: "waiting", priority: 4 },
+    ]);
+    const { out, err } = await run("queue peek c --max 1");
+    expect(out).toMatch(/^0\/0 +delayed +9 +k +v +its time, in (2 h|1\d\d min)$/m);
+    expect(err).toContain("--after 0/0");
+    const json: unknown = JSON.parse((await run("queue peek c --job 0/2 --json")).out);
+    expect(json).toMatchObject([{ offset: "2", record: { value: "y" } }]);
+  });
+
+  it("shows, revives, cancels and purges jobs, and their text stays text", async () => {
+    const queue = await queueOf("d", ["\u001b[2Jone", "two", "three", "four"]);
+    const loop = queue.jobs({ name: "anna" });
+    for (const code of ["A", "B"])
+      await (await loop.next()).value?.fail({ code, message: "\u001b]0" });
+    await loop.next();
+    const { out } = await run("queue peek d");
+    expect(out).toMatch(/^0\/0 +dead .*\\u001b\[2Jone .*; A: \\u001b\]0$/m);
+    expect(out).toMatch(/^0\/2 +locked .* worker anna/m);
+    expect((await run("queue describe d")).out).toMatch(/^anna +1 /m);
+    expect((await run("dlq list")).out).toMatch(/^d +d +2$/m);
+    expect((await run("queue revive d --dry-run")).out).toBe("would revive 2 jobs of d\n");
+    expect((await run("queue revive d --code B")).out).toBe("revived 1 job of d\n");
+    expect(await run("queue cancel d 0/2 0/3")).toMatchObject({ code: 6, out: "cancelled 0/3\n" });
+    expect((await run("queue cancel d 0/3")).code).toBe(3);
+    expect((await run("queue purge d --dry-run")).out).toBe("would purge 2 jobs of d\n");
+    await run("queue purge d --state dead --yes");
+    expect(await queue.counts()).toMatchObject({ waiting: 1, locked: 1, dead: 0 });
+    await queue.close();
+  });
+});
+
+describe.skipIf(process.platform === "win32")("strata queue work", () => {
+  /** Starts a process that SIGTERM does not end and that holds no pipe, and prints its id. */
+  const STUBBORN = `sh -c 'trap "" TERM; echo $$; exec sleep 600 >&- 2>&-' &`;
+
+  function isRunning(pid: string): boolean {
+    const all = execFileSync("ps", ["-A", "-o", "pid=,stat="], { encoding: "utf8" });
+    return new RegExp(`^ *${Number(pid)} +[^Z ]`, "m").test(all);
+  }
+
+  it("gives the command the job as data, and takes no more than --max", async () => {
+    const queue = await queueOf("e", []);
+    await queue.add({ key: "$(echo k)", value: "`echo v`; exit 1" });
+    await queue.addBatch([{ key: Uint8Array.of(0, 255), value: "b" }, { value: "left" }]);
+    const script =
+      'echo "$STRATA_JOB_ADDRESS $STRATA_JOB_ATTEMPT $STRATA_JOB_TOKEN $STRATA_JOB_KEY|$STRATA_JOB_KEY_BASE64 $(cat)"';
+    const { code, out } = await run("queue work e --max 2", script);
+    expect(code).toBe(0);
+    expect(out).toMatch(/^0\/0 1 \d+ \$\(echo k\)\| `echo v`; exit 1\n0\/1 1 \d+ \|AP8= b\n$/);
+    expect(await queue.peek()).toMatchObject([{ offset: 2n, state: "waiting", failedCount: 0 }]);
+  });
+
+  it("lets the exit code decide, and keeps the end of standard error", async () => {
+    const queue = await queueOf("f", ["exit 3", "exit 65", "kill -9 $$"], { backoffMs: 3_600_000 });
+    const script = 'printf "%0300d\\nno route\\nto host\\n\\n" 0 >&2; eval "$(cat)"';
+    await run("queue work f --max 3 --concurrency 3", script);
+    expect(await queue.peek()).toMatchObject([
+      { state: "retrying", error: { code: "EXIT_3", message: "no route\nto host" } },
+      { state: "dead", error: { code: "EXIT_65" } },
+      { state: "retrying", error: { code: "SIGKILL" } },
+    ]);
+  });
+
+  it("fails a command that outlasts --timeout, even if it then exits with 0", async () => {
+    const queue = await queueOf("g", ["x"], { attempts: 1 });
+    await run("queue work g --max 1 --timeout 200ms", "trap 'exit 0' TERM; sleep 600 & wait");
+    expect(await queue.peek()).toMatchObject([{ error: { code: "HANDLER_TIMED_OUT" } }]);
+  });
+
+  it("ends at Ctrl-C all that its commands have started, and gives their jobs back", async () => {
+    const queue = await queueOf("h", ["x", "y", "z"]);
+    const work = start("queue work h --concurrency 2 --drain 0", `${STUBBORN} wait`);
+    await expect.poll(() => work.result.out).toMatch(/^\d+\n\d+\n$/);
+    const pids = work.result.out.trim().split("\n");
+    expect(pids.filter(isRunning)).toEqual(pids);
+    work.interrupt.abort();
+    expect(await work.finished).toMatchObject({
+      code: 0,
+      err: expect.stringMatching(/2 given back\n$/),
+    });
+    await expect.poll(() => pids.filter(isRunning)).toEqual([]);
+    const fresh = { state: "waiting", failedCount: 0 };
+    expect(await queue.peek()).toMatchObject([fresh, fresh, fresh]);
+  });
+
+  it("kills its command when the queue is deleted", async () => {
+    await queueOf("i", ["x"], { lockMs: 1_000 });
+    const work = start("queue work i", "echo $$; exec sleep 600");
+    await expect.poll(() => work.result.out).not.toBe("");
+    await log.admin().deleteQueue("i");
+    expect((await work.finished).code).toBe(3);
+    expect(isRunning(work.result.out)).toBe(false);
+  });
+
+  it("spends no attempt on a program that is not there", async () => {
+    const queue = await queueOf("j", ["x"]);
+    const { code, err } = await run(`queue work j -- ${join(folder, "missing")}`);
+    expect([code, err]).toEqual([1, expect.stringContaining("there is no such program")]);
+    expect(await queue.peek()).toMatchObject([{ state: "waiting", failedCount: 0 }]);
+  });
+});

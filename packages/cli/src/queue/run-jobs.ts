@@ -1,0 +1,111 @@
+import { machineClock } from "@stratalog/base";
+import type { JobFilter, QueuedJob } from "@stratalog/client";
+import type { CliContext } from "../commands/cli-context.ts";
+import { printFacts, useClient } from "../commands/client-command.ts";
+import type { PeekCommandOptions, SelectionOptions } from "../commands/job-commands.ts";
+import type { NamedJob, JobFilterOptions, QueueNameOptions } from "../commands/queue-options.ts";
+import { EXIT } from "../output/exit-codes.ts";
+import { formatCounted } from "../output/figures.ts";
+import { shownBytes } from "../output/terminal-text.ts";
+import { recordAsJson } from "../records/record-text.ts";
+import { addressOf, jobWaitText } from "./queue-text.ts";
+
+const KEY_COLUMNS = 20;
+const VALUE_COLUMNS = 32;
+
+/** Runs `strata queue peek`. */
+export async function runPeek(
+  name: string,
+  options: PeekCommandOptions,
+  context: CliContext,
+): Promise<void> {
+  const { output, signal } = context;
+  const { topic, max, after } = options;
+  const [queue, found] = await useClient(options, (client) => {
+    const queue = client.queue({ name, topic });
+    // One more tells whether the list is whole.
+    const wanted = { ...filterOf(options), max: max + 1, after, signal };
+    return Promise.all([queue.settings({ signal }), queue.peek(wanted)]);
+  });
+  const jobs = found.slice(0, max);
+  const nowMs = machineClock.wallMs();
+  await printFacts(context, options, {
+    json: jobs.map(jobAsJson),
+    headings: ["job", "state", "priority", "key", "value", "waits for"],
+    rows: jobs.map((job) => [
+      addressOf(job),
+      job.state,
+      job.priority,
+      shortened(job.record?.keyBytes, KEY_COLUMNS),
+      shortened(job.record?.valueBytes, VALUE_COLUMNS),
+      jobWaitText(job, queue, nowMs),
+    ]),
+  });
+  const last = found.length > max ? jobs.at(-1) : undefined;
+  if (last !== undefined) output.note(`there are more: --after ${addressOf(last)} lists the next`);
+}
+
+/** Runs `strata queue revive` or `strata queue purge`. */
+export async function runSelection(
+  action: "revive" | "purge",
+  name: string,
+  options: SelectionOptions,
+  context: CliContext,
+): Promise<void> {
+  const { topic, max = Number.POSITIVE_INFINITY, dryRun = false } = options;
+  const selection = { ...filterOf(options), max, dryRun, signal: context.signal };
+  const { count } = await useClient(options, (client) =>
+    client.queue({ name, topic })[action](selection),
+  );
+  if (options.output === "json") {
+    return await printFacts(context, options, { json: { dryRun, count }, headings: [], rows: [] });
+  }
+  const jobs = `${formatCounted(count, "job")} of ${name}`;
+  context.output.line(dryRun ? `would ${action} ${jobs}` : `${action}d ${jobs}`);
+}
+
+/** Runs `strata queue cancel`; resolves to its exit code. */
+export async function runCancel(
+  name: string,
+  jobs: readonly NamedJob[],
+  options: QueueNameOptions,
+  { output, signal }: CliContext,
+): Promise<number> {
+  const outcomes = new Set<string>();
+  await useClient(options, async (client) => {
+    const queue = client.queue({ name, topic: options.topic });
+    for (const job of jobs) {
+      const outcome = await queue.cancel(job, { signal });
+      outcomes.add(outcome);
+      const why = outcome === "locked" ? "a worker holds it" : "it is done, or never was";
+      if (outcome === "cancelled") output.line(`cancelled ${addressOf(job)}`);
+      else output.note(`strata: ${addressOf(job)} is not cancelled: ${why}`);
+    }
+  });
+  if (outcomes.has("locked")) return EXIT.conflict;
+  return outcomes.has("not-found") ? EXIT.notFound : EXIT.ok;
+}
+
+function filterOf({ state, job, partition, code, since, until }: JobFilterOptions): JobFilter {
+  const place =
+    job === undefined
+      ? { partition }
+      : { partition: job.partition, fromOffset: job.offset, endOffset: job.offset + 1n };
+  return { ...place, code, since, until, ...(state && { state }) };
+}
+
+function jobAsJson({ record, ...job }: QueuedJob): object {
+  if (record === undefined) return { ...job, record: null };
+  const { topic, partition, offset, timestamp: timestampMs, key, value, headers } = record;
+  const line = recordAsJson({ topic, partition, offset, timestampMs, key, value, headers });
+  const content: unknown = JSON.parse(line);
+  return { ...job, record: content };
+}
+
+function shortened(bytes: Uint8Array | null | undefined, columns: number): string {
+  if (bytes === null || bytes === undefined) return "-";
+  const text = shownBytes(bytes).replaceAll(/\s+/g, " ");
+  if (text.length <= columns) return text;
+  // The cut may fall between the halves of a character.
+  return `${text.slice(0, columns - 3).replace(/\p{Surrogate}$/u, "")}...`;
+}

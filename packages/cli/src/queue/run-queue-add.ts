@@ -1,0 +1,79 @@
+import { encodeUtf8, machineClock } from "@stratalog/base";
+import { jobHeaders } from "@stratalog/client";
+import { DUE_HEADER, PRIORITY_HEADER, parseDueMs, parsePriority } from "@stratalog/record-batch";
+import type { CliContext } from "../commands/cli-context.ts";
+import { useClient } from "../commands/client-command.ts";
+import type { QueueAddOptions } from "../commands/queue-add-command.ts";
+import { EXIT } from "../output/exit-codes.ts";
+import { formatCounted } from "../output/figures.ts";
+import { badLine } from "../records/bad-line.ts";
+import { durationAsFlag } from "../records/duration-text.ts";
+import type { InputHeaders } from "../records/input-record.ts";
+import { sendInput } from "../records/run-produce.ts";
+import { timeInWords } from "../records/time-text.ts";
+import { addressOf } from "./queue-text.ts";
+
+const READERS = new Map([
+  [DUE_HEADER, { parse: parseDueMs, form: "milliseconds since 1970, or ISO 8601 with a zone" }],
+  [PRIORITY_HEADER, { parse: parsePriority, form: "one digit" }],
+]);
+
+/** Runs `strata queue add` and resolves to its exit code. It ends early as `strata produce` does. */
+export async function runQueueAdd(
+  name: string,
+  options: QueueAddOptions,
+  context: CliContext,
+): Promise<number> {
+  const { output, signal } = context;
+  const headersOf = timedHeaders(options);
+  const { run, isPaused } = await useClient(options, async (client) => {
+    const queue = client.queue({ name, topic: options.topic });
+    const { topic, isPaused } = await queue.settings({ signal });
+    return { run: await sendInput(client, { topic, options, context, headersOf }), isPaused };
+  });
+  if (signal.aborted) {
+    output.note(run.describe());
+    return EXIT.interrupted;
+  }
+  const { storedCount, emptyCount, firstStored } = run;
+  const only = storedCount === 1 ? firstStored : undefined;
+  const jobs = only === undefined ? formatCounted(storedCount, "job") : `job ${addressOf(only)}`;
+  output.note(`${jobs} added to ${name}${dueText(options)}`);
+  if (emptyCount > 0) output.note(`strata: ${formatCounted(emptyCount, "empty line")} added too`);
+  if (isPaused) output.note(`strata: ${name} is paused`);
+  return EXIT.ok;
+}
+
+/**
+ * Returns a function that gives a line's headers the time and priority of the flags. It refuses a
+ * header that would make the job a dead letter.
+ */
+function timedHeaders({
+  delay: delayMs,
+  at,
+  priority,
+}: QueueAddOptions): (own: InputHeaders, line: number) => InputHeaders {
+  const headersAt = (nowMs: number): InputHeaders =>
+    Object.entries(jobHeaders({ delayMs, at, priority }, nowMs)).map(([key, value]) => ({
+      key,
+      value: encodeUtf8(value),
+    }));
+  let madeMs = machineClock.wallMs();
+  let timing = headersAt(madeMs);
+  return (own, line) => {
+    const nowMs = delayMs === undefined ? madeMs : machineClock.wallMs();
+    if (nowMs !== madeMs) [madeMs, timing] = [nowMs, headersAt(nowMs)];
+    const kept = own.filter(({ key }) => !timing.some((each) => each.key === key));
+    for (const { key, value } of kept) {
+      const reader = READERS.get(key);
+      if (reader === undefined || reader.parse(value) !== undefined) continue;
+      throw badLine(line, `has a header ${key} that is not ${reader.form}`);
+    }
+    return [...kept, ...timing];
+  };
+}
+
+function dueText({ delay, at }: QueueAddOptions): string {
+  if (at === undefined) return delay === undefined ? "" : `, due in ${durationAsFlag(delay)}`;
+  return `, due ${at > machineClock.wallMs() ? "on" : "since"} ${timeInWords(at)}`;
+}

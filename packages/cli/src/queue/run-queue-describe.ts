@@ -1,0 +1,135 @@
+import { machineClock } from "@stratalog/base";
+import type { QueueDescription, QueuedJob, QueueSummary, Stratalog } from "@stratalog/client";
+import { optionalAnswer } from "../cluster/optional-answer.ts";
+import type { CliContext } from "../commands/cli-context.ts";
+import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
+import type { QueueNameOptions } from "../commands/queue-options.ts";
+import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
+import { durationAsFlag } from "../records/duration-text.ts";
+import { strataCommand } from "../output/strata-command.ts";
+import { formatTable } from "../output/table.ts";
+import { queueAsJson } from "./find-queues.ts";
+import { queueWarnings, STATES, stateWaitText } from "./queue-text.ts";
+
+/** Locked jobs among which workers are counted. */
+const LOCKED_JOBS_MAX = 10_000;
+
+/** A worker that holds jobs. */
+interface Holder {
+  readonly name: string;
+  readonly jobCount: number;
+  /** When it took the oldest of them. */
+  readonly sinceMs: number;
+}
+
+/** Runs `strata queue describe`. */
+export async function runQueueDescribe(
+  name: string,
+  options: FormatOptions & QueueNameOptions,
+  context: CliContext,
+): Promise<void> {
+  const { output, signal } = context;
+  const { queue, workers } = await useClient(options, async (client) => {
+    const queue = await client.admin().describeQueue({ name, topic: options.topic }, { signal });
+    return { queue, workers: holdersOf(await lockedJobs(client, queue, context)) };
+  });
+  if (options.output === "json") {
+    const json = { ...queueAsJson(queue), workers };
+    return await printFacts(context, options, { json, headings: [], rows: [] });
+  }
+  const counts = STATES.map((state) => [state, queue.counts[state], stateWaitText(state, queue)]);
+  const parts = [
+    headline(queue),
+    ...queueWarnings(queue).map((text) => text.replaceAll("`strata ", `\`${strataCommand()} `)),
+    formatTable(["state", "jobs", "waiting for"], counts),
+    ...(workers.length === 0 ? [] : [workersTable(workers)]),
+    partitionsTable(queue),
+  ];
+  for (const part of parts) output.line(`${part}\n`);
+  await printSettings(queue, options, context);
+}
+
+/** Prints the settings of a queue under the names of their flags. */
+export async function printSettings(
+  queue: QueueSummary,
+  options: FormatOptions,
+  context: CliContext,
+): Promise<void> {
+  await printFacts(context, options, {
+    json: queue,
+    headings: ["setting", "value"],
+    rows: [
+      ["attempts", String(queue.attempts)],
+      ["backoff", durationAsFlag(queue.backoffMs)],
+      ["max-backoff", durationAsFlag(queue.maxBackoffMs)],
+      ["lock", durationAsFlag(queue.lockMs)],
+      ["order-by", queue.orderBy],
+      ["hold-records", queue.holdsRecords ? "yes" : "no"],
+      ["remove-done", queue.removeDone ? "yes" : "no"],
+    ],
+  });
+}
+
+function headline({ name, topic, partitionCount, origin, isPaused }: QueueDescription): string {
+  return [
+    `${name}: ${isPaused ? "paused" : "running"}`,
+    `on the topic ${topic}`,
+    formatCounted(partitionCount, "partition"),
+    ...(origin === "joined" ? ["made by a share group of Kafka's"] : []),
+  ].join(", ");
+}
+
+/** Counts need a lesser right than a list of jobs, so they are shown without it. */
+async function lockedJobs(
+  client: Stratalog,
+  { name, topic, counts }: QueueDescription,
+  { output, signal }: CliContext,
+): Promise<readonly QueuedJob[]> {
+  if (counts.locked === 0) return [];
+  const wanted = { state: "locked", records: false, max: LOCKED_JOBS_MAX } as const;
+  const { value = [], error } = await optionalAnswer(
+    (call) => client.queue({ name, topic }).peek({ ...wanted, ...call }),
+    signal,
+  );
+  if (error !== undefined) output.note(`strata: workers are not shown: ${error.message}`);
+  if (value.length === LOCKED_JOBS_MAX) {
+    output.note(`strata: workers are shown for the first ${formatCount(value.length)} jobs`);
+  }
+  return value;
+}
+
+function holdersOf(jobs: readonly QueuedJob[]): readonly Holder[] {
+  const holders = new Map<string, Holder>();
+  for (const { lock, timeMs } of jobs) {
+    if (lock === undefined) continue;
+    const name = lock.worker;
+    const { jobCount = 0, sinceMs = timeMs } = holders.get(name) ?? {};
+    holders.set(name, { name, jobCount: jobCount + 1, sinceMs: Math.min(sinceMs, timeMs) });
+  }
+  return [...holders.values()].toSorted((a, b) => a.sinceMs - b.sinceMs);
+}
+
+function workersTable(workers: readonly Holder[]): string {
+  const nowMs = machineClock.wallMs();
+  return formatTable(
+    ["worker", "holds", "the oldest for"],
+    workers.map((each) => [
+      each.name,
+      each.jobCount,
+      formatSpan(Math.max(0, nowMs - each.sinceMs)),
+    ]),
+  );
+}
+
+function partitionsTable({ partitions }: QueueDescription): string {
+  return formatTable(
+    ["partition", "leader", ...STATES, "done below", "end"],
+    partitions.map(({ partition, leader, counts, doneOffset, endOffset }) => [
+      partition,
+      leader,
+      ...STATES.map((state) => counts[state]),
+      Number(doneOffset),
+      Number(endOffset),
+    ]),
+  );
+}

@@ -1,0 +1,29 @@
+import type { CliContext } from "../commands/cli-context.ts";
+import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
+import type { QueueNameOptions } from "../commands/queue-options.ts";
+import { formatSpan } from "../output/figures.ts";
+import { describeQueues, queueAsJson } from "./find-queues.ts";
+import { STATES } from "./queue-text.ts";
+
+/** Runs `strata queue list`. */
+export async function runQueueList(
+  options: FormatOptions & QueueNameOptions,
+  context: CliContext,
+): Promise<void> {
+  const { topic } = options;
+  const queues = await useClient(options, async (client) => {
+    const listed = await client.admin().listQueues({ topic, signal: context.signal });
+    return await describeQueues(client, listed, context);
+  });
+  await printFacts(context, options, {
+    json: queues.map(queueAsJson),
+    headings: ["queue", "topic", ...STATES, "oldest", "note"],
+    rows: queues.map(({ name, topic, counts, isPaused, bounds }) => [
+      name,
+      topic,
+      ...STATES.map((state) => counts[state]),
+      counts.waiting === 0 ? "-" : formatSpan(counts.oldestMs),
+      [...(isPaused ? ["paused"] : []), ...bounds.map((bound) => `at bound "${bound}"`)].join(", "),
+    ]),
+  });
+}

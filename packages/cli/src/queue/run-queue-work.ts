@@ -1,0 +1,137 @@
+import { setMaxListeners } from "node:events";
+import { hostname } from "node:os";
+import { type Deferred, deferred, machineTimers } from "@stratalog/base";
+import type { Queue } from "@stratalog/client";
+import type { CliContext } from "../commands/cli-context.ts";
+import { useClient } from "../commands/client-command.ts";
+import type { QueueWorkOptions } from "../commands/queue-work-command.ts";
+import { whenAborted } from "../commands/when-aborted.ts";
+import { EXIT } from "../output/exit-codes.ts";
+import { formatCount } from "../output/figures.ts";
+import { type AttemptEnd, type AttemptPlan, attemptJob } from "./job-attempt.ts";
+
+/** What `strata queue work` was asked. */
+interface WorkCommandLine {
+  readonly name: string;
+  readonly command: readonly string[];
+  readonly options: QueueWorkOptions;
+}
+
+const END_WORDS: Readonly<Record<AttemptEnd, string>> = {
+  done: "done",
+  retry: "failed",
+  fail: "dead",
+  release: "given back",
+  lost: "not confirmed",
+};
+
+/** Runs `strata queue work` until `max` attempts or Ctrl-C; resolves to its exit code. */
+export async function runQueueWork(request: WorkCommandLine, context: CliContext): Promise<number> {
+  const { name, options } = request;
+  const { output, signal } = context;
+  await useClient(options, async (client) => {
+    const queue = client.queue({ name, topic: options.topic });
+    const { isPaused } = await queue.settings({ signal });
+    output.note(`Waiting for jobs of ${name}${isPaused ? ", which is paused" : ""}.`);
+    const worker = new CommandWorker(queue, request, context);
+    await worker.run();
+    output.note(worker.summary());
+  });
+  // Without --max, Ctrl-C is the regular end; with it, the command is incomplete.
+  return signal.aborted && options.max !== undefined ? EXIT.interrupted : EXIT.ok;
+}
+
+/** Locks a job only when a command can start for it, and keeps its lock until that has ended. */
+class CommandWorker {
+  readonly #queue: Queue;
+  readonly #options: QueueWorkOptions;
+  readonly #signal: AbortSignal;
+  readonly #plan: AttemptPlan;
+  readonly #stop = new AbortController();
+  readonly #counts = new Map<AttemptEnd, number>();
+  #startedCount = 0;
+  #runningCount = 0;
+  /** Resolves when the next attempt ends. */
+  #change: Deferred<void> | undefined;
+  /** Present from the moment at which no further command may start. */
+  #ending: Promise<void> | undefined;
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(queue: Queue, { name, command, options }: WorkCommandLine, context: CliContext) {
+    const { output, signal, force } = context;
+    const stop = this.#stop.signal;
+    this.#queue = queue;
+    this.#options = options;
+    this.#signal = signal;
+    this.#plan = { queue: name, command, timeoutMs: options.timeout, output, stop, force };
+    // Each running command listens to both.
+    setMaxListeners(0, stop, force);
+  }
+
+  /** Resolves when it has ended, and no command runs. */
+  async run(): Promise<void> {
+    const forget = whenAborted(this.#signal, () => void this.#end(this.#options.drain));
+    try {
+      await this.#takeJobs();
+    } finally {
+      forget();
+      await this.#end(0);
+    }
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  /** How the attempts have ended. */
+  summary(): string {
+    const parts = [...this.#counts].map(([end, n]) => `${formatCount(n)} ${END_WORDS[end]}`);
+    return parts.length === 0 ? "no job was run" : parts.join(", ");
+  }
+
+  async #takeJobs(): Promise<void> {
+    const { concurrency, max, lock: lockMs } = this.#options;
+    const { name = `${hostname()}:${process.pid}` } = this.#options;
+    for await (const job of this.#queue.jobs({ name, lockMs })) {
+      if (this.#ending === undefined) {
+        this.#start(attemptJob(job, this.#plan));
+        await this.#untilRunning(this.#startedCount === max ? 0 : concurrency - 1);
+      }
+      // Leaving the loop ends the renewal of locks. Closing the queue gives back what is left.
+      if (this.#ending !== undefined || this.#startedCount === max) return await this.#end(0);
+    }
+  }
+
+  #start(attempt: Promise<AttemptEnd>): void {
+    this.#startedCount++;
+    this.#runningCount++;
+    void attempt
+      .then(
+        (end) => void this.#counts.set(end, (this.#counts.get(end) ?? 0) + 1),
+        (error: unknown) => {
+          this.#failure ??= { error };
+          void this.#end(this.#options.drain);
+        },
+      )
+      .finally(() => {
+        this.#runningCount--;
+        this.#change?.resolve();
+        this.#change = undefined;
+      });
+  }
+
+  /** Gives running commands `drainMs`, ends them, and closes the queue. The first call counts. */
+  #end(drainMs: number): Promise<void> {
+    this.#ending ??= (async () => {
+      const timer = machineTimers.after(drainMs, () => this.#stop.abort());
+      await this.#untilRunning(0);
+      timer.cancel();
+      await this.#queue.close();
+    })();
+    return this.#ending;
+  }
+
+  async #untilRunning(countMax: number): Promise<void> {
+    while (this.#runningCount > countMax) {
+      this.#change ??= deferred();
+      await this.#change.promise;
+    }
+  }
+}

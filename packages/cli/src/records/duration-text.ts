@@ -1,0 +1,24 @@
+/** The largest first. */
+const UNITS_MS = new Map([
+  ["d", 86_400_000],
+  ["h", 3_600_000],
+  ["m", 60_000],
+  ["s", 1_000],
+  ["ms", 1],
+]);
+
+/** Reads 250ms, 90s, 30m, 2h or 7d as milliseconds. Only 0 needs no unit. */
+export function parseDuration(text: string): number | undefined {
+  if (text === "0") return 0;
+  const [, count = "", unit = ""] = /^(\d+)([a-z]+)$/.exec(text) ?? [];
+  const unitMs = UNITS_MS.get(unit);
+  return unitMs === undefined ? undefined : Number(count) * unitMs;
+}
+
+/** A duration as flags take it, in the largest unit that keeps it exact. */
+export function durationAsFlag(durationMs: number): string {
+  for (const [unit, unitMs] of UNITS_MS) {
+    if (durationMs >= unitMs && durationMs % unitMs === 0) return `${durationMs / unitMs}${unit}`;
+  }
+  return `${durationMs}ms`;
+}
