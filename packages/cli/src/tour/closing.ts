@@ -24,6 +24,7 @@ In another terminal, in this directory:
 ${strata} topic list${brokers}
 ${strata} replay ${plan.ordersTopic} --max 5 --json${brokers}
 ${strata} group describe ${plan.group}${brokers}
+${strata} queue peek ${plan.queue}${brokers}
 
 or from a program:
 

@@ -18,12 +18,13 @@ import { stepGroup } from "./step-group.ts";
 import { stepHistory } from "./step-history.ts";
 import { stepKill } from "./step-kill.ts";
 import { stepOrders } from "./step-orders.ts";
+import { stepQueue } from "./step-queue.ts";
 import { stepReplay } from "./step-replay.ts";
 import { stepRestart } from "./step-restart.ts";
 import type { TourContext, TourPlan } from "./tour-context.ts";
 import { TourReport } from "./tour-report.ts";
 
-const STEP_COUNT = 7;
+const STEP_COUNT = 8;
 const SEED = 20_261_120;
 const ORDER_COUNT = 100_000;
 const PARTITION_COUNT = 12;
@@ -94,7 +95,7 @@ export async function runTour(input: TourInput): Promise<number> {
   }
 }
 
-/** The seven steps in order. */
+/** The steps in order. */
 export async function runSteps(tour: TourContext): Promise<void> {
   await stepCluster(tour);
   await stepOrders(tour);
@@ -103,22 +104,26 @@ export async function runSteps(tour: TourContext): Promise<void> {
   await stepRestart(tour, victim, member);
   await stepReplay(tour);
   await stepHistory(tour);
+  await stepQueue(tour);
 }
 
 /** Names that no earlier tour over the same data has used. */
 async function freeNames(
   log: Stratalog,
-): Promise<Pick<TourPlan, "ordersTopic" | "historyTopic" | "group">> {
+): Promise<Pick<TourPlan, "ordersTopic" | "historyTopic" | "group" | "queue">> {
   const topics = await log.admin().listTopics();
-  const taken = new Set(topics.map(({ name }) => name));
+  const queues = await log.admin().listQueues();
+  const taken = new Set([...topics, ...queues].map(({ name }) => name));
   for (let run = 1; ; run++) {
     const suffix = run === 1 ? "" : `-${run}`;
     const names = {
       ordersTopic: `orders${suffix}`,
       historyTopic: `history${suffix}`,
       group: `billing${suffix}`,
+      queue: `receipts${suffix}`,
     };
-    if (!taken.has(names.ordersTopic) && !taken.has(names.historyTopic)) return names;
+    if (![names.ordersTopic, names.historyTopic, names.queue].some((name) => taken.has(name)))
+      return names;
   }
 }
 

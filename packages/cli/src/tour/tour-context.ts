@@ -22,6 +22,7 @@ export interface TourPlan {
   readonly ordersTopic: string;
   readonly historyTopic: string;
   readonly group: string;
+  readonly queue: string;
   readonly partitionCount: number;
   readonly orderCount: number;
   /** Orders a second while a broker is killed. */

@@ -11,6 +11,7 @@ import { AckLedger } from "./ack-ledger.ts";
 import { DeliveryLedger } from "./delivery-ledger.ts";
 import { runSteps } from "./run-tour.ts";
 import { stepHistory } from "./step-history.ts";
+import { runDifferences } from "./step-queue.ts";
 import { stepReplay } from "./step-replay.ts";
 import { checkGroup } from "./step-restart.ts";
 import type { TourContext } from "./tour-context.ts";
@@ -37,7 +38,7 @@ function reportTo(lines: string[]): TourReport {
     fields: () => {},
     progress: () => {},
   };
-  return new TourReport(output, 7);
+  return new TourReport(output, 8);
 }
 
 describe("the tour", () => {
@@ -63,6 +64,7 @@ describe("the tour", () => {
         ordersTopic: "orders",
         historyTopic: "history",
         group: "billing",
+        queue: "receipts",
         partitionCount: 6,
         orderCount: 2000,
         loadPerSecond: 1000,
@@ -95,10 +97,10 @@ describe("the tour", () => {
     return said.filter((line) => line.startsWith("  NOT "));
   }
 
-  it("takes seven steps, and every comparison holds", async () => {
+  it("takes eight steps, and every comparison holds", async () => {
     expect(tour.report.failedCount).toBe(0);
-    expect(tour.report.heldCount).toBe(8);
-    expect(lines.join("\n")).toContain("[7/7] real history: 50 file changes");
+    expect(tour.report.heldCount).toBe(9);
+    expect(lines.join("\n")).toContain("[7/8] real history: 50 file changes");
     expect(await readFile(join(folder, "tree-at-50.tsv"), "utf8")).toBe(tree);
   });
 
@@ -116,6 +118,17 @@ describe("the tour", () => {
     };
     expect(await failures(stepHistory, { plan })).toEqual([
       "  NOT 40 files after 50 changes are as it has them",
+    ]);
+  });
+
+  it("notices jobs that run out of turn, early, twice or never", () => {
+    const runs = ["a", "refund", "reminder", "a", "no-address"].map((job) => ({ job, wallMs: 9 }));
+    expect(runDifferences(runs, { receipts: ["a", "b"], dueMs: 10 })).toEqual([
+      "a went first",
+      "the reminder ran early",
+      "a ran 2 times",
+      "b ran 0 times",
+      "no-address ran 1 times",
     ]);
   });
 
