@@ -1,4 +1,4 @@
-import type { Stratalog } from "@stratalog/client";
+import type { Job, Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { closeOnSignal } from "./close-on-signal.ts";
@@ -25,34 +25,19 @@ async function until(condition: () => boolean): Promise<void> {
 
 describe("work-queue.ts", () => {
   it("does each job once on any worker, and makes the impossible one a dead letter", async () => {
-    await log.admin().createTopic({ name: "jobs", partitions: 4 });
-    const records = Array.from({ length: 60 }, (_, n) => ({ value: `job ${n}` }));
-    const done: string[] = [];
-    const workers = ["first", "second"].map((name) =>
-      startWorker(log, (job) => {
-        if (job.text() === "job 13") return Promise.reject(new Error("impossible"));
-        done.push(`${name}: ${job.text()}`);
-        return Promise.resolve();
-      }),
-    );
-    const [first, second] = workers;
-    await until(() => first?.worker.assignment.length === 2);
-    await until(() => second?.worker.assignment.length === 2);
-    // Round-robin over the partitions.
-    const jobs = records.map((record, n) => ({ ...record, partition: n % 4 }));
-    await log.producer().sendBatch({ topic: "jobs", records: jobs });
-    await until(() => done.length === 59);
-    // The consumer creates this topic after the fifth attempt of the impossible job.
-    const topics = async (): Promise<readonly string[]> =>
-      (await log.admin().listTopics()).map(({ name }) => name);
-    while (!(await topics()).includes("jobs.dlq")) await new Promise((r) => setTimeout(r, 20));
-    await Promise.all(workers.map(({ worker }) => worker.close()));
-    await Promise.all(workers.map(({ running }) => running));
-    expect(new Set(done.map((each) => each.slice(each.indexOf("job")))).size).toBe(59);
-    expect(done.filter((each) => each.startsWith("first")).length).toBeGreaterThan(20);
-    const aside: (string | null)[] = [];
-    for await (const record of log.replay({ topic: "jobs.dlq" })) aside.push(record.text());
-    expect(aside).toEqual(["job 13"]);
+    const done: unknown[] = [];
+    const work = (job: Job): Promise<void> => {
+      if (job.text() === "job 13") return Promise.reject(new Error("impossible"));
+      done.push(job.text());
+      return Promise.resolve();
+    };
+    const workers = [await startWorker(log, work), await startWorker(log, work)];
+    const queue = log.queue({ name: "jobs" });
+    await queue.addBatch(Array.from({ length: 60 }, (_, n) => ({ value: `job ${n}` })));
+    const dead = { state: "dead", failedCount: 5, error: { message: "impossible" } };
+    await expect.poll(() => queue.peek()).toMatchObject([dead]);
+    await Promise.all(workers.map((worker) => worker.close()));
+    expect([done.length, new Set(done).size]).toEqual([59, 59]);
   });
 });
 

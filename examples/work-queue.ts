@@ -1,22 +1,18 @@
-import type { ConsumedRecord, Consumer, Stratalog } from "@stratalog/client";
+import type { Job, Stratalog, Worker } from "@stratalog/client";
 
 /**
- * Competing consumers: all workers join one group, and each job goes to one of them. A worker does
- * ten jobs at a time, in any order. A job that fails five times goes to the topic "jobs.dlq", where
- * `strata dlq` shows it and sends it back. Start as many workers as you like, in any number of
- * processes, up to the number of partitions.
+ * Competing workers: each job goes to one of them, and each does ten at a time. A job that fails or
+ * hangs five times is dead; `strata queue peek jobs` shows why, and `strata queue revive` sends it
+ * back. Start as many workers as you like, in any number of processes, whatever the partitions.
  */
-export function startWorker(
+export async function startWorker(
   log: Stratalog,
-  work: (job: ConsumedRecord, signal: AbortSignal) => Promise<void>,
-): { readonly worker: Consumer; readonly running: Promise<void> } {
-  const worker = log.consumer({ group: "workers", topics: ["jobs"], fromBeginning: true });
-  const running = worker.run({
+  work: (job: Job, signal: AbortSignal) => Promise<void>,
+): Promise<Worker> {
+  await log.admin().createQueue({ name: "jobs", attempts: 5, backoffMs: 20, ifNotExists: true });
+  return await log.queue({ name: "jobs" }).work({
     concurrency: 10,
-    orderBy: "none",
-    retry: { attempts: 5, backoffMs: 100 },
-    deadLetter: true,
+    timeoutMs: 60_000,
     handler: (job, { signal }) => work(job, signal),
   });
-  return { worker, running };
 }

@@ -5,7 +5,8 @@ export type OrderEvent =
   | { readonly type: "placed"; readonly item: string; readonly price: number }
   | { readonly type: "reserved" }
   | { readonly type: "paid"; readonly price: number }
-  | { readonly type: "notified" };
+  | { readonly type: "notified" }
+  | { readonly type: "refunded" };
 
 /** Name of the topic. */
 export const ORDERS = "orders";
@@ -35,4 +36,5 @@ const STEPS: Readonly<Record<OrderEvent["type"], number>> = {
   reserved: 1,
   paid: 2,
   notified: 3,
+  refunded: 4,
 };

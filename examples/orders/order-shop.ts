@@ -1,4 +1,5 @@
 // The order workflow: order placed -> stock -> payment -> notification. Read it from `runShop` on.
+import { setTimeout } from "node:timers/promises";
 import {
   type MaterializedView,
   originalHeaders,
@@ -8,7 +9,8 @@ import {
   type Stratalog,
 } from "@stratalog/client";
 import { applyEvent, type Order, type OrderEvent, orderEvent, ORDERS } from "./events.ts";
-import { startNotification, startPayment, startStock } from "./services.ts";
+import { NOTIFICATIONS, startMailer, startNotification } from "./notifications.ts";
+import { startPayment, startStock } from "./services.ts";
 
 /** The current orders: a fold of the topic, resumed from the last snapshot. */
 export type OrderView = MaterializedView<Order, Uint8Array, OrderEvent>;
@@ -49,7 +51,8 @@ export interface ShopReport {
   readonly deadLetterReason: string;
   readonly redriven: number;
   readonly bankCalls: number;
-  readonly notified: number;
+  /** In the order in which they were sent. */
+  readonly mails: readonly string[];
 }
 
 /** Places orders, one of them for an item that is not in stock, and waits until all are done. */
@@ -58,11 +61,7 @@ export async function runShop(log: Stratalog, orderCount: number): Promise<ShopR
   const shelf = new Map([["book", orderCount]]);
   const bank = new BankWithABadLine();
   const outbox = new Set<string>();
-  const services = [
-    startStock(log, shelf),
-    startPayment(log, bank),
-    startNotification(log, outbox),
-  ];
+  const services = [startStock(log, shelf), startPayment(log, bank), await startNotification(log)];
 
   // Orders arrive. One is for a unicorn: stock fails three times, and the other orders do not wait.
   const producer = log.producer({ key: string, value: orderEvent });
@@ -71,10 +70,14 @@ export async function runShop(log: Stratalog, orderCount: number): Promise<ShopR
     const placed: OrderEvent = { type: "placed", item, price: number };
     await producer.send({ topic: ORDERS, key: `order-${number}`, value: placed });
   }
-  const view = await readOrders(log);
-  const isNotified = (order: Order): boolean => order.status === "notified";
-  const notifiedCount = (): number => [...view].filter(([, order]) => isNotified(order)).length;
-  while (notifiedCount() < orderCount - 1) await view.refresh();
+
+  // No mailer runs yet, so the receipts pile up. Then the first order is refunded: its mail is the
+  // last in the queue, and the first to go out.
+  const mails = log.queue({ name: NOTIFICATIONS });
+  while ((await mails.counts()).waiting < orderCount - 1) await setTimeout(10);
+  await producer.send({ topic: ORDERS, key: "order-1", value: { type: "refunded" } });
+  while ((await mails.counts()).waiting < orderCount) await setTimeout(10);
+  const mailer = await startMailer(log, outbox);
 
   // The poison message is in the dead-letter topic with the reason of its failure. A unicorn
   // arrives; redrive.
@@ -86,11 +89,14 @@ export async function runShop(log: Stratalog, orderCount: number): Promise<ShopR
   }
   shelf.set("unicorn", 1);
   const redriven = await redrive(log);
-  while (notifiedCount() < orderCount) await view.refresh();
+  const view = await readOrders(log);
+  const isOver = ({ status }: Order): boolean => status === "notified" || status === "refunded";
+  while ([...view].filter(([, order]) => isOver(order)).length < orderCount) await view.refresh();
 
+  await mailer.close();
   await Promise.all(services.map(({ consumer }) => consumer.close()));
   await Promise.all(services.map(({ running }) => running));
-  return { deadLetterReason, redriven, bankCalls: bank.calls, notified: outbox.size };
+  return { deadLetterReason, redriven, bankCalls: bank.calls, mails: [...outbox] };
 }
 
 /**

@@ -1,6 +1,8 @@
 import { type Consumer, string, type Stratalog } from "@stratalog/client";
 import { ORDERS, type OrderEvent, orderEvent } from "./events.ts";
 
+type Answer = OrderEvent | undefined;
+
 /** A service: a consumer group that answers one kind of event with another. */
 export interface Service {
   readonly consumer: Consumer<string, OrderEvent>;
@@ -16,10 +18,10 @@ export interface Service {
  * sequence. A handler that throws runs again, three times in all; then the event becomes a dead
  * letter in "orders.dlq". An event is done when its answer is stored.
  */
-function startService(
+export function startService(
   log: Stratalog,
   group: string,
-  answer: (order: string, event: OrderEvent) => OrderEvent | undefined,
+  answer: (order: string, event: OrderEvent) => Answer | Promise<Answer>,
 ): Service {
   const producer = log.producer({ key: string, value: orderEvent });
   const consumer = log.consumer({
@@ -36,7 +38,7 @@ function startService(
     deadLetter: true,
     handler: async ({ key, value }) => {
       if (key === null || value === null) return;
-      const next = answer(key, value);
+      const next = await answer(key, value);
       if (next !== undefined) await producer.send({ topic: ORDERS, key, value: next });
     },
   });
@@ -62,14 +64,5 @@ export function startPayment(log: Stratalog, bank: { charge(order: string): numb
   return startService(log, "payment", (order, event) => {
     if (event.type !== "reserved") return undefined;
     return { type: "paid", price: bank.charge(order) };
-  });
-}
-
-/** Notifies the customers of paid orders. */
-export function startNotification(log: Stratalog, outbox: Set<string>): Service {
-  return startService(log, "notification", (order, event) => {
-    if (event.type !== "paid") return undefined;
-    outbox.add(order);
-    return { type: "notified" };
   });
 }

@@ -23,7 +23,7 @@ const manifest: unknown = JSON.parse(readFileSync(join(repositoryRoot, "package.
 const { scripts } = manifest as { readonly scripts: Readonly<Record<string, string>> };
 
 /** Commands that this test cannot check by name: those of other programs, and pipes into ours. */
-const FOREIGN = /^(?:npm install|docker compose|kafka-\w+|kcat|echo|printf) /;
+const FOREIGN = /^(?:npm install|docker compose|kafka-\w+|kcat|grpcurl|echo|printf) /;
 
 /** What is wrong with a command, or undefined. */
 function problemOf({ command, where }: ToldCommand): string | undefined {
@@ -113,7 +113,7 @@ describe("the commands that the pages tell", () => {
 
 /** Commands that have commands below them. */
 function hasParts(name: string): boolean {
-  return /^(?:topic|group|dlq|cluster|bench|log|profile|access|user|token|quota)$/.test(name);
+  return /^(?:topic|group|queue|dlq|cluster|bench|log|profile|access|user|token|quota)$/.test(name);
 }
 
 describe("the guide to operations", () => {

@@ -41,7 +41,10 @@ it("the guide's examples compile", async () => {
   const folder = await mkdtemp(join(tmpdir(), "stratalog-examples-"));
   const guide = await readFile(join(repositoryRoot, "packages/client/README.md"), "utf8");
   const compaction = await readFile(join(repositoryRoot, "docs/compaction.md"), "utf8");
-  const examples = blocksOf(guide + compaction).filter(({ language }) => language === "ts");
+  const queues = await readFile(join(repositoryRoot, "docs/queues.md"), "utf8");
+  const examples = blocksOf(guide + compaction + queues).filter(
+    ({ language }) => language === "ts",
+  );
   expect(examples.length).toBeGreaterThan(6);
   await writeFile(join(folder, "given.mts"), GIVEN);
   for (const [number, { code }] of examples.entries()) {

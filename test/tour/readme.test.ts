@@ -30,6 +30,7 @@ function commandsOf(blocks: readonly CodeBlock[]): readonly string[] {
 
 const blocks = await codeBlocks("README.md");
 const firstSteps = await codeBlocks("docs/getting-started.md");
+const queues = await codeBlocks("docs/queues.md");
 
 let folder = "";
 let cluster: RunningProgram;
@@ -82,20 +83,7 @@ describe("the README", () => {
   it("shows a first program that runs on any Node, more than once", async () => {
     const example = blocks.find(({ language }) => language === "js")!.text;
     expect(example.match(/^.+$/gm)?.length).toBeLessThanOrEqual(10);
-    // Inside node_modules, so that the package resolves as it does for a reader and git does not
-    // see the file.
-    const home = join(repositoryRoot, "node_modules", ".readme-example");
-    await mkdir(home, { recursive: true });
-    const path = join(home, "first.mjs");
-    const list = JSON.stringify(addresses.split(","));
-    await writeFile(path, example.replace(/\["127.*?\]/, list));
-    const printed: string[] = [];
-    for (let time = 0; time < 2; time++) {
-      const { code, stdout, stderr } = await new RunningProgram(process.execPath, [path]).finished;
-      expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-      printed.push(stdout);
-    }
-    await rm(home, { recursive: true });
+    const printed = [await runProgram(example), await runProgram(example)];
     expect(printed[0]).toBe("0n p-1 { amount: 12 }\n");
     expect(printed[1]).toBe(`${printed[0]}1n p-1 { amount: 12 }\n`);
   });
@@ -117,6 +105,30 @@ describe("the guide to getting started", () => {
   });
 });
 
+describe("the guide to queues", () => {
+  it("shows a first program that gets its jobs in the order that it says", async () => {
+    const example = queues.find(({ language }) => language === "js")!.text;
+    // How far a worker gets in three seconds depends on the machine.
+    const patient = example.replace(
+      /^setTimeout.*$/m,
+      "while ((await queue.peek()).length > 0) await new Promise((go) => setTimeout(go, 100));\n$&",
+    );
+    const printed = await runProgram(patient.replace("3000", "0"));
+    expect(printed).toMatch(/^cy\n(bob\nann|ann\nbob)\n$/);
+  });
+
+  it("shows the test as it is", async () => {
+    const file = await readFile(join(repositoryRoot, "examples/delayed-job.test.ts"), "utf8");
+    expect(queues.find(({ language }) => language === "typescript")?.text).toBe(file);
+  });
+
+  it("shows commands that work one after the other", async () => {
+    let printed = "";
+    for (const command of commandsOf(queues)) printed += await runCommand(command);
+    expect(printed).toMatch(/resizing cat.jpg.*delayed.*not an image.*revive 1 job.*purged 1 job/s);
+  });
+});
+
 describe("the guide to operations", () => {
   it("shows commands that work one after the other", async () => {
     const pages = await Promise.all(OPERATIONS_PAGES.map((page) => codeBlocks(page)));
@@ -128,6 +140,20 @@ describe("the guide to operations", () => {
   });
 });
 
+/** Runs a reader's program against the test's cluster; gives its output. */
+async function runProgram(text: string): Promise<string> {
+  // Inside node_modules, so that the package resolves as it does for a reader and git does not see
+  // the file.
+  const home = join(repositoryRoot, "node_modules", ".readme-example");
+  await mkdir(home, { recursive: true });
+  const path = join(home, "first.mjs");
+  await writeFile(path, text.replace(/\["127.*?\]/, JSON.stringify(addresses.split(","))));
+  const { code, stdout, stderr } = await new RunningProgram(process.execPath, [path]).finished;
+  await rm(home, { recursive: true });
+  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  return stdout;
+}
+
 /** Runs a reader's command against the test's cluster; gives its output. */
 async function runCommand(command: string, cwd = repositoryRoot): Promise<string> {
   // Without npx, which takes longer than the command and finds it from inside the repository only.
@@ -137,7 +163,7 @@ async function runCommand(command: string, cwd = repositoryRoot): Promise<string
   run.child.stdin?.end();
   const { code, stdout, stderr } = await run.finished;
   expect({ command, code, stderr }).toMatchObject({ command, code: 0 });
-  if (!/produce|> /.test(command)) expect(stdout).not.toBe("");
+  if (!/produce|queue add|> /.test(command)) expect(stdout).not.toBe("");
   return stdout;
 }
 
