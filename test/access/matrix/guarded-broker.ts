@@ -33,10 +33,11 @@ export async function startGuardedBroker() {
       await access.createUser({ name: user, grants: grantsOf(...grants) });
       return (await access.createToken({ user })).token;
     },
-    /** Creates what is missing of a topic with a record, a group with an offset, and a user. */
+    /** Creates what is missing of a topic with a record, a queue, a group with an offset, and a user. */
     async provide(name: string): Promise<Subject> {
       await owner.grpc("AccessService", "changeUser", { name, create: true });
       await root.admin().createTopic({ name, partitions: 1, ifNotExists: true });
+      await root.admin().createQueue({ name, ifNotExists: true });
       await untilServed(owner, "ProduceService", "produce", { topic: name, records: [{}] });
       await untilServed(owner, "GroupService", "findCoordinator", { groupId: name });
       await untilServed(owner, "GroupService", "commitOffsets", {

@@ -20,6 +20,7 @@ export function kafkaRows(subject: Subject): KafkaRows {
     ...topicRows(subject),
     ...memberRows(subject),
     ...groupRows(subject),
+    ...shareRows(subject),
     ...clusterRows(subject),
     ...accessRows(subject),
   };
@@ -118,7 +119,38 @@ function groupRows({ name }: Subject) {
     consumerGroupDescribeApi: [
       ["seeGroup", { groupIds: [name], includeAuthorizedOperations: true }],
     ],
-    deleteGroupsApi: [["manageGroup", { groupsNames: [name] }, { deletes: true }]],
+    // The name is that of a consumer group and of a queue.
+    deleteGroupsApi: [["manageGroup", { groupsNames: [name] }, { meets: "INVALID_REQUEST" }]],
+  } satisfies Partial<KafkaRows>;
+}
+
+/** No member stays and no job is taken, so the group stays unused for the other rows. */
+function shareRows({ name, topicId }: Subject) {
+  const member = { groupId: name, memberId: "stranger" };
+  const acknowledgementBatches = [{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [1] }];
+  const session = { ...member, shareSessionEpoch: -1 };
+  const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }];
+  const limits = { maxWaitMs: 0, minBytes: 1, maxRecords: 0, batchSize: 0 };
+  const reset = { topicName: name, partitions: [{ partitionIndex: 0, startOffset: 0 }] };
+  const notHeld = { meets: "INVALID_RECORD_STATE" };
+  return {
+    // A member that leaves names no topics.
+    shareGroupHeartbeatApi: [["classicMember", { ...member, memberEpoch: -1 }]],
+    shareFetchApi: [
+      ["consume", { ...session, ...limits, topics, forgottenTopicsData: [] }, notHeld],
+    ],
+    shareAcknowledgeApi: [["consume", { ...session, topics }, notHeld]],
+    shareGroupDescribeApi: [["seeGroup", { groupIds: [name], includeAuthorizedOperations: true }]],
+    describeShareGroupOffsetsApi: [
+      [
+        "seeOffsets",
+        { groups: [{ groupId: name, topics: [{ topicName: name, partitions: [0] }] }] },
+      ],
+    ],
+    alterShareGroupOffsetsApi: [["deleteOffsets", { groupId: name, topics: [reset] }]],
+    deleteShareGroupOffsetsApi: [
+      ["deleteOffsets", { groupId: name, topics: [{ topicName: name }] }, { deletes: true }],
+    ],
   } satisfies Partial<KafkaRows>;
 }
 

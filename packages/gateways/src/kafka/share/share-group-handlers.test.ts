@@ -12,8 +12,10 @@ import {
   shareGroupDescribeApi,
 } from "@stratalog/kafka-protocol";
 import { queuesNamed } from "@stratalog/metadata";
+import { grantsOf } from "@stratalog/services/testing";
 import { describe, expect, it, vi } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
+import { startSecuredKafkaPort } from "../../testing/secured-kafka-port.ts";
 import {
   ACCEPT,
   addJobs,
@@ -139,6 +141,18 @@ describe("a member of a share group", () => {
     await using port = await start();
     expect((await port.ann.heartbeat(fields)).errorCode).toBe(INVALID_REQUEST);
     expect(port.queues()).toEqual([]);
+  });
+
+  it("needs to read each of its topics, also a missing one, at every heartbeat", async () => {
+    await using port = withQueues(await startSecuredKafkaPort());
+    const client = await port.connectAs("ann", "read group *", "read topic orders");
+    const ann = new WireShareMember(port, client);
+    const denied = KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED;
+    expect((await ann.join("orders", "hidden")).errorCode).toBe(denied);
+    expect(queuesNamed(port.cluster.image, groupId)).toEqual([]);
+    expect((await ann.join()).errorCode).toBe(NONE);
+    await port.secured.user("ann", { revoked: grantsOf("read topic orders") });
+    expect((await ann.heartbeat()).errorCode).toBe(denied);
   });
 
   it("is refused, and finds no share.version, until the cluster has queues", async () => {
