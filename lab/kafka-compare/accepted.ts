@@ -8,17 +8,12 @@ interface Accepted {
   readonly reason: string;
 }
 
-const SHARE_AND_STREAMS_SETTINGS = [
-  "share.auto.offset.reset",
-  "share.heartbeat.interval.ms",
-  "share.isolation.level",
-  "share.record.lock.duration.ms",
-  "share.session.timeout.ms",
+const STREAMS_SETTINGS = [
   "streams.heartbeat.interval.ms",
   "streams.num.standby.replicas",
   "streams.session.timeout.ms",
 ];
-const NO_SHARES = "there are no share groups and no Streams groups";
+const LATER_SHARE_SETTINGS = ["share.delivery.count.limit", "share.renew.acknowledge.enable"];
 
 /** What Kafka takes, and would promise something false here. */
 const REFUSED_HERE: readonly Accepted[] = [
@@ -28,13 +23,15 @@ const REFUSED_HERE: readonly Accepted[] = [
     path: "errorCode",
     reason: "a record is acknowledged at a majority of the replicas",
   })),
-  ...["AlterConfigs", "IncrementalAlterConfigs"].map((api) => {
-    return { api, question: "a group's setting for shares", path: "errorCode", reason: NO_SHARES };
-  }),
-  ...SHARE_AND_STREAMS_SETTINGS.map((path) => ({
+  ...STREAMS_SETTINGS.map((path) => ({
     api: "DescribeConfigs",
     path,
-    reason: NO_SHARES,
+    reason: "there are no Streams groups",
+  })),
+  ...LATER_SHARE_SETTINGS.map((path) => ({
+    api: "DescribeConfigs",
+    path,
+    reason: "Kafka has this setting of a group only after 4.1",
   })),
   {
     api: "CreateAcls",
