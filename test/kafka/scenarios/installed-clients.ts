@@ -28,6 +28,7 @@ export async function builtGoClients(): Promise<string> {
 /** Folders with ../clients/java and the jars that it needs, by the version of Kafka's client. */
 export async function builtJavaClients(
   versions: readonly string[],
+  program: "Client" | "ShareClient" = "Client",
 ): Promise<ReadonlyMap<string, string>> {
   const folders = new Map<string, string>();
   for (const version of versions) {
@@ -37,7 +38,7 @@ export async function builtJavaClients(
     const pom = ["-f", join(source, "pom.xml"), `-Dkafka.version=${version}`];
     await run("mvn", ["-q", "-B", ...pom, ...copy]);
     const classes = ["-d", directory, "-cp", join(directory, "*")];
-    await run("javac", [...classes, join(source, "Client.java")]);
+    await run("javac", [...classes, join(source, `${program}.java`)]);
     folders.set(version, directory);
   }
   return folders;

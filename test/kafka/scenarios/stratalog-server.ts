@@ -78,7 +78,12 @@ export class StratalogServer implements KafkaServer {
     const { partitions } = await this.client.admin().describeTopic(topic);
     const leader = partitions[0]?.leader;
     if (leader === undefined) throw new Error(`partition 0 of ${topic} has no leader`);
-    const broker = this.#cluster.broker(leader);
+    return await this.killBroker(leader);
+  }
+
+  /** `kill -9`. Resolves with the function that starts the broker again. */
+  async killBroker(id: number): Promise<() => Promise<void>> {
+    const broker = this.#cluster.broker(id);
     await broker.kill();
     return () => broker.start();
   }
