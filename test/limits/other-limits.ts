@@ -110,6 +110,33 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     },
   },
   {
+    what: "partitions that a share consumer fetches from one broker",
+    bound: "10,000",
+    beyond: "INVALID_REQUEST",
+    proof: {
+      file: "packages/gateways/src/kafka/share/share-record-handlers.test.ts",
+      claim: "has no session of more than 10,000 partitions",
+    },
+  },
+  {
+    what: "topics of a share consumer, characters of its member id",
+    bound: "1,000 and 64",
+    beyond: "INVALID_REQUEST",
+    proof: {
+      file: "packages/gateways/src/kafka/share/share-group-handlers.test.ts",
+      claim: "is refused for a malformed heartbeat",
+    },
+  },
+  {
+    what: "share consumers that one broker coordinates, each counted once for every topic",
+    bound: "100,000",
+    beyond: "GROUP_MAX_SIZE_REACHED",
+    proof: {
+      file: "packages/services/src/share/share-members.test.ts",
+      claim: "keeps SHARE_SUBSCRIPTIONS_MAX subscriptions",
+    },
+  },
+  {
     what: "regular expression of topics in a subscription of a Kafka client",
     bound: "1,000 characters",
     beyond: "INVALID_REGULAR_EXPRESSION",
