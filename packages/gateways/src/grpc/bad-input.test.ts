@@ -12,6 +12,7 @@ const SERVICES: readonly ServiceName[] = [
   "MetadataService",
   "AdminService",
   "GroupService",
+  "QueueService",
 ];
 const PATHS = SERVICES.flatMap((name) =>
   Object.values(serviceDefinition(name)).map((method) => method.path),
