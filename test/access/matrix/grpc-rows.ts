@@ -35,6 +35,7 @@ export function grpcRows(subject: Subject): GrpcRows {
     },
     AdminService: adminRows(subject),
     GroupService: groupRows(subject),
+    QueueService: queueRows(subject),
     AccessService: accessRows(subject),
   };
 }
@@ -84,6 +85,27 @@ function groupRows({ name }: Subject): GrpcRows["GroupService"] {
     listGroups: [["seeGroup", {}, { lists: true }]],
     describeGroup: [["seeGroup", { groupId }]],
     deleteGroup: [["manageGroup", { groupId }, { deletes: true }]],
+  };
+}
+
+/** No job is taken, so that the queue stays unused for the other rows. */
+function queueRows({ name }: Subject): GrpcRows["QueueService"] {
+  const queue = { queue: name, topic: name };
+  const settlements = [{ token: 1, action: "JOB_ACTION_DONE" }] as const;
+  return {
+    take: [["consume", { ...queue, lockMs: 1 }, { meets: "INVALID_REQUEST" }]],
+    settle: [["consume", { ...queue, settlements }]],
+    renew: [["consume", { ...queue, tokens: [1] }]],
+    work: [["consume", [{ open: queue }]]],
+    createQueue: [["deleteOffsets", queue, { meets: "QUEUE_ALREADY_EXISTS" }]],
+    alterQueue: [["deleteOffsets", { ...queue, settings: { attempts: 5 } }]],
+    deleteQueue: [["deleteOffsets", queue, { deletes: true }]],
+    listQueues: [["seeOffsets", {}, { lists: true }]],
+    describeQueue: [["seeOffsets", queue]],
+    peekJobs: [["consume", { ...queue, withoutRecords: true }]],
+    reviveJobs: [["consume", { ...queue, dryRun: true }]],
+    purgeJobs: [["deleteOffsets", { ...queue, dryRun: true }]],
+    cancelJob: [["consume", { ...queue, job: { offset: 1_000_000 } }]],
   };
 }
 
