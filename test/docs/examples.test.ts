@@ -29,6 +29,8 @@ declare global {
   var order: Order, state: OrderState | undefined;
   function apply(state: OrderState | undefined, record: object): OrderState;
   function bill(order: Order, options?: { readonly signal: AbortSignal }): Promise<void>;
+  var user: { readonly id: string }, mail: object;
+  function send(mail: unknown, options: { readonly signal: AbortSignal }): Promise<void>;
   function handle(value: unknown, offset: bigint): Promise<void>;
   var db: {
     offsetOf(partition: object): Promise<bigint>;
