@@ -141,6 +141,7 @@ export class QueueService {
     const { finder, metadata } = this.#options;
     const { name = "", topic = "" } = filter;
     checkFormed(metadata);
+    finder.checkLevel();
     return allQueues(metadata.image)
       .filter((each) => name === "" || each.queue.name === name)
       .filter((each) => topic === "" || each.topic.name === topic)
