@@ -1,12 +1,14 @@
 /**
  * A cluster to try the web console on: three brokers with a small shop that keeps taking orders, a
- * group that is behind and a dead letter. It ends at Ctrl-C and leaves nothing.
+ * group that is behind, a dead letter, and a queue with jobs in every state. It ends at Ctrl-C and
+ * leaves nothing.
  *
  *   npm run lab -- console-demo [--minutes 60]
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "@stratalog/client";
 import { toolOptions } from "../../scripts/tool-options.ts";
+import { seedMail } from "../../test/console/sample-mail.ts";
 import { orderRecord, seedShop } from "../../test/console/sample-shop.ts";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
 
@@ -17,6 +19,7 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => (endMs = 
 await using cluster = await ProcessCluster.start({ brokers: 3 });
 await using log = connect({ brokers: cluster.addresses });
 let number = await seedShop(log);
+await seedMail(log);
 for (const { plan, pid } of cluster.brokers) {
   console.log(`http://127.0.0.1:${plan.httpPort}/  broker ${plan.id}, process ${pid}`);
 }

@@ -3,7 +3,7 @@ import { cpSync, readdirSync, readFileSync } from "node:fs";
 
 const source = `${import.meta.dirname}/src`;
 /** In the order of the cascade. */
-const STYLES = ["tokens", "elements", "shell", "parts", "cluster", "records", "access"];
+const STYLES = ["tokens", "elements", "shell", "parts", "cluster", "records", "queues", "access"];
 /** A script of its own, which the page loads at a log-in by password. */
 const SCRAM = "@stratalog/access/scram-client";
 

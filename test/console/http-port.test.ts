@@ -91,13 +91,23 @@ describe("the console's HTTP port", () => {
       await statusOf(100, "listTopics"),
       await statusOf(101, "listTopics"),
       await statusOf(1, "fetch"),
-    ]).toEqual([200, 400, 400]);
+      await statusOf(1, "peekJobs"),
+    ]).toEqual([200, 400, 400, 400]);
   });
 
   it("refuses changes when it is read-only", async () => {
     await using other = await startTestCluster({ settings: { "console.mode": "read-only" } });
-    expect(
-      await codesOf(other.consoleUrls[0]!, { calls: [create("a"), { method: "listTopics" }] }),
-    ).toEqual(["INVALID_REQUEST", "OK"]);
+    const request = { queue: "q", maxJobs: 1, job: {}, settings: { paused: true } };
+    const onQueue = ["alterQueue", "reviveJobs", "cancelJob", "describeQueue"];
+    const calls = [
+      create("a"),
+      ...onQueue.map((method) => ({ method, request })),
+      { method: "listTopics" },
+    ];
+    expect(await codesOf(other.consoleUrls[0]!, { calls })).toEqual([
+      ...Array.from({ length: 4 }, () => "INVALID_REQUEST"),
+      "QUEUE_NOT_FOUND",
+      "OK",
+    ]);
   });
 });

@@ -66,7 +66,10 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
       "read topic orders*",
       "describe topic payments",
       "describe group shipping",
+      "read group shipping-*",
     );
+    for (const topic of ["orders", "payments"])
+      await rig.root.admin().createQueue({ name: `shipping-${topic}`, topic });
     await rig.access.createUser({ name: "support", password: PASSWORD, grants: rights });
     await using tab = await ConsoleTab.open(browser, url);
     const sent: string[] = [];
@@ -81,6 +84,10 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
       ["groups/shipping", "orders/11"],
       ["groups/billing", "lacks describe on group billing"],
       ["dead-letters/orders.dlq", DECLINED_ORDER],
+      ["queues", /shipping-payments\s+payments\s+599/],
+      ["queues/shipping-orders", "A worker"],
+      ["queues/shipping-payments", "lacks read on topic payments"],
+      ["queues/billing", "lacks describe on group billing"],
       ["settings", "lacks describe on the cluster"],
       ["topics/payments", "lacks read on topic payments"],
     ] as const) {

@@ -2,12 +2,13 @@ import { execFileSync } from "node:child_process";
 import { type ProducerRecord, partitionOfKey, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { eventually } from "../integration/eventually.ts";
 import { isRequired } from "../skips.ts";
 import { expectAccessible } from "./accessibility.ts";
 import { launchChromium } from "./chromium.ts";
 import { ConsoleTab, canUseBrowser } from "./console-tab.ts";
+import { seedMail } from "./sample-mail.ts";
 import {
   letterHeaders,
   MARKUP,
@@ -135,7 +136,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
 
     it("goes to a topic and back in a key's time by the keyboard", async () => {
       await tab.page.keyboard.press("Control+k");
-      await tab.fill("Topic, group or page", "paym");
+      await tab.fill("Topic, queue, group or page", "paym");
       await tab.sees(/payments\s+Topic/);
       await tab.page.keyboard.press("Enter");
       await tab.sees("of 599 records");
@@ -200,6 +201,87 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await tab.sees("No letter is waiting");
       const own = (await stored(log, "orders")).filter((each) => each.keyText() === DECLINED_ORDER);
       expect([own[4]?.text(), own[4]?.headers]).toEqual([own[1]?.text(), own[1]?.headers]);
+    });
+  });
+
+  describe("over a queue", () => {
+    const counts = () => log.queue({ name: "mail" }).counts();
+
+    it("teaches the first command, and then says what each job waits for", async () => {
+      await tab.go("queues");
+      await tab.sees(/No queues yet[^]*queue create mail/);
+      await seedMail(log, MARKUP);
+      await tab.go("queues");
+      await tab.sees(/mail\s+outbox\s+2\s+1\s+1\s+1\s+3\s+\d+ m?s/);
+      await tab.go("topics/outbox");
+      await tab.front.getByRole("link", { name: "mail", exact: true }).click();
+      await tab.sees("gus@example.com");
+      expect((await tab.cells("Jobs")).map((cells) => cells.slice(2, 4).join(": "))).toEqual([
+        ...numbers(3).map(() => "Dead: An operator"),
+        "Retrying: Its next attempt",
+        "Waiting: The job ahead of its key, at offset 3",
+        "Delayed: Its time",
+        `Locked: The answer of ${MARKUP_SHOWN}`,
+        "Waiting: A worker",
+      ]);
+      await tab.page.keyboard.press("j");
+      await tab.sees(/Last error\s+550 5.1.1 the mailbox does not exist BOUNCED[^]*"to": "ada@/);
+      await expectAccessible(tab);
+      await tab.page.getByText("outbox, partition 0, offset 0").click();
+      await tab.sees(/Send again[^]*"to": "ada@/);
+    });
+
+    it("revives no more jobs than its dry run has shown, and one by itself", async () => {
+      await tab.go("queues/mail", { code: "BOUNCED" });
+      await tab.press("Revive dead jobs");
+      await tab.sees("2 jobs will wait for a worker again");
+      await log.producer().send({ topic: "outbox", value: "", headers: { "deliver.at": "soon" } });
+      await expect.poll(counts).toMatchObject({ dead: 4 });
+      await tab.fill("Error code", "");
+      await tab.sees("4 jobs will wait");
+      await log.producer().send({ topic: "outbox", value: "", headers: { "deliver.at": "soon" } });
+      await tab.press("Revive 4 jobs");
+      await tab.sees("Revived 4 jobs");
+      await tab.go("queues/mail", { state: "dead" });
+      await tab.front.getByRole("link", { name: /^Offset/ }).click();
+      await tab.press("Revive");
+      await tab.press("Revive");
+      await tab.sees("Revived 1 job");
+      expect(await counts()).toMatchObject({ dead: 0, waiting: 7 });
+    });
+
+    it("says that a cluster is too old, where the list is refused", async () => {
+      const error = { code: "UNSUPPORTED_VERSION", message: "", details: {} };
+      await tab.page.route("**/calls", async (route) => {
+        const { calls }: { calls: unknown[] } = route.request().postDataJSON();
+        await route.fulfill({ json: { outcomes: calls.map(() => ({ error })), readOnly: false } });
+      });
+      onTestFinished(() => tab.page.unrouteAll({ behavior: "wait" }));
+      await tab.go("queues");
+      await tab.sees("This cluster cannot have queues yet");
+    });
+
+    it("cancels a job, pauses and resumes", async () => {
+      await tab.page.keyboard.press("Control+k");
+      await tab.fill("Topic, queue, group or page", "mail");
+      await tab.sees(/mail\s+Queue/);
+      await tab.page.keyboard.press("Enter");
+      await tab.front.getByRole("link", { name: /^Offset 5/ }).click();
+      await tab.press("Cancel job");
+      await tab.press("Cancel job");
+      await tab.sees("The queue lists no job here");
+      for (const [verb, isPaused] of [
+        ["Pause", true],
+        ["Resume", false],
+      ] as const) {
+        await tab.press(verb);
+        await tab.press(verb);
+        await tab.sees(isPaused ? "The end of the pause" : "A worker");
+        expect(await log.admin().describeQueue("mail")).toMatchObject({
+          isPaused,
+          counts: { delayed: 0 },
+        });
+      }
     });
   });
 
@@ -422,6 +504,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
   it("maps the leaders, the elections after a kill, and a partition without a leader", async () => {
     await log.admin().createTopic({ name: "mapped", partitions: 12 });
     await log.admin().createTopic({ name: "single", partitions: 3, replicationFactor: 1 });
+    await log.admin().createQueue({ name: "single" });
     await send(
       "single",
       numbers(3).map((partition) => ({ partition, key: "k", value: "v" })),
@@ -448,6 +531,8 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await expectAccessible(tab);
     await tab.go("topics/single");
     await tab.sees(`Records of partition ${lost} are missing here: it has no leader`);
+    await tab.go("queues/single/partitions");
+    await tab.sees(new RegExp(`counts leave out partition ${lost}: it has no leader[^]*≥ 2`));
     await tab.go("topics/single/history", { key: "k" });
     await tab.sees("2 found in 2 of 2 records");
     await cluster.startBroker(2);

@@ -68,6 +68,37 @@ export const firstGroupSnippet: SnippetFor = (brokers) => ({
   ),
 });
 
+export const firstQueueSnippet: SnippetFor = (brokers) => ({
+  command: [
+    command(brokers, "queue", "create", "mail"),
+    `echo hello | ${command(brokers, "queue", "add", "mail")}`,
+    `${command(brokers, "queue", "work", "mail")} -- cat`,
+  ].join("\n"),
+  program: program(
+    brokers,
+    'await log.admin().createQueue({ name: "mail" });',
+    'const queue = log.queue({ name: "mail" });',
+    'await queue.add({ value: "hello" });',
+    "const worker = await queue.work({ handler: async (job) => console.log(job.text()) });",
+    "await worker.finished;",
+  ),
+});
+
+/** A share group's name does not say which topic is meant. */
+export function addJobSnippet(queue: { name: string; topic: string; joined: boolean }): SnippetFor {
+  const { name, topic, joined } = queue;
+  const flag = joined ? ["--topic", topic] : [];
+  const option = joined ? `, topic: ${visibleJson(topic)}` : "";
+  return (brokers) => ({
+    command: `echo hello | ${command(brokers, "queue", "add", name, ...flag)}`,
+    program: program(
+      brokers,
+      `const queue = log.queue({ name: ${visibleJson(name)}${option} });`,
+      'await queue.add({ value: "hello" });',
+    ),
+  });
+}
+
 export function sendSnippet(topic: string, record: RecordParts, partition?: number): SnippetFor {
   return (brokers) => {
     const produce = command(brokers, "produce", topic, "--json", ...partitionFlag(partition));

@@ -20,3 +20,16 @@ export function durationText(durationMs: number): string {
   if (durationMs < 1.728e8) return `${Math.round(durationMs / 3.6e6)} h`;
   return `${Math.round(durationMs / 8.64e7)} days`;
 }
+
+/** A setting's duration, in the largest unit that needs no rounding. */
+export function exactDurationText(durationMs: number): string {
+  const units = [
+    ["h", 3.6e6],
+    ["min", 6e4],
+    ["s", 1e3],
+  ] as const;
+  const [unit, unitMs] = units.find(
+    ([, each]) => durationMs >= each && durationMs % each === 0,
+  ) ?? ["ms", 1];
+  return `${durationMs / unitMs} ${unit}`;
+}

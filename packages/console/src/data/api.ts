@@ -7,7 +7,8 @@ type Methods = Contract["AccessService"] &
   Contract["FetchService"] &
   Contract["GroupService"] &
   Contract["MetadataService"] &
-  Contract["ProduceService"];
+  Contract["ProduceService"] &
+  Contract["QueueService"];
 
 /** A message as JSON, where bytes are base64. */
 type Json<T> = T extends Uint8Array ? string : { [Field in keyof T]: Json<T[Field]> };

@@ -3,22 +3,35 @@ import { useLoaded } from "../browser/loading.ts";
 import { linkTo, navigate } from "../browser/route.ts";
 import { listAllTopics } from "../data/cluster.ts";
 import { listAllGroups } from "../data/groups.ts";
+import { listVisibleQueues } from "../data/queues.ts";
 import { SearchBox } from "../parts/controls.tsx";
 import { closeDialog, Dialog } from "../parts/dialog.tsx";
+import { ClientText } from "../parts/texts.tsx";
+import { queueLink } from "./queues/queue-facts.tsx";
 import { allowedSections } from "./sections.ts";
 
 const SHOWN_MAX = 10;
 
-/** Finds a topic, a group or a page by its name. */
+/** Finds a topic, a queue, a group or a page by its name. */
 export function FindDialog() {
   const [text, setText] = useState("");
   const [index, setIndex] = useState(0);
   const topics = useLoaded(listAllTopics, []).data ?? [];
+  const queues = useLoaded(listVisibleQueues, []).data ?? [];
   const groups = useLoaded(listAllGroups, []).data?.groups ?? [];
   const found = [
-    ...topics.map(({ name }) => ({ name, kind: "Topic", path: ["topics", name] })),
-    ...groups.map(({ groupId: name }) => ({ name, kind: "Group", path: ["groups", name] })),
-    ...allowedSections().map(({ label: name, path }) => ({ name, kind: "Page", path: [path] })),
+    ...topics.map(({ name }) => ({ name, kind: "Topic", link: linkTo(["topics", name]) })),
+    ...queues.map((queue) => ({
+      name: queue.name,
+      kind: queue.joined ? `Queue on ${queue.topic}` : "Queue",
+      link: queueLink(queue),
+    })),
+    ...groups.map(({ groupId: name }) => ({ name, kind: "Group", link: linkTo(["groups", name]) })),
+    ...allowedSections().map(({ label: name, path }) => ({
+      name,
+      kind: "Page",
+      link: linkTo([path]),
+    })),
   ]
     .filter(({ name }) => name.toLowerCase().includes(text.trim().toLowerCase()))
     .slice(0, SHOWN_MAX);
@@ -29,24 +42,19 @@ export function FindDialog() {
     else if (event.key === "ArrowUp") setIndex(Math.max(0, index - 1));
     else if (event.key === "Enter") {
       closeDialog();
-      navigate(linkTo(chosen.path));
+      navigate(chosen.link);
     } else return;
     event.preventDefault();
   };
   return (
     <Dialog title="Go to">
       <div onKeyDown={onKeyDown} onInput={() => setIndex(0)}>
-        <SearchBox label="Topic, group or page" value={text} onChange={setText} />
+        <SearchBox label="Topic, queue, group or page" value={text} onChange={setText} />
       </div>
       <div class="found">
-        {found.map(({ name, kind, path }, at) => (
-          <a
-            key={kind + name}
-            href={linkTo(path)}
-            aria-current={at === index}
-            onClick={closeDialog}
-          >
-            {name} <small>{kind}</small>
+        {found.map(({ name, kind, link }, at) => (
+          <a key={link} href={link} aria-current={at === index} onClick={closeDialog}>
+            <ClientText text={name} /> <small>{kind}</small>
           </a>
         ))}
         {found.length === 0 && (

@@ -9,10 +9,10 @@ import { Segments } from "../parts/controls.tsx";
 import { Dialog } from "../parts/dialog.tsx";
 
 const KEYS = {
-  "Ctrl K": "Go to a topic, group or page",
+  "Ctrl K": "Go to a topic, queue, group or page",
   "/": "Search in this page",
-  j: "Next record",
-  k: "Previous record",
+  j: "Next record or job",
+  k: "Previous record or job",
   Space: "Pause live records",
   Esc: "Close",
   "?": "This list",

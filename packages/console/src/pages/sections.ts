@@ -4,6 +4,7 @@ import { may } from "../data/session.ts";
 const SECTIONS = [
   { path: "", label: "Cluster", icon: "cluster", needs: "describeCluster" },
   { path: "topics", label: "Topics", icon: "topics" },
+  { path: "queues", label: "Queues", icon: "queues" },
   { path: "groups", label: "Groups", icon: "groups" },
   { path: "dead-letters", label: "Dead letters", icon: "letters" },
   { path: "settings", label: "Settings", icon: "settings", needs: "describeCluster" },

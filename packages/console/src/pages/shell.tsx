@@ -19,6 +19,8 @@ import { GroupsPage } from "./groups/groups-page.tsx";
 import { MailboxPage } from "./letters/mailbox-page.tsx";
 import { MailboxesPage } from "./letters/mailboxes-page.tsx";
 import { PreferencesDialog } from "./preferences-dialog.tsx";
+import { QueuePage } from "./queues/queue-page.tsx";
+import { QueuesPage } from "./queues/queues-page.tsx";
 import { allowedSections } from "./sections.ts";
 import { SettingsPage } from "./settings-page.tsx";
 import { TopicPage } from "./topics/topic-page.tsx";
@@ -92,6 +94,14 @@ function pageAt(section: string, name: string, tab: string) {
       ) : (
         <IfAllowed to={["describeTopic", name]} title={name}>
           <TopicPage name={name} tab={tab} />
+        </IfAllowed>
+      );
+    case "queues":
+      return name === "" ? (
+        <QueuesPage />
+      ) : (
+        <IfAllowed to={["describeQueue", name]} title={name}>
+          <QueuePage name={name} tab={tab} />
         </IfAllowed>
       );
     case "groups":

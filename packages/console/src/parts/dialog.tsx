@@ -48,6 +48,8 @@ interface FormProps {
   verb: string;
   isReady?: boolean;
   isDangerous?: boolean;
+  /** What the cancelling button says, where "Cancel" would be ambiguous. */
+  closeLabel?: string;
   /** What the cancelling button says while `submit` runs, if that stops it. */
   stopLabel?: string;
   submit: () => Promise<unknown>;
@@ -60,6 +62,7 @@ export function FormDialog({
   verb,
   isReady = true,
   isDangerous,
+  closeLabel = "Cancel",
   stopLabel = "Close",
   submit,
   children,
@@ -82,7 +85,7 @@ export function FormDialog({
           <p>It may have taken effect. Check before you try again.</p>
         )}
         <div class="bar end">
-          <Button label={action.isBusy ? stopLabel : "Cancel"} onClick={closeDialog} />
+          <Button label={action.isBusy ? stopLabel : closeLabel} onClick={closeDialog} />
           <button
             type="submit"
             class="button"

@@ -3,7 +3,7 @@
 import { CodedError, present } from "@stratalog/base";
 import { apiSession, type ErrorJson } from "../data/api.ts";
 import { type RecordQuery, RecordScan } from "./record-scan.ts";
-import { loadPlaces, readSome } from "./whole-records.ts";
+import { loadPlaces, loadRows, readSome } from "./whole-records.ts";
 
 const scans = new Map<number, RecordScan>();
 let scanCount = 0;
@@ -20,6 +20,7 @@ const jobs = {
   resume: (id: number) => scanOf(id).resume(),
   close: (id: number) => scans.delete(id),
   loadPlaces,
+  loadRows,
   readSome,
 };
 

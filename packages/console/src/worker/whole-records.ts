@@ -5,12 +5,16 @@ import {
   payloadBytesOf,
   placeText,
   type PlaceInTopic,
+  type RecordRow,
+  recordRow,
 } from "../core/record-row.ts";
 import { BLOCK_BYTES_MAX, type OffsetSpan, readBlock, recordsWithin } from "./partition-read.ts";
 
 const LOADED_BYTES_MAX = 128 * 1024 * 1024;
 /** Records that are this close are read together. */
 const NEAR_OFFSETS = 100;
+/** One read of this size has the rows of many small batches. */
+const ROWS_BLOCK_BYTES = 64 * 1024;
 
 /** The records at these places, in the same order. */
 export async function loadPlaces(
@@ -49,6 +53,32 @@ export async function loadPlaces(
     loaded.set(placeText(place), detached(partition, record));
   }
   return places.flatMap((place) => loaded.get(placeText(place)) ?? []);
+}
+
+/** The rows of places that are in the order of their offsets. Leaves out what cannot be read. */
+export async function loadRows(
+  topic: string,
+  places: readonly PlaceInTopic[],
+): Promise<readonly RecordRow[]> {
+  const rows: RecordRow[] = [];
+  for (const partition of new Set(places.map((place) => place.partition))) {
+    const offsets = places
+      .filter((place) => place.partition === partition)
+      .map(({ offset }) => offset);
+    const end = Math.max(...offsets) + 1;
+    let readEnd = 0;
+    for (const start of offsets) {
+      if (start < readEnd) continue;
+      const block = await readBlock(topic, { partition, start, end }, ROWS_BLOCK_BYTES).catch(
+        () => undefined,
+      );
+      if (block === undefined) break;
+      const wanted = block.records.filter(({ offset }) => offsets.includes(offset));
+      rows.push(...wanted.map((record) => recordRow(partition, record)));
+      readEnd = block.end;
+    }
+  }
+  return rows;
 }
 
 /** The first records of a span, with none left out. Empty when compaction has removed all. */

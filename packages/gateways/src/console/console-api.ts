@@ -82,7 +82,7 @@ export class ConsoleApi {
     if (calls.length > CONSOLE_CALLS_MAX) {
       throw invalidRequest(`a request may have ${CONSOLE_CALLS_MAX} calls`);
     }
-    if (calls.some(({ method }) => method === "fetch")) {
+    if (calls.some(decodesRecords)) {
       throw invalidRequest("records are read from api/v1/batches");
     }
     const unlock = lock === undefined ? undefined : this.#lock(lock);
@@ -163,6 +163,12 @@ export class ConsoleApi {
     const request = encoded(method, call.request);
     return await callLeader(this.#target, broker, { method, request, timeoutMs });
   }
+}
+
+/** Decoding is left to the browser, and bytes would grow fourfold as JSON. */
+function decodesRecords({ method, request }: Call): boolean {
+  if (method === "peekJobs") return Reflect.get(Object(request), "withoutRecords") !== true;
+  return method === "fetch";
 }
 
 /** An error as the pages read it. */

@@ -25,6 +25,14 @@ const EFFECTS = {
     commitOffsets: "change",
     deleteGroup: "change",
   },
+  QueueService: {
+    describeQueue: "read",
+    listQueues: "read",
+    peekJobs: "read",
+    alterQueue: "change",
+    cancelJob: "change",
+    reviveJobs: "change",
+  },
   AccessService: {
     beginLogIn: "log-in",
     finishLogIn: "log-in",

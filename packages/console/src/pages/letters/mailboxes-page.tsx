@@ -57,7 +57,12 @@ export function MailboxesPage() {
     <>
       <PageHead
         title="Dead letters"
-        status={<span class="muted">records that a consumer gave up on</span>}
+        status={
+          <p class="muted">
+            records that a consumer gave up on; dead jobs stay in their{" "}
+            <a href={linkTo(["queues"])}>queues</a>
+          </p>
+        }
       />
       <LoadNote of={rows.length === 0 ? topics : mailboxes} />
       {names?.length === 0 && (

@@ -46,7 +46,7 @@ export function RecordPanel({
   );
 }
 
-function RecordDetails({ topic, record }: { topic: string; record: PlacedRecord }) {
+export function RecordDetails({ topic, record }: { topic: string; record: PlacedRecord }) {
   const { key, value } = record;
   const schemaId = value === null ? undefined : unframed(value).schemaId;
   const letter = readDeadLetter(record.headers);

@@ -97,5 +97,7 @@ export function DeleteTopicDialog({ topic: { name, topicId } }: { topic: TopicDe
     await callApi("deleteTopic", { name, topicId });
     navigate(linkTo(["topics"]));
   };
-  return <DeleteDialog name={name} loss="the topic with all of its records" submit={submit} />;
+  return (
+    <DeleteDialog name={name} loss="the topic with all of its records and queues" submit={submit} />
+  );
 }

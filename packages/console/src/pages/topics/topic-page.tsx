@@ -6,6 +6,7 @@ import { linkTo } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
 import { callApi } from "../../data/api.ts";
 import { lookUpBounds, placesOf } from "../../data/offsets.ts";
+import { listVisibleQueues } from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
 import { Button } from "../../parts/controls.tsx";
 import { DataTable, paged } from "../../parts/data-table.tsx";
@@ -13,6 +14,7 @@ import { openDialog } from "../../parts/dialog.tsx";
 import { PageHead } from "../../parts/layout.tsx";
 import { Badge, LoadNote } from "../../parts/notes.tsx";
 import { IfAllowed } from "../../parts/rights.tsx";
+import { QUEUE_LIST_MS, QueueLink } from "../queues/queue-facts.tsx";
 import { HistoryTab } from "../records/history-tab.tsx";
 import { RecordsTab } from "../records/records-tab.tsx";
 import { SendDialog } from "../records/send-dialog.tsx";
@@ -43,6 +45,8 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
     );
   const loaded = useLoaded(load, [name], POLL_MS);
   const topic = loaded.data;
+  // A cluster that is too old for queues refuses the list, and has none.
+  const queues = useLoaded(() => listVisibleQueues(name), [name], QUEUE_LIST_MS).data ?? [];
   const [sentCount, setSentCount] = useState(0);
   const onSent = (): void => setSentCount((count) => count + 1);
   return (
@@ -52,10 +56,20 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
         parent={{ label: "Topics", link: linkTo(["topics"]) }}
         status={
           topic && (
-            <span class="muted extra">
-              {plural(topic.partitions.length, "partition")} ·{" "}
-              {plural(topic.replicationFactor, "replica")}
-            </span>
+            <>
+              <span class="muted extra">
+                {plural(topic.partitions.length, "partition")} ·{" "}
+                {plural(topic.replicationFactor, "replica")}
+              </span>
+              {queues.length > 0 && (
+                <p class="bar">
+                  <span class="muted">{queues.length === 1 ? "Queue" : "Queues"}:</span>
+                  {queues.map((queue) => (
+                    <QueueLink key={queue.queueId} queue={queue} />
+                  ))}
+                </p>
+              )}
+            </>
           )
         }
       >

@@ -1,0 +1,45 @@
+import type { QueueDescription, QueuedJob } from "@stratalog/protocol";
+import { plural } from "./count-text.ts";
+import { durationText } from "./time-text.ts";
+
+/** What keeps a job from being done, in words. */
+export interface JobWait {
+  /** Completes "waits for". */
+  readonly cause: string;
+  /** For how long it has waited, or will. */
+  readonly detail: string;
+}
+
+export function jobWait(
+  job: Pick<QueuedJob, "state" | "timeMs" | "failedCount" | "behindOffset">,
+  queue: Pick<QueueDescription, "paused" | "attempts">,
+  nowMs: number,
+): JobWait {
+  const { state, timeMs, failedCount } = job;
+  // The time is a broker's and `nowMs` the browser's, so either may be ahead.
+  const past = `for ${spanText(nowMs - timeMs)}`;
+  const due = timeMs > nowMs ? `due in ${spanText(timeMs - nowMs)}` : "due now";
+  // The queue's attempts may have been lowered since the job failed.
+  const attempt = `attempt ${failedCount + 1} of ${Math.max(failedCount + 1, queue.attempts)}`;
+  switch (state) {
+    case "delayed":
+      return { cause: "Its time", detail: due };
+    case "retrying":
+      return { cause: "Its next attempt", detail: `${attempt}, ${due}` };
+    case "locked":
+      return { cause: "The answer of", detail: `${attempt}, held ${past}` };
+    case "dead": {
+      const after = failedCount === 0 ? "" : `, after ${plural(failedCount, "attempt")}`;
+      return { cause: "An operator", detail: `dead ${past}${after}` };
+    }
+    default:
+      if (job.behindOffset !== undefined)
+        return { cause: "The job ahead of its key", detail: past };
+      return { cause: queue.paused ? "The end of the pause" : "A worker", detail: past };
+  }
+}
+
+/** Whole seconds at least: a page that polls knows no better. */
+function spanText(spanMs: number): string {
+  return durationText(Math.max(1_000, spanMs));
+}

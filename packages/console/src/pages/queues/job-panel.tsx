@@ -1,0 +1,103 @@
+import type { QueueDescription, QueuedJob } from "@stratalog/protocol";
+import { useLoaded } from "../../browser/loading.ts";
+import { setParameters } from "../../browser/route.ts";
+import { inWorker } from "../../browser/worker-client.ts";
+import { placeText, type PlaceInTopic } from "../../core/record-row.ts";
+import { durationText } from "../../core/time-text.ts";
+import { loadJob, queueWishes } from "../../data/queues.ts";
+import { Button, CopyButton } from "../../parts/controls.tsx";
+import { openDialog } from "../../parts/dialog.tsx";
+import { FactList, SidePanel } from "../../parts/layout.tsx";
+import { Callout, LoadNote } from "../../parts/notes.tsx";
+import { ClientText, Moment, RecordLink } from "../../parts/texts.tsx";
+import { RecordDetails } from "../records/record-panel.tsx";
+import { WaitsFor } from "./job-facts.tsx";
+import { CancelJobDialog, ReviveJobDialog } from "./queue-dialogs.tsx";
+import { JobStateBadge, QUEUE_POLL_MS } from "./queue-facts.tsx";
+import { MissingPartitions } from "./queue-problems.tsx";
+
+/** One job with its record. Both are read by their place, so a link to a job needs no list. */
+export function JobPanel({ queue, place }: { queue: QueueDescription; place: PlaceInTopic }) {
+  const { topic } = queue;
+  const loaded = useLoaded(() => loadJob(queue, place), [placeText(place)], QUEUE_POLL_MS);
+  const read = useLoaded(() => inWorker("loadPlaces", topic, [place]), [placeText(place)]);
+  const { job, failures = [] } = loaded.data ?? {};
+  const record = read.data?.[0];
+  return (
+    <SidePanel
+      title={`Partition ${place.partition}, offset ${place.offset}`}
+      tools={<CopyButton label="Copy link" text={() => location.href} />}
+      onClose={() => setParameters({ job: undefined })}
+    >
+      <LoadNote of={loaded} />
+      <MissingPartitions things="These details" failures={failures} />
+      {job && <JobDetails queue={queue} job={job} />}
+      {loaded.data && job === undefined && failures.length === 0 && (
+        <Callout tone="plain">
+          The queue lists no job here. It is done or was cancelled, or the queue has not got this
+          far.
+        </Callout>
+      )}
+      <hr />
+      <h3>
+        Record: <RecordLink topic={topic} place={place} />
+      </h3>
+      <LoadNote of={read} />
+      {record && <RecordDetails topic={topic} record={record} />}
+    </SidePanel>
+  );
+}
+
+function JobDetails({ queue, job }: { queue: QueueDescription; job: QueuedJob }) {
+  const { state, failure, lock } = job;
+  const needs = queueWishes("handleJobs", queue);
+  const isDue = state === "delayed" || state === "retrying";
+  return (
+    <>
+      <div class="bar">
+        <JobStateBadge state={state} />
+        <span class="grow" />
+        {state === "dead" && (
+          <Button
+            changesCluster
+            icon="back"
+            label="Revive"
+            needs={needs}
+            onClick={() => openDialog(<ReviveJobDialog queue={queue} job={job} />)}
+          />
+        )}
+        {state !== "locked" && (
+          <Button
+            changesCluster
+            label="Cancel job"
+            needs={needs}
+            onClick={() => openDialog(<CancelJobDialog queue={queue} job={job} />)}
+          />
+        )}
+      </div>
+      {failure && (
+        <div class="callout" data-tone={state === "dead" ? "bad" : "warn"}>
+          <h3>Last error</h3>
+          <p>
+            {failure.message === "" ? <i>No message.</i> : <ClientText text={failure.message} />}{" "}
+            <code>
+              <ClientText text={failure.code} />
+            </code>
+          </p>
+        </div>
+      )}
+      <FactList
+        facts={{
+          "Waits for": <WaitsFor job={job} queue={queue} />,
+          [isDue ? "Due at" : "Since"]: <Moment timeMs={job.timeMs} />,
+          ...(lock && {
+            Lock: `Ends in ${durationText(lock.leftMs)} unless it is renewed`,
+            Token: `${lock.token}`,
+          }),
+          Priority: job.priority,
+          "Failed attempts": job.failedCount,
+        }}
+      />
+    </>
+  );
+}

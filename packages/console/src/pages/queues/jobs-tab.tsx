@@ -1,0 +1,203 @@
+import type { QueueDescription, QueuedJob } from "@stratalog/protocol";
+import { useRef } from "preact/hooks";
+import { useLoaded } from "../../browser/loading.ts";
+import {
+  linkWith,
+  navigate,
+  parameter,
+  type RouteParameters,
+  setParameters,
+} from "../../browser/route.ts";
+import { useShortcuts } from "../../browser/shortcuts.ts";
+import { inWorker } from "../../browser/worker-client.ts";
+import { parsePlace, placeText, type RecordRow } from "../../core/record-row.ts";
+import { addJobSnippet } from "../../core/snippets.ts";
+import { type JobFilter, loadJobs } from "../../data/queues.ts";
+import { CodeSample } from "../../parts/code-sample.tsx";
+import { Button, SearchBox, Segments, Select } from "../../parts/controls.tsx";
+import { DataTable, type TableColumn } from "../../parts/data-table.tsx";
+import { EmptyState, LoadNote } from "../../parts/notes.tsx";
+import { ClientText, PreviewText } from "../../parts/texts.tsx";
+import { useTyped } from "../records/query-controls.tsx";
+import { WaitsFor } from "./job-facts.tsx";
+import { JobPanel } from "./job-panel.tsx";
+import { STATE_LOOKS, JobStateBadge, QUEUE_LIST_MS, QUEUE_POLL_MS } from "./queue-facts.tsx";
+import { MissingPartitions } from "./queue-problems.tsx";
+
+const ALL = "All";
+
+const chosenState = () => STATE_LOOKS.find(({ state }) => state === parameter("state"));
+
+/** Another selection begins at its first page. */
+const select = (changes: RouteParameters): void => setParameters({ ...changes, start: undefined });
+
+function jobFilterInRoute(): JobFilter {
+  const [chosen, partition, code] = [chosenState(), parameter("partition"), parameter("code")];
+  return {
+    ...(chosen && { states: [chosen.state] }),
+    ...(/^\d{1,9}$/.test(partition) && { partition: Number(partition) }),
+    ...(code !== "" && { code }),
+  };
+}
+
+/** The jobs that the URL selects, and beside them the one that it names. */
+export function JobsTab({ queue }: { queue: QueueDescription }) {
+  const filter = jobFilterInRoute();
+  const start = parsePlace(parameter("start"));
+  const loaded = useLoaded(
+    () => loadJobs(queue, filter, start),
+    [chosenState(), filter.partition, useTyped("code"), parameter("start")],
+    QUEUE_POLL_MS,
+  );
+  const { jobs = [], failures = [], next } = loaded.data ?? {};
+  const place = parsePlace(parameter("job"));
+  const isWhole = Object.keys(filter).length === 0 && start === undefined && failures.length === 0;
+  return (
+    <>
+      <JobFilterBar partitionCount={queue.partitionCount} />
+      <MissingPartitions things="The listed jobs" failures={failures} />
+      <div class="jobs">
+        <div class="stack">
+          <LoadNote of={loaded} />
+          {loaded.data &&
+            (isWhole && jobs.length === 0 ? (
+              <NoJobs queue={queue} />
+            ) : (
+              <JobList queue={queue} jobs={jobs} />
+            ))}
+          {(start ?? next) && (
+            <div class="bar end">
+              <small class="grow">By partition, then by offset</small>
+              <Button label="First page" isDisabled={!start} onClick={() => select({})} />
+              <Button
+                label="Next"
+                isDisabled={!next}
+                onClick={() => next && navigate(linkWith({ start: placeText(next) }))}
+              />
+            </div>
+          )}
+        </div>
+        {place && <JobPanel queue={queue} place={place} />}
+      </div>
+    </>
+  );
+}
+
+function JobFilterBar({ partitionCount }: { partitionCount: number }) {
+  const partitions = Array.from(
+    { length: partitionCount },
+    (_, number) => [`${number}`, `Partition ${number}`] as const,
+  );
+  return (
+    <div class="bar job-filter">
+      <Segments
+        label="State"
+        choices={[ALL, ...STATE_LOOKS.map(({ label }) => label)]}
+        value={chosenState()?.label ?? ALL}
+        onChange={(label) =>
+          select({ state: STATE_LOOKS.find((each) => each.label === label)?.state })
+        }
+      />
+      <Select
+        label="Partition"
+        value={parameter("partition")}
+        options={[["", "All partitions"], ...partitions]}
+        onChange={(partition) => select({ partition })}
+      />
+      <SearchBox
+        label="Exact error code"
+        value={parameter("code")}
+        onChange={(code) => select({ code })}
+      />
+    </div>
+  );
+}
+
+function NoJobs({ queue }: { queue: QueueDescription }) {
+  return (
+    <div class="card">
+      <EmptyState title="No jobs">
+        <p>Jobs are listed until they are done. Add one from a terminal or a program.</p>
+        <CodeSample snippet={addJobSnippet(queue)} />
+      </EmptyState>
+    </div>
+  );
+}
+
+function JobList({ queue, jobs }: { queue: QueueDescription; jobs: readonly QueuedJob[] }) {
+  const rows = useRecordRows(queue.topic, jobs);
+  const step = (by: number): void => {
+    const job = jobs[jobs.findIndex((each) => placeText(each) === parameter("job")) + by];
+    if (job === undefined) return;
+    setParameters({ job: placeText(job) });
+    document.getElementById(`job-${placeText(job)}`)?.scrollIntoView({ block: "nearest" });
+  };
+  useShortcuts({ j: () => step(1), k: () => step(-1) });
+  const columns: readonly TableColumn<QueuedJob>[] = [
+    {
+      title: "Job",
+      cell: (job) => (
+        <a
+          id={`job-${placeText(job)}`}
+          class="lines"
+          href={linkWith({ job: placeText(job) })}
+          aria-current={placeText(job) === parameter("job")}
+        >
+          <b>Offset {job.offset}</b>
+          <small>partition {job.partition}</small>
+        </a>
+      ),
+    },
+    { title: "State", cell: ({ state }) => <JobStateBadge state={state} /> },
+    { title: "Waits for", cell: (job) => <WaitsFor job={job} queue={queue} /> },
+    { title: "Last error", look: "extra", cell: (job) => job.failure && <LastError job={job} /> },
+    {
+      title: "Key and value",
+      look: "extra",
+      cell: (job) => {
+        const row = rows.get(placeText(job));
+        return (
+          row && (
+            <div class="lines clipped">
+              <PreviewText preview={row.key} whenNull="no key" />
+              <small>
+                <PreviewText preview={row.value} whenNull="null" />
+              </small>
+            </div>
+          )
+        );
+      },
+    },
+    { title: "Priority", look: "number extra", cell: ({ priority }) => priority },
+  ];
+  return <DataTable label="Jobs" columns={columns} rows={jobs} />;
+}
+
+function LastError({ job: { failure } }: { job: QueuedJob }) {
+  const { code = "", message = "" } = failure ?? {};
+  return (
+    <div class="lines clipped">
+      <ClientText text={message} />
+      {code !== "" && (
+        <a class="mono" title="List the jobs with this code" href={linkWith({ code, start: "" })}>
+          <ClientText text={code} />
+        </a>
+      )}
+    </div>
+  );
+}
+
+/** The records of the listed jobs, by place. Each is read once, however often the list is polled. */
+function useRecordRows(topic: string, jobs: readonly QueuedJob[]): ReadonlyMap<string, RecordRow> {
+  const known = useRef<ReadonlyMap<string, RecordRow>>(new Map());
+  const load = async () => {
+    const kept = jobs.flatMap((job) => known.current.get(placeText(job)) ?? []);
+    const unread = jobs.filter((job) => !known.current.has(placeText(job)));
+    const rows = unread.length === 0 ? [] : await inWorker("loadRows", topic, unread);
+    return new Map([...kept, ...rows].map((row) => [placeText(row), row]));
+  };
+  // Polling asks only for what could not be read.
+  const { data } = useLoaded(load, [jobs.map(placeText).join()], QUEUE_LIST_MS);
+  known.current = data ?? known.current;
+  return known.current;
+}

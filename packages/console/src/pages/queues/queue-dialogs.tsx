@@ -1,0 +1,142 @@
+import { CodedError } from "@stratalog/base";
+import type { QueueDescription, QueuedJob } from "@stratalog/protocol";
+import { useState } from "preact/hooks";
+import { useLoaded } from "../../browser/loading.ts";
+import { parameter } from "../../browser/route.ts";
+import { visible } from "../../core/byte-text.ts";
+import { plural } from "../../core/count-text.ts";
+import { callApi } from "../../data/api.ts";
+import { filterOfPlace, type JobFilter } from "../../data/queues.ts";
+import { TextField } from "../../parts/controls.tsx";
+import { FormDialog } from "../../parts/dialog.tsx";
+import { Callout, LoadNote, showToast } from "../../parts/notes.tsx";
+import { MissingPartitions, partitionsText } from "./queue-problems.tsx";
+
+interface JobProps {
+  queue: QueueDescription;
+  job: QueuedJob;
+}
+
+export function PauseDialog({ queue: { name, topic, paused } }: { queue: QueueDescription }) {
+  const verb = paused ? "Resume" : "Pause";
+  return (
+    <FormDialog
+      title={`${verb} ${visible(name)}`}
+      verb={verb}
+      submit={() => callApi("alterQueue", { queue: name, topic, settings: { paused: !paused } })}
+    >
+      <p>
+        {paused
+          ? "Workers get jobs again."
+          : "Workers finish the jobs that they hold, and get no others until the queue is resumed. Jobs can still be added."}
+      </p>
+    </FormDialog>
+  );
+}
+
+/** Shows the number of a dry run, and revives no more than that. It begins with the list's filter. */
+export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescription }) {
+  const [code, setCode] = useState(parameter("code"));
+  const [partition, setPartition] = useState(parameter("partition"));
+  const [most, setMost] = useState("");
+  const isValid = /^\d{0,9}$/.test(partition) && /^(?:[1-9]\d{0,8})?$/.test(most);
+  const filter: JobFilter = {
+    ...(code !== "" && { code }),
+    ...(partition !== "" && { partition: Number(partition) }),
+  };
+  const revive = (maxJobs: number | undefined, dryRun: boolean) =>
+    callApi("reviveJobs", { queue: name, topic, filter, maxJobs, dryRun });
+  const trial = useLoaded(
+    async () => (isValid ? revive(most === "" ? undefined : Number(most), true) : null),
+    [code, partition, most],
+  );
+  const { count = 0, failures = [] } = trial.data ?? {};
+  const submit = async (): Promise<void> => {
+    const done = await revive(count, false);
+    const silent =
+      done.failures.length === 0 ? "" : `; ${partitionsText(done.failures)} did not answer`;
+    showToast(`Revived ${plural(done.count, "job")}${silent}`);
+  };
+  return (
+    <FormDialog
+      title={`Revive dead jobs of ${visible(name)}`}
+      verb={count === 0 ? "Revive" : `Revive ${plural(count, "job")}`}
+      isReady={count > 0}
+      submit={submit}
+    >
+      <TextField label="Error code" placeholder="Any" value={code} onChange={setCode} />
+      <div class="fields">
+        <TextField
+          label="Partition"
+          isNumber
+          placeholder="All"
+          value={partition}
+          onChange={setPartition}
+        />
+        <TextField label="At most" isNumber placeholder="All" value={most} onChange={setMost} />
+      </div>
+      <div role="status" class="stack">
+        <LoadNote of={trial} />
+        {!isValid && <Callout tone="warn">Write whole numbers; at most is 1 or more.</Callout>}
+        <MissingPartitions things="These jobs" failures={failures} />
+        {trial.data &&
+          (count === 0 ? (
+            <p>No dead job that can be revived fits this.</p>
+          ) : (
+            <p>
+              <b>{plural(count, "job")}</b> will wait for a worker again, with all attempts.
+            </p>
+          ))}
+      </div>
+    </FormDialog>
+  );
+}
+
+export function ReviveJobDialog({ queue: { name, topic }, job }: JobProps) {
+  const submit = async (): Promise<void> => {
+    const filter = filterOfPlace(job);
+    const { count, failures } = await callApi("reviveJobs", { queue: name, topic, filter });
+    const [silent] = failures;
+    if (silent !== undefined) {
+      const reason = silent.error?.message ?? "";
+      throw new CodedError("OUTCOME_UNKNOWN", `its partition did not answer: ${reason}`);
+    }
+    if (count === 0) {
+      const message = "this job is dead no longer, or its record cannot be read";
+      throw new CodedError("INVALID_REQUEST", message);
+    }
+    showToast("Revived 1 job");
+  };
+  return (
+    <FormDialog title="Revive this job" verb="Revive" submit={submit}>
+      <p>
+        The job at offset {job.offset} of partition {job.partition} will wait for a worker again,
+        with all attempts.
+      </p>
+    </FormDialog>
+  );
+}
+
+export function CancelJobDialog({ queue: { name, topic }, job: { partition, offset } }: JobProps) {
+  const submit = async (): Promise<void> => {
+    const job = { partition, offset };
+    const { outcome } = await callApi("cancelJob", { queue: name, topic, job });
+    if (outcome === "cancelled") return showToast("Cancelled 1 job");
+    const what = outcome === "locked" ? "a worker has taken it" : "it has left the queue";
+    throw new CodedError("INVALID_REQUEST", `this job was not cancelled: ${what} meanwhile`);
+  };
+  return (
+    <FormDialog
+      title="Cancel this job"
+      verb="Cancel job"
+      closeLabel="Keep it"
+      isDangerous
+      submit={submit}
+    >
+      <p>
+        The job at offset {offset} of partition {partition} leaves the queue as if it were done, and
+        cannot be revived.
+      </p>
+    </FormDialog>
+  );
+}

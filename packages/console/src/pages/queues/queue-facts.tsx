@@ -1,0 +1,87 @@
+import type { CodedError } from "@stratalog/base";
+import type { JobCounts, QueueDescription } from "@stratalog/protocol";
+import { linkTo, type RouteParameters } from "../../browser/route.ts";
+import { countText, plural } from "../../core/count-text.ts";
+import { durationText } from "../../core/time-text.ts";
+import type { QueuePicture } from "../../data/queues.ts";
+import { Badge, EmptyState, type Tone } from "../../parts/notes.tsx";
+import { ClientText } from "../../parts/texts.tsx";
+
+export const QUEUE_POLL_MS = 3_000;
+export const QUEUE_LIST_MS = 10_000;
+
+/** How the states of jobs are shown, in the order of a job's life. */
+export const STATE_LOOKS = [
+  { state: "waiting", label: "Waiting", tone: "plain" },
+  { state: "delayed", label: "Delayed", tone: "plain" },
+  { state: "locked", label: "Locked", tone: "good" },
+  { state: "retrying", label: "Retrying", tone: "warn" },
+  { state: "dead", label: "Dead", tone: "bad" },
+] as const satisfies readonly { state: keyof JobCounts; label: string; tone: Tone }[];
+
+/** The name alone means the queue that was created, so only that of a share group needs its topic. */
+export function queueLink(
+  { name, topic, joined }: QueueDescription,
+  tab = "",
+  parameters: RouteParameters = {},
+): string {
+  const path = tab === "" ? ["queues", name] : ["queues", name, tab];
+  return linkTo(path, { topic: joined ? topic : undefined, ...parameters });
+}
+
+export function QueueLink({ queue }: { queue: QueueDescription }) {
+  return (
+    <a href={queueLink(queue)}>
+      <ClientText text={queue.name} />
+    </a>
+  );
+}
+
+export function JobStateBadge({ state }: { state: string }) {
+  const known = STATE_LOOKS.find((each) => each.state === state);
+  return <Badge tone={known?.tone ?? "plain"}>{known?.label ?? state}</Badge>;
+}
+
+/** What keeps a queue from its work; nothing for one that runs. */
+export function QueueBadges({ state: { queue, partitions, failures } }: { state: QueuePicture }) {
+  return (
+    <>
+      {queue.paused && <Badge tone="warn">Paused</Badge>}
+      {partitions.some(({ bounds }) => bounds.length > 0) && <Badge tone="warn">At a bound</Badge>}
+      {failures.length > 0 && (
+        <Badge tone="bad">{plural(failures.length, "partition")} unavailable</Badge>
+      )}
+    </>
+  );
+}
+
+/** A count or the age of the oldest job over all partitions; undefined when none has answered. */
+export function figureText(
+  { counts, partitions, failures }: QueuePicture,
+  figure: keyof JobCounts,
+): string | undefined {
+  if (partitions.length === 0) return undefined;
+  const text = figure === "oldestMs" ? oldestText(counts) : countText(counts[figure]);
+  return text !== undefined && failures.length > 0 ? `≥ ${text}` : text;
+}
+
+export function oldestText({ waiting, oldestMs }: JobCounts): string | undefined {
+  return waiting === 0 ? undefined : durationText(oldestMs);
+}
+
+export function isTooOld(error: CodedError | undefined): boolean {
+  return error?.code === "UNSUPPORTED_VERSION";
+}
+
+export function TooOldForQueues() {
+  return (
+    <div class="card">
+      <EmptyState title="This cluster cannot have queues yet">
+        <p>
+          Queues begin with feature level 3, when every broker runs 0.3.0 or later.{" "}
+          <code>strata cluster upgrade</code> says what the cluster waits for.
+        </p>
+      </EmptyState>
+    </div>
+  );
+}

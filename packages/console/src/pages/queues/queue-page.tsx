@@ -1,0 +1,137 @@
+import type { QueueDescription } from "@stratalog/protocol";
+import { useLoaded } from "../../browser/loading.ts";
+import { linkTo, parameter } from "../../browser/route.ts";
+import { listVisibleQueues, loadQueue, type QueuePicture, queueWishes } from "../../data/queues.ts";
+import { may } from "../../data/session.ts";
+import { Button } from "../../parts/controls.tsx";
+import { openDialog } from "../../parts/dialog.tsx";
+import { PageHead, Stat } from "../../parts/layout.tsx";
+import { EmptyState, LoadNote } from "../../parts/notes.tsx";
+import { IfAllowed } from "../../parts/rights.tsx";
+import { JobsTab } from "./jobs-tab.tsx";
+import { PauseDialog, ReviveDialog } from "./queue-dialogs.tsx";
+import {
+  figureText,
+  isTooOld,
+  STATE_LOOKS,
+  QUEUE_LIST_MS,
+  QUEUE_POLL_MS,
+  QueueBadges,
+  queueLink,
+  TooOldForQueues,
+} from "./queue-facts.tsx";
+import { QueueProblems } from "./queue-problems.tsx";
+import { PartitionsTab, SettingsTab } from "./queue-tabs.tsx";
+
+const TABS = { "": "Jobs", partitions: "Partitions", settings: "Settings" };
+const PARENT = { label: "Queues", link: linkTo(["queues"]) };
+
+/** Finds the queue in the list, which tells its topic without the risk of a refusal. */
+export function QueuePage({ name, tab }: { name: string; tab: string }) {
+  const topic = parameter("topic");
+  const listed = useLoaded(() => listVisibleQueues(topic), [topic], QUEUE_LIST_MS);
+  const named = listed.data?.filter((each) => each.name === name);
+  const queue = named?.length === 1 ? named[0] : named?.find(({ joined }) => !joined);
+  if (queue !== undefined) return <FoundQueue key={queue.queueId} listed={queue} tab={tab} />;
+  return (
+    <>
+      <PageHead title={name} parent={PARENT} />
+      {isTooOld(listed.error) ? <TooOldForQueues /> : <LoadNote of={listed} />}
+      {named && (
+        <div class="card">
+          {named.length === 0 ? (
+            <EmptyState title="There is no such queue">
+              {!may("describeTopic", "*") && <p>Or you have no right on its topic.</p>}
+            </EmptyState>
+          ) : (
+            <EmptyState title="This share group has a queue on several topics">
+              {named.map((each) => (
+                <a key={each.topic} class="button" href={queueLink(each)}>
+                  {each.topic}
+                </a>
+              ))}
+            </EmptyState>
+          )}
+        </div>
+      )}
+    </>
+  );
+}
+
+function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) {
+  const loaded = useLoaded(() => loadQueue(listed), [], QUEUE_POLL_MS);
+  const state = loaded.data;
+  const queue = state?.queue ?? listed;
+  const [onQueue, onTopic] = queueWishes("handleJobs", queue);
+  return (
+    <>
+      <PageHead
+        title={queue.name}
+        parent={PARENT}
+        status={
+          <>
+            <p class="muted extra">
+              on topic <a href={linkTo(["topics", queue.topic])}>{queue.topic}</a>
+            </p>
+            {state && <QueueBadges state={state} />}
+          </>
+        }
+      >
+        {state && <QueueActions state={state} />}
+      </PageHead>
+      <LoadNote of={loaded} />
+      {state && (
+        <>
+          <QueueProblems state={state} />
+          <dl class="card stats job-counts">
+            {STATE_LOOKS.map(({ state: figure, label }) => (
+              <Stat key={figure} label={label}>
+                {figureText(state, figure) ?? "–"}
+              </Stat>
+            ))}
+            <Stat label="Oldest waiting">{figureText(state, "oldestMs") ?? "–"}</Stat>
+          </dl>
+          <nav class="tabs" aria-label="Queue">
+            {Object.entries(TABS).map(([path, label]) => (
+              <a key={path} href={queueLink(queue, path)} aria-current={path === tab && "page"}>
+                {label}
+              </a>
+            ))}
+          </nav>
+          {tab === "" && (
+            <IfAllowed to={onQueue}>
+              <IfAllowed to={onTopic}>
+                <JobsTab queue={queue} />
+              </IfAllowed>
+            </IfAllowed>
+          )}
+          {tab === "partitions" && <PartitionsTab state={state} />}
+          {tab === "settings" && <SettingsTab queue={queue} />}
+        </>
+      )}
+    </>
+  );
+}
+
+function QueueActions({ state: { queue, counts } }: { state: QueuePicture }) {
+  return (
+    <>
+      <Button
+        changesCluster
+        icon={queue.paused ? "play" : "pause"}
+        label={queue.paused ? "Resume" : "Pause"}
+        needs={queueWishes("manageQueue", queue)}
+        onClick={() => openDialog(<PauseDialog queue={queue} />)}
+      />
+      <Button
+        changesCluster
+        look="primary"
+        icon="back"
+        label="Revive dead jobs"
+        needs={queueWishes("handleJobs", queue)}
+        isDisabled={counts.dead === 0}
+        onClick={() => openDialog(<ReviveDialog queue={queue} />)}
+      />
+    </>
+  );
+}

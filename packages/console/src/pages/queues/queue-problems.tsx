@@ -1,0 +1,119 @@
+import type { QueueDescription, QueueFailure, QueuePartition } from "@stratalog/protocol";
+import { linkTo } from "../../browser/route.ts";
+import { visible } from "../../core/byte-text.ts";
+import { plural, totalOf } from "../../core/count-text.ts";
+import { placeText } from "../../core/record-row.ts";
+import type { QueuePicture } from "../../data/queues.ts";
+import { Callout } from "../../parts/notes.tsx";
+import { queueLink } from "./queue-facts.tsx";
+
+const PARTITIONS_NAMED = 8;
+
+const UNSEEN = "Later records count as waiting, but are not listed or handed out yet.";
+/** What each bound means, and what helps. */
+const BOUNDS: Readonly<Record<string, readonly [meaning: string, remedy: string]>> = {
+  entries: [
+    "the queue keeps track of as many jobs as it can",
+    `${UNSEEN} Add workers, or revive or purge dead jobs.`,
+  ],
+  "look-ahead": [
+    "the queue has looked as far ahead for free keys as it can",
+    `${UNSEEN} Add workers, or cancel the job that the others of its key wait behind.`,
+  ],
+  locks: [
+    "workers hold as many locks as there can be",
+    "No job is handed out there until a lock ends. Look among the locked jobs for workers that hang.",
+  ],
+  hold: [
+    "producers get QUEUE_FULL",
+    "The queue keeps too many records from deletion for its first job that is not done.",
+  ],
+};
+
+/** "partition 3", "partitions 1, 4". */
+export function partitionsText(items: readonly { readonly partition: number }[]): string {
+  const named = items.slice(0, PARTITIONS_NAMED).map(({ partition }) => partition);
+  const more = items.length > named.length ? ` and ${items.length - named.length} more` : "";
+  return `partition${items.length === 1 ? "" : "s"} ${named.join(", ")}${more}`;
+}
+
+export function isLeaderless({ error }: QueueFailure): boolean {
+  return ["LEADER_NOT_AVAILABLE", "NOT_LEADER", "BROKER_NOT_AVAILABLE"].includes(error?.code ?? "");
+}
+
+/** Names the partitions that an answer leaves out. `things` are what is missing. */
+export function MissingPartitions(props: { things: string; failures: readonly QueueFailure[] }) {
+  const { things, failures } = props;
+  if (failures.length === 0) return null;
+  const other = failures.find((each) => !isLeaderless(each));
+  const subject = failures.length === 1 ? "it has" : "they have";
+  return (
+    <Callout tone="warn">
+      {things} leave out {partitionsText(failures)}:{" "}
+      {other === undefined
+        ? `${subject} no leader that can be reached`
+        : visible(other.error?.message ?? "no answer")}
+      .
+    </Callout>
+  );
+}
+
+/** Everything that keeps a queue from its work, each with what to do. */
+export function QueueProblems({ state: { queue, partitions, failures } }: { state: QueuePicture }) {
+  const lostCount = totalOf(partitions, (each) => each.lostCount);
+  return (
+    <>
+      <MissingPartitions things="The counts" failures={failures} />
+      {queue.paused && (
+        <Callout tone="plain">
+          The queue is paused: jobs can be added, but none is handed out. Workers finish those that
+          they hold.
+        </Callout>
+      )}
+      {[...new Set(partitions.flatMap(({ bounds }) => bounds))].map((bound) => (
+        <ReachedBound
+          key={bound}
+          queue={queue}
+          bound={bound}
+          partitions={partitions.filter(({ bounds }) => bounds.includes(bound))}
+        />
+      ))}
+      {lostCount > 0 && (
+        <Callout tone="warn">
+          The queue has lost <b>{plural(lostCount, "job")}</b> whose records were deleted before
+          they were done
+          {queue.holdsRecords ? "" : ". Retention does not wait for this queue"}.
+        </Callout>
+      )}
+    </>
+  );
+}
+
+function ReachedBound(props: {
+  queue: QueueDescription;
+  bound: string;
+  partitions: readonly QueuePartition[];
+}) {
+  const { queue, bound, partitions } = props;
+  const [meaning, remedy] = BOUNDS[bound] ?? [`the bound "${bound}" is reached`, ""];
+  const [{ partition, doneOffset: offset } = { partition: 0, doneOffset: 0 }] = partitions;
+  return (
+    <Callout tone={bound === "hold" ? "bad" : "warn"}>
+      <p>
+        <b>
+          In {partitionsText(partitions)}, {meaning}.
+        </b>{" "}
+        {remedy}
+        {bound === "hold" && (
+          <>
+            {" "}
+            Have{" "}
+            <a href={queueLink(queue, "", { job: placeText({ partition, offset }) })}>that job</a>{" "}
+            done or cancel it, or raise{" "}
+            <a href={linkTo(["topics", queue.topic, "settings"])}>hold.max.bytes</a>.
+          </>
+        )}
+      </p>
+    </Callout>
+  );
+}

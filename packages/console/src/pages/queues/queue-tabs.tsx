@@ -1,0 +1,82 @@
+import type { QueueDescription, QueueFailure, QueuePartition } from "@stratalog/protocol";
+import { linkTo } from "../../browser/route.ts";
+import { countText, plural } from "../../core/count-text.ts";
+import { exactDurationText } from "../../core/time-text.ts";
+import type { QueuePicture } from "../../data/queues.ts";
+import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
+import { FactList } from "../../parts/layout.tsx";
+import { Badge } from "../../parts/notes.tsx";
+import { STATE_LOOKS, oldestText, queueLink } from "./queue-facts.tsx";
+import { isLeaderless } from "./queue-problems.tsx";
+
+type Row = Partial<QueuePartition> & { partition: number; failure?: QueueFailure };
+
+export function PartitionsTab({ state: { queue, partitions, failures } }: { state: QueuePicture }) {
+  const silent = failures.map((failure) => ({ partition: failure.partition, failure }));
+  const { rows, pager } = paged<Row>(
+    [...partitions, ...silent].sort((a, b) => a.partition - b.partition),
+  );
+  const columns: readonly TableColumn<Row>[] = [
+    {
+      title: "Partition",
+      look: "name",
+      cell: ({ partition, bounds = [], failure }) => (
+        <div class="bar">
+          <a href={queueLink(queue, "", { partition })}>Partition {partition}</a>
+          {failure && <Badge tone="bad">{isLeaderless(failure) ? "No leader" : "No answer"}</Badge>}
+          {bounds.length > 0 && <Badge tone="warn">At a bound</Badge>}
+        </div>
+      ),
+    },
+    { title: "Leader", look: "extra", cell: ({ leader }) => leader && `Broker ${leader}` },
+    ...STATE_LOOKS.map(
+      ({ state, label }): TableColumn<Row> => ({
+        title: label,
+        look: state === "waiting" || state === "dead" ? "number" : "number extra",
+        cell: ({ counts }) => counts?.[state],
+      }),
+    ),
+    { title: "Oldest", look: "number", cell: ({ counts }) => counts && oldestText(counts) },
+    { title: "Done below", look: "number extra", cell: ({ doneOffset }) => doneOffset?.toString() },
+    { title: "Next offset", look: "number extra", cell: ({ endOffset }) => endOffset?.toString() },
+  ];
+  return (
+    <>
+      <DataTable label="Partitions" rows={rows} columns={columns} />
+      {pager}
+    </>
+  );
+}
+
+export function SettingsTab({ queue }: { queue: QueueDescription }) {
+  const { topic, backoffMs, maxBackoffMs } = queue;
+  const facts = {
+    Topic: (
+      <p>
+        <a href={linkTo(["topics", topic])}>{topic}</a>, {plural(queue.partitionCount, "partition")}
+      </p>
+    ),
+    Origin: queue.joined ? "Made by the join of a Kafka share group" : "Created by name",
+    Began: queue.fromLatest ? "At the end of the topic" : "At the first record of the topic",
+    Order: queue.orderedByKey
+      ? "By key: one job of a key is out at a time, in the order of the log"
+      : "By priority; jobs of one key may run side by side",
+    Lock: `${exactDurationText(queue.lockMs)}, unless the worker renews it or asks for another time`,
+    Attempts: `${countText(queue.attempts)}, then the job is dead`,
+    "Back-off":
+      backoffMs === 0
+        ? "None"
+        : `${exactDurationText(backoffMs)}, doubling up to ${exactDurationText(maxBackoffMs)}`,
+    Retention: queue.holdsRecords
+      ? "Waits for the jobs that are not done"
+      : "Does not wait: a job is lost with its record",
+    "Done jobs": queue.removeDone
+      ? "Their records are removed when all queues of the topic have done them"
+      : "Their records stay in the topic",
+  };
+  return (
+    <div class="card padded">
+      <FactList facts={facts} />
+    </div>
+  );
+}

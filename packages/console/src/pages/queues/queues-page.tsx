@@ -1,0 +1,116 @@
+import type { QueueDescription } from "@stratalog/protocol";
+import { useLoaded } from "../../browser/loading.ts";
+import { linkTo } from "../../browser/route.ts";
+import { plural } from "../../core/count-text.ts";
+import { firstQueueSnippet } from "../../core/snippets.ts";
+import { answered } from "../../data/api.ts";
+import { listVisibleQueues, loadQueue, type QueuePicture } from "../../data/queues.ts";
+import { may } from "../../data/session.ts";
+import { CodeSample } from "../../parts/code-sample.tsx";
+import { isSearched, NameSearch } from "../../parts/controls.tsx";
+import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
+import { PageHead } from "../../parts/layout.tsx";
+import { Badge, EmptyState, ErrorNote, LoadNote } from "../../parts/notes.tsx";
+import { NoneVisible } from "../../parts/rights.tsx";
+import {
+  figureText,
+  isTooOld,
+  STATE_LOOKS,
+  QUEUE_LIST_MS,
+  QUEUE_POLL_MS,
+  QueueBadges,
+  QueueLink,
+  queueLink,
+  TooOldForQueues,
+} from "./queue-facts.tsx";
+
+interface Row {
+  readonly queue: QueueDescription;
+  readonly state: QueuePicture | undefined;
+}
+
+const COLUMNS: readonly TableColumn<Row>[] = [
+  {
+    title: "Queue",
+    look: "name",
+    cell: ({ queue, state }) => (
+      <div class="bar">
+        <QueueLink queue={queue} />
+        {state && <QueueBadges state={state} />}
+      </div>
+    ),
+  },
+  {
+    title: "Topic",
+    look: "extra",
+    cell: ({ queue: { topic } }) => <a href={linkTo(["topics", topic])}>{topic}</a>,
+  },
+  ...STATE_LOOKS.map(
+    ({ state: figure, label }): TableColumn<Row> => ({
+      title: label,
+      look: figure === "waiting" || figure === "dead" ? "number" : "number extra",
+      cell: ({ queue, state }) =>
+        state && figure === "dead" && state.counts.dead > 0 ? (
+          <a class="badge" data-tone="bad" href={queueLink(queue, "", { state: "dead" })}>
+            {figureText(state, figure)}
+          </a>
+        ) : (
+          state && figureText(state, figure)
+        ),
+    }),
+  ),
+  { title: "Oldest", look: "number", cell: ({ state }) => state && figureText(state, "oldestMs") },
+];
+
+export function QueuesPage() {
+  const listed = useLoaded(listVisibleQueues, [], QUEUE_LIST_MS);
+  const queues = listed.data ?? [];
+  const { rows, pager } = paged(
+    queues.filter(({ name, topic }) => isSearched(name) || isSearched(topic)),
+    25,
+  );
+  const ids = rows.map(({ queueId }) => queueId).join();
+  const states = useLoaded(() => answered(rows.map(loadQueue)), [ids], QUEUE_POLL_MS);
+  const shown = rows.map((queue) => ({
+    queue,
+    state: states.data?.find((each) => each.queue.queueId === queue.queueId),
+  }));
+  return (
+    <>
+      <PageHead
+        title="Queues"
+        status={listed.data && <Badge>{plural(queues.length, "queue")}</Badge>}
+      />
+      {isTooOld(listed.error) ? <TooOldForQueues /> : <LoadNote of={listed} />}
+      <ErrorNote error={states.error} />
+      {listed.data?.length === 0 && (
+        <div class="card">
+          <FirstQueue />
+        </div>
+      )}
+      {queues.length > 0 && (
+        <>
+          <div class="bar">
+            <NameSearch label="Find a queue" />
+            {pager}
+          </div>
+          <DataTable label="Queues" rows={shown} columns={COLUMNS} />
+        </>
+      )}
+    </>
+  );
+}
+
+function FirstQueue() {
+  if (!may("describeQueue", "*") || !may("describeTopic", "*"))
+    return <NoneVisible things="queues" />;
+  return (
+    <EmptyState title="No queues yet">
+      <p>
+        A queue hands out the records of a topic as jobs, each to one worker at a time, with delays,
+        priorities and further attempts.
+      </p>
+      <CodeSample snippet={firstQueueSnippet} />
+    </EmptyState>
+  );
+}
