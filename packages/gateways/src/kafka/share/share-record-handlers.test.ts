@@ -1,6 +1,8 @@
-import { KAFKA_ERRORS, NO_UUID } from "@stratalog/kafka-protocol";
+import { CodedError } from "@stratalog/base";
+import { KAFKA_ERRORS, NO_UUID, produceApi } from "@stratalog/kafka-protocol";
 import { topicByName } from "@stratalog/metadata";
-import { describe, expect, it } from "vitest";
+import { testBatch } from "@stratalog/partition/testing";
+import { describe, expect, it, vi } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
 import { startSecuredKafkaPort } from "../../testing/secured-kafka-port.ts";
 import {
@@ -222,4 +224,16 @@ describe("acknowledgements", () => {
       expect((await bob.fetch()).acquired).toEqual([[1, 2, 2]]);
     },
   );
+});
+
+it("a full queue refuses a producer with an error that it shows and does not retry", async () => {
+  await using port = await startKafkaPort();
+  const full = new CodedError("QUEUE_FULL", "the job at offset 7 holds");
+  vi.spyOn(port.services.produce, "append").mockRejectedValue(full);
+  const topicData = [{ name: "orders", partitionData: [{ index: 0, records: testBatch() }] }];
+  const client = await port.connect();
+  const { responses } = await client.call(produceApi, 9, { acks: -1, timeoutMs: 5_000, topicData });
+  expect(responses[0]?.partitionResponses).toMatchObject([
+    { errorCode: KAFKA_ERRORS.POLICY_VIOLATION, errorMessage: full.message },
+  ]);
 });
