@@ -141,6 +141,15 @@ describe.skipIf(!isPossible)("share consumers", { timeout: 240_000 }, () => {
     });
   }
 
+  it("fail on a compacted topic, and but for librdkafka tell why", async () => {
+    const config = { "cleanup.policy": "compact" };
+    await server.client.admin().createTopic({ name: "table", config });
+    for (const client of clients) {
+      const reason = client.name === "confluent" ? "INVALID_REQUEST" : "topic table is compacted";
+      await expect(start(client, "table").finish()).rejects.toThrow(reason);
+    }
+  });
+
   it("share a queue with a worker of the SDK through a leader's kill, and each job is done", async () => {
     const name = "mixed";
     await server.client.admin().createQueue({ name, partitions: 3, lockMs: 10_000 });

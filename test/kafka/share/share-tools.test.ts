@@ -15,7 +15,7 @@ const isPossible = canRun({
 });
 const SHARE_GROUPS = "org.apache.kafka.tools.consumer.group.ShareGroupCommand";
 const CONSUMER = "org.apache.kafka.tools.consumer.ConsoleShareConsumer";
-const CONFIGS = "kafka.admin.ConfigCommand";
+const CONFIGS = "org.apache.kafka.tools.ConfigCommand";
 
 let server: StratalogServer;
 let jars = "";
@@ -52,7 +52,8 @@ describe.skipIf(!isPossible)("Kafka's tools", () => {
     const values = ["a", "b", "c"];
     await producer.sendBatch({ topic: "mail", records: values.map((value) => ({ value })) });
     const settings = "share.auto.offset.reset=earliest,share.record.lock.duration.ms=20000";
-    await run(CONFIGS, `--alter --group senders --add-config ${settings}`);
+    const altered = await run(CONFIGS, `--alter --group senders --add-config ${settings}`);
+    expect(altered).toContain("Completed updating");
 
     const consumerArguments = argumentsOf(CONSUMER, "--topic mail --group senders");
     await using consumer = new ClientProcess(["java", ...consumerArguments]);
@@ -69,19 +70,12 @@ describe.skipIf(!isPossible)("Kafka's tools", () => {
     await groups("--reset-offsets --group senders --topic mail --to-earliest --execute");
     expect(await groups("--describe --group senders")).toMatch(/senders mail 0 (\d+ )?0 3\b/);
     await groups("--reset-offsets --group later --topic mail --to-latest --execute");
-    expect(await admin.describeQueue("later")).toMatchObject({ partitions: [{ startOffset: 3 }] });
+    expect(await admin.describeQueue("later")).toMatchObject({ partitions: [{ startOffset: 3n }] });
 
     expect(await groups("--delete-offsets --group later --topic mail")).toContain(
       "mail Successful",
     );
     expect(await groups("--delete --group senders")).toContain("was successful");
     expect(await admin.listQueues()).toEqual([]);
-  });
-
-  it("tell why a compacted topic has no share group", async () => {
-    const config = { "cleanup.policy": "compact" };
-    await server.client.admin().createTopic({ name: "table", config });
-    const printed = await run(CONSUMER, "--topic table --group readers --timeout-ms 60000");
-    expect(printed).toContain("topic table is compacted");
   });
 });
