@@ -1,0 +1,70 @@
+/**
+ * The same jobs on Stratalog, BullMQ and NATS JetStream, in turn: `npm run bench -- queues`. It takes
+ * about four minutes and needs Linux. A side whose server is not on the PATH is skipped. Progress
+ * goes to standard error, and the table for docs/performance.md to standard output.
+ *
+ *   stratalog        three brokers; an add, a lock and a done are each synced on a majority
+ *   bullmq-always    one Redis, which syncs before it answers; no replica
+ *   bullmq-everysec  one Redis, which syncs once a second; no replica
+ *   nats             three servers; an add is in the page cache of a majority, and nothing waits
+ *                    for a sync. A worker's acknowledgements get no answer
+ *
+ * One process adds JSON documents of 1 KiB. Another works on them, and only parses them.
+ *
+ *   rate     up to 9 rounds of 50,000 jobs, from the first add until the servers have none left
+ *   latency  1,000 single adds a second in an open loop, from the call of add to the handler
+ *
+ *   --sides LIST    some of the sides, with commas between
+ *   --phase NAME    only one of the phases
+ *   --seconds 25    no round begins that would end later; the first one always does
+ *   --partitions 3  of Stratalog's queue
+ *   --scale 1       multiplies jobs and times; 0.02 shows whether the program works
+ */
+import process from "node:process";
+import { chosen, toolOptions } from "../../scripts/tool-options.ts";
+import { comparison, type Sample } from "../kafka/comparison.ts";
+import { describeMachine, machine } from "../report/machine.ts";
+import { LoadProcess } from "./load-process.ts";
+import { measureLatency, measureRate } from "./phases.ts";
+import { type Servers, startNats, startRedis, startStratalog } from "./servers.ts";
+
+const options = toolOptions({ sides: String, phase: String, seconds: 25, partitions: 3, scale: 1 });
+
+const SIDES = {
+  stratalog: () => startStratalog(options.partitions),
+  "bullmq-always": () => startRedis("always"),
+  "bullmq-everysec": () => startRedis("everysec"),
+  nats: startNats,
+};
+const PHASES = { rate: measureRate, latency: measureLatency };
+
+const namesOf = <Table extends object>(table: Table) =>
+  Object.keys(table) as (keyof Table & string)[];
+const sides = chosen(namesOf(SIDES), options.sides?.split(","));
+const phases = chosen(namesOf(PHASES), options.phase?.split(","));
+const samples: Sample[] = [];
+
+async function measure(servers: Servers): Promise<void> {
+  const { title, target, processes } = servers;
+  await using adder = await LoadProcess.start(target, "adder");
+  await using worker = await LoadProcess.start(target, "worker");
+  const pids = { servers: processes.map(({ pid }) => pid), adder: adder.pid, worker: worker.pid };
+  console.error(JSON.stringify({ side: title, pids }));
+  for (const phase of phases) {
+    for await (const measured of PHASES[phase]({ servers: processes, adder, worker }, options)) {
+      samples.push({ target: title, measured });
+      console.error(JSON.stringify({ seconds: Math.round(process.uptime()), phase, measured }));
+    }
+  }
+}
+
+for (const side of sides) {
+  const started = await SIDES[side]();
+  if (typeof started === "string") {
+    console.log(`${side} is skipped: ${started}`);
+    continue;
+  }
+  await using servers = started;
+  await measure(servers);
+}
+if (samples.length > 0) console.log(`${describeMachine(machine())}\n\n${comparison(samples)}`);
