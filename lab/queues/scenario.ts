@@ -1,0 +1,88 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { present, type Random } from "@stratalog/base";
+import type { Stratalog } from "@stratalog/client";
+import type { BrokerProcess } from "../../test/integration/broker-process.ts";
+import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+
+/** Four brokers that run, and a client of them. */
+export interface Stage {
+  readonly cluster: ProcessCluster;
+  readonly client: Stratalog;
+  readonly jobCount: number;
+  readonly random: Random;
+  readonly say: (text: string) => void;
+}
+
+/** One part of the programme. `run` rejects when a claim does not hold. */
+export interface Scenario {
+  readonly jobCount: number;
+  run(stage: Stage): Promise<void>;
+}
+
+const BULK_JOBS = 5_000;
+/** A bound and no claim: a start can take a minute on a busy machine. */
+const WAIT_MS_MAX = 600_000;
+const POLL_MS = 200;
+
+/** Waits until a condition holds, for much longer than a test would. */
+export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const deadlineMs = performance.now() + WAIT_MS_MAX;
+  while (!(await holds())) {
+    if (performance.now() > deadlineMs) throw new Error(`not within ${WAIT_MS_MAX} ms: ${what}`);
+    await delay(POLL_MS);
+  }
+}
+
+/** Resolves when they are ready. */
+export async function start(...brokers: readonly BrokerProcess[]): Promise<void> {
+  await Promise.all(brokers.map((broker) => broker.spawn()));
+  for (const broker of brokers) {
+    await until(`broker ${broker.plan.id} is ready`, async () => {
+      if (!broker.isRunning) throw new Error(`a broker has ended:\n${await broker.logTail()}`);
+      return (await broker.get("/readyz"))?.status === 200;
+    });
+  }
+}
+
+/** `kill -9`, and a start. */
+export async function crash(...brokers: readonly BrokerProcess[]): Promise<void> {
+  await Promise.all(brokers.map((broker) => broker.kill()));
+  await start(...brokers);
+}
+
+/** Waits until a running broker leads the partition. */
+export async function leaderOf(stage: Stage, topic: string, partition = 0): Promise<BrokerProcess> {
+  let leader: BrokerProcess | undefined;
+  await until(`${topic} has a leader`, async () => {
+    const id = (await stage.client.admin().describeTopic(topic)).partitions[partition]?.leader;
+    leader = id === undefined ? undefined : stage.cluster.broker(id);
+    return leader?.isRunning === true;
+  });
+  return present(leader, "a leader");
+}
+
+/** Gives a partition a new replica, and waits until that one leads. */
+export async function moveLeader(
+  { cluster, client }: Stage,
+  { topic, partition }: { readonly topic: string; readonly partition: number },
+  meanwhile?: () => Promise<void>,
+): Promise<void> {
+  const admin = client.admin();
+  const described = async () =>
+    present((await admin.describeTopic(topic)).partitions[partition], "the partition");
+  const { replicas } = await described();
+  const free = cluster.brokers.map(({ plan }) => plan.id).filter((id) => !replicas.includes(id));
+  await admin.movePartition({ topic, partition, brokers: [...free, ...replicas.slice(1)] });
+  await meanwhile?.();
+  await until("the new replica leads", async () => {
+    const { move, leader } = await described();
+    return move === undefined && leader === free[0];
+  });
+}
+
+/** Calls `add` with the numbers below `count`, ascending, some thousands at a time. */
+export async function inBulks(count: number, add: (numbers: number[]) => Promise<unknown>) {
+  for (let first = 0; first < count; first += BULK_JOBS) {
+    await add(Array.from({ length: Math.min(BULK_JOBS, count - first) }, (_, at) => first + at));
+  }
+}
