@@ -1,4 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { deferred } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { AcknowledgedLoad, doubled, missing, replayAll } from "./acknowledged-load.ts";
@@ -81,6 +82,34 @@ describe("three brokers under load", () => {
       expect(missing(load.acknowledged, records)).toEqual([]);
       expect(doubled(records)).toEqual([]);
     }
+  });
+
+  it("run no job twice when the leader is killed while workers hold them", async () => {
+    const [name, count] = ["in-hand", 200];
+    await client.admin().createQueue({ name, partitions: 1, lockMs: 600_000, backoffMs: 0 });
+    await using queue = client.queue({ name });
+    const begun: string[] = [];
+    const mayEnd = deferred<void>();
+    await queue.work({
+      concurrency: 2 * count,
+      handler(job) {
+        begun.push(job.text() ?? "");
+        return mayEnd.promise;
+      },
+    });
+    const values = Array.from({ length: count }, (_, number) => `job ${number}`);
+    await queue.addBatch(values.map((value) => ({ value })));
+    await expect.poll(() => begun.length).toBe(count);
+    const leader = await leaderOfMost(name);
+    await leader.kill();
+    const restarted = leader.start();
+    // Jobs that the new leader took for free would go out before this one.
+    await queue.add({ value: "after the kill" });
+    await expect.poll(() => begun).toContain("after the kill");
+    mayEnd.resolve();
+    await expect.poll(() => queue.counts()).toMatchObject({ waiting: 0, locked: 0, dead: 0 });
+    await restarted;
+    expect(begun.toSorted()).toEqual([...values, "after the kill"].toSorted());
   });
 
   it("have every acknowledged record on every replica after all were killed at once", async () => {
