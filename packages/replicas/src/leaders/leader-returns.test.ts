@@ -47,6 +47,16 @@ describe("a leadership goes back", () => {
     expect(next(380_000, away(1, { term: 3 }))).toBe(1);
   });
 
+  it("without that pause when a move has made another broker the preferred one", () => {
+    const next = returns(new Map([second, third].map((broker) => [broker, 0])));
+    next(0, away(1));
+    expect(next(40_000, away(1))).toBe(1);
+    const moved = away(1, { term: 3, preferred: third });
+    next(50_000, moved);
+    expect(next(80_000, moved)).toBe(1);
+    expect(next(81_000, moved)).toBeUndefined();
+  });
+
   it("last for groups that coordinate, and only while all of their replicas are stable", () => {
     const stable = new Map([[second, 0]]);
     const next = returns(stable);

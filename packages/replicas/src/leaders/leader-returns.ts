@@ -38,8 +38,8 @@ export class LeaderReturns {
   #led: ReadonlyMap<GroupNumber, { readonly term: number; readonly sinceMs: number }> = new Map();
   /** The list that `#led` was made from. */
   #followed: readonly AwayGroup[] | undefined;
-  /** When the preferred leader of a group was asked to take over. */
-  readonly #askedMs = new Map<GroupNumber, number>();
+  /** Which broker was last asked to take a group over, and when. A move may prefer another. */
+  readonly #asked = new Map<GroupNumber, { readonly broker: BrokerId; readonly askedMs: number }>();
 
   /** `stableAfterMs`: shortest time between two leaders of a group. */
   constructor(stableAfterMs: number) {
@@ -53,7 +53,7 @@ export class LeaderReturns {
     const next =
       away.find((group) => !group.isCoordinator && isReady(group)) ??
       away.find((group) => group.isCoordinator && isReady(group));
-    if (next !== undefined) this.#askedMs.set(next.group, nowMs);
+    if (next !== undefined) this.#asked.set(next.group, { broker: next.preferred, askedMs: nowMs });
     return next;
   }
 
@@ -65,8 +65,8 @@ export class LeaderReturns {
         return [group, known?.term === term ? known : { term, sinceMs: nowMs }];
       }),
     );
-    for (const [group, askedMs] of this.#askedMs) {
-      if (nowMs - askedMs >= REST_MS) this.#askedMs.delete(group);
+    for (const [group, { askedMs }] of this.#asked) {
+      if (nowMs - askedMs >= REST_MS) this.#asked.delete(group);
     }
   }
 
@@ -76,7 +76,8 @@ export class LeaderReturns {
     if (readyMs === undefined) return false;
     if (nowMs - (this.#led.get(group)?.sinceMs ?? nowMs) < this.#stableAfterMs) return false;
     // A preferred leader is asked once per `REST_MS`, unless it has been away and returned since.
-    const askedMs = this.#askedMs.get(group);
+    const asked = this.#asked.get(group);
+    const askedMs = asked?.broker === preferred ? asked.askedMs : undefined;
     if (askedMs !== undefined && askedMs >= readyMs && nowMs - askedMs < REST_MS) return false;
     if (!caughtUp.has(preferred)) return false;
     return (
