@@ -1,5 +1,6 @@
 import { present } from "@stratalog/base";
 import type { JobSelection, QueueStatus } from "@stratalog/queues";
+import type { PartitionMember } from "../partition/partition-process.ts";
 import { must } from "../raft/violation.ts";
 import { ClientLink, type Served } from "./client-link.ts";
 import { Dice } from "./dice.ts";
@@ -39,7 +40,12 @@ export class QueueEnding {
       const removes = removesDone && queues.some(({ holdsRecords }) => holdsRecords);
       return !removes || jobs.logStartOffset === jobs.stored.length;
     });
-    await this.#until("every replica has everything", () => cluster.isCaughtUp);
+    // A replica can know the commit index, and have every record, before it has applied the commands.
+    const hasApplied = ({ process }: PartitionMember): boolean =>
+      (process?.replica?.appliedIndex ?? Infinity) >= jobs.lastIndex;
+    await this.#until("every replica has everything", () => {
+      return cluster.isCaughtUp && cluster.members.every(hasApplied);
+    });
     answers.checkAcknowledged();
     if (jobs.queues.every((queue) => queue.jobs.size === 0)) this.#checkEmpty();
   }
