@@ -26,6 +26,7 @@ const COVERED = [
   "settlement finished",
   "done under a later leader",
   "sent again",
+  "call at a replaced leader",
   "worker died",
   "worker blocked",
   "worker cut off",

@@ -39,6 +39,7 @@ export class JobLedger implements ChangeContext {
   readonly stored: SimJob[] = [];
   logStartOffset = 0;
   lastIndex = 0;
+  lastTerm = 0;
   readonly #options: JobLedgerOptions;
   readonly #made: SimJob[] = [];
   readonly #open = new Map<number, ChangeRules>();
@@ -97,6 +98,7 @@ export class JobLedger implements ChangeContext {
   commit(frame: Frame): void {
     if (frame.index <= this.lastIndex) return;
     this.lastIndex = frame.index;
+    this.lastTerm = frame.term;
     if (frame.kind === "data") this.#store(frame.payload, frame.baseOffset);
     if (frame.kind !== "command") return;
     if (!isQueueCommand(frame.payload)) return this.#moveLogStart(frame.payload);

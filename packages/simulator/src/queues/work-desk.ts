@@ -64,7 +64,7 @@ export class WorkDesk {
   /** Resolves with whether the lock holds. */
   async renew(served: Served, queue: number, token: number): Promise<boolean> {
     const calledMs = this.#world.clock.monotonicMs();
-    const ended = await served.queues.renew(queue, [token]);
+    const ended = await this.#asLeader(served, served.queues.renew(queue, [token]));
     return this.#noteRenewal(ended.length === 0, token, calledMs);
   }
 
@@ -78,7 +78,7 @@ export class WorkDesk {
     // A late request may find the job under a later lock of the same name.
     const isMeant =
       this.#world.jobs.queueOf(queue)?.jobs.get(settlement.offset)?.lock?.token === token;
-    const refused = await served.queues.settle(queue, [settlement]);
+    const refused = await this.#asLeader(served, served.queues.settle(queue, [settlement]));
     return isMeant && this.#noteRenewal(refused.length === 0, token, calledMs);
   }
 
@@ -88,7 +88,7 @@ export class WorkDesk {
       locks.onSettling(queue, settlement);
       jobs.requests.onSettling(queue, settlement);
     }
-    const settling = served.queues.settle(queue, settlements);
+    const settling = this.#asLeader(served, served.queues.settle(queue, settlements));
     this.#world.onStep(served);
     const refused = await settling;
     for (const { reason, count } of refused) coverage.add(`settlement ${reason}`, count);
@@ -112,6 +112,15 @@ export class WorkDesk {
     await served.queues.giveBack(queue, worker, action);
     const left = jobs.tokensHeldBy(queue, worker).filter((token) => tokens.includes(token));
     must(left.length === 0, `a worker's jobs are given back: ${worker} has ${left.join()}`);
+  }
+
+  /** A call that began after a later leader's first commit must fail. */
+  async #asLeader<T>({ replica, member }: Served, call: Promise<T>): Promise<T> {
+    const isReplaced = replica.isLeader && replica.leaderEpoch < this.#world.jobs.lastTerm;
+    if (isReplaced) this.#world.coverage.add("call at a replaced leader");
+    const result = await call;
+    must(!isReplaced, `a leader that was replaced answers no worker: broker ${member.id}`);
+    return result;
   }
 
   #noteRenewal(isRenewed: boolean, token: number, calledMs: number): boolean {
