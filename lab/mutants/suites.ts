@@ -77,7 +77,10 @@ export const SUITES: readonly MutantSuite[] = [
     name: "queues",
     planted: PLANTED_IN_QUEUES,
     dependsOn: [...packages("partition", "queues", "simulator"), "lab/mutants"],
-    checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/queues-check.ts"]],
+    checks: [
+      ["tsx", "-C", "@stratalog/source", "lab/mutants/queues-check.ts"],
+      check("queues/src/io/queue-part"),
+    ],
   },
   {
     name: "rollback",

@@ -1,6 +1,6 @@
 import type { Mutant } from "../mutant.ts";
 
-/** Bugs that the simulator's level of queues must find by itself, the suite `queues`. */
+/** Bugs for the simulator's level and, where they need a rare coincidence, the part's tests. */
 export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "records are sent before their take commits",
