@@ -65,19 +65,21 @@ describe("while a command has not committed", () => {
 
 describe("at a bound", () => {
   it("a call ends when another queue takes the room that it waited for", async () => {
-    const queue = await QueueHarness.open({}, { entriesMax: 4, stepJobsMax: 1 });
+    const queue = await QueueHarness.open({}, { entriesMax: 11, stepJobsMax: 1 });
     await queue.define({ queues: [MAIL, { ...MAIL, number: 2, name: "audit" }], nextNumber: 3 });
     const { replica, time, raft } = queue.partition;
-    const batch = jobBatch([1, 2, 3, 4, 5, 6].map((priority) => ({ priority })));
-    const producing = replica.produce({ batch, acks: "all", timeoutMs: 1_000 });
+    // Each turn runs by itself, so the call sees the room that the first queue takes in the next.
+    const turns: (() => void)[] = [];
+    vi.spyOn(time, "endOfTurn").mockImplementation((task) => void turns.push(task));
+    const batch = jobBatch([0, 1, 2, 3, 4, 5, 6, 7, 8, 9].map((priority) => ({ priority })));
+    void replica.produce({ batch, acks: "all", timeoutMs: 1_000 });
+    raft.commit();
     const answered = vi.fn<() => void>();
-    await queue.run(producing);
-    await queue.counts();
-    const purging = queue.queues.purge(2, { states: ["waiting"] });
-    void purging.then(answered);
-    for (let turn = 0; turn < 50; turn++) {
-      await time.advanceAsync(0);
+    void queue.queues.describe(2).then(answered);
+    for (let turn = 0; turn < 20; turn++) {
+      for (const task of turns.splice(0)) task();
       raft.commit();
+      await time.advanceAsync(0);
     }
     expect(answered).toHaveBeenCalled();
   });
@@ -85,8 +87,9 @@ describe("at a bound", () => {
   it("folded jobs that are due and find no room keep no timer busy", async () => {
     const queue = await QueueHarness.open({}, { entriesMax: 4 });
     const [soon, late] = [queue.nowMs + 1_000, queue.nowMs + DAY_MS];
-    await queue.add([late, late + 1, late + 2, late + 3].map((at) => ({ at })));
-    await queue.add([soon, late, soon, late, soon + 1_000].map((at) => ({ at })));
+    for (const at of [late, soon, late, soon, late, soon, late, soon, late, soon + 1_000]) {
+      await queue.add([{ at }, { at: late + 1 }, { at: late + 2 }, { at: late + 3 }]);
+    }
     await queue.pass(1_000);
     const { time } = queue.partition;
     const endOfTurn = time.endOfTurn.bind(time);
