@@ -47,7 +47,11 @@ export class QueueEnding {
       return cluster.isCaughtUp && cluster.members.every(hasApplied);
     });
     answers.checkAcknowledged();
-    if (jobs.queues.every((queue) => queue.jobs.size === 0)) this.#checkEmpty();
+    await this.#until("a queue without jobs takes no memory", () => {
+      // A late call may have brought jobs back.
+      const hasJobs = jobs.queues.some((queue) => queue.jobs.size > 0);
+      return hasJobs || cluster.members.every((member) => this.#isEmpty(member));
+    });
   }
 
   async #drain(number: number): Promise<void> {
@@ -109,15 +113,12 @@ export class QueueEnding {
     );
   }
 
-  #checkEmpty(): void {
-    const { cluster, replicas } = this.#run;
-    for (const { id, process } of cluster.members) {
-      const set = process?.replica && replicas.states.check(process.replica);
-      for (const { jobs, locks, cancelled, failures } of set?.queues.values() ?? []) {
-        const leftCount = jobs.blocks.length + locks.size + cancelled.size + failures.size;
-        must(leftCount === 0, `a queue without jobs takes no memory: replica ${id}`);
-      }
-    }
+  /** A job that was cancelled before its scan is remembered until that scan has committed. */
+  #isEmpty({ process }: PartitionMember): boolean {
+    const set = process?.replica && this.#run.replicas.states.check(process.replica);
+    return [...(set?.queues.values() ?? [])].every(({ jobs, locks, cancelled, failures }) => {
+      return jobs.blocks.length + locks.size + cancelled.size + failures.size === 0;
+    });
   }
 
   /** Waits at least once. */
