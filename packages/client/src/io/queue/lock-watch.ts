@@ -67,8 +67,8 @@ export class LockWatch {
   lose(lock: Lock, nowMs: number, why: string): void {
     if (lock.isLost || lock.jobs.size === 0) return;
     lock.isLost = true;
-    const error = this.explain([...lock.jobs][0] as HeldJob, nowMs, why);
     for (const job of lock.jobs) {
+      const error = this.explain(job, nowMs, why);
       if (job.isStarted) job.abort(error);
       else job.settle(JOB_RELEASED);
     }
