@@ -1,5 +1,5 @@
+import { QUEUE_RANGES } from "@stratalog/metadata";
 import {
-  ATTEMPTS_MAX,
   CODE_BYTES_MAX,
   CODES_MAX,
   FAILURES_MAX,
@@ -36,7 +36,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     "INVALID_CONFIG",
     RANGES,
   ),
-  row("attempts", ATTEMPTS_MAX, "INVALID_CONFIG", RANGES),
+  row("attempts", QUEUE_RANGES.attempts.max, "INVALID_CONFIG", RANGES),
   row("back-off", "366 days", "INVALID_CONFIG", RANGES),
   row("delay of a retry or a release", "366 days", "INVALID_REQUEST", REQUEST),
   row("name of a worker", `${WORKER_BYTES_MAX} bytes`, "INVALID_REQUEST", REQUEST),
@@ -57,13 +57,13 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
   row(
     "`entries` of a partition: a job with a time or a history of its own, or a run of neighbours that are alike",
     QUEUE_LIMITS.entriesMax,
-    "new records wait in the log until jobs are done or removed; what is due is still handed out",
+    "new records wait in the log until jobs are done or removed; what is due is still handed out, unless failed jobs take 5 % more. Near the bound, as many delayed jobs again share entries",
     inPart("the queue says so, and loses nothing"),
   ),
   row(
     "`look-ahead`: waiting jobs of a partition among which a queue that is ordered by key finds a free key",
     QUEUE_LIMITS.lookAheadMax,
-    "later jobs wait, whatever their key",
+    "later jobs wait, whatever their key and priority",
     inPart("says when one key fills its look-ahead, and goes on after a purge"),
   ),
   row(

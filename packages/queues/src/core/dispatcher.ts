@@ -12,7 +12,7 @@ import type {
 import { JobPicker, waitingJobs } from "./job-picker.ts";
 import { ascending, countOf, endOf, type JobRun, sharesOf, sliceOf } from "./job-run.ts";
 import { KeyOrder } from "./key-order.ts";
-import { isOverfull, type QueueDraft } from "./queue-draft.ts";
+import { isFullOfFailures, type QueueDraft } from "./queue-draft.ts";
 import { WORKER_BYTES_MAX } from "./queue-limits.ts";
 
 /** A back-off is longer by up to this share, so that jobs which failed together come back apart. */
@@ -69,7 +69,7 @@ export class Dispatcher {
     if (!this.hasWork) return undefined;
     const draft = this.#draft;
     // A job that has an entry of its own needs no further one, whatever becomes of it.
-    const maySplit = !isOverfull(draft);
+    const maySplit = !isFullOfFailures(draft);
     const ready =
       this.keyOrder ?? waitingJobs(draft.state.jobs, ({ count }) => maySplit || count === 1);
     const picked = this.#picker.pick(ready, request.maxJobs, draft.definition.attempts);

@@ -8,7 +8,8 @@ const LOOK_AHEAD_SHARE = 1.02;
 /** The bound that keeps a queue from looking at further records. */
 export function scanBound(draft: QueueDraft): QueueBound | undefined {
   const { state, limits, set } = draft;
-  if (set.entryCount >= limits.entriesMax) return "entries";
+  // Folded jobs have a bound too, because their entries split as they come due.
+  if (Math.max(set.entryCount, set.foldedCount) >= limits.entriesMax) return "entries";
   return state.isOrderedByKey && state.jobs.counts.waiting >= limits.lookAheadMax
     ? "look-ahead"
     : undefined;
@@ -21,7 +22,8 @@ export function nextScan(
   nowMs: number,
 ): ScanRequest | undefined {
   const { jobs, isOrderedByKey: wantsKeys } = draft.state;
-  if (jobs.counts.folded > 0 && !isOverfull(draft)) {
+  // Without room they come only as fast as workers take them.
+  if (jobs.counts.folded > 0 && (jobs.counts.waiting === 0 || !isOverfull(draft))) {
     const [due] = jobs.dueRuns(["folded"], nowMs);
     if (due !== undefined) {
       const range = { fromOffset: due.offset, endOffset: endOf(due) };

@@ -27,7 +27,13 @@ export function hasRoomFor({ set, limits }: QueueDraft, entryCount: number): boo
   return set.entryCount + entryCount <= limits.entriesMax * FOLDING_SHARE;
 }
 
-/** Whether the partition has room for no further entry, not even for a job that it knows. */
+/** Whether the partition has used up its margin too. */
 export function isOverfull({ set, limits }: QueueDraft): boolean {
   return set.entryCount >= limits.entriesMax * OVERFULL_SHARE;
+}
+
+/** Whether a queue's failed jobs fill the margin, so that more failures would find no room. */
+export function isFullOfFailures(draft: QueueDraft): boolean {
+  const { retrying, dead } = draft.state.jobs.counts;
+  return isOverfull(draft) && retrying + dead >= draft.limits.entriesMax * (OVERFULL_SHARE - 1);
 }

@@ -19,7 +19,6 @@ export const QUEUE_LIMITS: QueueLimits = {
   stepJobsMax: 10_000,
 };
 
-export const ATTEMPTS_MAX = 10_000;
 /** Jobs under one lock. */
 export const TAKE_JOBS_MAX = 10_000;
 export const WORKER_BYTES_MAX = 128;

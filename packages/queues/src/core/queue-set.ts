@@ -15,6 +15,10 @@ export class QueueSet {
     return this.#sum(({ jobs }) => jobs.entryCount);
   }
 
+  get foldedCount(): number {
+    return this.#sum(({ jobs }) => jobs.counts.folded);
+  }
+
   get lockCount(): number {
     return this.#sum(({ locks }) => locks.size);
   }

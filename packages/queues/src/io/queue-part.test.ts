@@ -205,16 +205,32 @@ describe("a queue that is ordered by key", () => {
 
 describe("near the bound of entries", () => {
   it("delayed jobs are folded: none comes early, and due ones pass", async () => {
-    const queue = await QueueHarness.open({}, { entriesMax: 10 });
+    const queue = await QueueHarness.open({}, { entriesMax: 100 });
     const startMs = queue.nowMs;
-    await queue.add([...plain(100).map((_, at) => ({ at: startMs + 100_000 - at * 1_000 })), {}]);
-    expect(await queue.counts()).toEqual({ delayed: 100, waiting: 1 });
-    for (let offset = 100; offset >= 0; offset--) {
+    await queue.add([...plain(90).map((_, at) => ({ at: startMs + 90_000 - at * 1_000 })), {}]);
+    expect(await queue.counts()).toEqual({ delayed: 90, waiting: 1 });
+    for (let offset = 90; offset >= 0; offset--) {
       const taken = await queue.take();
       expect(offsetsOf(taken)).toEqual([offset]);
       await queue.settle(taken, DONE);
       await queue.pass(1_000);
     }
+  });
+
+  it("folded jobs come when they are due, however many entries their splits take", async () => {
+    const queue = await QueueHarness.open({}, { entriesMax: 20 });
+    const after = (delayMs: number) => ({ at: queue.nowMs + delayMs });
+    await queue.add(plain(16).map((_, at) => after(DAY_MS + at)));
+    await queue.add(plain(19).map((_, at) => after(at % 3 === 0 ? 1_000 : 2_000)));
+    const done = [];
+    for (const _second of [1, 2]) {
+      await queue.pass(1_000);
+      for (let taken; (taken = await queue.take()) !== undefined; await queue.pass(0)) {
+        done.push(...offsetsOf(taken));
+        await queue.settle(taken, DONE);
+      }
+    }
+    expect(done).toHaveLength(19);
   });
 
   it("the queue says so, and loses nothing", async () => {
