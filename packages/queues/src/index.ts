@@ -4,5 +4,4 @@ export * from "./core/queue-limits.ts";
 export type * from "./ports/partition-queues.ts";
 export { openWithQueues } from "./io/open-with-queues.ts";
 export type { QueueOptions } from "./io/queue-leader.ts";
-export type { QueuePart } from "./io/queue-part.ts";
 export { begunQueues, QUEUES_PART } from "./core/begun-queues.ts";

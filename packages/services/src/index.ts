@@ -43,11 +43,10 @@ export type {
 export type { QueueInfo, QueueName, QueueRef } from "./queues/queue-info.ts";
 export type { PartitionFailure } from "./queues/queue-partitions.ts";
 export type { QueueChanges, QueueCreation } from "./queues/queue-service.ts";
-export { type QueueDetails, type QueueReset, sumOfStatuses } from "./queues/whole-queue.ts";
+export { type QueueDetails, sumOfStatuses } from "./queues/whole-queue.ts";
 export type {
   JobSource,
   PartitionJobs,
-  WorkRequest,
 } from "./queues/work-request.ts";
 export type { WorkSession } from "./queues/work-session.ts";
 export type { WorkNews } from "./queues/work-stream.ts";

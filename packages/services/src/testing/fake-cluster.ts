@@ -27,7 +27,7 @@ import type {
   PartitionService,
 } from "@stratalog/partition";
 import { FakeReplication, openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
-import { openWithQueues, type QueuePart } from "@stratalog/queues";
+import { openWithQueues } from "@stratalog/queues";
 import { batchTasks } from "@stratalog/record-batch";
 import type { PreferredElections } from "../ports/elections.ts";
 import type { OperatedQueues, QueueLeaders } from "../ports/queue-leaders.ts";
@@ -42,7 +42,7 @@ interface OpenQueues {
   readonly topicId: TopicId;
   readonly group: GroupNumber;
   readonly replica: PartitionService;
-  readonly part: QueuePart;
+  readonly part: Awaited<ReturnType<typeof openWithQueues>>["queues"];
 }
 
 /**
