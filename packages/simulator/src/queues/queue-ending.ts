@@ -100,7 +100,12 @@ export class QueueEnding {
       const status = await queues.describe(number);
       const queue = jobs.queueOf(number);
       if (queue === undefined || jobs.lastIndex !== before) return;
-      const [found, expected] = [summaryOf(status), summaryOfLedger(queue, jobs.stored.length)];
+      // A queue at a bound has not passed the jobs that were cancelled ahead of its scan.
+      const firstOffset = Math.min(queue.firstOffset, jobs.stored.length);
+      const isStopped = status.bounds.length > 0 && status.startOffset === status.doneOffset;
+      const doneOffset = isStopped ? Math.max(status.doneOffset, firstOffset) : status.doneOffset;
+      const found = summaryOf({ ...status, doneOffset });
+      const expected = summaryOfLedger(queue, jobs.stored.length);
       must(found === expected, `counts are true: queue ${number} has ${expected}, not ${found}`);
       jobs.coverage.add("counts compared");
     });
