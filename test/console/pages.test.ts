@@ -520,6 +520,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     };
     await tab.go("");
     await expect.poll(differences).toEqual([]);
+    await expect.poll(() => cells("single", "2: Leader")).toHaveLength(1);
     const [lost = ""] = await cells("single", "2: Leader");
     await cluster.killBroker(2);
     await tab.sees(/Broker [13] was elected[^]*Broker 2 stopped answering/);
