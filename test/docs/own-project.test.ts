@@ -133,7 +133,8 @@ const installsFromGit = canRun({
 const isClone = existsSync(join(repositoryRoot, ".git"));
 
 describe.skipIf(!hasRegistry || !isClone || !installsFromGit)("git's address", () => {
-  it("gives all three packages", async () => {
+  // npm installs and builds the whole repository in a clone of its own.
+  it("gives all three packages", { timeout: 1_200_000 }, async () => {
     const project = await makeProject("by-git");
     await run("npm", ["install", `git+file://${repositoryRoot}`], { cwd: project });
     expect(await printed(project)).toBe("12\n");
