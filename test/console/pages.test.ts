@@ -520,8 +520,8 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     };
     await tab.go("");
     await expect.poll(differences).toEqual([]);
-    await expect.poll(() => cells("single", "2: Leader")).toHaveLength(1);
-    const [lost = ""] = await cells("single", "2: Leader");
+    const single = await log.admin().describeTopic("single");
+    const lost = single.partitions.find(({ leader }) => leader === 2)?.partition;
     await cluster.killBroker(2);
     await tab.sees(/Broker [13] was elected[^]*Broker 2 stopped answering/);
     await tab.sees(/1 broker down\s+1 partition without a leader/);
