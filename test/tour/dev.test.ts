@@ -95,7 +95,7 @@ const runs =
     need: "data",
     isMet: data !== undefined,
     name: TOUR,
-    reason: "../shared/data is not there",
+    reason: "the test data is not there",
   });
 
 describe.skipIf(!runs)("the tour with --events", () => {
