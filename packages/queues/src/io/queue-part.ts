@@ -9,6 +9,7 @@ import {
   type RetentionPolicy,
 } from "@stratalog/partition";
 import type { Frame } from "@stratalog/raft-host";
+import { QUEUES_PART } from "../core/begun-queues.ts";
 import { isQueueCommand, readChanges } from "../core/command-codec.ts";
 import { holdOf } from "../core/hold.ts";
 import type { QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
@@ -39,7 +40,7 @@ const KEEPS_ALL: RetentionPolicy = { retentionMs: -1, retentionBytes: -1 };
  * partition that never had a queue has no state, no timer and no listener here.
  */
 export class QueuePart implements KeyedPart, PartitionQueues {
-  readonly name = "queues";
+  readonly name = QUEUES_PART;
   refusal: CodedError | undefined;
   readonly #context: PartContext;
   readonly #options: QueueOptions;
