@@ -556,6 +556,9 @@ importers:
       '@stratalog/state-machine':
         specifier: workspace:*
         version: link:../state-machine
+      '@stratalog/transactions':
+        specifier: workspace:*
+        version: link:../transactions
       re2js:
         specifier: 'catalog:'
         version: 2.10.0
@@ -595,6 +598,9 @@ importers:
       '@stratalog/services':
         specifier: workspace:*
         version: link:../services
+      '@stratalog/transactions':
+        specifier: workspace:*
+        version: link:../transactions
       grpc-health-check:
         specifier: 'catalog:'
         version: 2.1.0
@@ -647,6 +653,9 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
+      '@stratalog/transactions':
+        specifier: workspace:*
+        version: link:../transactions
 
   packages/protocol:
     dependencies:
@@ -739,6 +748,9 @@ importers:
       '@stratalog/services':
         specifier: workspace:*
         version: link:../services
+      '@stratalog/transactions':
+        specifier: workspace:*
+        version: link:../transactions
 
   packages/services:
     dependencies:
@@ -763,6 +775,9 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
+      '@stratalog/transactions':
+        specifier: workspace:*
+        version: link:../transactions
 
   packages/simulator:
     dependencies:
@@ -787,6 +802,9 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
+      '@stratalog/transactions':
+        specifier: workspace:*
+        version: link:../transactions
       raft-ts:
         specifier: workspace:*
         version: link:../raft-ts
@@ -842,6 +860,12 @@ importers:
       '@node-rs/crc32':
         specifier: 1.10.8
         version: 1.10.8
+
+  packages/transactions:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
 
   scripts:
     devDependencies:

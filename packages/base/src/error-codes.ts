@@ -84,8 +84,16 @@ export const ERROR_CODES = {
   UNKNOWN_MEMBER: no("The group does not know this member; it must join again."),
   FENCED_MEMBER_EPOCH: no("The member's epoch is stale; it must join again."),
   FENCED_INSTANCE_ID: no("Another consumer has joined the group under this one's static name."),
-  NOT_COORDINATOR: again("Another broker coordinates the group now."),
-  COORDINATOR_NOT_AVAILABLE: again("The group has no coordinator right now."),
+  NOT_COORDINATOR: again("Another broker coordinates the group or transaction now."),
+  COORDINATOR_NOT_AVAILABLE: again("The group or transaction has no coordinator right now."),
+  // Transactions
+  TRANSACTION_ABORTED: no("The transaction was aborted: none of its records or offsets count."),
+  PRODUCER_FENCED: no("A newer producer with the same transactional id has taken over."),
+  TRANSACTION_NOT_FOUND: no("The transactional id is unknown, or belongs to another producer."),
+  INVALID_TRANSACTION_STATE: no("A write is outside its transaction, or an end contradicts it."),
+  INVALID_TRANSACTION_TIMEOUT: no("The timeout is above transaction.max.timeout.ms."),
+  TRANSACTION_LIMIT: no("A transaction has too many partitions, or there are too many of them."),
+  CONCURRENT_TRANSACTIONS: again("The producer's last transaction has not ended everywhere yet."),
   // Queues
   QUEUE_NOT_FOUND: no("The queue does not exist."),
   QUEUE_ALREADY_EXISTS: no("A queue of that name exists."),

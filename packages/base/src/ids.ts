@@ -32,6 +32,9 @@ export type GroupId = Brand<string, "GroupId">;
 /** The Raft group of the controller. */
 export const CONTROLLER_GROUP: GroupNumber = 0 as GroupNumber;
 
+/** Producer ids from here on are transactional. The controller hands out the lower ones. */
+export const TRANSACTIONAL_PRODUCER_ID_MIN = 2 ** 52;
+
 const BROKER_ID_MAX = 0xffff;
 const GROUP_NUMBER_MAX = 0xffff_ffff;
 

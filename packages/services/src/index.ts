@@ -64,3 +64,4 @@ export {
   type PartitionView,
   type TopicDetails,
 } from "./topics/topic-view.ts";
+export type * from "./ports/transaction-coordinator.ts";

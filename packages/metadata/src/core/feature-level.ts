@@ -52,6 +52,8 @@ export const LEVEL = {
   heartbeatRelay: 3,
   /** Queues: their records in the metadata, and their commands and state in partitions. */
   queues: 3,
+  /** Transactions: their coordinators and rights, and their state in partitions and groups. */
+  transactions: 3,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -1,0 +1,27 @@
+/** An idle producer has no transaction. The last two phases end when every participant has ended. */
+export const TRANSACTION_PHASES = ["idle", "open", "committing", "aborting"] as const;
+
+export type TransactionPhase = (typeof TRANSACTION_PHASES)[number];
+
+export type TransactionOutcome = "committed" | "aborted";
+
+/** One instance of a transactional producer. A later instance has a higher epoch. */
+export interface TransactionWriter {
+  readonly producerId: number;
+  readonly epoch: number;
+  /** Which transaction the request belongs to. Batches and Kafka's requests do not say. */
+  readonly number?: number | undefined;
+}
+
+/** What a coordinator tells a participant about a producer. */
+export interface TransactionStatus {
+  readonly transactionalId: string;
+  readonly phase: TransactionPhase;
+  readonly epoch: number;
+  /** Counts the producer's transactions. */
+  readonly number: number;
+  /** Whether the asker takes part in the transaction. */
+  readonly isListed: boolean;
+  /** Wall clock of the coordinator when the transaction was opened. */
+  readonly openedAtMs: number;
+}

@@ -1,0 +1,220 @@
+import { type Clock, CodedError, type Deferred, deferred } from "@stratalog/base";
+import type {
+  TransactionOutcome,
+  TransactionStatus,
+  TransactionWriter,
+} from "../core/transaction-status.ts";
+
+/**
+ * Asks a producer's coordinator, whose answer a quorum confirms. Undefined: the coordinator does not
+ * know the producer. Rejects within a few seconds when there is no such answer.
+ */
+export type AskCoordinator = (producerId: number) => Promise<TransactionStatus | undefined>;
+
+/** The leader of a Raft group that takes part in transactions. */
+export interface ParticipantHost {
+  /** Throws unless it leads and has applied all that earlier leaders committed. */
+  checkReady(): void;
+  /** Resolves once a quorum has confirmed the leader. */
+  confirmLeadership(): Promise<unknown>;
+  /** The epoch of the producer's transaction that is open here, proposals included. */
+  openEpoch(producerId: number): number | undefined;
+  openProducers(): Iterable<number>;
+  /** Ends the producer's open transaction. Resolves once that is applied. */
+  end(producerId: number, outcome: TransactionOutcome): Promise<void>;
+}
+
+/** A write that waited for the coordinator. It runs synchronously, and must not throw. */
+type Proceed = (refusal?: CodedError) => void;
+
+/** What a leader knows of one producer. */
+interface Producer {
+  /** The coordinator's last answer. */
+  status: TransactionStatus | undefined;
+  isAdmitted: boolean;
+  isAsking: boolean;
+  askedAtMs: number;
+  readonly held: { readonly writer: TransactionWriter; readonly proceed: Proceed }[];
+  /** Callers of `settle` that the question in flight is too old for. */
+  nextSettled: Deferred<void> | undefined;
+}
+
+/** Interval of the questions about a transaction that nothing has ended. */
+const ASK_EVERY_MS = 10_000;
+
+/**
+ * A participant's side of transactions. It takes no orders: it asks the coordinator before it opens
+ * a transaction and before it ends one, so a late or doubled message only causes another question.
+ *
+ * The coordinator keeps a decision, and begins no next transaction, until every listed participant
+ * has answered `settle`. So its answer is about the transaction that is open here. If another leader
+ * has ended that one meanwhile, nothing that this one proposes can commit.
+ *
+ * Invariants: one question per producer at a time; an answer counts only for calls that came before
+ * its question, and only in the leadership in which it was asked.
+ */
+export class Participant {
+  readonly #host: ParticipantHost;
+  readonly #ask: AskCoordinator;
+  readonly #clock: Clock;
+  readonly #producers = new Map<number, Producer>();
+
+  constructor(host: ParticipantHost, ask: AskCoordinator, clock: Clock) {
+    this.#host = host;
+    this.#ask = ask;
+    this.#clock = clock;
+  }
+
+  /** Whether the writer may write now. Check it in the same turn as the proposal. */
+  admits(writer: TransactionWriter): boolean {
+    const producer = this.#producers.get(writer.producerId);
+    return producer?.isAdmitted === true && refusalOf(writer, producer.status) === undefined;
+  }
+
+  /** The coordinator's last answer about a producer. */
+  statusOf(producerId: number): TransactionStatus | undefined {
+    return this.#producers.get(producerId)?.status;
+  }
+
+  /**
+   * Calls `proceed` once the writer is admitted or refused; at once if it is admitted already. The
+   * writes of a producer keep their order.
+   */
+  enter(writer: TransactionWriter, proceed: Proceed): void {
+    const known = this.#producers.get(writer.producerId);
+    if (known?.held.length === 0 && this.admits(writer)) {
+      proceed();
+      return;
+    }
+    const producer = this.#track(writer.producerId);
+    producer.held.push({ writer, proceed });
+    void this.#askWhileNeeded(writer.producerId, producer);
+  }
+
+  /** Asks now. Resolves once nothing of a decided transaction is open here, or can be opened. */
+  settle(producerId: number): Promise<void> {
+    const producer = this.#track(producerId);
+    const { promise } = (producer.nextSettled ??= deferred());
+    void this.#askWhileNeeded(producerId, producer);
+    return promise;
+  }
+
+  /** Asks about what has been open for a while, so that nothing hangs. For the leader, every second. */
+  maintain(): void {
+    for (const producerId of this.#host.openProducers()) this.#track(producerId);
+    const dueMs = this.#clock.monotonicMs() - ASK_EVERY_MS;
+    for (const [producerId, producer] of this.#producers) {
+      if (producer.askedAtMs <= dueMs) void this.#askWhileNeeded(producerId, producer);
+    }
+  }
+
+  /** Leadership ended: waiting calls fail with `error`, and answers in flight are dropped. */
+  reset(error: CodedError): void {
+    const producers = [...this.#producers.values()];
+    this.#producers.clear();
+    for (const producer of producers) {
+      refuseHeld(producer, error);
+      producer.nextSettled?.reject(error);
+      producer.nextSettled = undefined;
+    }
+  }
+
+  #track(producerId: number): Producer {
+    const producer = this.#producers.get(producerId) ?? {
+      status: undefined,
+      isAdmitted: false,
+      isAsking: false,
+      askedAtMs: -Infinity,
+      held: [],
+      nextSettled: undefined,
+    };
+    this.#producers.set(producerId, producer);
+    return producer;
+  }
+
+  async #askWhileNeeded(producerId: number, producer: Producer): Promise<void> {
+    if (producer.isAsking) return;
+    producer.isAsking = true;
+    do {
+      const settled = producer.nextSettled;
+      producer.nextSettled = undefined;
+      try {
+        await this.#askOnce(producerId, producer, settled !== undefined);
+        settled?.resolve();
+      } catch (error) {
+        const failure = CodedError.from(error);
+        refuseHeld(producer, failure);
+        settled?.reject(failure);
+      }
+    } while (producer.held.length > 0 || producer.nextSettled !== undefined);
+    producer.isAsking = false;
+    const isNeeded = producer.isAdmitted || this.#host.openEpoch(producerId) !== undefined;
+    if (!isNeeded && this.#producers.get(producerId) === producer) {
+      this.#producers.delete(producerId);
+    }
+  }
+
+  async #askOnce(producerId: number, producer: Producer, isSettling: boolean): Promise<void> {
+    const host = this.#host;
+    host.checkReady();
+    const coveredCount = producer.held.length;
+    producer.askedAtMs = this.#clock.monotonicMs();
+    const status = await this.#ask(producerId);
+    this.#checkSameLeadership(producerId, producer);
+    producer.status = status;
+    const listed = status?.isListed === true ? status : undefined;
+    const openEpoch = host.openEpoch(producerId);
+    const phase = openEpoch === listed?.epoch ? listed?.phase : undefined;
+    const mustEnd = openEpoch !== undefined && phase !== "open";
+    if (mustEnd || listed?.phase !== "open") producer.isAdmitted = false;
+    if (mustEnd) await host.end(producerId, phase === "committing" ? "committed" : "aborted");
+    // With nothing to store, only a quorum shows that no successor has opened the transaction.
+    else if (isSettling) await host.confirmLeadership();
+    this.#checkSameLeadership(producerId, producer);
+    producer.isAdmitted = listed?.phase === "open";
+    this.#release(producer, coveredCount);
+  }
+
+  /** Lets held writes pass in order. A refusal holds only for those that came before the question. */
+  #release(producer: Producer, coveredCount: number): void {
+    const refusals = producer.held.map(({ writer }) => refusalOf(writer, producer.status));
+    const firstToAsk = refusals.findIndex((one, at) => at >= coveredCount && one !== undefined);
+    const released = producer.held.splice(0, firstToAsk === -1 ? refusals.length : firstToAsk);
+    for (const [at, { proceed }] of released.entries()) proceed(refusals[at]);
+  }
+
+  #checkSameLeadership(producerId: number, producer: Producer): void {
+    if (this.#producers.get(producerId) === producer) return;
+    throw new CodedError("NOT_LEADER", "leadership ended while the coordinator was asked");
+  }
+}
+
+function refuseHeld(producer: Producer, error: CodedError): void {
+  for (const { proceed } of producer.held.splice(0)) proceed(error);
+}
+
+function refusalOf(
+  { producerId, epoch, number }: TransactionWriter,
+  status: TransactionStatus | undefined,
+): CodedError | undefined {
+  if (status !== undefined && epoch < status.epoch) {
+    return new CodedError(
+      "INVALID_PRODUCER_EPOCH",
+      `producer ${producerId} sent epoch ${epoch}; its transaction was aborted, or ` +
+        `a newer instance has taken over with epoch ${status.epoch}`,
+      { details: { producerId, producerEpoch: status.epoch } },
+    );
+  }
+  const isOwn = status?.epoch === epoch && (number ?? status.number) === status.number;
+  if (isOwn && status.phase === "open" && status.isListed) return undefined;
+  return outsideTransaction(producerId);
+}
+
+/** The refusal of a write whose producer has no open transaction that lists the participant. */
+export function outsideTransaction(producerId: number): CodedError {
+  return new CodedError(
+    "INVALID_TRANSACTION_STATE",
+    `producer ${producerId} has no open transaction to which this partition or group was added`,
+    { details: { producerId } },
+  );
+}
