@@ -32,6 +32,9 @@ export interface PartitionLimits {
   readonly producersMax: number;
   /** A producer that has sent nothing for this time is forgotten. */
   readonly producerExpiryMs: number;
+  /** Open transactions, and aborted ones among the stored records, at which no further one opens. */
+  readonly openTransactionsMax: number;
+  readonly abortedTransactionsMax: number;
   /** Fetches that may wait for new records at one time. */
   readonly fetchWaitersMax: number;
   /** Maximum size of one read's result, except that it always contains one batch. */
@@ -47,6 +50,9 @@ export const PARTITION_LIMITS: PartitionLimits = {
   stalledAfterMs: 3_000,
   producersMax: 10_000,
   producerExpiryMs: 24 * 60 * 60 * 1000,
+  openTransactionsMax: 10_000,
+  // At 32 bytes each they fill half of the largest snapshot that Raft carries.
+  abortedTransactionsMax: 1_000_000,
   fetchWaitersMax: 10_000,
   readBytesMax: 16 * 1024 * 1024,
   confirmTimeoutMs: 5_000,

@@ -18,6 +18,7 @@ export {
   baseOffsetOf,
   baseSequenceOf,
   baseTimestampOf,
+  belongsToTransaction,
   compressionTypeOf,
   crcOf,
   endOffsetOf,

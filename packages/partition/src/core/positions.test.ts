@@ -4,7 +4,7 @@ import { decodePartitionCommand, encodePartitionCommand } from "./partition-comm
 
 describe("the position of a fetch", () => {
   it("is right at each boundary", () => {
-    const bounds = { logStartOffset: 10, highWatermark: 20, logEndOffset: 25 };
+    const bounds = { logStartOffset: 10, readEndOffset: 20, logEndOffset: 25 };
     const at = (offset: number): string => fetchPosition(offset, bounds);
     expect([9, 10, 19, 20, 24, 25, 26].map(at)).toEqual([
       "below-start",

@@ -24,19 +24,21 @@ export interface ProducerEntry {
  * leadership drops the upper layer, so nothing committed is rolled back.
  *
  * Invariants: a producer's proposed batches follow its committed ones. The committed layer has at
- * most `producersMax` producers.
+ * most `producersMax` producers besides the pinned ones, which are neither evicted nor expired.
  */
 export class ProducerTable {
   readonly #producersMax: number;
+  readonly #pinned: ReadonlyMap<number, unknown>;
   /** In the order of last use: the first producer is the next to be evicted. */
   readonly #committed = new Map<number, ProducerEntry>();
   readonly #proposed = new Map<number, ProposedBatches>();
   /** For each producer without a history, its earliest refused batch. In the order of eviction. */
   readonly #refused = new Map<number, BatchIdentity>();
 
-  constructor(producersMax: number) {
+  constructor(producersMax: number, pinned: ReadonlyMap<number, unknown> = new Map()) {
     assert(producersMax > 0, () => `producersMax ${producersMax}`);
     this.#producersMax = producersMax;
+    this.#pinned = pinned;
   }
 
   get size(): number {
@@ -107,7 +109,14 @@ export class ProducerTable {
     this.#committed.set(producerId, { history, seenWallMs });
     this.#forgetProposed(producerId, epoch, baseOffset);
     this.#refused.delete(producerId);
-    if (this.#committed.size > this.#producersMax) forgetOldest(this.#committed);
+    if (this.#committed.size > this.#producersMax) this.#evict();
+  }
+
+  #evict(): void {
+    for (const producerId of this.#committed.keys()) {
+      if (this.#committed.size <= this.#producersMax + this.#pinned.size) return;
+      if (!this.#pinned.has(producerId)) this.#committed.delete(producerId);
+    }
   }
 
   /** Leadership ended: the log will show which of the proposed batches are stored. */
@@ -119,7 +128,7 @@ export class ProducerTable {
   expire(notSeenSinceWallMs: number): number {
     let count = 0;
     for (const [producerId, entry] of this.#committed) {
-      if (entry.seenWallMs >= notSeenSinceWallMs) continue;
+      if (entry.seenWallMs >= notSeenSinceWallMs || this.#pinned.has(producerId)) continue;
       this.#committed.delete(producerId);
       count++;
     }

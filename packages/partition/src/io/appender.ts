@@ -2,6 +2,7 @@ import { type Clock, CodedError, type ErrorCode } from "@stratalog/base";
 import {
   BATCH_HEADER_BYTES,
   COMPRESSIONS,
+  isTransactional,
   patchBaseOffset,
   patchLeaderEpoch,
   patchLogAppendTime,
@@ -12,13 +13,14 @@ import {
 import type { BatchHeader, Compression } from "@stratalog/record-batch";
 import { AppendQueue, type AppendWaiter, type PendingAppend } from "../core/append-queue.ts";
 import { identityOf } from "../core/batch-identity.ts";
-import type { BatchIdentity } from "../core/producer-history.ts";
+import type { BatchIdentity, ProducerBatch } from "../core/producer-history.ts";
 import type { ProducerTable } from "../core/producer-table.ts";
 import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
 import type { ProduceRequest, ProduceResult } from "../ports/partition-service.ts";
 import { DelayedAppends } from "./delayed-appends.ts";
 import type { Deadlines } from "./deadlines.ts";
-import { checkLeader, notLeader, outcomeUnknown } from "./partition-errors.ts";
+import { checkReadyLeader, notLeader, outcomeUnknown } from "./partition-errors.ts";
+import type { Transactions } from "./parts/transactions.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
 
 /**
@@ -52,6 +54,7 @@ interface Reply {
 export class Appender {
   readonly #state: ReplicaProgress;
   readonly #producers: ProducerTable;
+  readonly #transactions: Transactions;
   readonly #deadlines: Deadlines;
   readonly #clock: Clock;
   readonly #limits: PartitionLimits;
@@ -65,6 +68,7 @@ export class Appender {
   constructor(options: {
     readonly state: ReplicaProgress;
     readonly producers: ProducerTable;
+    readonly transactions: Transactions;
     readonly deadlines: Deadlines;
     readonly clock: Clock;
     readonly limits: PartitionLimits;
@@ -78,6 +82,7 @@ export class Appender {
     this.#compressions = options.compressions ?? (() => COMPRESSIONS);
     this.#recordsMax = options.recordsMax ?? (() => STORED_RECORDS_MAX);
     this.#producers = options.producers;
+    this.#transactions = options.transactions;
     this.#deadlines = options.deadlines;
     this.#clock = options.clock;
     this.#limits = options.limits;
@@ -143,16 +148,9 @@ export class Appender {
   }
 
   #produce(request: ProduceRequest, reply: Reply): void {
-    checkLeader(this.#state, request.leaderEpoch);
-    if (!this.#state.replication.isLeaderReady) {
-      // Until its own first entry is committed, a new leader cannot know which batches its
-      // predecessor stored.
-      throw new CodedError(
-        "LEADER_NOT_AVAILABLE",
-        `${this.#state.name} is being taken over; retry`,
-      );
-    }
+    checkReadyLeader(this.#state, request.leaderEpoch);
     const header = this.#validate(request.batch);
+    if (header.isTransactional) this.#transactions.checkAdmitted(header, request.refusal);
     const identity = identityOf(header);
     if (identity !== undefined) {
       if (request.acks !== "all") {
@@ -219,6 +217,7 @@ export class Appender {
       case "next":
         return false;
       case "duplicate": {
+        if (isTransactional(request.batch, 0)) this.#checkSameTransaction(identity, verdict.batch);
         const pending = this.#queue.find(verdict.batch.baseOffset);
         if (pending === undefined || pending.isAcknowledged) {
           reply.resolve(this.#result(verdict.batch, this.#state.replication.term, true));
@@ -241,6 +240,17 @@ export class Appender {
           { details: { producerId, sequence: firstSequence, expected: verdict.expectedSequence } },
         );
     }
+  }
+
+  /** A producer that uses a sequence again after an abort must not hear that its batch is stored. */
+  #checkSameTransaction({ producerId, firstSequence }: BatchIdentity, stored: ProducerBatch): void {
+    const { transactions, name } = this.#state;
+    if (stored.baseOffset >= (transactions.find(producerId)?.firstOffset ?? Infinity)) return;
+    throw new CodedError(
+      "OUT_OF_ORDER_SEQUENCE",
+      `producer ${producerId} sent sequence ${firstSequence} to ${name} in an earlier transaction`,
+      { details: { producerId, sequence: firstSequence } },
+    );
   }
 
   #checkExpectedOffset(expectedOffset: number | undefined): void {
@@ -307,6 +317,10 @@ export class Appender {
     const { index, term, baseOffset } = answer;
     const identity = identityOf(header, logAppendTimeMs);
     if (identity !== undefined) this.#producers.propose(identity, baseOffset);
+    if (header.isTransactional) {
+      const { producerId, producerEpoch: epoch } = header;
+      this.#state.transactions.propose({ producerId, epoch, firstOffset: baseOffset });
+    }
     const pending: PendingAppend = {
       index,
       term,

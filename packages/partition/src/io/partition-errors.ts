@@ -60,3 +60,10 @@ export function checkLeader(state: ReplicaProgress, clientEpoch: number | undefi
   }
   throw new CodedError("UNKNOWN_LEADER_EPOCH", `${message}: a newer leader exists`, { details });
 }
+
+/** Until its own first entry is committed, a new leader cannot know what its predecessor stored. */
+export function checkReadyLeader(state: ReplicaProgress, clientEpoch: number | undefined): void {
+  checkLeader(state, clientEpoch);
+  if (state.replication.isLeaderReady) return;
+  throw new CodedError("LEADER_NOT_AVAILABLE", `${state.name} is being taken over; retry`);
+}

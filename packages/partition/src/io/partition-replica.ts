@@ -6,6 +6,8 @@ import type {
   InstalledSnapshot,
   Replication,
 } from "@stratalog/raft-host";
+import { BATCH_HEADER_BYTES, belongsToTransaction } from "@stratalog/record-batch";
+import type { AbortedRange } from "../core/aborted-ranges.ts";
 import {
   type PartitionSnapshot,
   reachesLog,
@@ -24,12 +26,14 @@ import type {
   PartitionService,
   ProduceRequest,
   ProduceResult,
+  ProducerStatus,
   PartitionReadRequest,
   RecordDeletion,
 } from "../ports/partition-service.ts";
 import { Appender } from "./appender.ts";
 import { PartSet } from "./parts/part-set.ts";
 import { PartStore } from "./parts/part-store.ts";
+import { checkLeader } from "./partition-errors.ts";
 import { Reader } from "./reader.ts";
 import type { PartitionReplicaOptions } from "./replica-options.ts";
 import { ReplicaProgress } from "./replica-progress.ts";
@@ -56,7 +60,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
     store: PartStore | undefined,
     snapshot: PartitionSnapshot | undefined,
   ) {
-    const { log, clock, deadlines, logger, parts: keyed = [] } = options;
+    const { log, clock, deadlines, logger, askCoordinator, parts: keyed = [] } = options;
     this.#compaction = options.compaction;
     this.#state = new ReplicaProgress({
       topic: options.topic,
@@ -67,25 +71,27 @@ export class PartitionReplica implements PartitionService, GroupListener {
     });
     const limits = { ...PARTITION_LIMITS, ...options.limits };
     const shared = { clock, deadlines, limits, logger, state: this.#state };
-    this.#parts = new PartSet(shared, { keyed, store, snapshot });
+    this.#parts = new PartSet(shared, { keyed, askCoordinator, store, snapshot });
     const { config, pressure, compressions, recordsMax } = options;
     const producers = this.#parts.producers.table;
+    const { transactions } = this.#parts;
     this.#appender = new Appender({
       config,
       pressure,
       compressions,
       recordsMax,
       producers,
+      transactions,
       ...shared,
     });
-    this.#reader = new Reader(shared);
+    this.#reader = new Reader({ transactions, ...shared });
   }
 
   /** Loads the newest snapshot. The Raft group then replays the entries after it. */
   static async open(options: PartitionReplicaOptions): Promise<PartitionReplica> {
-    const { log, snapshots, parts = [] } = options;
+    const { log, snapshots } = options;
     const store = snapshots && new PartStore(snapshots);
-    const snapshot = await store?.load({ hasKeyedParts: parts.length > 0 });
+    const snapshot = await store?.load();
     if (snapshot === undefined || reachesLog(snapshot, log)) {
       return new PartitionReplica(options, store, snapshot);
     }
@@ -123,6 +129,10 @@ export class PartitionReplica implements PartitionService, GroupListener {
     return this.#state.highWatermark;
   }
 
+  get stableOffset(): number {
+    return this.#state.stableOffset;
+  }
+
   get logStartOffset(): number {
     return this.#state.log.logStartOffset;
   }
@@ -136,8 +146,21 @@ export class PartitionReplica implements PartitionService, GroupListener {
   }
 
   produce(request: ProduceRequest): Promise<ProduceResult> {
-    const refusal = request.refusal ?? this.#parts.refusal;
-    return this.#appender.produce(refusal === undefined ? request : { ...request, refusal });
+    const { batch } = request;
+    if (batch.length < BATCH_HEADER_BYTES || !belongsToTransaction(batch, 0)) {
+      return this.#append(request);
+    }
+    return new Promise((resolve) => {
+      this.#parts.transactions.hold(request, (refusal) => resolve(this.#append(request, refusal)));
+    });
+  }
+
+  /**
+   * Asks a producer's coordinator, and ends its transaction here if that is decided. Rejects unless
+   * this replica leads.
+   */
+  settle(producerId: number): Promise<void> {
+    return this.#parts.transactions.settle(producerId);
   }
 
   fetch(request: FetchRequest): Promise<FetchResult> {
@@ -192,8 +215,9 @@ export class PartitionReplica implements PartitionService, GroupListener {
     if (!this.#state.isClosed) this.#parts.logStart.forgetBelow(offset);
   }
 
-  /** On the leader, proposes to delete expired records. Call it every second. */
+  /** Looks after transactions and, on the leader, expired records. Call it every second. */
   maintain(): void {
+    this.#parts.transactions.maintain();
     const { config } = this.#appender;
     if (!this.isLeader || (config.retentionMs < 0 && config.retentionBytes < 0)) return;
     this.#parts.logStart.expire(config);
@@ -208,11 +232,35 @@ export class PartitionReplica implements PartitionService, GroupListener {
       logEndOffset: this.logEndOffset,
       sizeBytes: this.#state.log.sizeBytes,
       producerCount: this.#parts.producers.table.size,
+      stableOffset: this.stableOffset,
+      openTransactionCount: this.#state.transactions.open.size,
+      abortedTransactionCount: this.#state.transactions.aborted.count,
       pendingAppendCount: this.#appender.pendingCount,
       pendingAppendBytes: this.#appender.pendingBytes,
       fetchWaiterCount: this.#reader.waiterCount,
       compaction: this.#compaction?.(),
     };
+  }
+
+  describeProducers(): readonly ProducerStatus[] {
+    checkLeader(this.#state, undefined);
+    return [...this.#parts.producers.table.entries()].map(([producerId, entry]) => ({
+      producerId,
+      epoch: entry.history.epoch,
+      lastSequence: entry.history.batches.at(-1)?.lastSequence ?? -1,
+      seenWallMs: entry.seenWallMs,
+      openOffset: this.#state.transactions.open.get(producerId)?.firstOffset,
+    }));
+  }
+
+  /** The aborted transactions that may still have batches in some replica's log. */
+  abortedRanges(): readonly AbortedRange[] {
+    return this.#state.transactions.aborted.all();
+  }
+
+  /** Stores the parts durably, so that no restart needs an applied frame. False if that failed. */
+  saveSnapshot(): Promise<boolean> {
+    return this.#parts.save({ isSynced: true });
   }
 
   /** The batches from which another replica must be able to rebuild the producers' sequences. */
@@ -221,6 +269,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
   }
 
   onCommitted(frames: readonly Frame[]): void {
+    const { oldest } = this.#state.transactions;
     let isMoreVisible = false;
     for (const frame of frames) {
       if (frame.kind === "data" && frame.index > this.#state.appliedIndex) {
@@ -231,8 +280,10 @@ export class PartitionReplica implements PartitionService, GroupListener {
       isMoreVisible ||= isVisible;
       if (frame.kind === "data") this.#appender.onCommitted(frame.index, frame.term);
     }
-    this.#reader.onApplied();
-    if (isMoreVisible) this.#notifyAvailable();
+    const hasOldestEnded = oldest !== undefined && oldest !== this.#state.transactions.oldest;
+    if (hasOldestEnded) this.#reader.wakeAll();
+    else this.#reader.onApplied();
+    if (isMoreVisible || hasOldestEnded) this.#notifyAvailable();
     this.#parts.saveIfDue();
   }
 
@@ -286,6 +337,11 @@ export class PartitionReplica implements PartitionService, GroupListener {
     this.#availableCallbacks.clear();
     if (reason === "deleted") await this.#parts.remove();
     else await this.#parts.save();
+  }
+
+  #append(request: ProduceRequest, first?: CodedError): Promise<ProduceResult> {
+    const refusal = first ?? request.refusal ?? this.#parts.refusal;
+    return this.#appender.produce(refusal === undefined ? request : { ...request, refusal });
   }
 
   #loseLeadership(): void {

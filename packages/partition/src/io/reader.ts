@@ -1,5 +1,6 @@
 import type { BatchRead } from "@stratalog/log-store";
 import { type Clock, CodedError } from "@stratalog/base";
+import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
 import { fetchPosition } from "../core/fetch-position.ts";
 import type { PartitionLimits } from "../partition-config.ts";
 import type {
@@ -15,16 +16,18 @@ import type {
 import type { Deadlines } from "./deadlines.ts";
 import { FetchWaiters } from "./fetch-waiters.ts";
 import { checkLeader, offsetOutOfRange } from "./partition-errors.ts";
+import type { Transactions } from "./parts/transactions.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
 
 const NO_BATCHES: readonly Uint8Array[] = [];
 
 /**
  * The read path of a leader: fetches, waits and offset lookups. Readers never see records at or
- * above the high watermark.
+ * above the high watermark, and by default none of an open or aborted transaction.
  */
 export class Reader {
   readonly #state: ReplicaProgress;
+  readonly #transactions: Transactions;
   readonly #clock: Clock;
   readonly #deadlines: Deadlines;
   readonly #limits: PartitionLimits;
@@ -33,11 +36,13 @@ export class Reader {
 
   constructor(options: {
     readonly state: ReplicaProgress;
+    readonly transactions: Transactions;
     readonly clock: Clock;
     readonly deadlines: Deadlines;
     readonly limits: PartitionLimits;
   }) {
     this.#state = options.state;
+    this.#transactions = options.transactions;
     this.#clock = options.clock;
     this.#deadlines = options.deadlines;
     this.#limits = options.limits;
@@ -50,17 +55,27 @@ export class Reader {
 
   /** One object for all reads until a bound moves. */
   get bounds(): PartitionBounds {
-    const { log, highWatermark, replication } = this.#state;
+    const { log, highWatermark, stableOffset, replication } = this.#state;
+    const { oldestOpen } = this.#transactions;
     const { logStartOffset, tombstonesRemovedBelow } = log;
     const leaderEpoch = replication.term;
     const last = this.#bounds;
     const isCurrent =
       last?.highWatermark === highWatermark &&
+      last.stableOffset === stableOffset &&
+      last.oldestOpen === oldestOpen &&
       last.logStartOffset === logStartOffset &&
       last.leaderEpoch === leaderEpoch &&
       last.tombstonesRemovedBelow === tombstonesRemovedBelow;
     if (isCurrent) return last;
-    this.#bounds = { highWatermark, logStartOffset, leaderEpoch, tombstonesRemovedBelow };
+    this.#bounds = {
+      highWatermark,
+      stableOffset,
+      oldestOpen,
+      logStartOffset,
+      leaderEpoch,
+      tombstonesRemovedBelow,
+    };
     return this.#bounds;
   }
 
@@ -73,13 +88,15 @@ export class Reader {
       const waitMs = deadlineMs - this.#clock.monotonicMs();
       // A read that left something hit a size limit, so waiting would not help.
       if (result.bytes >= request.minBytes || result.hasMore || waitMs <= 0) return result;
+      // A reader that has passed aborted records has no lag, and should know at once.
+      if (result.abortedCount > 0) return result;
       const missingBytes = Math.max(1, request.minBytes - result.bytes);
       const targetBytes = committedBytes + missingBytes;
       const { signal } = request;
-      // A commit or a loss of leadership during the read has woken no waiter, so both are checked
-      // here.
+      // What happened during the read has woken no waiter, so it is checked here.
       checkLeader(this.#state, request.leaderEpoch);
       if (this.#state.committedBytes >= targetBytes) continue;
+      if (this.#state.stableOffset > result.bounds.stableOffset) continue;
       const reason = await this.#waiters.wait({ targetBytes, waitMs, signal });
       if (reason === "deadline") return this.read(request);
     }
@@ -90,11 +107,12 @@ export class Reader {
    */
   read(request: PartitionReadRequest): FetchResult | Promise<FetchResult> {
     checkLeader(this.#state, request.leaderEpoch);
-    const { log, highWatermark } = this.#state;
+    const { log, transactions } = this.#state;
     const { offset } = request;
+    const endOffset = readEnd(request, this.#state);
     const position = fetchPosition(offset, {
       logStartOffset: log.logStartOffset,
-      highWatermark,
+      readEndOffset: endOffset,
       logEndOffset: log.nextOffset,
     });
     switch (position) {
@@ -106,9 +124,15 @@ export class Reader {
         return this.#result(request, { batches: NO_BATCHES, bytes: 0, nextOffset: offset });
       case "readable": {
         const maxBytes = Math.min(request.maxBytes, this.#limits.readBytesMax);
-        const read = log.readBatches({ fromOffset: offset, endOffset: highWatermark, maxBytes });
-        if (read instanceof Promise) return read.then((late) => this.#finish(request, late));
-        return this.#finish(request, read);
+        const read = log.readBatches({ fromOffset: offset, endOffset, maxBytes });
+        if (!(read instanceof Promise)) return this.#finish(request, read);
+        const { forgottenBelow } = transactions.aborted;
+        return read.then((late) =>
+          // The files that were read may have aborted batches whose ranges are forgotten by now.
+          transactions.aborted.forgottenBelow > Math.max(forgottenBelow, offset)
+            ? this.read(request)
+            : this.#finish(request, late),
+        );
       }
     }
   }
@@ -125,6 +149,7 @@ export class Reader {
     if (target === "earliest") return this.#listed({ offset: log.logStartOffset });
     const endOffset = await this.#confirmedEnd();
     if (target === "latest") return this.#listed({ offset: endOffset });
+    if (target === "stable") return this.#listed({ offset: this.#state.stableOffset });
     const found =
       target === "newest"
         ? await log.findNewest(endOffset)
@@ -138,9 +163,10 @@ export class Reader {
   }
 
   #listed(found: Pick<ListedOffset, "offset" | "timestampMs">): ListedOffset {
-    const { log, replication } = this.#state;
+    const { log, replication, stableOffset } = this.#state;
     return {
       ...found,
+      stableOffset,
       leaderEpoch: replication.term,
       recordEpoch: log.epochOf(found.offset),
       agreedCleanOffset: log.agreedCleanOffset,
@@ -152,7 +178,7 @@ export class Reader {
     if (this.#waiters.count > 0) this.#waiters.wakeThrough(this.#state.committedBytes);
   }
 
-  /** Leadership ended, or the replica is closing: all waiting calls check again and fail. */
+  /** A transaction or the leadership has ended: all waiting calls check again. */
   wakeAll(): void {
     this.#waiters.wakeAll();
   }
@@ -198,7 +224,17 @@ export class Reader {
 
   #finish(request: PartitionReadRequest, read: BatchRead): FetchResult {
     if (read.kind === "below-log-start") throw offsetOutOfRange(this.#state, request.offset);
-    return this.#result(request, read);
+    const { transactions } = this.#state;
+    const result = this.#result(request, read);
+    if (transactions.aborted.count === 0 || request.isUncommitted === true) return result;
+    let { bytes, abortedCount } = result;
+    const batches = result.batches.filter((batch) => {
+      if (!transactions.isAborted(batch)) return true;
+      bytes -= batch.length;
+      abortedCount += endOffsetOf(batch, 0) - Math.max(baseOffsetOf(batch, 0), request.offset);
+      return false;
+    });
+    return { ...result, batches, bytes, abortedCount };
   }
 
   #result(
@@ -216,9 +252,17 @@ export class Reader {
       batches: read.batches,
       bytes: read.bytes,
       nextOffset,
-      hasMore: nextOffset < bounds.highWatermark,
+      abortedCount: 0,
+      hasMore: nextOffset < readEnd(request, bounds),
       bounds,
       ...(read.release !== undefined && { release: read.release }),
     };
   }
+}
+
+function readEnd(
+  { isUncommitted }: PartitionReadRequest,
+  ends: Pick<PartitionBounds, "highWatermark" | "stableOffset">,
+): number {
+  return isUncommitted === true ? ends.highWatermark : ends.stableOffset;
 }

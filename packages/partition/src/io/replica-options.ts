@@ -1,6 +1,7 @@
 import type { Clock, Logger } from "@stratalog/base";
 import type { CompactionStatus } from "@stratalog/log-store";
 import type { Compression } from "@stratalog/record-batch";
+import type { AskCoordinator } from "@stratalog/transactions";
 import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
 import type { ReplicaLog } from "../ports/replica-log.ts";
 import type { StoragePressure } from "./appender.ts";
@@ -18,8 +19,10 @@ export interface PartitionReplicaOptions {
   readonly logger: Logger;
   readonly config: PartitionConfig;
   readonly limits?: Partial<PartitionLimits>;
-  /** The parts besides producers and log start. Every replica of a partition needs the same. */
+  /** The parts besides the built-in ones. Every replica of a partition needs the same. */
   readonly parts?: readonly PartFactory[];
+  /** Asks about a producer in the name of this partition. Without it transactions are refused. */
+  readonly askCoordinator?: AskCoordinator | undefined;
   /** Stores snapshots of the parts. Without it a restart replays the whole log. */
   readonly snapshots?: SnapshotPlace;
   /**

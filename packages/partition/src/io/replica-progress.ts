@@ -1,5 +1,6 @@
 import { assert, present } from "@stratalog/base";
 import type { Replication } from "@stratalog/raft-host";
+import { TransactionTable } from "../core/transaction-table.ts";
 import type { ReplicaLog } from "../ports/replica-log.ts";
 
 /**
@@ -12,6 +13,7 @@ export class ReplicaProgress {
   readonly topic: string;
   readonly partition: number;
   readonly log: ReplicaLog;
+  readonly transactions = new TransactionTable();
   #replication: Replication | undefined;
   #highWatermark: number;
   #appliedIndex: number;
@@ -67,6 +69,14 @@ export class ReplicaProgress {
   /** End offset of the records that are known to be committed. */
   get highWatermark(): number {
     return this.#highWatermark;
+  }
+
+  /** End offset of the records whose transactions have ended. */
+  get stableOffset(): number {
+    const { oldest } = this.transactions;
+    if (oldest === undefined) return this.#highWatermark;
+    // A state that another replica handed over may be ahead of the log.
+    return Math.min(oldest.firstOffset, this.#highWatermark);
   }
 
   /**

@@ -11,6 +11,8 @@ export interface PartitionService {
   /** Raft term of this replica. Clients see it as the leader epoch. */
   readonly leaderEpoch: number;
   readonly highWatermark: number;
+  /** First offset of the oldest open transaction; without one, the high watermark. */
+  readonly stableOffset: number;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   /** What a read would report now. */
@@ -25,15 +27,15 @@ export interface PartitionService {
   read(request: PartitionReadRequest): FetchResult | Promise<FetchResult>;
   /**
    * Calls back, at most once per turn of the event loop, whenever `read` may return something else:
-   * the high watermark moved, leadership ended, or the replica closed. Returns a function that
-   * unsubscribes.
+   * the high watermark or the stable offset moved, leadership ended, or the replica closed. Returns
+   * a function that unsubscribes.
    */
   onAvailable(callback: () => void): () => void;
   /**
    * Looks up an offset. "earliest" is the log start. "latest" is the high watermark, once a quorum
-   * has confirmed this leader. A timestamp finds the first record at or after it, and "newest" the
-   * record with the largest timestamp. When no record matches, the result is that of "latest".
-   * `leaderEpoch` is the epoch that the client takes to be current.
+   * has confirmed this leader, and "stable" the stable offset likewise. A timestamp finds the first
+   * record at or after it, and "newest" the record with the largest timestamp. When no record
+   * matches, the result is that of "latest". `leaderEpoch` is the epoch that the client takes to be current.
    */
   listOffset(target: OffsetTarget, leaderEpoch?: number): Promise<ListedOffset>;
   /** Deletes records on all replicas. Resolves with the first offset that is left. */
@@ -44,6 +46,8 @@ export interface PartitionService {
    */
   endOfEpoch(query: EpochQuery): EpochEnd | undefined;
   describe(): PartitionStatus;
+  /** The producers that the partition remembers. Fails like `fetch`. */
+  describeProducers(): readonly ProducerStatus[];
 }
 
 export interface ProduceRequest {
@@ -83,6 +87,11 @@ export interface PartitionReadRequest {
   readonly offset: number;
   readonly maxBytes: number;
   readonly leaderEpoch?: number;
+  /**
+   * Reads up to the high watermark, open and aborted transactions included. By default a read ends
+   * at the stable offset, and leaves aborted batches out.
+   */
+  readonly isUncommitted?: boolean | undefined;
 }
 
 export interface FetchRequest extends PartitionReadRequest {
@@ -94,10 +103,21 @@ export interface FetchRequest extends PartitionReadRequest {
 /** Where a partition begins and ends for its readers. */
 export interface PartitionBounds {
   readonly highWatermark: number;
+  readonly stableOffset: number;
+  /** The transaction that holds the stable offset below the high watermark. */
+  readonly oldestOpen?: OpenTransaction | undefined;
   readonly logStartOffset: number;
   readonly leaderEpoch: number;
   /** Offset after the last tombstone that compaction has removed. */
   readonly tombstonesRemovedBelow?: number | undefined;
+}
+
+/** A transaction that is open in a partition. */
+export interface OpenTransaction {
+  readonly producerId: number;
+  /** These two are known once the leader has asked the coordinator. */
+  readonly transactionalId?: string | undefined;
+  readonly openedAtMs?: number | undefined;
 }
 
 export interface FetchResult {
@@ -106,6 +126,8 @@ export interface FetchResult {
   readonly bytes: number;
   /** Offset after the last batch. Without one: the requested offset, or the end of its hole. */
   readonly nextOffset: number;
+  /** Offsets from the requested one to `nextOffset` that were left out because they are aborted. */
+  readonly abortedCount: number;
   /** Whether a read at `nextOffset` would get further without waiting. */
   readonly hasMore: boolean;
   /** As of the end of the read. */
@@ -117,11 +139,17 @@ export interface FetchResult {
   readonly release?: () => void;
 }
 
-export type OffsetTarget = "earliest" | "latest" | "newest" | { readonly timestampMs: number };
+export type OffsetTarget =
+  | "earliest"
+  | "latest"
+  | "stable"
+  | "newest"
+  | { readonly timestampMs: number };
 
 export interface ListedOffset {
   readonly offset: number;
   readonly timestampMs?: number;
+  readonly stableOffset: number;
   /** The partition's current leader epoch. */
   readonly leaderEpoch: number;
   /** The leader epoch of the record at `offset`; at the log's end, that of the last entry. */
@@ -149,6 +177,16 @@ export interface EpochEnd {
   readonly endOffset: number;
 }
 
+/** A producer's last batch in a partition. */
+export interface ProducerStatus {
+  readonly producerId: number;
+  readonly epoch: number;
+  readonly lastSequence: number;
+  readonly seenWallMs: number;
+  /** First offset of its open transaction. */
+  readonly openOffset: number | undefined;
+}
+
 export interface PartitionStatus {
   readonly isLeader: boolean;
   readonly leaderEpoch: number;
@@ -157,6 +195,10 @@ export interface PartitionStatus {
   readonly logEndOffset: number;
   readonly sizeBytes: number;
   readonly producerCount: number;
+  readonly stableOffset: number;
+  readonly openTransactionCount: number;
+  /** Aborted transactions that the replica has in memory. */
+  readonly abortedTransactionCount: number;
   readonly pendingAppendCount: number;
   readonly pendingAppendBytes: number;
   readonly fetchWaiterCount: number;

@@ -1,6 +1,7 @@
 import { encodeUtf8, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { BatchBuilder, type Compression } from "@stratalog/record-batch";
+import type { AskCoordinator } from "@stratalog/transactions";
 import type { StoragePressure } from "../io/appender.ts";
 import { Deadlines } from "../io/deadlines.ts";
 import { PartitionReplica } from "../io/partition-replica.ts";
@@ -27,6 +28,7 @@ export interface HarnessOptions {
   readonly log?: MemoryLog;
   readonly snapshots?: SnapshotPlace;
   readonly parts?: readonly PartFactory[];
+  readonly askCoordinator?: AskCoordinator;
   readonly limits?: Partial<PartitionLimits>;
   readonly config?: Partial<PartitionConfig>;
   readonly pressure?: () => StoragePressure;
@@ -50,6 +52,7 @@ export async function openReplica(options: HarnessOptions = {}): Promise<Replica
     logger: silentLogger,
     config: { ...PARTITION_CONFIG_DEFAULTS, ...options.config },
     parts: options.parts ?? [],
+    askCoordinator: options.askCoordinator,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.pressure === undefined ? {} : { pressure: options.pressure }),
     ...(options.compressions === undefined ? {} : { compressions: options.compressions }),
@@ -75,6 +78,7 @@ export interface TestBatch {
     readonly id: number;
     readonly epoch: number;
     readonly sequence: number;
+    readonly isTransactional?: boolean;
   };
 }
 
@@ -88,6 +92,7 @@ export function testBatch(batch: TestBatch = {}): Uint8Array {
           producerId: producer.id,
           producerEpoch: producer.epoch,
           baseSequence: producer.sequence,
+          isTransactional: producer.isTransactional ?? false,
         },
   );
   for (const value of values) {

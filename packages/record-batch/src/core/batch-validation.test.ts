@@ -122,7 +122,7 @@ describe("validateBatch", () => {
     });
     expect(validateBatch(bytes, RULES)).toMatchObject({
       code: "INVALID_REQUEST",
-      message: expect.stringContaining("transactions are not supported"),
+      message: expect.stringContaining("the producer id of a transactional id"),
     });
     expect(validateBatch(bytes, { ...RULES, controlBatches: "accept" }).ok).toBe(true);
   });

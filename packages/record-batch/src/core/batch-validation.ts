@@ -1,3 +1,4 @@
+import { TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { COMPRESSIONS, type Compression } from "./compression.ts";
 import { crc32c } from "./crc32c.ts";
 import {
@@ -23,8 +24,8 @@ export interface BatchRules {
   /** Allowed codecs. Default: all. */
   readonly compressions?: readonly Compression[];
   /**
-   * Whether control batches, log append time and the transactional bit are allowed. No producer may
-   * send these, so use "refuse" (the default) for its batch and "accept" for one read from a log.
+   * Whether control batches, log append time and the transactional bit outside a transaction are
+   * allowed. Use "refuse" (the default) for a producer's batch, "accept" for one read from a log.
    */
   readonly controlBatches?: "refuse" | "accept";
   /** Whether a batch may have fewer records than offsets, as after compaction. Default "refuse". */
@@ -99,11 +100,11 @@ function checkHeader(header: BatchHeader, rules: BatchRules): BatchFailure | und
   if (header.isControl && rules.controlBatches !== "accept") {
     return batchFailure("INVALID_REQUEST", "producers may not send control batches");
   }
-  if (header.isTransactional && rules.controlBatches !== "accept") {
-    // No commit or abort would follow the batch, so its transaction would stay open for good.
+  const lacksCoordinator = header.producerId < TRANSACTIONAL_PRODUCER_ID_MIN;
+  if (header.isTransactional && lacksCoordinator && rules.controlBatches !== "accept") {
     return batchFailure(
       "INVALID_REQUEST",
-      "transactions are not supported: send the batch without the transactional bit",
+      "a transactional batch needs the producer id of a transactional id",
     );
   }
   return checkCount(header, rules) ?? checkProducer(header);

@@ -1,4 +1,4 @@
-import { assert } from "@stratalog/base";
+import { assert, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { COMPRESSION_MASK, compressionOf, type Compression } from "./compression.ts";
 import {
   readInt16,
@@ -129,6 +129,14 @@ export function isLogAppendTime(bytes: Uint8Array, position: number): boolean {
 
 export function isTransactional(bytes: Uint8Array, position: number): boolean {
   return (attributesOf(bytes, position) & TRANSACTIONAL_BIT) !== 0;
+}
+
+/** The bit alone does not tell: the first two releases stored it for any producer. */
+export function belongsToTransaction(bytes: Uint8Array, position: number): boolean {
+  return (
+    isTransactional(bytes, position) &&
+    producerIdOf(bytes, position) >= TRANSACTIONAL_PRODUCER_ID_MIN
+  );
 }
 
 /** Whether the batch contains a marker instead of user records. */

@@ -243,7 +243,7 @@ export class PollSession {
     try {
       const { bounds } = this.#replicaOf(entry);
       const nextOffset = entry.partition.offset;
-      return { result: { batches: NO_BATCHES, bytes: 0, nextOffset, bounds } };
+      return { result: { abortedCount: 0, batches: NO_BATCHES, bytes: 0, nextOffset, bounds } };
     } catch (error) {
       return { error: CodedError.from(error) };
     }

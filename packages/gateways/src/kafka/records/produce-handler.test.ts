@@ -106,7 +106,7 @@ describe("Produce", () => {
     builder.append({ key: null, value: null, timestampMs: 1 });
     expect(await produce(port, builder.build())).toMatchObject({
       errorCode: KAFKA_ERRORS.INVALID_RECORD,
-      errorMessage: expect.stringContaining("transactions are not supported"),
+      errorMessage: expect.stringContaining("the producer id of a transactional id"),
     });
     expect(port.cluster.harness("orders", 0).replica.logEndOffset).toBe(0);
   });

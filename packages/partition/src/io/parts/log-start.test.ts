@@ -84,6 +84,7 @@ describe("the epochs of records", () => {
     expect(await replica.listOffset("newest")).toEqual({
       offset: 2,
       timestampMs: 30,
+      stableOffset: 6,
       leaderEpoch: epoch,
       recordEpoch: 1,
     });

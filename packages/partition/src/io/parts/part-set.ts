@@ -1,5 +1,6 @@
 import { assert, CodedError, laterRelease } from "@stratalog/base";
 import type { Frame, InstalledSnapshot } from "@stratalog/raft-host";
+import type { AskCoordinator } from "@stratalog/transactions";
 import {
   decodePartitionSnapshot,
   encodePartitionSnapshot,
@@ -13,6 +14,7 @@ import type { KeyedPart, Part, PartContext, PartFactory } from "./part.ts";
 import { Producers } from "./producers.ts";
 import { SnapshotKeeper } from "./snapshot-keeper.ts";
 import type { PartStore } from "./part-store.ts";
+import { Transactions } from "./transactions.ts";
 
 /** A part, and the index up to which frames are no longer given to it. */
 interface Slot<P extends Part<unknown> = Part<unknown>> {
@@ -33,6 +35,7 @@ interface Slot<P extends Part<unknown> = Part<unknown>> {
 export class PartSet {
   readonly producers: Producers;
   readonly logStart: LogStart;
+  readonly transactions: Transactions;
   readonly #state: ReplicaProgress;
   readonly #snapshots: SnapshotKeeper;
   readonly #keyed: readonly Slot<KeyedPart>[];
@@ -46,6 +49,7 @@ export class PartSet {
     context: PartContext,
     options: {
       readonly keyed: readonly PartFactory[];
+      readonly askCoordinator: AskCoordinator | undefined;
       readonly store: PartStore | undefined;
       /** The stored snapshot, if it is valid for this log. */
       readonly snapshot: PartitionSnapshot | undefined;
@@ -61,7 +65,9 @@ export class PartSet {
         Math.min(...this.#keyed.map(({ part }) => part.firstHeldOffset ?? Infinity)),
       onMoved: (offset) => this.#saveBeforeRemoval(offset),
     });
-    this.#keyed = options.keyed.map((make) => ({ part: make(context), isKeyed: true, index: 0 }));
+    this.transactions = new Transactions(context, options.askCoordinator);
+    const keyed = [this.transactions, ...options.keyed.map((make) => make(context))];
+    this.#keyed = keyed.map((part) => ({ part, isKeyed: true, index: 0 }));
     const names = new Set(this.#keyed.map(({ part }) => part.name));
     assert(names.size === this.#keyed.length, "two parts have one name");
     this.#logStartSlot = { part: this.logStart, isKeyed: false, index: 0 };
@@ -95,6 +101,7 @@ export class PartSet {
     if (frame.index > this.#state.appliedIndex) this.#snapshots.count(frame);
     if (frame.kind === "data") {
       for (const slot of this.#batchSlots) {
+        if (slot.part.wantsBatch?.(frame.payload) === false) continue;
         if (this.#advance(slot, frame)) slot.part.applyBatch?.(frame);
       }
     } else if (frame.kind === "command") {
@@ -113,8 +120,9 @@ export class PartSet {
     if (this.#snapshots.isDue) void this.save();
   }
 
-  async save(): Promise<void> {
-    await this.#snapshots.save(this.#snapshot());
+  /** Resolves with whether the snapshot was written. */
+  save(options?: { readonly isSynced: boolean }): Promise<boolean> {
+    return this.#snapshots.save(this.#snapshot(), options);
   }
 
   /** Removes what was saved, and saves nothing afterwards. */

@@ -31,18 +31,18 @@ export class PartStore {
    * The snapshot, or undefined when there is no valid one. Rejects with UNSUPPORTED_VERSION when a
    * later release wrote it, and with STORAGE_DAMAGED when a chunk is missing.
    */
-  async load({ hasKeyedParts }: { readonly hasKeyedParts: boolean }) {
+  async load() {
     const bytes = await this.#store.get(this.key);
     if (bytes === undefined) return undefined;
     const whole = decodePartitionSnapshot(bytes);
     // Reading a range is slow beside reading a key, and most replicas have no chunks.
     const hasNoChunks = typeof whole === "object" && whole.parts === undefined;
-    if (hasKeyedParts && !hasNoChunks) this.#chunks = await this.#readChunks();
+    if (!hasNoChunks) this.#chunks = await this.#readChunks();
     if (typeof whole === "object") return whole;
     const snapshot = decodePartitionSnapshot(bytes, (part, name) => {
       const key = this.#chunkKey(part, name);
       const chunk = this.#chunks.get(key);
-      if (chunk !== undefined || !hasKeyedParts) return chunk;
+      if (chunk !== undefined) return chunk;
       throw new CodedError("STORAGE_DAMAGED", `the snapshot ${this.key} lacks its chunk ${key}`);
     });
     if (snapshot === "later") throw laterRelease(`the snapshot ${this.key}`);

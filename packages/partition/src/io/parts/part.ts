@@ -13,6 +13,8 @@ import type { ReplicaProgress } from "../replica-progress.ts";
 export interface Part<State> {
   /** Applies a committed batch. A part without this method adds nothing to the cost of a batch. */
   applyBatch?(frame: Frame): void;
+  /** Which batches it gets; by default all. Other batches do not count as frames of the part. */
+  wantsBatch?(batch: Uint8Array): boolean;
   /** Whether a command is this part's. Each command has one owner. */
   ownsCommand?(payload: Uint8Array): boolean;
   /** Applies a committed command of its own. Throws if it cannot read it. */

@@ -15,8 +15,8 @@ export class Producers implements Part<Entries> {
   /** Wall clock minus monotonic clock when this replica was opened. */
   readonly #steadyStartMs: number;
 
-  constructor({ clock, limits }: PartContext) {
-    this.table = new ProducerTable(limits.producersMax);
+  constructor({ clock, limits, state }: PartContext) {
+    this.table = new ProducerTable(limits.producersMax, state.transactions.open);
     this.#clock = clock;
     this.#expiryMs = limits.producerExpiryMs;
     this.#steadyStartMs = clock.wallMs() - clock.monotonicMs();

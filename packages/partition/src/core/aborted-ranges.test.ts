@@ -1,0 +1,39 @@
+import { expect, it } from "vitest";
+import { AbortedRanges } from "./aborted-ranges.ts";
+
+/** Three producers take turns, and each aborts the first two of its three offsets. */
+function filled(count: number): AbortedRanges {
+  const ranges = new AbortedRanges();
+  for (let at = 0; at < count; at++) ranges.add([at % 3, 3 * at, 3 * at + 2]);
+  return ranges;
+}
+
+const offsetsOf = (ranges: AbortedRanges, producerId: number, endOffset: number) =>
+  Array.from({ length: endOffset }, (_, offset) => offset).filter((offset) =>
+    ranges.has(producerId, offset),
+  );
+
+it("hides a producer's offsets within its ranges, and no other's", () => {
+  expect(offsetsOf(filled(6), 1, 20)).toEqual([3, 4, 12, 13]);
+  expect(offsetsOf(filled(6), 7, 20)).toEqual([]);
+});
+
+it("is restored from pages in any order, and encodes only the changed one again", () => {
+  const saved = filled(2_500).save();
+  const restored = new AbortedRanges();
+  restored.restore(saved.toReversed());
+  expect(restored.all()).toEqual(filled(2_500).all());
+  restored.add([0, 9_000, 9_001]);
+  const isKept = restored.save().map(([, page], at) => page === saved[at]?.[1]);
+  expect(isKept).toEqual([true, true, false]);
+});
+
+it("forgets whole pages, and nothing at or above the offset", () => {
+  const ranges = filled(2_500);
+  const before = offsetsOf(ranges, 2, 7_500);
+  ranges.forgetBelow(4_000);
+  expect([ranges.count, ranges.forgottenBelow]).toEqual([2_500 - 1_024, 3_071]);
+  expect(offsetsOf(ranges, 2, 7_500)).toEqual(before.filter((offset) => offset >= 3_071));
+  ranges.forgetBelow(7_500);
+  expect([ranges.count, ranges.save()]).toEqual([0, []]);
+});

@@ -1,0 +1,99 @@
+import { decodeTriples, encodeTriples } from "./triples.ts";
+
+/** A producer's transactional batches from `firstOffset` to before `endOffset` are aborted. */
+export type AbortedRange = readonly [producerId: number, firstOffset: number, endOffset: number];
+
+/** Ranges are stored and forgotten in pages, so that a snapshot writes only the newest again. */
+const PAGE_RANGES = 1_024;
+
+interface Page {
+  readonly number: number;
+  readonly ranges: AbortedRange[];
+  /** Undefined after a change. */
+  encoded: Uint8Array | undefined;
+}
+
+/**
+ * The aborted transactions of a partition.
+ *
+ * Invariants: ranges are in the order of their ends, and those of one producer do not overlap.
+ */
+export class AbortedRanges {
+  #pages: Page[] = [];
+  readonly #byProducer = new Map<number, AbortedRange[]>();
+  #count = 0;
+  #forgottenBelow = 0;
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Ranges below this offset may be missing. */
+  get forgottenBelow(): number {
+    return this.#forgottenBelow;
+  }
+
+  add(range: AbortedRange): void {
+    let page = this.#pages.at(-1);
+    if (page === undefined || page.ranges.length === PAGE_RANGES) {
+      page = { number: (page?.number ?? 0) + 1, ranges: [], encoded: undefined };
+      this.#pages.push(page);
+    }
+    page.ranges.push(range);
+    page.encoded = undefined;
+    this.#index(range);
+  }
+
+  has(producerId: number, offset: number): boolean {
+    const ranges = this.#byProducer.get(producerId) ?? [];
+    let low = 0;
+    let high = ranges.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((ranges[middle] as AbortedRange)[2] <= offset) low = middle + 1;
+      else high = middle;
+    }
+    return (ranges[low]?.[1] ?? Infinity) <= offset;
+  }
+
+  all(): readonly AbortedRange[] {
+    return this.#pages.flatMap(({ ranges }) => ranges);
+  }
+
+  /** Forgets the pages that end at or below an offset. */
+  forgetBelow(offset: number): void {
+    for (let page = this.#pages[0]; page !== undefined; page = this.#pages[0]) {
+      const [, , endOffset] = page.ranges.at(-1) as AbortedRange;
+      if (endOffset > offset) return;
+      this.#pages.shift();
+      this.#count -= page.ranges.length;
+      this.#forgottenBelow = endOffset;
+      for (const [producerId] of page.ranges) {
+        const ranges = this.#byProducer.get(producerId);
+        ranges?.shift();
+        if (ranges?.length === 0) this.#byProducer.delete(producerId);
+      }
+    }
+  }
+
+  /** The pages by number. One that has not changed is the same array as before. */
+  save(): readonly (readonly [number, Uint8Array])[] {
+    return this.#pages.map((page) => [page.number, (page.encoded ??= encodeTriples(page.ranges))]);
+  }
+
+  restore(pages: readonly (readonly [number, Uint8Array])[]): void {
+    this.#pages = pages
+      .map(([number, encoded]) => ({ number, ranges: decodeTriples(encoded), encoded }))
+      .toSorted((a, b) => a.number - b.number);
+    this.#byProducer.clear();
+    this.#count = 0;
+    for (const range of this.all()) this.#index(range);
+  }
+
+  #index(range: AbortedRange): void {
+    const ranges = this.#byProducer.get(range[0]);
+    if (ranges === undefined) this.#byProducer.set(range[0], [range]);
+    else ranges.push(range);
+    this.#count++;
+  }
+}

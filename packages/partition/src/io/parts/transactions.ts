@@ -1,0 +1,190 @@
+import { CodedError, type Deferred, deferred, laterRelease, present } from "@stratalog/base";
+import type { Frame } from "@stratalog/raft-host";
+import {
+  type BatchHeader,
+  belongsToTransaction,
+  producerEpochOf,
+  producerIdOf,
+} from "@stratalog/record-batch";
+import {
+  type AskCoordinator,
+  outsideTransaction,
+  Participant,
+  type ParticipantHost,
+  type TransactionOutcome,
+} from "@stratalog/transactions";
+import type { Chunks } from "../../core/partition-snapshot.ts";
+import {
+  decodeTransactionEnd,
+  encodeTransactionEnd,
+  TRANSACTION_END_TAG,
+} from "../../core/transaction-end.ts";
+import type { TransactionTable } from "../../core/transaction-table.ts";
+import type { OpenTransaction, ProduceRequest } from "../../ports/partition-service.ts";
+import { checkReadyLeader, notLeader, replicaClosed } from "../partition-errors.ts";
+import type { KeyedPart, PartContext } from "./part.ts";
+
+/**
+ * The part that knows which transactions are open in a partition and which were aborted. On the
+ * leader it also takes part in them: it holds a producer's batches until its coordinator lists the
+ * partition, and ends a transaction as the coordinator has decided.
+ */
+export class Transactions implements KeyedPart {
+  readonly name = "transactions";
+  readonly #context: PartContext;
+  readonly #table: TransactionTable;
+  readonly #participant: Participant;
+  /** Ends that this leader has proposed, by producer. */
+  readonly #ending = new Map<number, Deferred<void>>();
+  #oldestOpen: OpenTransaction | undefined;
+
+  constructor(context: PartContext, ask: AskCoordinator = refuseTransactions) {
+    const { state, clock } = context;
+    this.#context = context;
+    this.#table = state.transactions;
+    const host: ParticipantHost = {
+      checkReady: () => checkReadyLeader(state, undefined),
+      confirmLeadership: () => state.replication.confirmLeadership(),
+      openEpoch: (producerId) => this.#table.find(producerId)?.epoch,
+      openProducers: () => this.#table.open.keys(),
+      end: (producerId, outcome) => this.#end(producerId, outcome),
+    };
+    const askOrRefuse = (producerId: number) => ask(producerId).catch(throwUnasked);
+    this.#participant = new Participant(host, askOrRefuse, clock);
+  }
+
+  /** The log start never passes an open transaction, so a replica that begins there knows all. */
+  get firstNeededOffset(): number | undefined {
+    return this.#table.oldest?.firstOffset;
+  }
+
+  /** The transaction that holds the stable offset. The object stays the same while it is true. */
+  get oldestOpen(): OpenTransaction | undefined {
+    const producerId = this.#table.oldest?.producerId;
+    if (producerId === undefined) return undefined;
+    const { transactionalId, openedAtMs } = this.#participant.statusOf(producerId) ?? {};
+    const last = this.#oldestOpen;
+    if (last?.producerId === producerId && last.openedAtMs === openedAtMs) return last;
+    this.#oldestOpen = { producerId, transactionalId, openedAtMs };
+    return this.#oldestOpen;
+  }
+
+  /**
+   * Calls `proceed` once, when the producer of a transactional batch is admitted or refused, or the
+   * request's time is over.
+   */
+  hold({ batch, timeoutMs }: ProduceRequest, proceed: (refusal?: CodedError) => void): void {
+    const { deadlines, state } = this.#context;
+    let isHeld = true;
+    const release = (refusal?: CodedError): void => {
+      if (!isHeld) return;
+      isHeld = false;
+      deadlines.remove(deadline);
+      proceed(refusal);
+    };
+    const deadline = deadlines.add(timeoutMs, () => {
+      const message = `${state.name} could not join the transaction within ${timeoutMs} ms; retry`;
+      release(new CodedError("NOT_ENOUGH_REPLICAS", message));
+    });
+    const writer = { producerId: producerIdOf(batch, 0), epoch: producerEpochOf(batch, 0) };
+    this.#participant.enter(writer, release);
+  }
+
+  /**
+   * Throws unless a transactional batch may be proposed in this turn. Its transaction may have ended
+   * while the batch waited for room.
+   */
+  checkAdmitted({ producerId, producerEpoch: epoch }: BatchHeader, refusal?: CodedError): void {
+    if (!this.#participant.admits({ producerId, epoch })) {
+      throw refusal ?? outsideTransaction(producerId);
+    }
+    if (this.#table.find(producerId) !== undefined) return;
+    const { limits, state } = this.#context;
+    if (this.#table.size >= limits.openTransactionsMax) {
+      const message = `${state.name} has ${this.#table.size} open transactions; end some first`;
+      throw new CodedError("TRANSACTION_LIMIT", message);
+    }
+    if (this.#table.aborted.count >= limits.abortedTransactionsMax) {
+      const message = `${state.name} holds ${this.#table.aborted.count} aborted transactions`;
+      throw new CodedError("TRANSACTION_LIMIT", `${message}; delete old records, or set retention`);
+    }
+  }
+
+  /** Ends what the producer's coordinator has decided. */
+  settle(producerId: number): Promise<void> {
+    return this.#participant.settle(producerId);
+  }
+
+  /** For every replica, every second. */
+  maintain(): void {
+    const { state } = this.#context;
+    if (state.isLeader) this.#participant.maintain();
+    if (this.#table.aborted.count === 0) return;
+    const { log } = state;
+    // A follower may begin with this log's first segment, and learn of the log start only later.
+    const storedFrom = Math.min(log.logStartOffset, log.segments()[0]?.baseOffset ?? Infinity);
+    this.#table.aborted.forgetBelow(Math.max(storedFrom, log.agreedCleanOffset ?? 0));
+  }
+
+  wantsBatch(batch: Uint8Array): boolean {
+    return belongsToTransaction(batch, 0);
+  }
+
+  applyBatch({ payload, baseOffset: firstOffset }: Frame): void {
+    const producerId = producerIdOf(payload, 0);
+    this.#table.applyBatch({ producerId, epoch: producerEpochOf(payload, 0), firstOffset });
+  }
+
+  ownsCommand(payload: Uint8Array): boolean {
+    return payload[0] === TRANSACTION_END_TAG;
+  }
+
+  applyCommand({ payload, index, baseOffset }: Frame): void {
+    const end = decodeTransactionEnd(payload);
+    if (end === undefined) throw laterRelease(`the command at index ${index}`);
+    this.#table.applyEnd(end, baseOffset);
+    this.#ending.get(end.producerId)?.resolve();
+    this.#ending.delete(end.producerId);
+  }
+
+  save(): Chunks | undefined {
+    return this.#table.save();
+  }
+
+  restore(chunks: Chunks | undefined): void {
+    this.#table.restore(chunks);
+  }
+
+  dropProposed(): void {
+    const { state } = this.#context;
+    const error = state.isClosed ? replicaClosed(state) : notLeader(state);
+    this.#table.dropProposed();
+    for (const ended of this.#ending.values()) ended.reject(error);
+    this.#ending.clear();
+    this.#participant.reset(error);
+  }
+
+  #end(producerId: number, outcome: TransactionOutcome): Promise<void> {
+    const { replication, name } = this.#context.state;
+    const { firstOffset } = present(this.#table.find(producerId), "the open transaction");
+    const payload = encodeTransactionEnd({ producerId, firstOffset, outcome });
+    if (!replication.propose({ kind: "command", payload, span: 0 }).ok) {
+      throw new CodedError("LEADER_NOT_AVAILABLE", `${name} takes no command at the moment; retry`);
+    }
+    const ended = deferred<void>();
+    this.#ending.set(producerId, ended);
+    return ended.promise;
+  }
+}
+
+function refuseTransactions(): Promise<never> {
+  return Promise.reject(new CodedError("UNSUPPORTED_VERSION", "there are no transactions here"));
+}
+
+/** Producers retry NOT_ENOUGH_REPLICAS at the same leader, and know that nothing was stored. */
+function throwUnasked(error: unknown): never {
+  const cause = CodedError.from(error);
+  if (cause.code === "UNSUPPORTED_VERSION") throw cause;
+  const message = `the transaction's coordinator does not answer (${cause.message}); retry`;
+  throw new CodedError("NOT_ENOUGH_REPLICAS", message, { cause });
+}
