@@ -134,15 +134,24 @@ describe("the queue of proposals", () => {
     );
   });
 
-  it("costs the same per proposal with a hundred thousand of them", { timeout: 5_000 }, () => {
+  it("costs the same per proposal with a hundred thousand of them", () => {
     const queue = new AppendQueue();
+    let lookCount = 0;
+    const watched = (index: number) =>
+      Object.defineProperty(append(index), "index", {
+        get() {
+          lookCount++;
+          return index;
+        },
+      });
     for (let index = 1; index <= MANY; index++) {
-      queue.push(append(index));
+      queue.push(watched(index));
       queue.acknowledge(index - 10, 3);
       queue.durable(index - 20);
     }
     for (let index = 1; index <= MANY; index++) queue.commit(index, 3);
     expect(queue.count).toBe(0);
+    expect(lookCount / MANY).toBeLessThan(20);
   });
 
   it("rejects all waiters with an unknown outcome when leadership ends", () => {

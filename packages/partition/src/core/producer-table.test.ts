@@ -62,7 +62,7 @@ describe("a producer's sequence", () => {
     });
   });
 
-  it("is followed through a hundred thousand batches in flight", { timeout: 5_000 }, () => {
+  it("is followed through a hundred thousand batches in flight", () => {
     const table = new ProducerTable(10);
     const kinds = { next: 0, duplicate: 0, "stale-epoch": 0, "out-of-order": 0 };
     for (let sequence = 0; sequence < MANY; sequence++) {

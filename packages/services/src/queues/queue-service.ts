@@ -219,7 +219,7 @@ export class QueueService {
         removesDone: changes.removesDone ?? false,
       };
     }
-    // A new topic's first elections may take long. The queue exists whatever the partitions say.
+    // A new topic's first elections may take long. The queue exists even if no partition answers.
     const leaderWaitMs = wanted.newTopic === undefined ? undefined : Infinity;
     const partitions = new QueuePartitions(this.#options, wanted.topic, rest(), leaderWaitMs);
     await partitions.tryAll(placed.topic.partitions, (queues) => queues.describe(queue.number));

@@ -27,7 +27,7 @@ export interface JobsRequest extends WorkRequest {
   readonly worker: string;
   /** Over all partitions. */
   readonly maxJobs: number;
-  /** The first job of each partition comes whatever its size. */
+  /** The first job of each partition comes even if it is larger. */
   readonly maxBytes: number;
   /** Default: the queue's. */
   readonly lockMs?: number | undefined;
