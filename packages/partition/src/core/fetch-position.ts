@@ -8,7 +8,8 @@ export interface FetchBounds {
 }
 
 /**
- * readable: there are records to read. wait: at or above their end, but not past the end of the log.
+ * readable: there are records to read. wait: at or above their end, but not past the end of
+ * the log.
  *
  * The end of the log decides, not the high watermark: the watermark of a new leader may lag behind
  * its predecessor's, and a consumer must not be reset for that.

@@ -91,8 +91,8 @@ export class Transactions implements KeyedPart {
   }
 
   /**
-   * Throws unless a transactional batch may be proposed in this turn. Its transaction may have ended
-   * while the batch waited for room.
+   * Throws unless a transactional batch may be proposed in this turn. Its transaction may have
+   * ended while the batch waited for room.
    */
   checkAdmitted({ producerId, producerEpoch: epoch }: BatchHeader, refusal?: CodedError): void {
     if (!this.#participant.admits({ producerId, epoch })) {
