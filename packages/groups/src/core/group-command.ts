@@ -8,6 +8,11 @@ import {
   type OffsetsDeleted,
 } from "./commands/delete-offsets.ts";
 import {
+  type EndTransaction,
+  handleEndTransaction,
+  type TransactionEnded,
+} from "./commands/end-transaction.ts";
+import {
   type ExpireGroups,
   type GroupsExpired,
   handleExpireGroups,
@@ -37,6 +42,7 @@ export type GroupCommand =
   | ({ readonly type: "leave" } & Leave)
   | ({ readonly type: "expire-member" } & ExpireMember)
   | ({ readonly type: "commit-offsets" } & CommitOffsets)
+  | ({ readonly type: "end-transaction" } & EndTransaction)
   | ({ readonly type: "delete-offsets" } & DeleteOffsets)
   | ({ readonly type: "store-classic" } & StoreClassic)
   | ({ readonly type: "delete-group" } & DeleteGroup)
@@ -51,6 +57,7 @@ export interface GroupResponses {
   readonly leave: Done;
   readonly "expire-member": Done;
   readonly "commit-offsets": Done;
+  readonly "end-transaction": TransactionEnded;
   readonly "delete-offsets": OffsetsDeleted;
   readonly "store-classic": Done;
   readonly "delete-group": Done;
@@ -80,6 +87,8 @@ export function handleGroupCommand(
       return handleExpireMember(state, command, context);
     case "commit-offsets":
       return handleCommitOffsets(state, command, context);
+    case "end-transaction":
+      return handleEndTransaction(state, command);
     case "delete-offsets":
       return handleDeleteOffsets(state, command, context);
     case "store-classic":

@@ -79,6 +79,17 @@ export interface StoredOffset {
   readonly committedMs: number;
 }
 
+/** The instance of a transactional producer that has sent offsets. */
+export interface OffsetsWriter {
+  readonly producerId: number;
+  readonly epoch: number;
+}
+
+/** Offsets that count only if their writer's transaction commits. Never empty. */
+export interface PendingOffsets extends OffsetsWriter {
+  readonly offsets: ReadonlyMap<PartitionKey, StoredOffset>;
+}
+
 /**
  * One consumer group. Either the coordinator assigns the partitions to its `members`, or its
  * `classic` members assign them among themselves. An empty group accepts either type.
@@ -105,6 +116,11 @@ export interface Group {
   /** Each member's target: the partitions that it should own once the rebalance is complete. */
   readonly targets: ReadonlyMap<MemberId, ReadonlySet<PartitionKey>>;
   readonly offsets: PersistentMap<PartitionKey, StoredOffset>;
+  /**
+   * Oldest first, and all newer than the committed offset of their partition. A producer has at
+   * most one for each partition.
+   */
+  readonly pending: readonly PendingOffsets[];
   /** Present when the last members were classic ones. */
   readonly classic?: ClassicGeneration | undefined;
   /** When the last member left or the group was created; undefined while it has members. */
@@ -114,6 +130,8 @@ export interface Group {
 /** All groups of one coordinator. */
 export interface GroupsState {
   readonly groups: PersistentMap<GroupId, Group>;
+  /** The groups in which each producer has pending offsets. Follows from `groups`. */
+  readonly pendingWriters: PersistentMap<number, readonly GroupId[]>;
 }
 
 /** Whether a member subscribes to a topic. */
@@ -142,7 +160,7 @@ export function memberCount(group: Group): number {
 }
 
 export function emptyGroups(): GroupsState {
-  return { groups: PersistentMap.empty() };
+  return { groups: PersistentMap.empty(), pendingWriters: PersistentMap.empty() };
 }
 
 /** All groups, sorted by name. */

@@ -28,5 +28,7 @@ export const OFFSETS_PER_COMMIT_MAX = 10_000;
 export const OFFSET_METADATA_BYTES_MAX = 4_096;
 /** Maximum UTF-8 bytes of all metadata in one commit. */
 export const COMMIT_METADATA_BYTES_MAX = 262_144;
+/** Maximum transactions with pending offsets per coordinator. */
+export const PENDING_WRITERS_MAX = 10_000;
 /** Maximum groups per coordinator. Below this a group can always be created. */
 export const GROUPS_MAX = 100_000;

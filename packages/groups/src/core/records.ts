@@ -101,6 +101,19 @@ export const groupRecordShape = shape.tagged({
   "group-emptied": shape.exact({ groupId, atMs: shape.integer(0) }),
   "offsets-committed": shape.exact({ groupId, offsets: shape.list(offsetShape) }),
   "offsets-deleted": shape.exact({ groupId, partitions: partitionsShape }),
+  /** Offsets in an open transaction. Needs the feature level `transactions`. */
+  "offsets-pending": shape.exact({
+    groupId,
+    producerId: shape.integer(0),
+    epoch,
+    offsets: shape.list(offsetShape),
+  }),
+  /** The transaction of a producer with pending offsets has ended. */
+  "pending-ended": shape.exact({
+    groupId,
+    producerId: shape.integer(0),
+    outcome: shape.oneOf(["committed", "aborted"]),
+  }),
   "group-deleted": shape.exact({ groupId }),
   ...classicRecordShapes,
 });

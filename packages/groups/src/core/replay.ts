@@ -1,9 +1,10 @@
 import { assert, type GroupId, PersistentMap, present, unreachable } from "@stratalog/base";
 import { replayClassic } from "./classic/classic-records.ts";
-import type { Group, GroupsState, Member } from "./group.ts";
+import type { Group, GroupsState, Member, StoredOffset } from "./group.ts";
 import { ownedFromList } from "./owned-partitions.ts";
 import { keysOf, type PartitionKey, toPartitionKey } from "./partition-key.ts";
-import type { GroupRecord } from "./records.ts";
+import { withoutKeys, withPending, withPendingEnded, writersAfter } from "./pending-offsets.ts";
+import type { GroupRecord, OffsetFields } from "./records.ts";
 
 type RecordOf<T extends GroupRecord["type"]> = Extract<GroupRecord, { readonly type: T }>;
 
@@ -17,11 +18,18 @@ export function replayGroups(state: GroupsState, record: GroupRecord): GroupsSta
   const { groupId } = record;
   if (record.type === "group-created") {
     assert(!state.groups.has(groupId), () => `group ${groupId} exists`);
-    return { groups: state.groups.with(groupId, newGroup(record)) };
+    return { ...state, groups: state.groups.with(groupId, newGroup(record)) };
   }
-  if (record.type === "group-deleted") return { groups: state.groups.without(groupId) };
+  if (record.type === "group-deleted") {
+    assert(!state.groups.get(groupId)?.pending.length, "a deleted group has no pending offsets");
+    return { ...state, groups: state.groups.without(groupId) };
+  }
   const group = present(state.groups.get(groupId), `group ${groupId}`);
-  return { groups: state.groups.with(groupId, replayOnGroup(group, record)) };
+  const changed = replayOnGroup(group, record);
+  return {
+    groups: state.groups.with(groupId, changed),
+    pendingWriters: writersAfter(state.pendingWriters, group, changed),
+  };
 }
 
 function newGroup(record: RecordOf<"group-created">): Group {
@@ -36,6 +44,7 @@ function newGroup(record: RecordOf<"group-created">): Group {
     members: PersistentMap.empty(),
     targets: new Map(),
     offsets: PersistentMap.empty(),
+    pending: [],
     emptySinceMs: record.atMs,
   };
 }
@@ -88,9 +97,16 @@ function replayOnGroup(
       return withOffsets(group, record);
     case "offsets-deleted": {
       let { offsets } = group;
-      for (const key of keysOf(record.partitions)) offsets = offsets.without(key);
-      return { ...group, offsets };
+      const keys = keysOf(record.partitions);
+      for (const key of keys) offsets = offsets.without(key);
+      return { ...group, offsets, pending: withoutKeys(group.pending, keys) };
     }
+    case "offsets-pending": {
+      const { producerId, epoch } = record;
+      return withPending(group, { producerId, epoch, offsets: byKey(record.offsets) });
+    }
+    case "pending-ended":
+      return withPendingEnded(group, record.producerId, record.outcome === "committed");
     case "classic-generation":
     case "classic-assigned":
     case "classic-member-replaced":
@@ -138,5 +154,12 @@ function withOffsets(group: Group, record: RecordOf<"offsets-committed">): Group
   for (const { topicId, partition, ...committed } of record.offsets) {
     offsets = offsets.with(toPartitionKey(topicId, partition), committed);
   }
-  return { ...group, offsets };
+  if (group.pending.length === 0) return { ...group, offsets };
+  return { ...group, offsets, pending: withoutKeys(group.pending, byKey(record.offsets)) };
+}
+
+function byKey(offsets: readonly OffsetFields[]): ReadonlyMap<PartitionKey, StoredOffset> {
+  return new Map(
+    offsets.map(({ topicId, partition, ...one }) => [toPartitionKey(topicId, partition), one]),
+  );
 }

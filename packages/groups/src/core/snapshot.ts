@@ -1,6 +1,13 @@
 import { stateFormat } from "@stratalog/base";
 import { classicRecordsOf } from "./classic/classic-records.ts";
-import { emptyGroups, type Group, type GroupsState, groupsByName, membersById } from "./group.ts";
+import {
+  emptyGroups,
+  type Group,
+  type GroupsState,
+  groupsByName,
+  membersById,
+  type PendingOffsets,
+} from "./group.ts";
 import { ownedList } from "./owned-partitions.ts";
 import { comparePartitionKeys, parsePartitionKey, partitionsByTopic } from "./partition-key.ts";
 import { type GroupRecord, groupRecordShape, type OffsetFields } from "./records.ts";
@@ -54,12 +61,21 @@ function recordsOfGroup(group: Group): readonly GroupRecord[] {
   const offsets = offsetFields(group);
   if (offsets.length > 0) records.push({ type: "offsets-committed", groupId, offsets });
   records.push(...classicRecordsOf(group));
-  return records;
+  return [...records, ...pendingRecordsOf(group)];
 }
 
-/** The committed offsets, sorted by topic and partition. */
-export function offsetFields(group: Group): readonly OffsetFields[] {
-  return [...group.offsets]
+/** The records of a group's pending offsets, oldest first. */
+export function pendingRecordsOf({ groupId, pending }: Group) {
+  return pending.map((one) => {
+    const { producerId, epoch } = one;
+    const offsets = offsetFields(one);
+    return { type: "offsets-pending", groupId, producerId, epoch, offsets } as const;
+  });
+}
+
+/** A group's committed offsets, or pending ones, sorted by topic and partition. */
+export function offsetFields({ offsets }: Group | PendingOffsets): readonly OffsetFields[] {
+  return [...offsets]
     .toSorted(([a], [b]) => comparePartitionKeys(a, b))
     .map(([key, committed]) => ({ ...parsePartitionKey(key), ...committed }));
 }

@@ -117,6 +117,15 @@ export class ClassicGroup {
     return DONE;
   }
 
+  /**
+   * Whether a member may put offsets into a transaction. Unlike `commit` it may while it waits for
+   * its assignment: producers have no answer to REBALANCE_IN_PROGRESS.
+   */
+  commitInTransaction(committer: ClassicCommitter): PlainAnswer {
+    const member = this.#findInGeneration(committer);
+    return "code" in member ? member : DONE;
+  }
+
   /** LeaveGroup, with one answer per identity. An empty member id selects by `instanceId`. */
   leave(identities: readonly MemberIdentity[]): readonly PlainAnswer[] {
     const { roster } = this.#barrier;

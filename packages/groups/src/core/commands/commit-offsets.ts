@@ -7,14 +7,22 @@ import {
   type Refusal,
   refuse,
 } from "@stratalog/base";
-import { type Group, type GroupsState, type Member, memberCount } from "../group.ts";
+import {
+  type Group,
+  type GroupsState,
+  type Member,
+  memberCount,
+  type OffsetsWriter,
+} from "../group.ts";
 import {
   COMMIT_METADATA_BYTES_MAX,
   GROUPS_MAX,
   OFFSET_METADATA_BYTES_MAX,
   OFFSETS_PER_COMMIT_MAX,
+  PENDING_WRITERS_MAX,
 } from "../limits.ts";
 import { parsePartitionKey, partitionsByTopic, toPartitionKey } from "../partition-key.ts";
+import { pendingKeys } from "../pending-offsets.ts";
 import type { GroupRecord, OffsetFields } from "../records.ts";
 import type { TopicShape } from "../topics-view.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
@@ -36,8 +44,18 @@ export interface CommitOffsets {
   readonly member?: { readonly memberId: MemberId; readonly memberEpoch: number };
   /** The committer joined by Kafka's JoinGroup, and `ClassicGroup` has checked it already. */
   readonly isClassic?: boolean;
-  /** Kafka's rule: a member in its current epoch may also commit for partitions of others. */
+  /**
+   * Kafka's rule: a member in its current epoch may also commit for partitions of others. In a
+   * transaction that holds only for topics which the group does not assign.
+   */
   readonly allowsUnowned?: boolean;
+  /** Kafka's rule for a transaction that names no member: the group may have members. */
+  readonly isAnonymous?: boolean;
+  /**
+   * The offsets stay pending until this writer's transaction ends; negative ones are kept. Needs the
+   * feature level `transactions`.
+   */
+  readonly transaction?: OffsetsWriter;
   /** Negative offsets are stored like any other. Needs the feature level `negativeOffsets`. */
   readonly keepsNegative?: boolean;
   readonly offsets: readonly OffsetToCommit[];
@@ -57,7 +75,7 @@ export function handleCommitOffsets(
   command: CommitOffsets,
   context: GroupContext,
 ): GroupResult<Done> {
-  const { groupId, offsets, keepsNegative = false } = command;
+  const { groupId, offsets, transaction, keepsNegative = false } = command;
   const wrong = refuseGroupId(groupId) ?? refuseOffsets(offsets, keepsNegative);
   if (wrong !== undefined) return wrong;
   const group = state.groups.get(groupId);
@@ -81,24 +99,50 @@ export function handleCommitOffsets(
     }
     resolved.push({ topicId: topic.topicId, partition, ...one, committedMs: context.nowMs });
   }
-  const refusal = refuseCommitter(state, command, resolved);
+  const refusal = refuseCommitter(state, command, resolved) ?? refuseWriter(state, transaction);
   if (refusal !== undefined) return refusal;
-  const committed = resolved.filter(({ offset }) => keepsNegative || offset >= 0);
-  const forgotten = resolved.filter(({ topicId, partition, offset }) => {
-    return !keepsNegative && offset < 0 && group?.offsets.has(toPartitionKey(topicId, partition));
-  });
+  return accept(recordsOfCommit(group, command, resolved, context.nowMs), {});
+}
+
+function recordsOfCommit(
+  group: Group | undefined,
+  { groupId, transaction, keepsNegative = false }: CommitOffsets,
+  resolved: readonly OffsetFields[],
+  nowMs: number,
+): readonly GroupRecord[] {
+  const keepsAll = keepsNegative || transaction !== undefined;
+  const offsets = resolved.filter(({ offset }) => keepsAll || offset >= 0);
   const records: GroupRecord[] = [];
-  if (committed.length > 0) {
+  if (offsets.length > 0) {
     if (group === undefined) {
-      records.push({ type: "group-created", groupId, assignor: "uniform", atMs: context.nowMs });
+      records.push({ type: "group-created", groupId, assignor: "uniform", atMs: nowMs });
     }
-    records.push({ type: "offsets-committed", groupId, offsets: committed });
+    if (transaction === undefined) records.push({ type: "offsets-committed", groupId, offsets });
+    else {
+      const { producerId, epoch } = transaction;
+      records.push({ type: "offsets-pending", groupId, producerId, epoch, offsets });
+    }
   }
+  if (group === undefined || offsets.length === resolved.length) return records;
+  const pending = pendingKeys(group);
+  const forgotten = resolved
+    .filter(({ offset }) => offset < 0)
+    .map(({ topicId, partition }) => toPartitionKey(topicId, partition))
+    .filter((key) => group.offsets.has(key) || pending.has(key));
   if (forgotten.length > 0) {
-    const keys = forgotten.map(({ topicId, partition }) => toPartitionKey(topicId, partition));
-    records.push({ type: "offsets-deleted", groupId, partitions: partitionsByTopic(keys) });
+    records.push({ type: "offsets-deleted", groupId, partitions: partitionsByTopic(forgotten) });
   }
-  return accept(records, {});
+  return records;
+}
+
+function refuseWriter(
+  { pendingWriters }: GroupsState,
+  writer: OffsetsWriter | undefined,
+): Refusal | undefined {
+  if (writer === undefined || pendingWriters.size < PENDING_WRITERS_MAX) return undefined;
+  if (pendingWriters.has(writer.producerId)) return undefined;
+  const message = `${PENDING_WRITERS_MAX} transactions have offsets at this coordinator already`;
+  return refuse("TRANSACTION_LIMIT", message);
 }
 
 /** Whether the member owns a partition or still has to give it up. */
@@ -198,13 +242,19 @@ function refuseCommitter(
     const found = findMember(state, groupId, member.memberId);
     if ("code" in found) return found;
     const isCurrent = member.memberEpoch === found.member.memberEpoch;
-    if (isCurrent && command.allowsUnowned === true) return undefined;
-    return refuseMember(found.member, member.memberEpoch, offsets);
+    if (!isCurrent || command.allowsUnowned !== true) {
+      return refuseMember(found.member, member.memberEpoch, offsets);
+    }
+    if (command.transaction === undefined) return undefined;
+    // The partition's next owner processes the same records again.
+    const assigned = offsets.filter(({ topicId }) => found.group.topics.has(topicId));
+    return refuseMember(found.member, member.memberEpoch, assigned);
   }
   const group = state.groups.get(groupId);
   if (group === undefined && state.groups.size >= GROUPS_MAX) {
     return refuse("THROTTLED", `this coordinator has ${GROUPS_MAX} groups already`);
   }
+  if (command.isAnonymous === true) return undefined;
   // A commit from outside conflicts with any member. A classic member's commit conflicts only with
   // `group.members`, whose partitions the coordinator assigns.
   const others = isClassic ? (group?.members.size ?? 0) : group && memberCount(group);

@@ -7,7 +7,7 @@ export interface DeleteGroup {
   readonly groupId: GroupId;
 }
 
-/** Refuses with GROUP_NOT_FOUND, or with GROUP_NOT_EMPTY while the group has members. */
+/** Refuses with GROUP_NOT_FOUND, or with GROUP_NOT_EMPTY while it has members or pending offsets. */
 export function handleDeleteGroup(state: GroupsState, command: DeleteGroup): GroupResult<Done> {
   const { groupId } = command;
   const group = state.groups.get(groupId);
@@ -18,6 +18,10 @@ export function handleDeleteGroup(state: GroupsState, command: DeleteGroup): Gro
   const count = memberCount(group);
   if (count > 0) {
     const message = `group ${groupId} has ${count} members; stop them first`;
+    return refuse("GROUP_NOT_EMPTY", message);
+  }
+  if (group.pending.length > 0) {
+    const message = `group ${groupId} has offsets in an open transaction; wait until that has ended`;
     return refuse("GROUP_NOT_EMPTY", message);
   }
   return accept([{ type: "group-deleted", groupId }], {});

@@ -4,7 +4,7 @@ import { type PartitionKey, parsePartitionKey, partitionsByTopic } from "../part
 import type { GroupRecord } from "../records.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
 
-/** Deletes committed offsets, but none of a topic that a member reads. */
+/** Deletes committed offsets, but none of a topic that a member reads or that has pending ones. */
 export interface DeleteOffsets {
   readonly groupId: GroupId;
   readonly partitions: readonly {
@@ -33,8 +33,12 @@ export function handleDeleteOffsets(
   const group = state.groups.get(groupId);
   if (group === undefined) return refuse("GROUP_NOT_FOUND", `there is no group ${groupId}`);
   const members = [...group.members.values()];
+  const pending = new Set(
+    group.pending.flatMap(({ offsets }) => Array.from(offsets.values(), ({ topic }) => topic)),
+  );
   const isRead = (topic: string): boolean => {
     return (
+      pending.has(topic) ||
       readByClassic.includes(topic) ||
       members.some((member) => wantsTopic(member, topic, context.topics))
     );

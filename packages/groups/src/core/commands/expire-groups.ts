@@ -1,6 +1,7 @@
 import { accept, type TopicId } from "@stratalog/base";
 import type { Group, GroupsState } from "../group.ts";
 import { parsePartitionKey, partitionsByTopic } from "../partition-key.ts";
+import { pendingKeys } from "../pending-offsets.ts";
 import type { GroupRecord } from "../records.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
 
@@ -23,7 +24,7 @@ export interface GroupsExpired {
 /** Maximum deletions per run, because a run blocks the coordinator. */
 const EXPIRED_PER_RUN_MAX = 500;
 
-/** Never deletes a group with members. */
+/** Never deletes a group with members, nor a group or topic with pending offsets. */
 export function handleExpireGroups(
   state: GroupsState,
   command: ExpireGroups,
@@ -55,6 +56,7 @@ function expireUnsubscribed(records: GroupRecord[], group: Group, beforeMs: numb
     if (topics.has(topicId)) continue;
     lastCommits.set(topicId, Math.max(committedMs, lastCommits.get(topicId) ?? 0));
   }
+  for (const key of pendingKeys(group)) lastCommits.delete(parsePartitionKey(key).topicId);
   const topicIds = [...lastCommits].flatMap(([topicId, ms]) => (ms <= beforeMs ? [topicId] : []));
   if (topicIds.length === 0) return;
   const dead = [...offsets.keys()].filter((key) => {
@@ -64,9 +66,9 @@ function expireUnsubscribed(records: GroupRecord[], group: Group, beforeMs: numb
   records.push({ type: "topics-forgotten", groupId, topicIds: topicIds.toSorted() });
 }
 
-function isUnusedSince({ emptySinceMs, offsets }: Group, ms: number): boolean {
+function isUnusedSince({ emptySinceMs, offsets, pending }: Group, ms: number): boolean {
   // This check alone excludes most groups. Checking the offsets of 100,000 groups takes a second.
-  if (emptySinceMs === undefined || emptySinceMs > ms) return false;
+  if (emptySinceMs === undefined || emptySinceMs > ms || pending.length > 0) return false;
   for (const { committedMs } of offsets.values()) if (committedMs > ms) return false;
   return true;
 }

@@ -2,6 +2,7 @@ import { accept, type GroupId, type TopicId } from "@stratalog/base";
 import { Draft } from "../draft.ts";
 import { type Group, type GroupsState, groupsByName } from "../group.ts";
 import { parsePartitionKey, partitionsByTopic } from "../partition-key.ts";
+import { pendingKeys } from "../pending-offsets.ts";
 import { rebalance } from "../rebalance.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
 
@@ -63,14 +64,17 @@ function partitionCount(topics: Group["topics"]): number {
 }
 
 /**
- * Removes deleted topics from the group's offsets and from `begun`, the topics that it has started
- * to read. Returns the number of deleted offsets.
+ * Removes deleted topics from the group's offsets, pending ones too, and from `begun`, the topics
+ * that it has started to read. Returns the number of deleted offsets.
  */
 function forgetDeleted(draft: Draft, group: Group, deleted: ReadonlySet<TopicId>): number {
   const { groupId, offsets, begun } = group;
   const topicIds = [...begun.keys()].filter((topicId) => deleted.has(topicId));
   if (topicIds.length > 0) draft.add({ type: "topics-forgotten", groupId, topicIds });
-  const dead = [...offsets.keys()].filter((key) => deleted.has(parsePartitionKey(key).topicId));
+  const onlyPending = [...pendingKeys(group)].filter((key) => !offsets.has(key));
+  const dead = [...offsets.keys(), ...onlyPending].filter((key) =>
+    deleted.has(parsePartitionKey(key).topicId),
+  );
   if (dead.length > 0) {
     draft.add({ type: "offsets-deleted", groupId, partitions: partitionsByTopic(dead) });
   }
