@@ -16,6 +16,7 @@ import type {
   ReplicaLookup,
   ReplicaPlace,
   NamedPartitions,
+  PendingRule,
 } from "@stratalog/services";
 
 /** The services that exist once the broker has entered its cluster. */
@@ -205,8 +206,12 @@ class CoordinatorGate implements GroupCoordinator {
     return this.#use((coordinator) => coordinator.commitOffsets(commit));
   }
 
-  fetchOffsets(groupId: string, partitions: readonly NamedPartitions[] | "all") {
-    return this.#use((coordinator) => coordinator.fetchOffsets(groupId, partitions));
+  fetchOffsets(
+    groupId: string,
+    partitions: readonly NamedPartitions[] | "all",
+    onPending?: PendingRule,
+  ) {
+    return this.#use((coordinator) => coordinator.fetchOffsets(groupId, partitions, onPending));
   }
 
   listGroups() {

@@ -158,6 +158,11 @@ export class ClassicGroups {
     return answer;
   }
 
+  /** Like `act` after `whenReady`, without a wait. Later records of the group follow the caller's. */
+  actNow<T>(groupId: GroupId, event: (core: ClassicGroup) => T): T {
+    return this.#onEvent(groupId, event);
+  }
+
   /** Resolves once this leader has applied all that its predecessors committed. */
   async whenReady(groupId: GroupId): Promise<void> {
     if (this.#isReady) return;

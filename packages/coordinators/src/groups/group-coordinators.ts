@@ -1,20 +1,11 @@
-import {
-  type BrokerId,
-  CodedError,
-  type GroupId,
-  type MemberId,
-  type TopicId,
-} from "@stratalog/base";
+import { type BrokerId, CodedError, type GroupId, type MemberId } from "@stratalog/base";
 import {
   describeGroup,
   type Group,
   groupStateName,
-  isLaterPartition,
   type GroupsState,
-  offsetFields,
-  toPartitionKey,
+  pendingKeys,
 } from "@stratalog/groups";
-import { topicByName, type MetadataImage } from "@stratalog/metadata";
 import type {
   CommitRequest,
   CoordinatorMessage,
@@ -24,15 +15,16 @@ import type {
   GroupOffset,
   MemberSession,
   NamedPartitions,
+  PendingRule,
 } from "@stratalog/services";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import { classicAsGroup, classicDetails, classicListing } from "./classic-view.ts";
 import type { GroupsPartition, GroupsSettings } from "./groups-partition.ts";
 import { KafkaGroupRouter } from "./kafka-group-router.ts";
 import { CoordinatedSession } from "./member-session.ts";
-
-/** The offset that Kafka's clients commit to reset a group to the first record. */
-const EARLIEST_MARK = -2;
+import { commitAll } from "./offset-commits.ts";
+import { allOffsets, keyFinder, offsetsIn } from "./offset-reads.ts";
+import { whenStable } from "./stable-offsets.ts";
 
 /**
  * The consumer groups that this broker coordinates. Each group belongs to one partition of an
@@ -78,34 +70,31 @@ export class GroupCoordinators implements GroupCoordinator {
 
   async commitOffsets(commit: CommitRequest): Promise<void> {
     const groupId = commit.groupId as GroupId;
-    const { member, offsets } = commit;
     const replica = this.#host.find(groupId);
-    const command = {
-      type: "commit-offsets" as const,
-      groupId,
-      offsets,
-      ...(member === undefined
-        ? {}
-        : { member: { ...member, memberId: member.memberId.toLowerCase() as MemberId } }),
-    };
-    await this.#host.call(groupId, replica, replica.machine.submit(command));
+    await this.#host.call(groupId, replica, commitAll(replica, commit));
   }
 
   async fetchOffsets(
     groupId: string,
     partitions: readonly NamedPartitions[] | "all",
+    onPending: PendingRule = "ignore",
   ): Promise<readonly GroupOffset[]> {
     const id = groupId as GroupId;
     const replica = this.#host.find(id);
     const state = await this.#host.call(id, replica, replica.machine.read());
-    const { image } = this.#host.context.view;
-    if (partitions === "all") return allOffsets(state, id, image);
+    const { view, timers } = this.#host.context;
     const group = state.groups.get(id);
-    const topicIdOf = topicFinder(group, image);
-    return partitions.flatMap(({ topic, partitions: numbers }) => {
-      const topicId = topicIdOf(topic);
-      return numbers.map((partition) => offsetOf(group, { topic, topicId, partition }));
-    });
+    const offsets = offsetsIn(group, partitions, view.image);
+    if (onPending === "ignore" || group === undefined || group.pending.length === 0) return offsets;
+    const keyOf = keyFinder(group, view.image);
+    const pending = pendingKeys(group);
+    if (onPending === "mark") {
+      const isPending = (one: GroupOffset): boolean => keyOf(one).some((key) => pending.has(key));
+      return offsets.map((one) => (isPending(one) ? { ...one, isPending: true } : one));
+    }
+    const keys = partitions === "all" ? [...pending] : offsets.flatMap(keyOf);
+    const stable = await whenStable({ machine: replica.machine, timers }, id, keys);
+    return offsetsIn(stable.groups.get(id), partitions, view.image);
   }
 
   async listGroups(): Promise<readonly GroupListing[]> {
@@ -123,7 +112,7 @@ export class GroupCoordinators implements GroupCoordinator {
     const replica = this.#host.find(id);
     const state = await this.#host.call(id, replica, replica.machine.read());
     const group = state.groups.get(id);
-    const stored = allOffsets(state, id, this.#host.context.view.image);
+    const stored = allOffsets(group, this.#host.context.view.image);
     const offsets = stored.filter(({ offset }) => offset >= 0);
     const live = replica.classic.find(id);
     const classic = classicDetails({ groupId, stored: group, live });
@@ -172,72 +161,4 @@ function listingsOf(replica: GroupsPartition, state: GroupsState): readonly Grou
     if (stored === undefined) return [];
     return [{ groupId, state: groupStateName(stored), memberCount: stored.members.size }];
   });
-}
-
-/** Offsets of existing topics, sorted by topic and partition. */
-function allOffsets(
-  state: GroupsState,
-  groupId: GroupId,
-  image: MetadataImage,
-): readonly GroupOffset[] {
-  const group = state.groups.get(groupId);
-  if (group === undefined) return [];
-  return offsetFields(group)
-    .filter(({ topicId }) => image.topics.has(topicId))
-    .map(({ topic, partition, offset, leaderEpoch, metadata }) => ({
-      topic,
-      partition,
-      offset,
-      ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
-      metadata,
-    }))
-    .toSorted((a, b) =>
-      a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
-    );
-}
-
-/**
- * Finds topic ids by name. A coordinator that is cut off from the controller may not know a topic
- * yet. It then takes the id from the group's committed offsets; otherwise the members would get no
- * offset and start over.
- */
-function topicFinder(
-  group: Group | undefined,
-  image: MetadataImage,
-): (name: string) => TopicId | undefined {
-  let committed: ReadonlyMap<string, TopicId> | undefined;
-  return (name) => {
-    const known = topicByName(image, name)?.topicId;
-    if (known !== undefined || group === undefined) return known;
-    committed ??= new Map(offsetFields(group).map(({ topic, topicId }) => [topic, topicId]));
-    return committed.get(name);
-  };
-}
-
-function offsetOf(
-  group: Group | undefined,
-  place: {
-    readonly topic: string;
-    readonly topicId: TopicId | undefined;
-    readonly partition: number;
-  },
-): GroupOffset {
-  const { topic, topicId, partition } = place;
-  const nothing = { topic, partition, offset: -1, metadata: "" };
-  if (topicId === undefined || group === undefined) return nothing;
-  const committed = group.offsets.get(toPartitionKey(topicId, partition));
-  if (committed === undefined) {
-    // A partition that was created after the group subscribed is read from its first record.
-    return { ...nothing, fromFirst: isLaterPartition(group, topicId, partition) };
-  }
-  const { offset, leaderEpoch, metadata } = committed;
-  const fromFirst = offset === EARLIEST_MARK || isLaterPartition(group, topicId, partition);
-  return {
-    topic,
-    partition,
-    offset,
-    ...(offset < 0 ? { fromFirst } : {}),
-    ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
-    metadata,
-  };
 }

@@ -16,6 +16,7 @@ import type {
   TopicsView,
 } from "@stratalog/groups";
 import { LEVEL, type MetadataImage } from "@stratalog/metadata";
+import type { AskCoordinator } from "@stratalog/transactions";
 import { leaderKnownTo } from "../host/coordinator-host.ts";
 import type {
   CoordinatorContext,
@@ -27,6 +28,7 @@ import { type GroupsReplica, groupsMachine, topicsView } from "./groups-machine.
 import { type MemberKey, memberKey } from "./member-key.ts";
 import { MemberPolls } from "./member-polls.ts";
 import { MemberWatch } from "./member-watch.ts";
+import { OffsetTransactions } from "./offset-transactions.ts";
 import type { PollTiming } from "./poll-timing.ts";
 import { StreamingMembers } from "./streaming-members.ts";
 
@@ -38,6 +40,13 @@ const EXPIRY_MS_MAX = 600_000;
 const EXPIRY_PAUSE_MS = 1_000;
 /** Drift of the wall clock between two searches above which it counts as having jumped. */
 const CLOCK_MOVED_MS_MAX = 1_000;
+/** Records that change nothing for members. */
+const OFFSET_RECORDS: ReadonlySet<GroupRecord["type"]> = new Set([
+  "offsets-committed",
+  "offsets-deleted",
+  "offsets-pending",
+  "pending-ended",
+]);
 
 /** The part of a broker's settings that consumer groups read. */
 export interface GroupsSettings {
@@ -88,6 +97,7 @@ export class GroupsPartition implements CoordinatorReplica {
   readonly classic: ClassicGroups;
   readonly polls: MemberPolls;
   readonly streaming: StreamingMembers;
+  readonly transactions: OffsetTransactions;
   readonly #context: CoordinatorContext & GroupRules;
   readonly #watch: MemberWatch;
   readonly #sessions = new Map<MemberKey, AttachedSession>();
@@ -102,6 +112,7 @@ export class GroupsPartition implements CoordinatorReplica {
     context: CoordinatorContext & GroupRules,
     machine: GroupsReplica,
     streaming: StreamingMembers,
+    ask: AskCoordinator,
   ) {
     const { clock, timers, logger, view, reconnectMs } = context;
     this.#context = context;
@@ -114,6 +125,7 @@ export class GroupsPartition implements CoordinatorReplica {
     const rules = { initialDelayMs, sessionMs: context.classicSessionMs };
     this.classic = new ClassicGroups({ ...leading, ...rules });
     this.polls = new MemberPolls(this, context);
+    this.transactions = new OffsetTransactions({ ...leading, ask });
     machine.onChange(({ records }) => this.#onChange(records));
     machine.onRoleChange(({ role, leader }) => this.#onRole(role === "leader", leader));
     this.#stopWatchingTopics = view.onChange((image, previous) => this.#onTopics(image, previous));
@@ -127,7 +139,8 @@ export class GroupsPartition implements CoordinatorReplica {
       view.image.featureLevel < LEVEL.pollingSteps || streaming.has(memberKey(groupId, memberId));
     const definition = groupsMachine(`coordinator ${partition}`, topicsView(view), canTell);
     const machine = await opening.openMachine(definition);
-    return new GroupsPartition({ ...context, ...settings.groups }, machine, streaming);
+    const ask: AskCoordinator = () => Promise.resolve(undefined);
+    return new GroupsPartition({ ...context, ...settings.groups }, machine, streaming, ask);
   }
 
   get isLeading(): boolean {
@@ -145,7 +158,13 @@ export class GroupsPartition implements CoordinatorReplica {
 
   stop(): void {
     this.#stopWatchingTopics();
+    this.transactions.stop();
     this.#onRole(false, undefined);
+  }
+
+  /** Ends what the producer's decided transaction has here. Rejects unless this replica leads. */
+  settle(producerId: number): Promise<void> {
+    return this.transactions.settle(producerId);
   }
 
   /** Connects a member's stream and ends an earlier one of the same member. */
@@ -221,7 +240,7 @@ export class GroupsPartition implements CoordinatorReplica {
     const touched = new Set<GroupId>();
     const left: DepartedMember[] = [];
     for (const record of records) {
-      if (record.type === "offsets-committed" || record.type === "offsets-deleted") continue;
+      if (OFFSET_RECORDS.has(record.type)) continue;
       touched.add(record.groupId);
       if (record.type === "member-left") left.push(record);
     }

@@ -1,9 +1,14 @@
+import type { TopicId } from "@stratalog/base";
 import {
   emptyGroups,
+  type Group,
   type GroupRecord,
   groupsFormat,
+  type OffsetFields,
+  offsetFields,
   parsePartitionKey,
   type PartitionKey,
+  pendingRecordsOf,
   replayGroups,
 } from "@stratalog/groups";
 import { entryPayloadOf } from "@stratalog/state-machine";
@@ -13,14 +18,14 @@ import { readStored } from "../host/stored-coordinator.ts";
 const GROUPS = { name: "groups", initialState: emptyGroups, replay: replayGroups, ...groupsFormat };
 
 /**
- * Sets committed offsets back to the ends of partitions that have lost records. New records will
- * reuse the lost offsets, and consumer groups would otherwise skip them.
+ * Sets committed and pending offsets back to the ends of partitions that have lost records. New
+ * records will reuse the lost offsets, and consumer groups would otherwise skip them.
  */
 export const groupsRecovery: CoordinatorRecovery = {
   async highestOffsets(stored) {
     const { state } = await readStored(GROUPS, stored);
     const highest = new Map<PartitionKey, number>();
-    for (const { offsets } of state.groups.values()) {
+    for (const { offsets } of [...state.groups.values()].flatMap((one) => [one, ...one.pending])) {
       for (const [key, { offset }] of offsets) {
         highest.set(key, Math.max(offset, highest.get(key) ?? 0));
       }
@@ -32,16 +37,30 @@ export const groupsRecovery: CoordinatorRecovery = {
 
   async rewind(stored, endOf) {
     const { state, index, term } = await readStored(GROUPS, stored);
-    const records = [...state.groups].flatMap(([groupId, group]): readonly GroupRecord[] => {
-      const offsets = [...group.offsets].flatMap(([key, kept]) => {
-        const { leaderEpoch: _, ...committed } = kept;
-        const { topicId, partition } = parsePartitionKey(key);
-        const offset = endOf(topicId, partition) ?? committed.offset;
-        return offset < committed.offset ? [{ ...committed, topicId, partition, offset }] : [];
-      });
-      return offsets.length === 0 ? [] : [{ type: "offsets-committed", groupId, offsets }];
-    });
+    const records = [...state.groups.values()].flatMap((group) => rewound(group, endOf));
     const payloads = records.map((record) => entryPayloadOf(GROUPS, [record]));
     return { after: { index, term }, payloads };
   },
 };
+
+/** The records that set a group's offsets back; none if no offset lies beyond its partition's end. */
+export function rewound(
+  group: Group,
+  endOf: (topicId: TopicId, partition: number) => number | undefined,
+): readonly GroupRecord[] {
+  const limitOf = (one: OffsetFields): number => endOf(one.topicId, one.partition) ?? Infinity;
+  const isBeyond = (one: OffsetFields): boolean => one.offset > limitOf(one);
+  const setBack = (one: OffsetFields): OffsetFields => {
+    const { leaderEpoch: _, ...rest } = one;
+    return isBeyond(one) ? { ...rest, offset: limitOf(one) } : one;
+  };
+  const offsets = offsetFields(group).filter(isBeyond).map(setBack);
+  const pending = pendingRecordsOf(group);
+  if (offsets.length === 0 && !pending.some((one) => one.offsets.some(isBeyond))) return [];
+  const { groupId } = group;
+  // A commit displaces pending offsets, so all of them follow it again, in their order.
+  return [
+    ...(offsets.length === 0 ? [] : [{ type: "offsets-committed", groupId, offsets } as const]),
+    ...pending.map((one) => ({ ...one, offsets: one.offsets.map(setBack) })),
+  ];
+}

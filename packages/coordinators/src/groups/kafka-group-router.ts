@@ -111,6 +111,10 @@ export class KafkaGroupRouter implements KafkaGroups {
     return await this.#call(groupId, replica, commitEach(replica, commit));
   }
 
+  termOf(id: string): number {
+    return this.#find(id as GroupId).machine.role.term;
+  }
+
   /** Why a member may not read the committed offsets; undefined when it may. */
   refuseReader(id: string, member: ClassicCommitter): OffsetRefusalCode | undefined {
     const groupId = id as GroupId;

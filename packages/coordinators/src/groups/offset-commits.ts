@@ -9,30 +9,121 @@ import {
 import { LEVEL } from "@stratalog/metadata";
 import type {
   CommitEach,
+  CommitRequest,
   GroupOffset,
   OffsetOutcome,
   OffsetRefusalCode,
 } from "@stratalog/services";
+import type { TransactionWriter } from "@stratalog/transactions";
+import { levelTooLow } from "./group-errors.ts";
 import type { GroupsPartition } from "./groups-partition.ts";
 
 type CommitCommand = Extract<GroupCommand, { readonly type: "commit-offsets" }>;
 
+/** The fields of the commit command that identify the committer. */
+type Committer = Pick<CommitCommand, "member" | "isClassic" | "allowsUnowned" | "isAnonymous">;
+
+/** Stores what fits into one command. Resolves with the refusal of the committer, if any. */
+type Store = (offsets: readonly GroupOffset[]) => Promise<OffsetRefusalCode | undefined>;
+
+/** Commits all offsets of a request, or none. */
+export async function commitAll(replica: GroupsPartition, request: CommitRequest): Promise<void> {
+  const { member, offsets, transaction } = request;
+  const groupId = request.groupId as GroupId;
+  const command = {
+    type: "commit-offsets" as const,
+    groupId,
+    offsets,
+    ...(member === undefined
+      ? {}
+      : { member: { ...member, memberId: member.memberId.toLowerCase() as MemberId } }),
+  };
+  if (transaction === undefined) {
+    await replica.machine.submit(command);
+    return;
+  }
+  checkTransactionsLevel(replica);
+  await replica.classic.whenReady(groupId);
+  await replica.transactions.whenAdmitted(transaction, () =>
+    replica.machine.submit({ ...command, transaction }),
+  );
+}
+
 /** Commits the valid offsets of a request, and returns an outcome for each partition. */
 export async function commitEach(
   replica: GroupsPartition,
-  { groupId: id, committer, offsets: all }: CommitEach,
+  request: CommitEach,
 ): Promise<readonly OffsetOutcome[]> {
-  const groupId = id as GroupId;
-  const by = await committerOf(replica, groupId, committer);
+  // A new leader knows the group's members only once it has caught up.
+  await replica.classic.whenReady(request.groupId as GroupId);
+  const store =
+    request.transaction === undefined
+      ? await plainStore(replica, request)
+      : pendingStore(replica, request, request.transaction);
   // Of offsets for the same partition the last one counts.
-  const offsets = [...new Map(all.map((one) => [placeOf(one), one])).values()];
-  if (typeof by === "string") return offsets.map((one) => outcomeOf(one, by));
+  const offsets = [...new Map(request.offsets.map((one) => [placeOf(one), one])).values()];
+  if (typeof store === "string") return offsets.map((one) => outcomeOf(one, store));
   const checked = offsets.map((one) => outcomeOf(one, refuseOffset(one, replica.topics)));
   const valid = offsets.filter((_, index) => checked[index]?.refusal === undefined);
   // All parts are submitted at once, so that a later commit cannot overtake one of them.
-  const parts = inParts(valid).map((part) => commit(replica, { groupId, ...by }, part));
+  const parts = inParts(valid).map((part) => commit(store, part));
   const committed = new Map((await Promise.all(parts)).flat().map((one) => [placeOf(one), one]));
   return checked.map((outcome) => committed.get(placeOf(outcome)) ?? outcome);
+}
+
+async function plainStore(
+  replica: GroupsPartition,
+  { groupId: id, committer }: CommitEach,
+): Promise<Store | OffsetRefusalCode> {
+  const groupId = id as GroupId;
+  const by = committerOf(replica, groupId, committer);
+  if (by.isClassic === true) {
+    const answer = await replica.classic.act(groupId, (core) => core.commit(committer));
+    if (!answer.ok) return answer.code;
+  }
+  return async (part) => {
+    // kafkajs resets a group by committing -2 ("earliest") or -1 ("latest"). Until such a number
+    // can be stored it forgets the committed offset, so that consumers follow their own rule.
+    const keepsNegative = replica.featureLevel >= LEVEL.negativeOffsets;
+    const offsets = keepsNegative
+      ? part
+      : part.map((one) => ({ ...one, offset: Math.max(one.offset, -1) }));
+    const command = { groupId, ...by, offsets, keepsNegative };
+    await replica.machine.submit({ type: "commit-offsets", ...command });
+    return undefined;
+  };
+}
+
+/** The member is checked after the admission: the group may rebalance during the question. */
+function pendingStore(
+  replica: GroupsPartition,
+  { groupId: id, committer }: CommitEach,
+  transaction: TransactionWriter,
+): Store {
+  checkTransactionsLevel(replica);
+  const groupId = id as GroupId;
+  const { memberId, instanceId, generation } = committer;
+  const isAnonymous = generation < 0 && memberId === "" && instanceId === undefined;
+  return (offsets) =>
+    replica.transactions.whenAdmitted(transaction, async () => {
+      const by: Committer = isAnonymous
+        ? { isAnonymous }
+        : committerOf(replica, groupId, committer);
+      if (by.isClassic === true) {
+        const answer = replica.classic.actNow(groupId, (core) =>
+          core.commitInTransaction(committer),
+        );
+        if (!answer.ok) return answer.code;
+      }
+      const command = { groupId, ...by, offsets, keepsNegative: true, transaction };
+      await replica.machine.submit({ type: "commit-offsets", ...command });
+      return undefined;
+    });
+}
+
+/** A writer exists only from that level on, so this broker's metadata is behind. */
+function checkTransactionsLevel({ featureLevel }: GroupsPartition): void {
+  if (featureLevel < LEVEL.transactions) throw levelTooLow("transactions", LEVEL.transactions);
 }
 
 function placeOf({ topic, partition }: Pick<GroupOffset, "topic" | "partition">): string {
@@ -41,20 +132,12 @@ function placeOf({ topic, partition }: Pick<GroupOffset, "topic" | "partition">)
 
 /** Commits what fits into one command. */
 async function commit(
-  replica: GroupsPartition,
-  by: Omit<CommitCommand, "type" | "offsets">,
+  store: Store,
   part: readonly GroupOffset[],
 ): Promise<readonly OffsetOutcome[]> {
-  // kafkajs resets a group by committing -2 ("earliest") or -1 ("latest"). Until such a number can
-  // be stored it forgets the committed offset, so that consumers follow their own rule.
-  const keepsNegative = replica.featureLevel >= LEVEL.negativeOffsets;
-  const offsets = keepsNegative
-    ? part
-    : part.map((one) => ({ ...one, offset: Math.max(one.offset, -1) }));
   const all = (refusal?: OffsetRefusalCode) => part.map((one) => outcomeOf(one, refusal));
   try {
-    await replica.machine.submit({ type: "commit-offsets", ...by, offsets, keepsNegative });
-    return all();
+    return all(await store(part));
   } catch (error) {
     const { code, details } = CodedError.from(error);
     if (code === "UNKNOWN_MEMBER") return all(code);
@@ -63,7 +146,7 @@ async function commit(
     const rest = part.filter(({ topic }) => topic !== details["topic"]);
     if (code !== "UNKNOWN_TOPIC_OR_PARTITION" || rest.length === part.length) throw error;
     const refused = all(code).filter(({ topic }) => topic === details["topic"]);
-    return rest.length === 0 ? refused : [...refused, ...(await commit(replica, by, rest))];
+    return rest.length === 0 ? refused : [...refused, ...(await commit(store, rest))];
   }
 }
 
@@ -114,25 +197,18 @@ export function refuseMissing(
   return partition >= 0 && partition < count ? undefined : "UNKNOWN_TOPIC_OR_PARTITION";
 }
 
-/** The fields of the commit command that identify the committer, or why it may not commit. */
-async function committerOf(
+/** With `isClassic` the caller must check the member, which only the leader's memory knows. */
+function committerOf(
   { classic, machine }: GroupsPartition,
   groupId: GroupId,
-  committer: CommitEach["committer"],
-): Promise<Pick<CommitCommand, "member" | "isClassic" | "allowsUnowned"> | OffsetRefusalCode> {
-  const { memberId, generation } = committer;
-  // A new leader knows the group's members only once it has caught up.
-  await classic.whenReady(groupId);
+  { memberId, generation }: CommitEach["committer"],
+): Committer {
   const hasAssigned = (machine.state.groups.get(groupId)?.members.size ?? 0) > 0;
   const hasClassic = (classic.find(groupId)?.memberCount ?? 0) > 0;
   // A negative generation is that of a commit from outside, whatever ids the client has made up.
   if (generation < 0 && !hasAssigned && !hasClassic) return {};
+  if (!hasAssigned) return { isClassic: true };
   // The coordinator assigns this group's partitions. Kafka sends the member epoch as `generation`.
-  if (hasAssigned) {
-    const member = { memberId: memberId as MemberId, memberEpoch: generation };
-    return { member, allowsUnowned: true };
-  }
-  // A "classic" group, whose members assign the partitions themselves, is checked in memory.
-  const answer = await classic.act(groupId, (core) => core.commit(committer));
-  return answer.ok ? { isClassic: true } : answer.code;
+  const member = { memberId: memberId as MemberId, memberEpoch: generation };
+  return { member, allowsUnowned: true };
 }

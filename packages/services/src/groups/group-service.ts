@@ -79,6 +79,7 @@ export class GroupService {
     await this.#coordinator.commitOffsets(commit);
   }
 
+  /** Waits for open transactions: a new owner must not start from an offset that is changing. */
   async fetchOffsets(
     groupId: string,
     partitions: readonly NamedPartitions[] | "all",
@@ -88,7 +89,7 @@ export class GroupService {
     for (const { topic } of partitions === "all" ? [] : partitions) {
       this.#access.demand(principal, "describeTopic", topic);
     }
-    const stored = await this.#coordinator.fetchOffsets(groupId, partitions);
+    const stored = await this.#coordinator.fetchOffsets(groupId, partitions, "wait");
     // Kafka's clients can store any negative number. Here each of them means "no offset".
     const offsets =
       partitions === "all"

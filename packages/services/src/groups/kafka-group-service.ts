@@ -8,6 +8,7 @@ import type {
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
 import type { GroupCoordinator } from "../ports/group-coordinator.ts";
+import type { GroupOffset } from "../ports/group-offset.ts";
 import type {
   ClassicDetails,
   CommitEach,
@@ -99,18 +100,28 @@ export class KafkaGroupService {
     return [...(await kafkaGroups.commitEach({ ...commit, offsets })), ...refused];
   }
 
+  /** The Raft term in which this broker coordinates a group that the caller may commit to. */
+  termOf(groupId: string, call: Caller): number {
+    return this.#for(groupId, "commitOffsets", call).termOf(groupId);
+  }
+
   async fetchOffsets(query: OffsetQuery, call: Caller): Promise<OffsetsRead> {
     const { groupId, partitions, member } = query;
     const kafkaGroups = this.#for(groupId, "fetchOffsets", call);
     const named =
       partitions === "all" ? undefined : this.#byRight(partitions, "describeTopic", call);
-    const offsets = await this.#coordinator.fetchOffsets(groupId, named?.allowed ?? "all");
+    const onPending = query.requireStable === true ? "mark" : "ignore";
+    const offsets = await this.#coordinator.fetchOffsets(
+      groupId,
+      named?.allowed ?? "all",
+      onPending,
+    );
     // Only after that read is a new coordinator sure to know the member.
     const code = member && kafkaGroups.refuseReader(groupId, member);
     if (code !== undefined) return { ok: false, code };
     return {
       ok: true,
-      offsets: offsets.filter(({ topic }) => this.#sees(topic, call)),
+      offsets: offsets.filter(({ topic }) => this.#sees(topic, call)).map(withheldIfPending),
       deniedTopics: new Set(named?.denied.map(({ topic }) => topic)),
     };
   }
@@ -204,6 +215,11 @@ export class KafkaGroupService {
     this.#access.demand(principal, operation, groupId);
     return this.#coordinator.kafkaGroups;
   }
+}
+
+function withheldIfPending(one: GroupOffset): GroupOffset {
+  const { topic, partition, isPending = false } = one;
+  return isPending ? { topic, partition, offset: -1, metadata: "", isPending } : one;
 }
 
 function deniedOutcome(topic: string, partition: number): OffsetOutcome {

@@ -6,6 +6,7 @@
 // - coordinator epoch: the Raft term of the coordinator.
 import type { BrokerId, CodedError } from "@stratalog/base";
 import type { ClassicPhase, NamedPartitions } from "@stratalog/groups";
+import type { TransactionWriter } from "@stratalog/transactions";
 import type { GroupOffset } from "./group-offset.ts";
 import type { KafkaGroups } from "./kafka-groups.ts";
 
@@ -138,7 +139,16 @@ export interface CommitRequest {
   /** Undefined: partitions assigned manually. */
   readonly member?: { readonly memberId: string; readonly memberEpoch: number };
   readonly offsets: readonly GroupOffset[];
+  /** The offsets count only if this transaction commits. The group must have been added to it. */
+  readonly transaction?: TransactionWriter;
 }
+
+/**
+ * What a read does about offsets that an open transaction may still change. "mark" sets their
+ * `isPending`. "wait" waits a few seconds for the transaction's end, then fails with
+ * COORDINATOR_NOT_AVAILABLE.
+ */
+export type PendingRule = "ignore" | "mark" | "wait";
 
 /**
  * Consumer groups as services use them. A call about a group that another broker coordinates fails
@@ -156,12 +166,16 @@ export interface GroupCoordinator {
    * this session's `handle`. It is never called during that of another session.
    */
   openSession(send: (message: CoordinatorMessage) => void): MemberSession;
-  /** Resolves when all offsets are committed; after an error none is. */
+  /**
+   * Resolves when all offsets are committed, or pending; after a refusal none is. In a transaction
+   * it also rejects with INVALID_TRANSACTION_STATE and INVALID_PRODUCER_EPOCH.
+   */
   commitOffsets(commit: CommitRequest): Promise<void>;
   /** Offsets of the given partitions, or all committed ones. A quorum confirms the read. */
   fetchOffsets(
     groupId: string,
     partitions: readonly NamedPartitions[] | "all",
+    onPending?: PendingRule,
   ): Promise<readonly GroupOffset[]>;
   /** Groups that this broker coordinates, sorted by name. */
   listGroups(): Promise<readonly GroupListing[]>;

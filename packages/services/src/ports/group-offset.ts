@@ -10,4 +10,6 @@ export interface GroupOffset {
    * starts at its first record.
    */
   readonly fromFirst?: boolean;
+  /** In answers: an open transaction may still change the offset. */
+  readonly isPending?: boolean;
 }

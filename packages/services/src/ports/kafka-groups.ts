@@ -13,6 +13,7 @@ import type {
   SyncClassic,
   TopicPartitionList,
 } from "@stratalog/groups";
+import type { TransactionWriter } from "@stratalog/transactions";
 import type { GroupOffset } from "./group-offset.ts";
 
 export type {
@@ -104,6 +105,11 @@ export interface CommitEach {
   /** A negative generation: partitions assigned manually. */
   readonly committer: ClassicCommitter;
   readonly offsets: readonly GroupOffset[];
+  /**
+   * The offsets count only if this transaction commits. A committer without ids and generation is
+   * then accepted whatever members the group has.
+   */
+  readonly transaction?: TransactionWriter;
 }
 
 /** Offsets to read. When `member` is given, its id and epoch are checked first. */
@@ -111,6 +117,8 @@ export interface OffsetQuery {
   readonly groupId: string;
   readonly partitions: readonly NamedPartitions[] | "all";
   readonly member?: ClassicCommitter;
+  /** An offset that an open transaction may still change is −1, with `isPending`. */
+  readonly requireStable?: boolean;
 }
 
 /** The offsets of a query. */
@@ -161,7 +169,10 @@ export interface KafkaGroups {
     groupId: string,
     memberId: string,
   ): Pick<Subscription, "topics" | "prefixes" | "pattern"> | undefined;
+  /** In a transaction it also rejects with INVALID_TRANSACTION_STATE and INVALID_PRODUCER_EPOCH. */
   commitEach(commit: CommitEach): Promise<readonly OffsetOutcome[]>;
+  /** The Raft term in which this broker coordinates the group. */
+  termOf(groupId: string): number;
   /** Checks a member's id and epoch before it reads offsets. Undefined: the member may read. */
   refuseReader(groupId: string, member: ClassicCommitter): OffsetRefusalCode | undefined;
   /**

@@ -114,6 +114,11 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
     return this.#group?.role === "leader";
   }
 
+  /** Whether this replica leads, and `state` has all that earlier leaders committed. */
+  get isLeaderReady(): boolean {
+    return this.isLeader && this.#group?.isLeaderReady === true;
+  }
+
   /** Connects the replica to its group. Call it once, before the group delivers anything. */
   attach(group: Replication): void {
     assert(this.#group === undefined, "a state machine is attached once");

@@ -1,0 +1,104 @@
+import type { TopicId } from "@stratalog/base";
+import {
+  type Group,
+  isLaterPartition,
+  offsetFields,
+  type PartitionKey,
+  toPartitionKey,
+} from "@stratalog/groups";
+import { type MetadataImage, topicByName } from "@stratalog/metadata";
+import type { GroupOffset, NamedPartitions } from "@stratalog/services";
+
+/** The offset that Kafka's clients commit to reset a group to the first record. */
+const EARLIEST_MARK = -2;
+
+/** The committed offsets of the given partitions, or all. */
+export function offsetsIn(
+  group: Group | undefined,
+  partitions: readonly NamedPartitions[] | "all",
+  image: MetadataImage,
+): readonly GroupOffset[] {
+  if (partitions === "all") return allOffsets(group, image);
+  const topicIdOf = topicFinder(group, image);
+  return partitions.flatMap(({ topic, partitions: numbers }) => {
+    const topicId = topicIdOf(topic);
+    return numbers.map((partition) => offsetOf(group, { topic, topicId, partition }));
+  });
+}
+
+/** Finds the key of an offset's partition; none if there is no such partition. */
+export function keyFinder(
+  group: Group,
+  image: MetadataImage,
+): (one: GroupOffset) => PartitionKey[] {
+  const topicIdOf = topicFinder(group, image);
+  return ({ topic, partition }) => {
+    const topicId = topicIdOf(topic);
+    return topicId === undefined ? [] : [toPartitionKey(topicId, partition)];
+  };
+}
+
+/** Offsets of existing topics, sorted by topic and partition. */
+export function allOffsets(group: Group | undefined, image: MetadataImage): readonly GroupOffset[] {
+  if (group === undefined) return [];
+  return offsetFields(group)
+    .filter(({ topicId }) => image.topics.has(topicId))
+    .map(({ topic, partition, offset, leaderEpoch, metadata }) => ({
+      topic,
+      partition,
+      offset,
+      ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
+      metadata,
+    }))
+    .toSorted((a, b) =>
+      a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
+    );
+}
+
+/**
+ * Finds topic ids by name. A coordinator that is cut off from the controller may not know a topic
+ * yet. It then takes the id from the group's offsets; otherwise the members would get no
+ * offset and start over.
+ */
+function topicFinder(
+  group: Group | undefined,
+  image: MetadataImage,
+): (name: string) => TopicId | undefined {
+  let committed: ReadonlyMap<string, TopicId> | undefined;
+  return (name) => {
+    const known = topicByName(image, name)?.topicId;
+    if (known !== undefined || group === undefined) return known;
+    committed ??= new Map(
+      [group, ...group.pending].flatMap(offsetFields).map(({ topic, topicId }) => [topic, topicId]),
+    );
+    return committed.get(name);
+  };
+}
+
+function offsetOf(
+  group: Group | undefined,
+  place: {
+    readonly topic: string;
+    readonly topicId: TopicId | undefined;
+    readonly partition: number;
+  },
+): GroupOffset {
+  const { topic, topicId, partition } = place;
+  const nothing = { topic, partition, offset: -1, metadata: "" };
+  if (topicId === undefined || group === undefined) return nothing;
+  const committed = group.offsets.get(toPartitionKey(topicId, partition));
+  if (committed === undefined) {
+    // A partition that was created after the group subscribed is read from its first record.
+    return { ...nothing, fromFirst: isLaterPartition(group, topicId, partition) };
+  }
+  const { offset, leaderEpoch, metadata } = committed;
+  const fromFirst = offset === EARLIEST_MARK || isLaterPartition(group, topicId, partition);
+  return {
+    topic,
+    partition,
+    offset,
+    ...(offset < 0 ? { fromFirst } : {}),
+    ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
+    metadata,
+  };
+}

@@ -1,0 +1,124 @@
+import { type Clock, CodedError, type Timer, type Timers } from "@stratalog/base";
+import { pendingEpoch, type TransactionEnded } from "@stratalog/groups";
+import {
+  type AskCoordinator,
+  Participant,
+  type ParticipantHost,
+  type TransactionOutcome,
+  type TransactionWriter,
+} from "@stratalog/transactions";
+import type { GroupsReplica } from "./groups-machine.ts";
+
+const MAINTAIN_EVERY_MS = 1_000;
+
+/** One partition of the groups' topic as a participant in transactions. */
+export class OffsetTransactions {
+  readonly #machine: GroupsReplica;
+  readonly #timers: Timers;
+  readonly #participant: Participant;
+  /** Admitted writes that are not applied or refused yet, by producer. */
+  readonly #inFlight = new Map<number, Set<TransactionWriter>>();
+  #ledTerm: number | undefined;
+  #timer: Timer | undefined;
+
+  constructor(options: {
+    readonly replica: GroupsReplica;
+    readonly clock: Clock;
+    readonly timers: Timers;
+    readonly ask: AskCoordinator;
+  }) {
+    const { replica: machine, clock, timers, ask } = options;
+    this.#machine = machine;
+    this.#timers = timers;
+    const host: ParticipantHost = {
+      checkReady: () => {
+        if (!machine.isLeaderReady) throw notLeader();
+      },
+      confirmLeadership: () => machine.read(),
+      openEpoch: (producerId) => this.#openEpoch(producerId),
+      openProducers: () => machine.state.pendingWriters.keys(),
+      end: (producerId, outcome) => this.#end(producerId, outcome),
+    };
+    this.#participant = new Participant(host, (id) => ask(id).catch(failUnasked), clock);
+    machine.onChange(() => this.#scheduleMaintenance());
+    machine.onRoleChange(({ role, term }) => this.#lead(role === "leader" ? term : undefined));
+  }
+
+  /**
+   * Runs `write` once the transaction's coordinator has admitted the writer. `write` must check the
+   * member and submit its command without waiting in between, and resolve with that command.
+   */
+  whenAdmitted<T>(writer: TransactionWriter, write: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#participant.enter(writer, (refusal) => {
+        if (refusal === undefined) resolve(this.#track({ ...writer }, write));
+        else reject(refusal);
+      });
+    });
+  }
+
+  /** Resolves once no offset of the producer's decided transaction is pending, or can become so. */
+  settle(producerId: number): Promise<void> {
+    return this.#participant.settle(producerId);
+  }
+
+  stop(): void {
+    this.#lead(undefined);
+  }
+
+  async #track<T>(writer: TransactionWriter, write: () => Promise<T>): Promise<T> {
+    const writes = this.#inFlight.get(writer.producerId) ?? new Set();
+    this.#inFlight.set(writer.producerId, writes.add(writer));
+    try {
+      return await write();
+    } finally {
+      writes.delete(writer);
+      if (writes.size === 0) this.#inFlight.delete(writer.producerId);
+    }
+  }
+
+  /**
+   * Pending offsets count until their removal is applied: a commit that displaces them may be lost
+   * with this leader.
+   */
+  #openEpoch(producerId: number): number | undefined {
+    const [writer] = this.#inFlight.get(producerId) ?? [];
+    return pendingEpoch(this.#machine.state, producerId) ?? writer?.epoch;
+  }
+
+  async #end(producerId: number, outcome: TransactionOutcome): Promise<void> {
+    const answer = await this.#machine.submit({ type: "end-transaction", producerId, outcome });
+    // The answer's type follows from the command's. One without records needed no quorum, and a
+    // successor may have offsets of this transaction.
+    if (!(answer as TransactionEnded).hadOffsets) await this.#machine.read();
+  }
+
+  #lead(term: number | undefined): void {
+    if (term === this.#ledTerm) return;
+    this.#ledTerm = term;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#participant.reset(notLeader());
+    this.#scheduleMaintenance();
+  }
+
+  #scheduleMaintenance(): void {
+    if (this.#ledTerm === undefined || this.#timer !== undefined) return;
+    if (this.#machine.state.pendingWriters.size === 0) return;
+    this.#timer = this.#timers.after(MAINTAIN_EVERY_MS, () => {
+      this.#timer = undefined;
+      this.#participant.maintain();
+      this.#scheduleMaintenance();
+    });
+  }
+}
+
+function notLeader(): CodedError {
+  return new CodedError("NOT_LEADER", "this replica does not lead its groups");
+}
+
+/** Hides the error's code: a client would take NOT_COORDINATOR to be about its group. */
+function failUnasked(cause: unknown): never {
+  const message = `the transaction's coordinator did not answer: ${CodedError.from(cause).message}`;
+  throw new CodedError("COORDINATOR_NOT_AVAILABLE", message, { cause });
+}
