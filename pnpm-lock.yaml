@@ -333,6 +333,9 @@ importers:
       '@stratalog/testing':
         specifier: workspace:*
         version: link:../packages/testing
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
       raft-ts:
         specifier: workspace:*
         version: link:../packages/raft-ts
