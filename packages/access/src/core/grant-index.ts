@@ -13,6 +13,7 @@ export class GrantIndex {
   readonly #patterns: Record<Resource, { [R in Right]?: Patterns }> = {
     topic: {},
     group: {},
+    transaction: {},
     cluster: {},
   };
 

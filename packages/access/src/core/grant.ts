@@ -5,7 +5,7 @@ export const RIGHTS = ["describe", "read", "write", "manage"] as const;
 export type Right = (typeof RIGHTS)[number];
 
 /** The kinds of things that rights apply to. */
-export const RESOURCES = ["topic", "group", "cluster"] as const;
+export const RESOURCES = ["topic", "group", "transaction", "cluster"] as const;
 export type Resource = (typeof RESOURCES)[number];
 
 /** The stored form of a grant. */
@@ -31,12 +31,15 @@ export const ADMINISTRATION: Grant = { right: "manage", resource: "cluster", pat
 export const RIGHTS_ON: Readonly<Record<Resource, readonly Right[]>> = {
   topic: RIGHTS,
   group: ["describe", "read", "manage"],
+  transaction: ["describe", "write"],
   cluster: ["describe", "manage"],
 };
 
+const ANY_TEXT_PATTERN = /^(?:\*|[^*\p{Cc}]{1,249}\*?)$/u;
 const PATTERNS: Readonly<Record<Resource, RegExp>> = {
   topic: /^(?:\*|[\w.-]{1,249}\*?)$/,
-  group: /^(?:\*|[^*\p{Cc}]{1,249}\*?)$/u,
+  group: ANY_TEXT_PATTERN,
+  transaction: ANY_TEXT_PATTERN,
   cluster: /^$/,
 };
 

@@ -52,6 +52,15 @@ const TABLE = {
   deleteOffsets: need("manage", "group"),
   deleteGroup: need("manage", "group"),
 
+  // The owner of an unnamed transactional id needs none of these rights.
+  findTransactionCoordinator: need("describe", "transaction", NEVER_SLOWED),
+  /** Also its batches. Each added topic needs `produce` besides, and each group `commitOffsets`. */
+  beginTransaction: need("write", "transaction"),
+  /** Also its offsets, and an operator's abort. Readers wait for it, so no quota may delay it. */
+  endTransaction: need("write", "transaction", NEVER_SLOWED),
+  /** Lists leave out the other ids. Topics without `describeTopic` are left out. */
+  describeTransaction: need("describe", "transaction"),
+
   // The rights on a queue are those on the group of its name. Its topic needs `fetch` besides.
   takeJobs: need("read", "group", ["requests", "fetch"]),
   /** Also renewals: a worker must not lose its locks, or its work, to a quota. */

@@ -1,7 +1,7 @@
 /** One right of a user. Each includes `describe`; `manage` of the cluster includes everything. */
 export interface UserGrant {
   readonly right: "describe" | "read" | "write" | "manage";
-  readonly resource: "topic" | "group" | "cluster";
+  readonly resource: "topic" | "group" | "transaction" | "cluster";
   /** A name, `prefix*` or `*`. Empty or absent for the cluster. */
   readonly pattern?: string;
 }

@@ -5,7 +5,7 @@ export const ACL_ANY = 1;
 /** The permission type of every ACL here. */
 export const ACL_ALLOW = 3;
 /** The resource types that have rights here. */
-export const ACL_RESOURCE = { topic: 2, group: 3, cluster: 4 } as const;
+export const ACL_RESOURCE = { topic: 2, group: 3, cluster: 4, transaction: 5 } as const;
 /** How a name is matched. `match` is for filters: every ACL that applies to the name. */
 export const ACL_PATTERN = { match: 2, literal: 3, prefixed: 4 } as const;
 

@@ -44,6 +44,7 @@ const OPERATIONS: Readonly<Record<Resource, { readonly [R in Right]?: readonly n
     manage: [Create, Delete, Alter, AlterConfigs],
   },
   group: { describe: [ACL_OPERATION.Describe], read: [Read], manage: [Delete] },
+  transaction: { describe: [ACL_OPERATION.Describe], write: [Write] },
   cluster: { describe: DESCRIBING, manage: [All] },
 };
 
@@ -55,6 +56,7 @@ const ADVICE: Readonly<Record<Resource, string>> = {
   group:
     "a group takes Read, Describe, DescribeConfigs, Delete or All; AlterConfigs is one right " +
     "with Delete here, so give both together",
+  transaction: "a transactional id takes Write, Describe or All",
   cluster:
     "the cluster takes Describe, DescribeConfigs, IdempotentWrite, or All, which makes an " +
     "administrator; to let a user create topics, give All on a prefix of topics",
@@ -157,7 +159,7 @@ export function grantsOfAcl(acl: Acl, alsoHas: (operation: number) => boolean): 
   if (acl.host !== "*") refuse("rights hold for every host: give the host *");
   const resource =
     RESOURCES.find((one) => ACL_RESOURCE[one] === acl.resourceType) ??
-    refuse("only topics, groups and the cluster have rights; there are no transactional ids");
+    refuse("only topics, groups, transactional ids and the cluster have rights");
   const pattern = patternOf(acl, resource);
   const problem = checkGrant({ right: "describe", resource, pattern });
   if (problem !== undefined) refuse(problem);

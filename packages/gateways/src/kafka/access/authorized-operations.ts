@@ -24,6 +24,10 @@ const DECIDED_BY: Readonly<
     ["DescribeConfigs", "describeGroup"],
     ["AlterConfigs", "alterGroup"],
   ],
+  transaction: [
+    ["Write", "beginTransaction"],
+    ["Describe", "describeTransaction"],
+  ],
   cluster: [
     ["Create", "createTopic"],
     ["Alter", "manageCluster"],

@@ -32,6 +32,18 @@ export function handleChangeAccess(
         "_ . @ -, and begins with none of . @ -: run `strata cluster upgrade finish` first",
     );
   }
+  const hasTransactionRight = decision.records.some(
+    (record) =>
+      record.type === "user-set" &&
+      record.user.grants.some(({ resource }) => resource === "transaction"),
+  );
+  if (hasTransactionRight && image.featureLevel < LEVEL.transactions) {
+    return refuse(
+      "UNSUPPORTED_VERSION",
+      `rights on transactions exist from feature level ${LEVEL.transactions} on, and the cluster ` +
+        `is at ${image.featureLevel}: run \`strata cluster upgrade finish\` first`,
+    );
+  }
   const records = decision.records.map((record) => ({ type: "access-changed" as const, record }));
   return accept(records, decision.response);
 }
