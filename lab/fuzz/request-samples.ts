@@ -8,6 +8,7 @@ const SERVICES: readonly ServiceName[] = [
   "MetadataService",
   "AdminService",
   "GroupService",
+  "TransactionService",
   "QueueService",
 ];
 

@@ -25,6 +25,7 @@ export type {
 export type * from "./gen/queues.ts";
 export type * from "./gen/record.ts";
 export type * from "./gen/repairs.ts";
+export type * from "./gen/transactions.ts";
 export { keepAlive } from "./keepalive.ts";
 export { Malformed } from "./malformed.ts";
 export { transferMs } from "./slow-line.ts";

@@ -32,6 +32,7 @@ import type { QueueLeaders } from "./ports/queue-leaders.ts";
 import type { Repairs } from "./ports/repairs.ts";
 import type { ReplicaLookup } from "./ports/replica-lookup.ts";
 import type { ServiceMetrics } from "./ports/service-metrics.ts";
+import type { TransactionCoordinator } from "./ports/transaction-coordinator.ts";
 import { ProduceService } from "./produce/produce-service.ts";
 import { ProducerIds } from "./produce/producer-ids.ts";
 import { QueueFinder } from "./queues/queue-finder.ts";
@@ -42,6 +43,8 @@ import { PartitionFinder } from "./topics/partition-finder.ts";
 import { TopicConfigService } from "./topics/topic-config-service.ts";
 import { TopicRefusals } from "./topics/topic-refusals.ts";
 import { type TopicCreationDefaults, TopicService } from "./topics/topic-service.ts";
+import { TransactionRights } from "./transactions/transaction-rights.ts";
+import { TransactionService } from "./transactions/transaction-service.ts";
 
 /** Parts of the broker that the services use. */
 export interface ServicesOptions {
@@ -58,6 +61,7 @@ export interface ServicesOptions {
   readonly health: Health;
   readonly controller: Controller;
   readonly coordinator: GroupCoordinator;
+  readonly transactionCoordinator?: TransactionCoordinator;
   readonly brokerFacts: BrokerFacts;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
@@ -85,6 +89,8 @@ export interface Services extends AccessControl {
   readonly groups: GroupService;
   readonly kafkaGroups: KafkaGroupService;
   readonly shareGroups: ShareGroupService;
+  readonly transactions: TransactionService;
+  readonly transactionRights: TransactionRights;
   readonly work: WorkService;
   readonly queues: QueueService;
   readonly topics: TopicService;
@@ -119,6 +125,9 @@ export function createServices(options: ServicesOptions): Services {
   const queueOptions = { ...options, ...options.steadyTime, access, finder: queueFinder };
   const queues = new QueueService({ ...queueOptions, topics });
   const work = new WorkService({ ...queueOptions, quotas, queues });
+  const groups = new GroupService({ access, metadata, coordinator: options.coordinator });
+  const kafkaGroups = new KafkaGroupService({ access, coordinator: options.coordinator });
+  const transactionRights = new TransactionRights(access);
   return {
     ...accessControl,
     brokerId,
@@ -127,6 +136,7 @@ export function createServices(options: ServicesOptions): Services {
     finder,
     produce: new ProduceService({
       finder,
+      transactionRights,
       quotas,
       budget,
       clock,
@@ -143,8 +153,17 @@ export function createServices(options: ServicesOptions): Services {
     }),
     recodedReads,
     offsets: new OffsetsService(finder),
-    groups: new GroupService({ access, metadata, coordinator: options.coordinator }),
-    kafkaGroups: new KafkaGroupService({ access, coordinator: options.coordinator }),
+    groups,
+    kafkaGroups,
+    transactions: new TransactionService({
+      access,
+      rights: transactionRights,
+      metadata,
+      coordinator: options.transactionCoordinator,
+      groups,
+      kafkaGroups,
+    }),
+    transactionRights,
     shareGroups: new ShareGroupService({ ...queueOptions, work, queues }),
     work,
     queues,

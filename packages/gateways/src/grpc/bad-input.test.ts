@@ -12,6 +12,7 @@ const SERVICES: readonly ServiceName[] = [
   "MetadataService",
   "AdminService",
   "GroupService",
+  "TransactionService",
   "QueueService",
 ];
 const PATHS = SERVICES.flatMap((name) =>

@@ -150,7 +150,7 @@ export class Appender {
   #produce(request: ProduceRequest, reply: Reply): void {
     checkReadyLeader(this.#state, request.leaderEpoch);
     const header = this.#validate(request.batch);
-    if (header.isTransactional) this.#transactions.checkAdmitted(header, request.refusal);
+    if (header.isTransactional) this.#transactions.checkAdmitted(header, request);
     const identity = identityOf(header);
     if (identity !== undefined) {
       if (request.acks !== "all") {

@@ -64,6 +64,8 @@ export interface ProduceRequest {
    * already: the topic's policy may have changed since an earlier attempt.
    */
   readonly refusal?: CodedError;
+  /** Throws to refuse a transactional batch, once its coordinator has told whose it is. */
+  readonly checkTransaction?: (transactionalId: string) => void;
   /** The newest time of the batch's records, when they were read. It corrects the header. */
   readonly maxTimestampMs?: number;
   /** The call fails with WRONG_EXPECTED_OFFSET when the partition does not end at this offset. */

@@ -154,7 +154,7 @@ export interface QuotaLimits {
 export interface AccessGrant {
   /** "describe", "read", "write" or "manage". */
   readonly right: string;
-  /** "topic", "group" or "cluster". */
+  /** "topic", "group", "transaction" or "cluster". */
   readonly resource: string;
   /** A name, a prefix with * at its end, or * alone. Empty for the cluster. */
   readonly pattern: string;

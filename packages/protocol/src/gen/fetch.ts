@@ -6,7 +6,8 @@ import type { WireRecord } from "./record.ts";
 
 /**
  * Reads committed records of partitions. Only the broker that leads a partition answers; others
- * return NOT_LEADER.
+ * return NOT_LEADER. By default a read ends at the stable offset, where the oldest open transaction
+ * begins, and leaves out the records of aborted transactions.
  */
 export interface FetchService {
   /**
@@ -75,6 +76,8 @@ export interface ConsumeOpen {
    * Default false: such a batch arrives as one batch for each run of consecutive offsets.
    */
   readonly sparseBatches: boolean;
+  /** Also reads the records of open and aborted transactions. Default false. */
+  readonly uncommitted: boolean;
 }
 
 /** Codecs of record batches, by their numbers in the batch's attributes. */
@@ -181,14 +184,15 @@ export interface ConsumePush {
   /**
    * Whole RecordBatch v2 batches in order of offset. Empty once after a subscribe or seek without
    * records to send, so that the client learns the partition's end, and with an error. In a
-   * compacted topic offsets are missing, and a push without batches may advance next_offset.
+   * compacted topic, and where a transaction was aborted, offsets are missing, and a push without
+   * batches may advance next_offset. Also empty when only open_transaction is new.
    */
   readonly batches: readonly Uint8Array[];
   /** Offset at which the next push continues; also set without batches. */
   readonly nextOffset: number;
   /**
-   * End of the committed records: the offset that the next one takes. Lag is high_watermark -
-   * next_offset.
+   * End of the committed records: the offset that the next one takes. Lag is stable_offset -
+   * next_offset, or this - next_offset for a reader of uncommitted records.
    */
   readonly highWatermark: number;
   /** Offset of the earliest remaining record. */
@@ -205,6 +209,31 @@ export interface ConsumePush {
    * below it may miss the deletion of a record that it read earlier: see agreed_clean_offset.
    */
   readonly tombstonesRemovedBelow: number;
+  /**
+   * First offset of the oldest open transaction; without one, high_watermark. Absent from brokers
+   * before 0.3.0, which have no transactions.
+   */
+  readonly stableOffset?: number;
+  /** Offsets between the last push and next_offset that were left out because they are aborted. */
+  readonly abortedCount: number;
+  /**
+   * Present while stable_offset is below high_watermark. A subscription that waits at stable_offset
+   * gets a push whenever this changes.
+   */
+  readonly openTransaction: OpenTransaction | null;
+}
+
+/** The oldest open transaction of a partition, which readers wait for. */
+export interface OpenTransaction {
+  /** Id of its producer. */
+  readonly producerId: number;
+  /**
+   * When it was opened, in milliseconds since 1970. Absent until a new leader has asked its
+   * coordinator.
+   */
+  readonly openedAtMs?: number;
+  /** Empty in that case too, and for a user who may not describe it. */
+  readonly transactionalId: string;
 }
 
 /** A read of one partition. */
@@ -239,13 +268,15 @@ export interface FetchRequest {
    * Default false. The first release ignores it.
    */
   readonly wholeBatches: boolean;
+  /** Also reads the records of open and aborted transactions. Default false. */
+  readonly uncommitted: boolean;
 }
 
 /** Some records. */
 export interface FetchResponse {
   /** The records in order of offset; may be empty. */
   readonly records: readonly WireRecord[];
-  /** Offset for the next request. */
+  /** Offset for the next request. It passes aborted records, so it may advance without records. */
   readonly nextOffset: number;
   /** End of the committed records: the offset that the next one takes. */
   readonly highWatermark: number;
@@ -255,6 +286,12 @@ export interface FetchResponse {
   readonly leaderEpoch: number;
   /** With whole_batches: RecordBatch v2 batches in order. The first may begin below the offset. */
   readonly batches: readonly Uint8Array[];
+  /** As in ConsumePush. */
+  readonly stableOffset?: number;
+  /** Offsets from the requested one to next_offset that were left out because they are aborted. */
+  readonly abortedCount: number;
+  /** Present while stable_offset is below high_watermark. */
+  readonly openTransaction: OpenTransaction | null;
 }
 
 /** Offsets to find. */
@@ -269,7 +306,8 @@ export interface OffsetQuery {
   readonly at?:
     | "earliest"
     | "latest"
-    | "timestampMs";
+    | "timestampMs"
+    | "stable";
   /** Name of the topic. */
   readonly topic: string;
   /** Number of the partition, from 0. */
@@ -283,9 +321,11 @@ export interface OffsetQuery {
   readonly latest?: Latest;
   /**
    * The first record whose timestamp is at or after this, in milliseconds since 1970; the end
-   * when there is none.
+   * when there is none. The record may belong to an open or aborted transaction.
    */
   readonly timestampMs?: number;
+  /** The stable offset, confirmed like `latest`. Brokers before 0.3.0 refuse the request. */
+  readonly stable?: Stable;
 }
 
 /** Selects the first offset. */
@@ -294,6 +334,10 @@ export interface Earliest {
 
 /** Selects the end offset. */
 export interface Latest {
+}
+
+/** Selects the first offset of the oldest open transaction; without one, the end offset. */
+export interface Stable {
 }
 
 /** The answers. */
@@ -326,6 +370,10 @@ export interface OffsetAnswer {
   readonly agreedCleanOffset: number;
   /** Present when the topic is compacted. */
   readonly compaction: Compaction | null;
+  /** As in ConsumePush. */
+  readonly stableOffset?: number;
+  /** Present while a transaction is open in the partition. */
+  readonly openTransaction: OpenTransaction | null;
 }
 
 /** How far the leader's replica of a partition is compacted. */

@@ -60,7 +60,8 @@ export interface BatchAppend {
    * count equal to lastOffsetDelta + 1, not a control batch. Compression none, gzip or zstd; snappy
    * and lz4 once all brokers run a release that reads them, before that UNSUPPORTED_COMPRESSION.
    * Base offset and leader epoch are overwritten by the broker. At most the topic's
-   * max.message.bytes (default 1 MiB).
+   * max.message.bytes (default 1 MiB). With the transactional bit it needs an open transaction that
+   * lists the partition (TransactionService), else INVALID_TRANSACTION_STATE.
    */
   readonly batch: Uint8Array;
   /** When the append counts as done. Default ACKS_ALL. */

@@ -7,6 +7,7 @@ import type {
   OffsetTarget,
   PartitionService,
   PartitionStatus,
+  ProducerStatus,
   RecordDeletion,
 } from "@stratalog/partition";
 import type { Principal } from "../access/principal.ts";
@@ -65,6 +66,15 @@ export class OffsetsService {
   ): Promise<readonly PartitionAnswer<EpochEnd | undefined>[]> {
     const access = { operation: "describeTopic", principal } as const;
     return this.#each(queries, access, async (replica, query) => replica.endOfEpoch(query));
+  }
+
+  /** The producers that partitions remember, each with its open transaction. */
+  describeProducers(
+    partitions: readonly PartitionName[],
+    principal: Principal,
+  ): Promise<readonly PartitionAnswer<readonly ProducerStatus[]>[]> {
+    const access = { operation: "fetch", principal } as const;
+    return this.#each(partitions, access, async (replica) => replica.describeProducers());
   }
 
   /** Deletes the records below an offset of each partition, and returns its new start offset. */

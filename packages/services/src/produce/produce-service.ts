@@ -4,10 +4,11 @@ import {
   type TopicConfig,
   type TopicConfigOverrides,
 } from "@stratalog/metadata";
-import type { ProduceResult } from "@stratalog/partition";
+import type { ProduceRequest, ProduceResult } from "@stratalog/partition";
 import {
   BATCH_HEADER_BYTES,
   BatchBuilder,
+  belongsToTransaction,
   lacksMaxTimestamp,
   type RecordInput,
   type RecordRules,
@@ -17,6 +18,7 @@ import type { Quotas } from "../access/quotas.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
+import type { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CheckedAppends } from "./checked-appends.ts";
 
 /** Options of an append. */
@@ -48,6 +50,7 @@ export class ProduceService {
   readonly budget: ByteBudget;
   readonly quotas: Quotas;
   readonly #finder: PartitionFinder;
+  readonly #transactionRights: TransactionRights;
   readonly #appends: CheckedAppends;
   readonly #configs = new WeakMap<TopicConfigOverrides, TopicConfig>();
   readonly #clock: Clock;
@@ -55,6 +58,7 @@ export class ProduceService {
 
   constructor(options: {
     readonly finder: PartitionFinder;
+    readonly transactionRights: TransactionRights;
     readonly quotas: Quotas;
     readonly budget: ByteBudget;
     readonly clock: Clock;
@@ -63,6 +67,7 @@ export class ProduceService {
   }) {
     this.#appends = new CheckedAppends(options.recoder);
     this.#finder = options.finder;
+    this.#transactionRights = options.transactionRights;
     this.quotas = options.quotas;
     this.budget = options.budget;
     this.#clock = options.clock;
@@ -80,7 +85,8 @@ export class ProduceService {
     this.budget.take(bytes);
     try {
       const replica = this.#finder.find(request, "produce", principal);
-      const result = await this.#appends.append(replica, request, this.#rulesFor(request));
+      const guarded = this.#withTransactionCheck(request, principal);
+      const result = await this.#appends.append(replica, guarded, this.#rulesFor(request));
       this.#metrics.appended(bytes, this.#clock.monotonicMs() - startMs);
       return result;
     } catch (error) {
@@ -102,6 +108,17 @@ export class ProduceService {
     const builder = new BatchBuilder();
     for (const record of records) builder.append(record);
     return await this.append({ ...options, batch: builder.build() }, principal);
+  }
+
+  /** A batch names no transactional id, so the right is checked when its partition has learned it. */
+  #withTransactionCheck(
+    request: BatchRequest,
+    principal: Principal,
+  ): BatchRequest & ProduceRequest {
+    const { batch } = request;
+    if (batch.length < BATCH_HEADER_BYTES || !belongsToTransaction(batch, 0)) return request;
+    const rights = this.#transactionRights;
+    return { ...request, checkTransaction: (id) => rights.demandForBatch(principal, id) };
   }
 
   /** Undefined when the batch's records need not be read. */

@@ -194,9 +194,12 @@ function refuseHeld(producer: Producer, error: CodedError): void {
 }
 
 function refusalOf(
-  { producerId, epoch, number }: TransactionWriter,
+  { producerId, epoch, number, transactionalId }: TransactionWriter,
   status: TransactionStatus | undefined,
 ): CodedError | undefined {
+  if (transactionalId !== undefined && transactionalId !== status?.transactionalId) {
+    return outsideTransaction(producerId);
+  }
   if (status !== undefined && epoch < status.epoch) {
     return new CodedError(
       "INVALID_PRODUCER_EPOCH",

@@ -10,6 +10,7 @@ import type { AnyMethod, MethodEnvironment, ServiceMethods } from "./method.ts";
 import { METHOD_OPERATIONS } from "./method-operations.ts";
 import { produceMethods } from "./produce-methods.ts";
 import { queueMethods } from "./queue-methods.ts";
+import { transactionMethods } from "./transaction-methods.ts";
 
 const METADATA_TOPICS_DEFAULT = 1_000;
 
@@ -28,6 +29,7 @@ export function contractMethods(
     MetadataService: metadataMethods(environment, limits.metadataTopics ?? METADATA_TOPICS_DEFAULT),
     AdminService: adminMethods(environment),
     GroupService: groupMethods(environment),
+    TransactionService: transactionMethods(environment),
     QueueService: queueMethods(environment),
     AccessService: accessMethods(services),
   };

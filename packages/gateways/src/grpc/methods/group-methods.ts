@@ -1,8 +1,9 @@
-import { brokerId, CodedError } from "@stratalog/base";
+import { type BrokerId, CodedError } from "@stratalog/base";
 import {
   type CommitOffsetsRequest,
   checkCount,
   epochFromWire,
+  type FindCoordinatorResponse,
   type GroupSessionResponse,
   type Contract,
 } from "@stratalog/protocol";
@@ -22,21 +23,15 @@ import {
 export function groupMethods(
   environment: MethodEnvironment,
 ): ServiceMethods<Contract["GroupService"]> {
-  const { services, listener } = environment;
   // A broker lists and describes only the groups that it coordinates, so it reports its own id.
-  const { groups, brokerId: coordinatorId } = services;
+  const { groups, brokerId: coordinatorId } = environment.services;
   return {
     groupSession: stream(
       (open: OpenStream<GroupSessionResponse>) => new GroupCall(environment, open),
     ),
     findCoordinator: unary(async ({ groupId }, call) => {
       const id = await groups.findCoordinator(groupId, call);
-      const address = addressOn(services.metadata.image.brokers.get(brokerId(id)), listener);
-      if (address !== undefined) return { brokerId: id, host: address.host, port: address.port };
-      throw new CodedError(
-        "COORDINATOR_NOT_AVAILABLE",
-        `broker ${id} coordinates ${groupId} and has no listener ${listener}`,
-      );
+      return coordinatorToWire(environment, id, groupId);
     }),
     commitOffsets: unary(async (request, call) => {
       await groups.commitOffsets(commitFromWire(request), call);
@@ -62,7 +57,22 @@ export function groupMethods(
   };
 }
 
-function commitFromWire(request: CommitOffsetsRequest): CommitRequest {
+/** The coordinator of `key`, with its address on the caller's listener. */
+export function coordinatorToWire(
+  { services, listener }: MethodEnvironment,
+  brokerId: BrokerId,
+  key: string,
+): FindCoordinatorResponse {
+  const address = addressOn(services.metadata.image.brokers.get(brokerId), listener);
+  if (address !== undefined) return { brokerId, host: address.host, port: address.port };
+  throw new CodedError(
+    "COORDINATOR_NOT_AVAILABLE",
+    `broker ${brokerId} coordinates ${key} and has no listener ${listener}`,
+  );
+}
+
+/** Decodes a commit outside a session. */
+export function commitFromWire(request: CommitOffsetsRequest): CommitRequest {
   const { groupId, memberId } = request;
   checkCount(request.offsets, { name: "offsets", min: 1, max: 10_000 });
   const memberEpoch = epochFromWire(request.memberEpoch, "member_epoch") ?? 0;

@@ -52,6 +52,17 @@ export const METHOD_OPERATIONS: {
     describeGroup: "describeGroup",
     deleteGroup: "deleteGroup",
   },
+  TransactionService: {
+    findTransactionCoordinator: "findTransactionCoordinator",
+    initTransactions: "beginTransaction",
+    addToTransaction: "beginTransaction",
+    commitTransactionOffsets: "endTransaction",
+    endTransaction: "endTransaction",
+    closeTransactions: "endTransaction",
+    listTransactions: "describeTransaction",
+    describeTransaction: "describeTransaction",
+    abortTransaction: "endTransaction",
+  },
   QueueService: {
     take: "takeJobs",
     settle: "settleJobs",

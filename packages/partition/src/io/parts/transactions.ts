@@ -94,9 +94,11 @@ export class Transactions implements KeyedPart {
    * Throws unless a transactional batch may be proposed in this turn. Its transaction may have
    * ended while the batch waited for room.
    */
-  checkAdmitted({ producerId, producerEpoch: epoch }: BatchHeader, refusal?: CodedError): void {
+  checkAdmitted({ producerId, producerEpoch: epoch }: BatchHeader, request: ProduceRequest): void {
+    const status = this.#participant.statusOf(producerId);
+    if (status !== undefined) request.checkTransaction?.(status.transactionalId);
     if (!this.#participant.admits({ producerId, epoch })) {
-      throw refusal ?? outsideTransaction(producerId);
+      throw request.refusal ?? outsideTransaction(producerId);
     }
     if (this.#table.find(producerId) !== undefined) return;
     const { limits, state } = this.#context;

@@ -1,0 +1,84 @@
+import type { Operation } from "@stratalog/access";
+import { CodedError } from "@stratalog/base";
+import type { OpenTransaction } from "@stratalog/partition";
+import type { Access } from "../access/access.ts";
+import type { Principal } from "../access/principal.ts";
+
+const NAMED_ID = /^\P{Cc}{1,249}$/u;
+/** What a producer without a name calls itself, then "@" and its user once the id is bound. */
+const UNNAMED_ID = /^unnamed-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}(?:@(\P{Cc}{1,255}))?$/u;
+
+/**
+ * Decides who may use a transactional id. A named id needs a right. An unnamed one belongs to the
+ * user whose name it ends with, so every broker knows its owner and nothing is stored for that.
+ */
+export class TransactionRights {
+  readonly #access: Access;
+
+  constructor(access: Access) {
+    this.#access = access;
+  }
+
+  /** For looking at a transaction, and for an operator's abort. Returns the id as it is stored. */
+  demand(principal: Principal, operation: Operation, givenId: string): string {
+    const id = boundId(givenId, principal);
+    if (ownerOf(id) !== principal.user) this.#access.demand(principal, operation, id);
+    return id;
+  }
+
+  /** For acting as its producer. No right opens the unnamed id of another user to that. */
+  demandAsProducer(principal: Principal, operation: Operation, givenId: string): string {
+    const id = this.demand(principal, operation, givenId);
+    if ((ownerOf(id) ?? principal.user) === principal.user) return id;
+    const { user } = principal;
+    throw new CodedError(
+      "ACCESS_DENIED",
+      `transaction ${id} belongs to another user than ${user}`,
+      {
+        details: { user, right: "write", resource: "transaction" },
+      },
+    );
+  }
+
+  /** For a batch, which names only a producer id. The refusal does not tell whose that is. */
+  demandForBatch(principal: Principal, id: string): void {
+    try {
+      this.demandAsProducer(principal, "beginTransaction", id);
+    } catch (error) {
+      if (!CodedError.is(error) || error.code !== "ACCESS_DENIED") throw error;
+      const message = `user ${principal.user} may not write in the transaction of this producer id`;
+      throw new CodedError("ACCESS_DENIED", message, { details: error.details });
+    }
+  }
+
+  /** Whether the caller may see a stored id. */
+  sees(principal: Principal, id: string): boolean {
+    return (
+      this.#access.allows(principal, "describeTransaction", id) || ownerOf(id) === principal.user
+    );
+  }
+
+  /** A partition's open transaction as a reader may see it. */
+  shownTo(principal: Principal, open: OpenTransaction | undefined): OpenTransaction | undefined {
+    if (open?.transactionalId === undefined) return open;
+    if (this.sees(principal, open.transactionalId)) return open;
+    return { producerId: open.producerId, openedAtMs: open.openedAtMs };
+  }
+}
+
+/** The user of an unnamed id as it is stored; undefined for a named one. */
+export function ownerOf(id: string): string | undefined {
+  return UNNAMED_ID.exec(id)?.[1];
+}
+
+/** The id as it is stored. Throws INVALID_REQUEST for a text that is no id. */
+function boundId(id: string, { user }: Principal): string {
+  const unnamed = UNNAMED_ID.exec(id);
+  if (unnamed !== null) return unnamed[1] === undefined ? `${id}@${user}` : id;
+  if (NAMED_ID.test(id)) return id;
+  const shown = JSON.stringify(id.slice(0, 60));
+  throw new CodedError(
+    "INVALID_REQUEST",
+    `${shown} is no transactional id: use 1 to 249 characters, and no control characters`,
+  );
+}
