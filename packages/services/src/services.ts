@@ -90,7 +90,6 @@ export interface Services extends AccessControl {
   readonly kafkaGroups: KafkaGroupService;
   readonly shareGroups: ShareGroupService;
   readonly transactions: TransactionService;
-  readonly transactionRights: TransactionRights;
   readonly work: WorkService;
   readonly queues: QueueService;
   readonly topics: TopicService;
@@ -109,7 +108,7 @@ export interface Services extends AccessControl {
 
 /** Creates the services, once for all gateways of a broker. */
 export function createServices(options: ServicesOptions): Services {
-  const { brokerId, clock, metrics, replicas, metadata, leaders, controller } = options;
+  const { brokerId, metrics, replicas, metadata, leaders, controller } = options;
   const accessControl = createAccessControl(options);
   const { access, quotas } = accessControl;
   const clients = new ConnectedClients();
@@ -134,25 +133,10 @@ export function createServices(options: ServicesOptions): Services {
     metadata,
     leaders,
     finder,
-    produce: new ProduceService({
-      finder,
-      transactionRights,
-      quotas,
-      budget,
-      clock,
-      metrics,
-      recoder: options.recoder,
-    }),
-    fetch: new FetchService({
-      finder,
-      access,
-      quotas,
-      timers: options.timers,
-      metrics,
-      recodedReads,
-    }),
+    produce: new ProduceService({ ...options, finder, transactionRights, quotas, budget }),
+    fetch: new FetchService({ ...options, finder, access, quotas, recodedReads }),
     recodedReads,
-    offsets: new OffsetsService(finder),
+    offsets: new OffsetsService(finder, transactionRights),
     groups,
     kafkaGroups,
     transactions: new TransactionService({
@@ -163,7 +147,6 @@ export function createServices(options: ServicesOptions): Services {
       groups,
       kafkaGroups,
     }),
-    transactionRights,
     shareGroups: new ShareGroupService({ ...queueOptions, work, queues }),
     work,
     queues,

@@ -21,6 +21,7 @@ import type {
   FetchResult,
   ListedOffset,
   OffsetTarget,
+  OpenTransaction,
   PartitionBounds,
   PartitionStatus,
   PartitionService,
@@ -54,6 +55,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
   readonly #availableCallbacks = new Set<() => void>();
   /** Term in which this replica leads, according to the last `onRole`; 0 when it does not. */
   #leadingTerm = 0;
+  #announcedOpen: OpenTransaction | undefined;
 
   private constructor(
     options: PartitionReplicaOptions,
@@ -183,6 +185,10 @@ export class PartitionReplica implements PartitionService, GroupListener {
     return this.#reader.endOfEpoch(query);
   }
 
+  epochOf(offset: number): number {
+    return this.#state.log.epochOf(offset);
+  }
+
   onAvailable(callback: () => void): () => void {
     this.#availableCallbacks.add(callback);
     return () => {
@@ -218,6 +224,10 @@ export class PartitionReplica implements PartitionService, GroupListener {
   /** Looks after transactions and, on the leader, expired records. Call it every second. */
   maintain(): void {
     this.#parts.transactions.maintain();
+    // A new leader learns whose transaction holds its readers only after they have begun to wait.
+    const { oldestOpen } = this.#parts.transactions;
+    if (oldestOpen !== this.#announcedOpen && this.isLeader) this.#notifyAvailable();
+    this.#announcedOpen = oldestOpen;
     const { config } = this.#appender;
     if (!this.isLeader || (config.retentionMs < 0 && config.retentionBytes < 0)) return;
     this.#parts.logStart.expire(config);

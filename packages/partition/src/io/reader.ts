@@ -4,6 +4,7 @@ import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
 import { fetchPosition } from "../core/fetch-position.ts";
 import type { PartitionLimits } from "../partition-config.ts";
 import type {
+  AbortedSpan,
   EpochEnd,
   EpochQuery,
   FetchRequest,
@@ -228,13 +229,17 @@ export class Reader {
     const result = this.#result(request, read);
     if (transactions.aborted.count === 0 || request.isUncommitted === true) return result;
     let { bytes, abortedCount } = result;
+    const abortedSpans: AbortedSpan[] = [];
     const batches = result.batches.filter((batch) => {
       if (!transactions.isAborted(batch)) return true;
       bytes -= batch.length;
-      abortedCount += endOffsetOf(batch, 0) - Math.max(baseOffsetOf(batch, 0), request.offset);
+      const endOffset = endOffsetOf(batch, 0);
+      const count = endOffset - Math.max(baseOffsetOf(batch, 0), request.offset);
+      abortedSpans.push({ endOffset, count });
+      abortedCount += count;
       return false;
     });
-    return { ...result, batches, bytes, abortedCount };
+    return abortedCount === 0 ? result : { ...result, batches, bytes, abortedCount, abortedSpans };
   }
 
   #result(

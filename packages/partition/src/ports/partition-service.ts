@@ -45,6 +45,8 @@ export interface PartitionService {
    * log's last entry. Fails like `fetch`.
    */
   endOfEpoch(query: EpochQuery): EpochEnd | undefined;
+  /** The leader epoch in which an offset was written, also if its record is gone. */
+  epochOf(offset: number): number;
   describe(): PartitionStatus;
   /** The producers that the partition remembers. Fails like `fetch`. */
   describeProducers(): readonly ProducerStatus[];
@@ -64,7 +66,7 @@ export interface ProduceRequest {
    * already: the topic's policy may have changed since an earlier attempt.
    */
   readonly refusal?: CodedError;
-  /** Throws to refuse a transactional batch, once its coordinator has told whose it is. */
+  /** Throws to refuse a transactional batch, by the id that its coordinator names. */
   readonly checkTransaction?: (transactionalId: string) => void;
   /** The newest time of the batch's records, when they were read. It corrects the header. */
   readonly maxTimestampMs?: number;
@@ -122,6 +124,12 @@ export interface OpenTransaction {
   readonly openedAtMs?: number | undefined;
 }
 
+/** `count` aborted offsets that end at `endOffset`. */
+export interface AbortedSpan {
+  readonly endOffset: number;
+  readonly count: number;
+}
+
 export interface FetchResult {
   /** Whole batches in order. The first one may begin below the requested offset. */
   readonly batches: readonly Uint8Array[];
@@ -130,6 +138,8 @@ export interface FetchResult {
   readonly nextOffset: number;
   /** Offsets from the requested one to `nextOffset` that were left out because they are aborted. */
   readonly abortedCount: number;
+  /** Those offsets batch by batch, for a caller that cuts the result short. Absent without any. */
+  readonly abortedSpans?: readonly AbortedSpan[];
   /** Whether a read at `nextOffset` would get further without waiting. */
   readonly hasMore: boolean;
   /** As of the end of the read. */

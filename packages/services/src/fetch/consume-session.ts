@@ -6,7 +6,13 @@ import type { QuotaPause } from "../access/quota-pause.ts";
 import type { Quotas } from "../access/quotas.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
-import type { ConsumePush, SubscribeRequest, PartitionSubscription } from "./subscription.ts";
+import { TransactionRights } from "../transactions/transaction-rights.ts";
+import {
+  type ConsumePush,
+  hasOtherHolder,
+  type PartitionSubscription,
+  type SubscribeRequest,
+} from "./subscription.ts";
 
 /** Output of a session: one gRPC stream. */
 export interface ConsumeTransport {
@@ -65,6 +71,8 @@ export class ConsumeSession {
   readonly #metrics: ServiceMetrics;
   readonly #limits: ConsumeSessionLimits;
   readonly #readPartition: ReadPartition;
+  readonly #isUncommitted: boolean;
+  readonly #transactionRights: TransactionRights;
   readonly #subscriptions = new Map<number, PartitionSubscription>();
   /** Queued subscriptions in order of turn, including some that were removed. */
   #queue: PartitionSubscription[] = [];
@@ -90,6 +98,8 @@ export class ConsumeSession {
     readonly limits?: Partial<ConsumeSessionLimits>;
     /** Default: batches are sent as they are stored. */
     readonly readPartition?: ReadPartition;
+    /** Default: only committed records are sent. */
+    readonly isUncommitted?: boolean;
   }) {
     this.#finder = options.finder;
     this.#quotas = options.quotas;
@@ -100,6 +110,8 @@ export class ConsumeSession {
     this.#metrics = options.metrics;
     this.#limits = { ...CONSUME_SESSION_LIMITS, ...options.limits };
     this.#readPartition = options.readPartition ?? ((replica, request) => replica.read(request));
+    this.#isUncommitted = options.isUncommitted ?? false;
+    this.#transactionRights = new TransactionRights(options.access);
     this.#quotaPause = options.quotas.pauseOf(options.principal, "fetch", () => {
       // An empty message keeps the client from taking a long pause for a dead broker.
       if (this.#quotaPause.isOn && this.#stream.isWritable) this.#stream.send([]);
@@ -143,7 +155,7 @@ export class ConsumeSession {
         isReading: false,
         hasChanged: false,
         isQueued: false,
-        isAnnounced: false,
+        announced: undefined,
         stopListening: () => {},
       };
       this.#subscriptions.set(id, subscription);
@@ -163,7 +175,7 @@ export class ConsumeSession {
     if (subscription === undefined) return;
     subscription.offset = offset;
     subscription.generation = generation;
-    subscription.isAnnounced = false;
+    subscription.announced = undefined;
     this.#enqueue(subscription);
   }
 
@@ -292,8 +304,9 @@ export class ConsumeSession {
     const roomBytes = this.#limits.messageBytes - this.#pushedBytes;
     const maxBytes = Math.min(this.#limits.partitionBytes, roomBytes, this.#creditBytes);
     const epoch = leaderEpoch === undefined ? {} : { leaderEpoch };
+    const isUncommitted = this.#isUncommitted;
     try {
-      const answer = this.#readPartition(replica, { offset, maxBytes, ...epoch });
+      const answer = this.#readPartition(replica, { offset, maxBytes, isUncommitted, ...epoch });
       if (!(answer instanceof Promise)) {
         this.#take(subscription, generation, answer);
         return;
@@ -330,21 +343,25 @@ export class ConsumeSession {
       this.#enqueue(subscription);
       return;
     }
-    const { batches, bytes, nextOffset, hasMore, bounds, release } = result;
-    // A read of a compacted partition can pass offsets without finding a batch.
+    const { batches, bytes, nextOffset, abortedCount, hasMore, release } = result;
+    // A read can pass compacted or aborted offsets without finding a batch.
     const hasAdvanced = nextOffset > subscription.offset;
     subscription.offset = nextOffset;
     if (hasAdvanced && hasMore) this.#enqueue(subscription);
     // The first push after a subscribe or seek is sent even when empty: it announces the
-    // partition's start and end.
-    if (!hasAdvanced && subscription.isAnnounced) return;
-    subscription.isAnnounced = true;
+    // partition's start and end. So is one that tells which transaction the client waits for.
+    const { id, announced } = subscription;
+    if (!hasAdvanced && announced !== undefined) {
+      if (this.#isUncommitted || !hasOtherHolder(announced, result.bounds)) return;
+    }
+    subscription.announced = result.bounds;
+    const bounds = this.#transactionRights.boundsFor(this.#principal, result.bounds);
     this.#creditBytes -= bytes;
     this.#pushedBytes += bytes;
     this.#quotas.charge(this.#principal, "fetch", bytes);
     if (bytes > 0) this.#quotaPause.beginIfDue();
     this.#metrics.fetched(batches.length, bytes);
-    this.#pushes.push({ id: subscription.id, generation, batches, nextOffset, bounds, release });
+    this.#pushes.push({ id, generation, batches, nextOffset, abortedCount, bounds, release });
   }
 
   #fail(subscription: PartitionSubscription, generation: number, error: unknown): void {

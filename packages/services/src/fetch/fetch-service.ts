@@ -11,6 +11,8 @@ import type { Principal } from "../access/principal.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import { PollSession, type PollSessionOptions } from "./poll-session.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
+import { TransactionRights } from "../transactions/transaction-rights.ts";
+import { abortedBelow } from "./aborted-below.ts";
 import type { RecodedReads } from "./recoded-reads.ts";
 
 /** A request for the records of one partition. */
@@ -21,6 +23,7 @@ export interface RecordsFetch extends PartitionName {
   readonly minBytes: number;
   readonly maxWaitMs: number;
   readonly leaderEpoch?: number;
+  readonly isUncommitted?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -29,6 +32,8 @@ export interface FetchedRecords {
   readonly records: readonly RecordView[];
   /** Offset for the next request. */
   readonly nextOffset: number;
+  /** Aborted offsets that were passed on the way to `nextOffset`. */
+  readonly abortedCount: number;
   readonly bounds: PartitionBounds;
 }
 
@@ -48,6 +53,7 @@ export class FetchService {
   readonly #finder: PartitionFinder;
   readonly #metrics: ServiceMetrics;
   readonly #recodedReads: RecodedReads;
+  readonly #transactionRights: TransactionRights;
 
   constructor(
     options: Omit<PollSessionOptions, "principal"> & { readonly recodedReads: RecodedReads },
@@ -56,6 +62,7 @@ export class FetchService {
     this.#finder = options.finder;
     this.#metrics = options.metrics;
     this.#recodedReads = options.recodedReads;
+    this.#transactionRights = new TransactionRights(options.access);
   }
 
   /** Opens a session for a client that asks for batches again and again. */
@@ -67,8 +74,7 @@ export class FetchService {
   async fetchBatches(request: RecordsFetch, principal: Principal): Promise<FetchResult> {
     try {
       const result = await this.#finder.find(request, "fetch", principal).fetch(request);
-      this.#handOver(request, result, principal);
-      return result;
+      return this.#handOver(request, result, principal);
     } catch (error) {
       this.#metrics.fetchFailed(CodedError.from(error).code);
       throw error;
@@ -85,22 +91,27 @@ export class FetchService {
         compressions: FIRST_COMPRESSIONS,
         plainBytesMax: DECOMPRESSED_BYTES_MAX,
       });
-      this.#handOver(request, result, principal);
+      const shown = this.#handOver(request, result, principal);
       // Loads the codec only once, and only on a Node version without built-in zstd.
       await loadCodec("zstd");
-      return recordsOf(result, request);
+      return recordsOf(shown, request);
     } catch (error) {
       this.#metrics.fetchFailed(CodedError.from(error).code);
       throw error;
     }
   }
 
-  /** Counts what was read. Throws if the right was taken away while the call waited for records. */
-  #handOver({ topic }: RecordsFetch, { batches, bytes }: FetchResult, principal: Principal): void {
+  /**
+   * Counts what was read, and returns it as the caller may see it. Throws if the right was taken
+   * away while the call waited for records.
+   */
+  #handOver({ topic }: RecordsFetch, result: FetchResult, principal: Principal): FetchResult {
+    const { batches, bytes, bounds } = result;
     const { access, quotas } = this.#options;
     if (!access.allows(principal, "fetch", topic)) access.deny(principal, "fetch", topic);
     quotas.charge(principal, "fetch", bytes);
     this.#metrics.fetched(batches.length, bytes);
+    return { ...result, bounds: this.#transactionRights.boundsFor(principal, bounds) };
   }
 }
 
@@ -109,13 +120,12 @@ export class FetchService {
  * otherwise the earlier records are returned, and the next request meets the error.
  */
 function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
-  const { bounds } = result;
   const records: RecordView[] = [];
   let answerBytes = 0;
   for (const batch of result.batches) {
     const opened = openBatch(batch, { maxDecompressedBytes: DECOMPRESSED_BYTES_MAX });
     if (!opened.ok) {
-      if (records.length > 0) return { records, nextOffset: nextAfter(records), bounds };
+      if (records.length > 0) return cutShort(result, records);
       throw new CodedError(opened.code, opened.message, { details: { offset: request.offset } });
     }
     const { cursor } = opened;
@@ -124,15 +134,13 @@ function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
       if (cursor.offset < request.offset) continue;
       answerBytes += cursor.payloadBytes + RECORD_OVERHEAD_BYTES;
       const isFull = records.length >= request.maxRecords || answerBytes > ANSWER_BYTES_MAX;
-      if (isFull && records.length > 0) {
-        return { records, nextOffset: nextAfter(records), bounds };
-      }
+      if (isFull && records.length > 0) return cutShort(result, records);
       records.push(cursor.view());
     }
     // A valid checksum does not prove that the records are well formed. Malformed records are
     // reported, not skipped.
     if (!cursor.isCorrupt) continue;
-    if (records.length > 0) return { records, nextOffset: nextAfter(records), bounds };
+    if (records.length > 0) return cutShort(result, records);
     const nextOffset = endOffsetOf(batch, 0);
     throw new CodedError(
       "CORRUPT_BATCH",
@@ -140,9 +148,13 @@ function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
       { details: { offset: request.offset, nextOffset } },
     );
   }
-  return { records, nextOffset: result.nextOffset, bounds };
+  const { nextOffset, abortedCount, bounds } = result;
+  return { records, nextOffset, abortedCount, bounds };
 }
 
-function nextAfter(records: readonly RecordView[]): number {
-  return (records.at(-1)?.offset ?? 0) + 1;
+/** The answer that ends with the last of `records`. */
+function cutShort(result: FetchResult, records: readonly RecordView[]): FetchedRecords {
+  const nextOffset = (records.at(-1)?.offset ?? 0) + 1;
+  const { bounds } = result;
+  return { records, nextOffset, abortedCount: abortedBelow(result, nextOffset), bounds };
 }

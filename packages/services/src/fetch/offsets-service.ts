@@ -5,6 +5,7 @@ import type {
   EpochQuery,
   ListedOffset,
   OffsetTarget,
+  OpenTransaction,
   PartitionService,
   PartitionStatus,
   ProducerStatus,
@@ -13,6 +14,7 @@ import type {
 import type { Principal } from "../access/principal.ts";
 import type { Call } from "../call.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
+import type { TransactionRights } from "../transactions/transaction-rights.ts";
 
 /** A query for one offset of one partition. */
 export interface OffsetQuery extends PartitionName {
@@ -23,7 +25,12 @@ export interface OffsetQuery extends PartitionName {
 
 /** Answer to one query. */
 export type OffsetAnswer =
-  | { readonly ok: true; readonly listed: ListedOffset; readonly status: PartitionStatus }
+  | {
+      readonly ok: true;
+      readonly listed: ListedOffset;
+      readonly status: PartitionStatus;
+      readonly oldestOpen: OpenTransaction | undefined;
+    }
   | { readonly ok: false; readonly error: unknown };
 
 /** The result of a call for one partition, or why it failed. */
@@ -37,14 +44,16 @@ export type PartitionAnswer<Result> =
  */
 export class OffsetsService {
   readonly #finder: PartitionFinder;
+  readonly #transactionRights: TransactionRights;
 
-  constructor(finder: PartitionFinder) {
+  constructor(finder: PartitionFinder, transactionRights: TransactionRights) {
+    this.#transactionRights = transactionRights;
     this.#finder = finder;
   }
 
   /**
-   * Finds a partition's start ("earliest"), its end ("latest"), the record with the highest
-   * timestamp ("newest"), or a record by time.
+   * Finds a partition's start ("earliest"), its end ("latest"), its stable offset, the record with
+   * the highest timestamp ("newest"), or a record by time.
    */
   async list(
     queries: readonly OffsetQuery[],
@@ -52,7 +61,9 @@ export class OffsetsService {
   ): Promise<readonly OffsetAnswer[]> {
     const access = { operation: "describeTopic", principal } as const;
     const answers = await this.#each(queries, access, async (replica, { at, leaderEpoch }) => {
-      return { listed: await replica.listOffset(at, leaderEpoch), status: replica.describe() };
+      const listed = await replica.listOffset(at, leaderEpoch);
+      const { oldestOpen } = this.#transactionRights.boundsFor(principal, replica.bounds);
+      return { listed, status: replica.describe(), oldestOpen };
     });
     return answers.map((answer) => {
       return answer.ok ? { ok: true, ...answer.result } : answer;

@@ -1,5 +1,6 @@
 import { CodedError, type Timers } from "@stratalog/base";
-import type { FetchResult, PartitionService } from "@stratalog/partition";
+import type { FetchResult, PartitionBounds, PartitionService } from "@stratalog/partition";
+import { endOffsetOf } from "@stratalog/record-batch";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
@@ -24,7 +25,15 @@ export interface PolledPartition extends PolledPlace {
   readonly leaderEpoch?: number;
 }
 
-type Answer = { readonly result: Omit<FetchResult, "hasMore"> } | { readonly error: CodedError };
+interface PolledRead extends FetchResult {
+  /**
+   * Present when the offset before `nextOffset` was passed without a batch, because it is aborted
+   * or compacted: the leader epoch in which it was written.
+   */
+  readonly holeEpoch?: number;
+}
+
+type Answer = { readonly result: Omit<PolledRead, "hasMore"> } | { readonly error: CodedError };
 
 /** Batches of one partition, possibly none, or its error. */
 export type PolledResult = PolledPartition & Answer;
@@ -36,6 +45,8 @@ export interface PollLimits {
   /** Soft limit: the poll's first batch is returned at any size. */
   readonly maxBytes: number;
   readonly maxWaitMs: number;
+  /** Also reads the records of open and aborted transactions. */
+  readonly isUncommitted?: boolean;
   /** Makes the poll return at once with what it has read. */
   readonly signal: AbortSignal;
 }
@@ -50,15 +61,15 @@ export interface PollSessionOptions {
   readonly metrics: ServiceMetrics;
 }
 
-type Outcome = { readonly result: FetchResult } | { readonly error: CodedError };
+type Outcome = { readonly result: PolledRead } | { readonly error: CodedError };
 
 /** The session's state for one partition. */
 interface Entry {
   partition: PolledPartition;
   replica: PartitionService | undefined;
   stopListening: () => void;
-  /** The last high watermark that the client has received. */
-  reportedHighWatermark: number;
+  /** The bounds that the client has last received. */
+  reported: PartitionBounds | undefined;
 }
 
 const NO_BATCHES: readonly Uint8Array[] = [];
@@ -76,6 +87,7 @@ export class PollSession {
   readonly #outcomes = new Map<Entry, Outcome>();
   readonly #stopListening: () => void;
   #readBytes = 0;
+  #isUncommitted = false;
   #wake: () => void = () => {};
 
   constructor(options: PollSessionOptions) {
@@ -92,7 +104,7 @@ export class PollSession {
     const key = keyOf(partition);
     let entry = this.#entries.get(key);
     if (entry === undefined) {
-      entry = { partition, replica: undefined, stopListening: () => {}, reportedHighWatermark: -1 };
+      entry = { partition, replica: undefined, stopListening: () => {}, reported: undefined };
       this.#entries.set(key, entry);
     }
     entry.partition = partition;
@@ -109,12 +121,13 @@ export class PollSession {
   }
 
   /**
-   * Waits for batches and returns the partitions that have some, that failed, or whose end moved.
-   * With `all` the other partitions are returned too.
+   * Waits for batches and returns the partitions that have some, that passed a hole, that
+   * failed, or whose end or stable offset moved. With `all` the other partitions are returned too.
    */
   async poll(limits: PollLimits, answer: "all" | "changed"): Promise<readonly PolledResult[]> {
     // Kafka's Java consumer closes with a poll of no partitions, and waits for the answer.
     if (this.#entries.size === 0) return [];
+    this.#setIsolation(limits.isUncommitted ?? false);
     let isOver = limits.maxWaitMs <= 0 || limits.signal.aborted;
     const end = (): void => {
       isOver = true;
@@ -144,6 +157,12 @@ export class PollSession {
     this.#wake();
   }
 
+  #setIsolation(isUncommitted: boolean): void {
+    if (isUncommitted === this.#isUncommitted) return;
+    this.#isUncommitted = isUncommitted;
+    for (const entry of this.#entries.values()) this.#due.add(entry);
+  }
+
   #nextChange(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = () => {
@@ -167,7 +186,7 @@ export class PollSession {
       if ("error" in outcome) {
         isEnough = true;
       } else {
-        const { bytes, hasMore, release } = outcome.result;
+        const { bytes, hasMore, holeEpoch, release } = outcome.result;
         if (this.#readBytes > 0 && this.#readBytes + bytes > maxBytes) {
           // Only the poll's first batch may exceed `maxBytes`, so this read waits for the next
           // poll.
@@ -179,6 +198,8 @@ export class PollSession {
         // The read stopped at a byte limit, so waiting adds nothing to it. A client with a backlog
         // could otherwise wait for `minBytes` in every poll.
         if (bytes > 0 && hasMore) isEnough = true;
+        // Only an answer moves the client past a hole.
+        if (bytes === 0 && holeEpoch !== undefined) isEnough = true;
       }
       this.#outcomes.set(entry, outcome);
     }
@@ -188,12 +209,16 @@ export class PollSession {
   async #read(entry: Entry, roomBytes: number): Promise<Outcome> {
     const { offset, maxBytes, leaderEpoch } = entry.partition;
     try {
-      const read = readUpTo(this.#replicaOf(entry), {
+      const replica = this.#replicaOf(entry);
+      const read = readUpTo(replica, {
         offset,
         maxBytes: Math.min(maxBytes, roomBytes),
+        isUncommitted: this.#isUncommitted,
         ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
       });
-      return { result: read instanceof Promise ? await read : read };
+      const result = read instanceof Promise ? await read : read;
+      if (!endsInHole(result, offset)) return { result };
+      return { result: { ...result, holeEpoch: replica.epochOf(result.nextOffset - 1) } };
     } catch (error) {
       // The next poll looks the replica up again: it may have moved, or its topic may have been
       // deleted and created again.
@@ -258,17 +283,15 @@ export class PollSession {
         metrics.fetchFailed(outcome.error.code);
       } else {
         const { batches, bytes, bounds } = outcome.result;
-        const { highWatermark } = bounds;
-        if (answer === "changed" && bytes === 0 && highWatermark === entry.reportedHighWatermark) {
-          continue;
-        }
-        entry.reportedHighWatermark = highWatermark;
+        const isNews = hasAdvanced(outcome.result) || haveEndsMoved(entry.reported, bounds);
+        if (answer === "changed" && !isNews) continue;
+        entry.reported = bounds;
         if (bytes > 0) metrics.fetched(batches.length, bytes);
       }
       results.push({ ...entry.partition, ...outcome });
       // The entry stays due: until the client sets another offset, the next poll repeats this
       // answer.
-      if ("error" in outcome || outcome.result.bytes > 0) this.#due.add(entry);
+      if ("error" in outcome || hasAdvanced(outcome.result)) this.#due.add(entry);
     }
     if (answer === "all") {
       for (const entry of this.#entries.values()) {
@@ -281,6 +304,19 @@ export class PollSession {
     this.#readBytes = 0;
     return results;
   }
+}
+
+function endsInHole({ batches, nextOffset }: FetchResult, fromOffset: number): boolean {
+  const last = batches.at(-1);
+  return nextOffset > (last === undefined ? fromOffset : endOffsetOf(last, 0));
+}
+
+function hasAdvanced({ bytes, holeEpoch }: PolledRead): boolean {
+  return bytes > 0 || holeEpoch !== undefined;
+}
+
+function haveEndsMoved(before: PartitionBounds | undefined, now: PartitionBounds): boolean {
+  return before?.highWatermark !== now.highWatermark || before.stableOffset !== now.stableOffset;
 }
 
 function forgetReplica(entry: Entry): void {

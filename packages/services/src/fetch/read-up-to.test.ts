@@ -17,6 +17,7 @@ test.each([
       return Promise.resolve({
         ...block,
         bounds,
+        abortedCount: 0,
         hasMore: offset + 1 < sizes.length,
         release: () => void releasedCount++,
       });

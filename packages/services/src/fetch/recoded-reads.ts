@@ -9,6 +9,7 @@ import {
 } from "@stratalog/record-batch";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
+import { abortedBelow } from "./aborted-below.ts";
 
 /** A read for a client that may not know every codec. */
 export interface RecodedRead extends PartitionReadRequest {
@@ -77,19 +78,20 @@ export class RecodedReads {
   async #recodeAll(result: FetchResult, request: RecodedRead): Promise<FetchResult> {
     const batches: Uint8Array[] = [];
     let bytes = 0;
-    let nextOffset = result.nextOffset;
     for (const batch of result.batches) {
       const readable = await this.#readable(batch, request);
       for (const each of readable.batches) {
         batches.push(each);
         bytes += each.length;
       }
-      nextOffset = readable.nextOffset;
+      const { nextOffset } = readable;
       // Recoding can enlarge batches, so fewer may fit in `maxBytes` than were read.
-      if (bytes >= request.maxBytes || nextOffset < endOffsetOf(batch, 0)) break;
+      if (bytes < request.maxBytes && nextOffset >= endOffsetOf(batch, 0)) continue;
+      const hasMore = result.hasMore || nextOffset < result.nextOffset;
+      const abortedCount = abortedBelow(result, nextOffset);
+      return { ...result, batches, bytes, nextOffset, abortedCount, hasMore };
     }
-    const hasMore = result.hasMore || nextOffset < result.nextOffset;
-    return { ...result, batches, bytes, nextOffset, hasMore };
+    return { ...result, batches, bytes };
   }
 
   async #readable(batch: Uint8Array, request: RecodedRead): Promise<DenseBatches> {

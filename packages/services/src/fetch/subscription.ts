@@ -20,9 +20,15 @@ export interface PartitionSubscription {
   hasChanged: boolean;
   /** Whether the subscription waits in the session's queue. */
   isQueued: boolean;
-  /** Whether the client has received the partition's bounds since its last subscribe or seek. */
-  isAnnounced: boolean;
+  /** The bounds that the client has last received; undefined after a subscribe or seek. */
+  announced: PartitionBounds | undefined;
   stopListening: () => void;
+}
+
+/** Whether `bounds` show that the client now waits for another transaction, or for none. */
+export function hasOtherHolder(announced: PartitionBounds, bounds: PartitionBounds): boolean {
+  if (bounds.oldestOpen !== announced.oldestOpen) return true;
+  return bounds.oldestOpen !== undefined && bounds.stableOffset !== announced.stableOffset;
 }
 
 /** A partition that the client subscribes to. */
@@ -42,6 +48,7 @@ export type ConsumePush =
       readonly generation: number;
       readonly batches: readonly Uint8Array[];
       readonly nextOffset: number;
+      readonly abortedCount: number;
       readonly bounds: PartitionBounds;
       /** Called once the batches were copied; see `FetchResult`. */
       readonly release?: (() => void) | undefined;

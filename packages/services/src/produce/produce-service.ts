@@ -110,7 +110,7 @@ export class ProduceService {
     return await this.append({ ...options, batch: builder.build() }, principal);
   }
 
-  /** A batch names no transactional id, so the right is checked when its partition has learned it. */
+  /** A batch names no transactional id, so the right is checked once its partition knows it. */
   #withTransactionCheck(
     request: BatchRequest,
     principal: Principal,

@@ -1,6 +1,6 @@
 import type { Operation } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
-import type { OpenTransaction } from "@stratalog/partition";
+import type { PartitionBounds } from "@stratalog/partition";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 
@@ -22,14 +22,14 @@ export class TransactionRights {
   /** For looking at a transaction, and for an operator's abort. Returns the id as it is stored. */
   demand(principal: Principal, operation: Operation, givenId: string): string {
     const id = boundId(givenId, principal);
-    if (ownerOf(id) !== principal.user) this.#access.demand(principal, operation, id);
+    if (userOfUnnamed(id) !== principal.user) this.#access.demand(principal, operation, id);
     return id;
   }
 
   /** For acting as its producer. No right opens the unnamed id of another user to that. */
   demandAsProducer(principal: Principal, operation: Operation, givenId: string): string {
     const id = this.demand(principal, operation, givenId);
-    if ((ownerOf(id) ?? principal.user) === principal.user) return id;
+    if ((userOfUnnamed(id) ?? principal.user) === principal.user) return id;
     const { user } = principal;
     throw new CodedError(
       "ACCESS_DENIED",
@@ -54,20 +54,22 @@ export class TransactionRights {
   /** Whether the caller may see a stored id. */
   sees(principal: Principal, id: string): boolean {
     return (
-      this.#access.allows(principal, "describeTransaction", id) || ownerOf(id) === principal.user
+      this.#access.allows(principal, "describeTransaction", id) ||
+      userOfUnnamed(id) === principal.user
     );
   }
 
-  /** A partition's open transaction as a reader may see it. */
-  shownTo(principal: Principal, open: OpenTransaction | undefined): OpenTransaction | undefined {
-    if (open?.transactionalId === undefined) return open;
-    if (this.sees(principal, open.transactionalId)) return open;
-    return { producerId: open.producerId, openedAtMs: open.openedAtMs };
+  /** A partition's bounds, without the id of an open transaction that the reader may not see. */
+  boundsFor(principal: Principal, bounds: PartitionBounds): PartitionBounds {
+    const open = bounds.oldestOpen;
+    if (open?.transactionalId === undefined) return bounds;
+    if (this.sees(principal, open.transactionalId)) return bounds;
+    return { ...bounds, oldestOpen: { producerId: open.producerId, openedAtMs: open.openedAtMs } };
   }
 }
 
 /** The user of an unnamed id as it is stored; undefined for a named one. */
-export function ownerOf(id: string): string | undefined {
+export function userOfUnnamed(id: string): string | undefined {
   return UNNAMED_ID.exec(id)?.[1];
 }
 

@@ -23,7 +23,7 @@ import {
   type PartitionName,
 } from "../topics/partition-finder.ts";
 import { isInternal } from "../topics/topic-view.ts";
-import { ownerOf, type TransactionRights } from "./transaction-rights.ts";
+import { userOfUnnamed, type TransactionRights } from "./transaction-rights.ts";
 
 type Caller = Pick<Call, "principal">;
 
@@ -73,7 +73,7 @@ export class TransactionService {
     const init = this.#asProducer("beginTransaction", request, call);
     const { transactionalId } = init;
     // Ids take room at the coordinator, so a user who can write nowhere gets none.
-    if (ownerOf(transactionalId) !== undefined) {
+    if (userOfUnnamed(transactionalId) !== undefined) {
       this.#options.access.demand(call.principal, "initProducer");
     }
     return { ...(await this.#coordinator.init(init)), transactionalId };

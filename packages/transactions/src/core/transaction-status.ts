@@ -11,7 +11,7 @@ export interface TransactionWriter {
   readonly epoch: number;
   /** Which transaction the request belongs to. Batches and Kafka's requests do not say. */
   readonly number?: number | undefined;
-  /** The id that the caller's right was checked on. The write is refused if the producer has another. */
+  /** The id that the caller has a right on. The write is refused if the producer has another. */
   readonly transactionalId?: string | undefined;
 }
 

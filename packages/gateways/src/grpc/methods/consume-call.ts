@@ -107,6 +107,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
       principal: stream.principal,
       timers,
       limits,
+      isUncommitted: open.uncommitted ?? false,
       ...(readPartition === undefined ? {} : { readPartition }),
       stream: {
         get isWritable() {
@@ -129,8 +130,17 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
       const error = toWireError(localized(this.#environment, push.error));
       return { subscription, generation, error };
     }
-    const { batches, nextOffset, bounds } = push;
-    return { subscription, generation, batches, nextOffset, ...bounds };
+    const { batches, nextOffset, abortedCount, bounds } = push;
+    const openTransaction = bounds.oldestOpen;
+    return {
+      subscription,
+      generation,
+      batches,
+      nextOffset,
+      abortedCount,
+      openTransaction,
+      ...bounds,
+    };
   }
 }
 

@@ -1,9 +1,10 @@
-import type { OffsetTarget } from "@stratalog/partition";
+import type { FetchResult, OffsetTarget } from "@stratalog/partition";
 import {
   checkCount,
   type ConsumeResponse,
   epochFromWire,
   type FetchRequest,
+  type FetchResponse,
   type Input,
   invalidRequest,
   numberFromWire,
@@ -44,11 +45,11 @@ export function fetchMethods(
     fetch: unary(async (request, call) => {
       const asked = recordsFetch(request, call);
       if (request.wholeBatches) {
-        const { batches, nextOffset, bounds } = await fetch.fetchBatches(asked, call.principal);
-        return { batches, nextOffset, ...bounds };
+        const read = await fetch.fetchBatches(asked, call.principal);
+        return { batches: read.batches, ...positionOf(read) };
       }
-      const { records, nextOffset, bounds } = await fetch.fetchRecords(asked, call.principal);
-      return { records: records.map(recordToWire), nextOffset, ...bounds };
+      const read = await fetch.fetchRecords(asked, call.principal);
+      return { records: read.records.map(recordToWire), ...positionOf(read) };
     }),
     listOffsets: unary(async ({ queries }, call) => {
       checkCount(queries, QUERIES);
@@ -79,15 +80,27 @@ function recordsFetch(request: FetchRequest, call: Call): RecordsFetch {
     minBytes: numberFromWire(request.minBytes, MIN_BYTES),
     maxWaitMs: Math.min(numberFromWire(request.maxWaitMs, MAX_WAIT_MS), leftMs),
     ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
+    isUncommitted: request.uncommitted,
     signal: call.signal,
   };
+}
+
+function positionOf({
+  nextOffset,
+  abortedCount,
+  bounds,
+}: Pick<FetchResult, "nextOffset" | "abortedCount" | "bounds">): Input<FetchResponse> {
+  const { oldestOpen: openTransaction, ...ends } = bounds;
+  return { nextOffset, abortedCount, openTransaction, ...ends };
 }
 
 function targetOf(query: Omit<WireQuery, "topic" | "partition">): OffsetTarget {
   if (query.earliest !== undefined) return "earliest";
   if (query.latest !== undefined) return "latest";
+  if (query.stable !== undefined) return "stable";
   const { timestampMs } = query;
-  if (timestampMs === undefined) throw invalidRequest("a query needs earliest, latest or a time");
+  if (timestampMs === undefined)
+    throw invalidRequest("a query needs earliest, latest, stable or a time");
   if (Number.isSafeInteger(timestampMs) && timestampMs >= 0) return { timestampMs };
   throw invalidRequest(`timestamp_ms is ${timestampMs}; it may be 0 to 2^53 - 1`);
 }
@@ -95,8 +108,9 @@ function targetOf(query: Omit<WireQuery, "topic" | "partition">): OffsetTarget {
 function answerOf(environment: MethodEnvironment, answer: OffsetAnswer): Input<WireAnswer> {
   if (!answer.ok) return { offset: -1, error: toWireError(localized(environment, answer.error)) };
   const { compaction, sizeBytes } = answer.status;
-  if (compaction === undefined) return answer.listed;
+  const found = { ...answer.listed, openTransaction: answer.oldestOpen };
+  if (compaction === undefined) return found;
   const { progress, ...figures } = compaction;
   const progressPercent = progress === undefined ? undefined : Math.floor(100 * progress);
-  return { ...answer.listed, compaction: { ...figures, sizeBytes, progressPercent } };
+  return { ...found, compaction: { ...figures, sizeBytes, progressPercent } };
 }
