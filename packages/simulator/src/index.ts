@@ -11,3 +11,7 @@ export { type QueueSimulationReport, runQueueSimulation } from "./queues/queue-s
 export { type CoreSimulationReport, runCoreSimulation } from "./raft-core/core-simulation.ts";
 export { SimulationFailure } from "./raft/simulation-failure.ts";
 export { Violation } from "./raft/violation.ts";
+export type { Anomaly, AnomalyKind } from "./history/anomaly.ts";
+export { checkHistory, type HistoryReport } from "./history/check-history.ts";
+export type { HistoryEvent } from "./history/history-event.ts";
+export { parseHistory } from "./history/parse-history.ts";

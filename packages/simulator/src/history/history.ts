@@ -1,0 +1,167 @@
+import type {
+  Ack,
+  End,
+  HistoryEvent,
+  Offsets,
+  Place,
+  Read,
+  Send,
+  Stored,
+} from "./history-event.ts";
+
+/** All that a history says about one value of a topic. */
+export interface ValueFacts {
+  readonly topic: string;
+  readonly value: string;
+  send: Send | undefined;
+  transaction: TransactionFacts | undefined;
+  readonly sightings: (Ack | Read | Stored)[];
+}
+
+/** All that a history says about one transaction. */
+export interface TransactionFacts {
+  readonly name: string;
+  readonly values: ValueFacts[];
+  readonly offsets: Offsets[];
+  commitMs: number | undefined;
+  end: End | undefined;
+}
+
+/** What became of a transaction. It stays unknown when none of its records could tell. */
+export type Fate = End["outcome"];
+
+type EventOf<Type> = Extract<HistoryEvent, { readonly type: Type }>;
+
+/** Names a partition in maps and messages. */
+export function nameOf({ topic, partition }: Place): string {
+  return `${topic}/${partition}`;
+}
+
+/** The entry of a map, which `create` makes if there is none. */
+export function entryOf<Key, Value>(map: Map<Key, Value>, key: Key, create: () => Value): Value {
+  const value = map.get(key) ?? create();
+  map.set(key, value);
+  return value;
+}
+
+/** Whether a reader of committed records got the value. An acknowledgement does not say that. */
+export function isVisible({ sightings }: ValueFacts): boolean {
+  return sightings.some(({ type }) => type !== "ack");
+}
+
+/** The outcome that the client got, or had to assume. */
+export function claimOf({ commitMs, end }: TransactionFacts): Fate {
+  return commitMs === undefined ? "aborted" : (end?.outcome ?? "unknown");
+}
+
+/** The events of a history, sorted by the values and transactions that they speak of. */
+export class History {
+  readonly events: readonly HistoryEvent[];
+  /** Those that were sent come first, in the order of their sends. */
+  readonly values = new Map<string, ValueFacts>();
+  readonly transactions = new Map<string, TransactionFacts>();
+  /** The log start of each trimmed partition, by topic. */
+  readonly #starts = new Map<string, Map<number, number>>();
+  /** The last stored record of each key in a compacted topic. */
+  readonly #lastOfKey = new Map<string, Stored>();
+  readonly #fates = new Map<TransactionFacts, Fate>();
+
+  /** Throws `RangeError` for events that no correct writer of histories makes. */
+  constructor(events: readonly HistoryEvent[]) {
+    this.events = events;
+    for (const send of this.all("send")) this.#addSend(send);
+    for (const event of events) this.#add(event);
+    const compacted = new Set(this.all("compacted").map(({ topic }) => topic));
+    for (const stored of this.all("stored")) {
+      const key = compacted.has(stored.topic) ? this.#value(stored).send?.key : undefined;
+      if (key === undefined) continue;
+      const name = `${stored.topic} ${key}`;
+      if (stored.offset > (this.#lastOfKey.get(name)?.offset ?? -1)) {
+        this.#lastOfKey.set(name, stored);
+      }
+    }
+    for (const { name, commitMs, end } of this.transactions.values()) {
+      if (end?.outcome !== "committed" || commitMs !== undefined) continue;
+      throw new RangeError(`transaction ${name} ends as committed without a line "commit"`);
+    }
+  }
+
+  all<Type extends HistoryEvent["type"]>(type: Type): readonly EventOf<Type>[] {
+    return this.events.filter((event): event is EventOf<Type> => event.type === type);
+  }
+
+  /** The outcome that the client got; for an unknown one, what the records show. */
+  fateOf(transaction: TransactionFacts): Fate {
+    return entryOf(this.#fates, transaction, () => {
+      const claim = claimOf(transaction);
+      if (claim !== "unknown") return claim;
+      if (transaction.values.some(isVisible)) return "committed";
+      return transaction.values.some((value) => this.isMissing(value)) ? "aborted" : "unknown";
+    });
+  }
+
+  /** Whether every reader of committed records that passes the value's offset must get it. */
+  isCommitted(facts: ValueFacts): boolean {
+    if (facts.transaction === undefined) return facts.sightings.length > 0;
+    return this.fateOf(facts.transaction) === "committed";
+  }
+
+  /** Whether a value is not stored in the end, and neither retention nor compaction explains it. */
+  isMissing(facts: ValueFacts): boolean {
+    return !facts.sightings.some(({ type }) => type === "stored") && !this.mayBeRemoved(facts);
+  }
+
+  /** Whether retention or compaction may have taken a value. */
+  mayBeRemoved({ topic, send, sightings: [seen] }: ValueFacts): boolean {
+    const starts = this.#starts.get(topic);
+    const last = send?.key === undefined ? undefined : this.#lastOfKey.get(`${topic} ${send.key}`);
+    if (seen === undefined) return starts !== undefined || last !== undefined;
+    if (seen.offset < (starts?.get(seen.partition) ?? 0)) return true;
+    return last?.partition === seen.partition && seen.offset < last.offset;
+  }
+
+  #addSend(send: Send): void {
+    const facts = this.#value(send);
+    if (facts.send !== undefined) {
+      throw new RangeError(`"${send.value}" is sent to ${send.topic} twice; values must be unique`);
+    }
+    facts.send = send;
+    facts.transaction = send.txn === undefined ? undefined : this.#transaction(send.txn);
+    facts.transaction?.values.push(facts);
+  }
+
+  #add(event: HistoryEvent): void {
+    if (event.type === "ack" || event.type === "read" || event.type === "stored") {
+      this.#value(event).sightings.push(event);
+    } else if (event.type === "offsets") {
+      this.#transaction(event.txn).offsets.push(event);
+    } else if (event.type === "commit") {
+      this.#transaction(event.txn).commitMs ??= event.atMs;
+    } else if (event.type === "end") {
+      this.#transaction(event.txn).end = event;
+    } else if (event.type === "trimmed" && event.offset > 0) {
+      const starts = entryOf(this.#starts, event.topic, () => new Map<number, number>());
+      starts.set(event.partition, Math.max(event.offset, starts.get(event.partition) ?? 0));
+    }
+  }
+
+  #value({ topic, value }: Pick<Send, "topic" | "value">): ValueFacts {
+    return entryOf(this.values, `${topic} ${value}`, () => ({
+      topic,
+      value,
+      send: undefined,
+      transaction: undefined,
+      sightings: [],
+    }));
+  }
+
+  #transaction(name: string): TransactionFacts {
+    return entryOf(this.transactions, name, () => ({
+      name,
+      values: [],
+      offsets: [],
+      commitMs: undefined,
+      end: undefined,
+    }));
+  }
+}

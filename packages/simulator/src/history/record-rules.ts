@@ -1,0 +1,86 @@
+import type { Anomaly } from "./anomaly.ts";
+import { claimOf, entryOf, type History, isVisible, nameOf, type ValueFacts } from "./history.ts";
+import type { Place } from "./history-event.ts";
+
+/** Each committed value has one place, its own, in the order of its producer. */
+export function* recordAnomalies(history: History): Iterable<Anomaly> {
+  const outputs = new Set(history.all("pipeline").map(({ to }) => to));
+  for (const facts of history.values.values()) {
+    if (facts.send === undefined && !outputs.has(facts.topic)) {
+      yield { kind: "never-sent", text: `${describe(facts)} was never sent` };
+    }
+    yield* placeAnomalies(facts);
+    yield* visibilityAnomalies(history, facts);
+  }
+  yield* sharedOffsets(history);
+  yield* disorders(history);
+}
+
+function at(sighting: Place & { readonly offset: number }): string {
+  return `${nameOf(sighting)}@${sighting.offset}`;
+}
+
+function describe({ value, topic, sightings: [seen] }: ValueFacts): string {
+  return `"${value}" (${seen === undefined ? topic : at(seen)})`;
+}
+
+function* placeAnomalies({ value, sightings }: ValueFacts): Iterable<Anomaly> {
+  const places = new Set(sightings.map(at));
+  if (places.size < 2) return;
+  const stored = new Set(sightings.filter(({ type }) => type === "stored").map(at));
+  yield stored.size > 1
+    ? { kind: "doubled", text: `"${value}" is stored at ${[...stored].join(" and ")}` }
+    : {
+        kind: "one-value-at-two-offsets",
+        text: `"${value}" was seen at ${[...places].join(" and ")}`,
+      };
+}
+
+function* visibilityAnomalies(history: History, facts: ValueFacts): Iterable<Anomaly> {
+  const { transaction, sightings } = facts;
+  const claim = transaction === undefined ? undefined : claimOf(transaction);
+  const whose = transaction === undefined ? "" : ` of ${claim} transaction ${transaction.name}`;
+  const report = (kind: Anomaly["kind"], what: string): Anomaly => ({
+    kind,
+    text: `${describe(facts)}${whose} ${what}`,
+  });
+  if (claim === "aborted" && isVisible(facts)) yield report("aborted-read", "was read");
+  const commitMs = transaction?.commitMs ?? -Infinity;
+  if (sightings.some((seen) => seen.type === "read" && seen.atMs < commitMs)) {
+    yield report("early-read", `was read before the commit was requested at ${commitMs}`);
+  }
+  if (!history.isCommitted(facts) || !history.isMissing(facts)) return;
+  yield claim === "unknown" && !isVisible(facts)
+    ? report("torn", "is missing, but others of it were read")
+    : report("lost", "is missing");
+}
+
+/** Aborted records count too: their offsets are never used again. */
+function* sharedOffsets(history: History): Iterable<Anomaly> {
+  const owners = new Map<string, string>();
+  for (const { value, sightings } of history.values.values()) {
+    for (const place of new Set(sightings.map(at))) {
+      const owner = entryOf(owners, place, () => value);
+      if (owner === value) continue;
+      yield { kind: "two-values-at-one-offset", text: `${place} has "${owner}" and "${value}"` };
+    }
+  }
+}
+
+function* disorders(history: History): Iterable<Anomaly> {
+  const lastOfLane = new Map<string, { readonly facts: ValueFacts; readonly offset: number }>();
+  for (const facts of history.values.values()) {
+    const { send, sightings } = facts;
+    const [seen] = sightings;
+    if (send === undefined || seen === undefined || !history.isCommitted(facts)) continue;
+    // Plain sends have a producer id of their own, and one that was given up may land at any time.
+    const isPlain = send.txn === undefined;
+    if (isPlain && !sightings.some(({ type }) => type === "ack")) continue;
+    const lane = `${nameOf(seen)} ${isPlain} ${send.instance}`;
+    const last = lastOfLane.get(lane);
+    lastOfLane.set(lane, { facts, offset: seen.offset });
+    if (last === undefined || last.offset <= seen.offset) continue;
+    const text = `${send.instance} sent ${describe(last.facts)} before ${describe(facts)}`;
+    yield { kind: "producer-order", text };
+  }
+}
