@@ -1,0 +1,106 @@
+import { refuse } from "@stratalog/base";
+import {
+  done,
+  type EndRequest,
+  type TransactionContext,
+  type TransactionDecision,
+  type TransactionName,
+} from "../transaction-command.ts";
+import {
+  ENDINGS_MAX,
+  isDecided,
+  isSameInstance,
+  type TransactionalProducer,
+  type TransactionsState,
+} from "../transactions-state.ts";
+import { invalidState, refuseInstance, unknownId } from "./refusals.ts";
+
+/** Stores the producer's decision, or answers a repeat of it. */
+export function end(
+  state: TransactionsState,
+  request: EndRequest,
+  { nowMs }: TransactionContext,
+): TransactionDecision {
+  const { transactionalId, outcome, number } = request;
+  const producer = state.producers.get(transactionalId);
+  if (producer === undefined) return unknownId(transactionalId);
+  const outdated = refuseInstance(producer, request);
+  if (outdated === undefined) {
+    const decided = { type: "decided", transactionalId, outcome } as const;
+    const { phase } = producer;
+    if (phase === "open" && (number ?? producer.number) === producer.number) return done([decided]);
+    // An empty transaction uses its number up, so that a late `add` cannot open it.
+    if (phase === "idle" && number === producer.number) {
+      return done([{ type: "added", transactionalId, participants: [], atMs: nowMs }, decided]);
+    }
+    if (isDecided(producer) && number === producer.number + 1) return done([], { mustWait: true });
+  }
+  return (
+    answerRepeat(producer, request) ??
+    outdated ??
+    invalidState(
+      producer,
+      `there is no open transaction${number === undefined ? "" : ` ${number}`}`,
+    )
+  );
+}
+
+/** The answer if the instance may have ended this transaction before. */
+function answerRepeat(
+  producer: TransactionalProducer,
+  request: EndRequest,
+): TransactionDecision | undefined {
+  const { transactionalId, endings } = producer;
+  const { number, outcome } = request;
+  const own = endings.find((ending) => isSameInstance(ending, request));
+  if (own === undefined) {
+    // PRODUCER_FENCED would claim that nothing was committed.
+    const oldest = endings.length === ENDINGS_MAX ? endings[0] : undefined;
+    if (number === undefined || oldest === undefined || number >= oldest.number) return undefined;
+    const message = `newer producers have taken over ${transactionalId}, and the outcome of its transaction ${number} is forgotten`;
+    return refuse("OUTCOME_UNKNOWN", message, { transactionalId });
+  }
+  if ((number ?? own.number) !== own.number) return undefined;
+  if (own.reason === outcome) return done([]);
+  if (own.reason === "committed" || own.reason === "aborted") {
+    return invalidState(producer, `its last transaction was ${own.reason}`);
+  }
+  // The coordinator aborted first. Only an instance that was replaced must hear of that now.
+  return outcome === "aborted" && isSameInstance(producer.previous, request) ? done([]) : undefined;
+}
+
+/** Aborts a transaction whose time is over. */
+export function timeOut(state: TransactionsState, name: TransactionName): TransactionDecision {
+  return interrupt(producerIn(state, name), "timeout");
+}
+
+/** Aborts what an id has open, for an operator. */
+export function abort(state: TransactionsState, transactionalId: string): TransactionDecision {
+  const producer = state.producers.get(transactionalId);
+  return producer === undefined ? unknownId(transactionalId) : interrupt(producer, "operator");
+}
+
+/** Notes that every participant has ended a transaction. */
+export function finish(state: TransactionsState, name: TransactionName): TransactionDecision {
+  const producer = producerIn(state, name);
+  if (producer === undefined || !isDecided(producer)) return done([]);
+  return done([{ type: "finished", transactionalId: name.transactionalId }]);
+}
+
+function interrupt(
+  producer: TransactionalProducer | undefined,
+  reason: "timeout" | "operator",
+): TransactionDecision {
+  if (producer?.phase !== "open") return done([]);
+  const { transactionalId } = producer;
+  return done([{ type: "interrupted", transactionalId, reason, mayResume: true }]);
+}
+
+/** The producer, unless it has gone on to another transaction. */
+function producerIn(
+  state: TransactionsState,
+  { transactionalId, producerId, number }: TransactionName,
+): TransactionalProducer | undefined {
+  const producer = state.producers.get(transactionalId);
+  return producer?.producerId === producerId && producer.number === number ? producer : undefined;
+}

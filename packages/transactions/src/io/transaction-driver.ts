@@ -1,0 +1,147 @@
+import { CodedError, present, type Timers } from "@stratalog/base";
+import type {
+  AddRequest,
+  EndRequest,
+  InitRequest,
+  InstanceRequest,
+  TransactionCommand,
+  TransactionResponse,
+} from "../core/transaction-command.ts";
+import type { TransactionStatus } from "../core/transaction-status.ts";
+import { transactionStatusOf, type TransactionalProducer } from "../core/transactions-state.ts";
+import { TransactionWatch, type TransactionWatchOptions } from "./transaction-watch.ts";
+
+type Request = Exclude<TransactionCommand, { readonly type: "expire" }>;
+
+/** How long a request waits for the producer's last transaction to finish. */
+const FINISH_WAIT_MS = 5_000;
+/** How long a decision waits for its participants, so that the caller can read what it wrote. */
+const END_WAIT_MS = 1_000;
+
+/** Failures of the machine itself, which claim nothing about a transaction. */
+const NO_REFUSALS: ReadonlySet<string> = new Set(["NOT_LEADER", "THROTTLED", "OUTCOME_UNKNOWN"]);
+
+/**
+ * Drives one replica of a coordinator. Calls reject with NOT_LEADER unless it leads.
+ *
+ * Invariant: a quorum stands behind every answer. A deposed leader would otherwise call a
+ * transaction aborted that its successor commits, or take an `end` for a repeat of the last one.
+ */
+export class TransactionDriver {
+  readonly #options: TransactionWatchOptions;
+  #leading: { readonly term: number; readonly watch: TransactionWatch } | undefined;
+
+  constructor(options: TransactionWatchOptions) {
+    const { machine } = options;
+    this.#options = options;
+    machine.onChange(({ records = [] }) => this.#leading?.watch.onApplied(records));
+    machine.onRoleChange(() => this.#followRole());
+    this.#followRole();
+  }
+
+  /** The producers that are open or being settled; none unless this replica leads. */
+  get active(): Iterable<TransactionalProducer> {
+    return this.#leading?.watch.active ?? [];
+  }
+
+  async init(request: InitRequest): Promise<NonNullable<TransactionResponse["writer"]>> {
+    const { writer } = await this.#carryOut({ ...request, type: "init" });
+    return present(writer, "the writer that init hands out");
+  }
+
+  async add(request: AddRequest): Promise<void> {
+    await this.#carryOut({ ...request, type: "add" });
+  }
+
+  /** Resolves once the decision is stored, and its participants have ended or had their time. */
+  async end(request: EndRequest): Promise<void> {
+    await this.#carryOut({ ...request, type: "end" });
+    await this.#awaitParticipants(request.transactionalId);
+  }
+
+  /** Does what the timeout would, now. Resolves with whether a transaction was open. */
+  async abort(transactionalId: string): Promise<boolean> {
+    const { isStored } = await this.#carryOut({ type: "abort", transactionalId });
+    await this.#awaitParticipants(transactionalId);
+    return isStored;
+  }
+
+  async forget(request: InstanceRequest): Promise<void> {
+    await this.#carryOut({ ...request, type: "forget" });
+  }
+
+  /** Answers a participant's question. */
+  async status(producerId: number, participant: number): Promise<TransactionStatus | undefined> {
+    return transactionStatusOf(await this.#options.machine.read(), producerId, participant);
+  }
+
+  /** Ends its timers. */
+  stop(): void {
+    this.#leading?.watch.stop();
+    this.#leading = undefined;
+  }
+
+  #followRole(): void {
+    const { role, term } = this.#options.machine.role;
+    if (role === "leader" && term === this.#leading?.term) return;
+    this.stop();
+    if (role === "leader") this.#leading = { term, watch: new TransactionWatch(this.#options) };
+  }
+
+  /** Submits a command, and again when it had to wait for the producer's last transaction. */
+  async #carryOut(command: Request): Promise<TransactionResponse> {
+    const { clock, timers } = this.#options;
+    const { transactionalId } = command;
+    const deadlineMs = clock.monotonicMs() + FINISH_WAIT_MS;
+    for (;;) {
+      const response = await this.#submit(command);
+      if (response.mustWait !== true) return response;
+      const leftMs = deadlineMs - clock.monotonicMs();
+      const settlement = this.#leading?.watch.settlementOf(transactionalId);
+      if (leftMs > 0 && (await isInTime(timers, settlement?.stopped, leftMs))) continue;
+      const message = `the last transaction of ${transactionalId} has not ended in all of its partitions yet; try again`;
+      throw new CodedError("CONCURRENT_TRANSACTIONS", message, { details: { transactionalId } });
+    }
+  }
+
+  async #submit(command: Request): Promise<TransactionResponse> {
+    const leading = this.#leading;
+    let response: TransactionResponse;
+    try {
+      response = await this.#options.machine.submit(command);
+    } catch (error) {
+      if (!NO_REFUSALS.has(CodedError.from(error).code)) await this.#confirm(leading);
+      throw error;
+    }
+    if (!response.isStored && response.mustWait !== true) await this.#confirm(leading);
+    return response;
+  }
+
+  /** Rejects unless a quorum confirms the leadership in which a command was submitted. */
+  async #confirm(leading: object | undefined): Promise<void> {
+    await this.#options.machine.read();
+    if (leading !== undefined && leading === this.#leading) return;
+    throw new CodedError("NOT_LEADER", "the coordinator's leadership changed meanwhile");
+  }
+
+  async #awaitParticipants(transactionalId: string): Promise<void> {
+    const settlement = this.#leading?.watch.settlementOf(transactionalId);
+    await isInTime(this.#options.timers, settlement?.ended, END_WAIT_MS);
+  }
+}
+
+/** Resolves with whether an event has come within the time. */
+function isInTime(
+  timers: Timers,
+  event: Promise<void> | undefined,
+  timeoutMs: number,
+): Promise<boolean> {
+  if (event === undefined) return Promise.resolve(true);
+  return new Promise((resolve) => {
+    const timer = timers.after(timeoutMs, () => resolve(false));
+    void event.finally(() => {
+      timer.cancel();
+      resolve(true);
+    });
+  });
+}

@@ -1,0 +1,102 @@
+import { CodedError, deferred, type Logger, type Timer, type Timers } from "@stratalog/base";
+import type { TransactionalProducer } from "../core/transactions-state.ts";
+import type { CoordinatorMachine } from "../ports/coordinator-machine.ts";
+
+/**
+ * Tells a participant's leader to ask about a producer now. Resolves once the participant has ended
+ * the transaction, or no longer exists; otherwise it rejects within a few seconds.
+ */
+export type SettleParticipant = (participant: number, producerId: number) => Promise<void>;
+
+export interface SettlementOptions {
+  readonly machine: CoordinatorMachine;
+  readonly settle: SettleParticipant;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+const RETRY_MS_MIN = 10;
+/** Short, since the producer's next transaction and the partition's readers wait. */
+const RETRY_MS_MAX = 250;
+/** Failures in a row, ten seconds or more, after which the log says who does not answer. */
+const FAILURES_LOGGED = 45;
+
+/**
+ * Carries out one decision that is applied: calls each participant until it has answered, and then
+ * lets the transaction finish. Nothing of it is stored, so a new leader begins again.
+ */
+export class TransactionSettlement {
+  readonly producer: TransactionalProducer;
+  readonly #options: SettlementOptions;
+  readonly #ended = deferred<void>();
+  readonly #stopped = deferred<void>();
+  readonly #retries = new Set<Timer>();
+  #isStopped = false;
+
+  constructor(producer: TransactionalProducer, options: SettlementOptions) {
+    this.producer = producer;
+    this.#options = options;
+    void this.#run();
+  }
+
+  /** Resolves when every participant has ended, or with `stop`. */
+  get ended(): Promise<void> {
+    return this.#ended.promise;
+  }
+
+  /** Resolves with `stop`. */
+  get stopped(): Promise<void> {
+    return this.#stopped.promise;
+  }
+
+  /** The transaction has finished, or leadership has ended. */
+  stop(): void {
+    this.#isStopped = true;
+    for (const timer of this.#retries) timer.cancel();
+    this.#ended.resolve();
+    this.#stopped.resolve();
+  }
+
+  async #run(): Promise<void> {
+    const { machine, settle } = this.#options;
+    const { transactionalId, producerId, number, participants } = this.producer;
+    await Promise.all(
+      Array.from(participants, (group) => this.#repeat(() => settle(group, producerId), { group })),
+    );
+    if (this.#isStopped) return;
+    // The producer need not wait for this entry: its next `add` is handled behind it.
+    const finish = { type: "finish", transactionalId, producerId, number } as const;
+    void this.#repeat(() => machine.submit(finish), {});
+    this.#ended.resolve();
+  }
+
+  /** Resolves once an attempt has succeeded; after `stop`, perhaps never. */
+  async #repeat(attempt: () => Promise<unknown>, about: { group?: number }): Promise<void> {
+    for (let failures = 1; !this.#isStopped; failures++) {
+      try {
+        await attempt();
+        return;
+      } catch (error) {
+        if (failures === FAILURES_LOGGED) this.#logStuck(about, CodedError.from(error));
+        await this.#pause(Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** (failures - 1)));
+      }
+    }
+  }
+
+  #pause(delayMs: number): Promise<void> {
+    if (this.#isStopped) return Promise.resolve();
+    return new Promise((resolve) => {
+      const timer = this.#options.timers.after(delayMs, () => {
+        this.#retries.delete(timer);
+        resolve();
+      });
+      this.#retries.add(timer);
+    });
+  }
+
+  #logStuck(about: { group?: number }, { message: reason }: CodedError): void {
+    const { transactionalId, phase } = this.producer;
+    const fields = { transactionalId, phase, ...about, reason };
+    this.#options.logger.warn(fields, "a decided transaction cannot end yet; it is tried again");
+  }
+}
