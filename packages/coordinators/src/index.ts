@@ -1,6 +1,5 @@
+export { type BrokerCoordinators, brokerCoordinators } from "./broker-coordinators.ts";
 export { COORDINATORS } from "./coordinator-kinds.ts";
-export { GroupCoordinators } from "./groups/group-coordinators.ts";
-export { GROUPS_KIND } from "./groups/groups-kind.ts";
-export type { GroupsSettings } from "./groups/groups-partition.ts";
-export type { CoordinatorHosts } from "./host/coordinator-table.ts";
+export type { GroupCoordinators } from "./groups/group-coordinators.ts";
 export type { StoredCoordinator } from "./host/stored-coordinator.ts";
+export type { TransactionCoordinators } from "./transactions/transaction-coordinators.ts";

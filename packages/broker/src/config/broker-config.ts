@@ -198,6 +198,8 @@ export interface BrokerConfig {
   readonly cleaner: CleanerConfig;
   readonly repair: RepairConfig;
   readonly groups: GroupsConfig;
+  /** Longest timeout that a transactional producer may ask for. */
+  readonly transactionTimeoutMsMax: number;
   readonly limits: LimitsConfig;
   /** Undefined when the console is off. */
   readonly webConsole: ConsoleConfig | undefined;

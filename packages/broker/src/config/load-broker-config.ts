@@ -194,6 +194,7 @@ function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained" |
       isBalancing: values["auto.replica.rebalance.enable"],
     },
     groups: groupsOf(values),
+    transactionTimeoutMsMax: values["transaction.max.timeout.ms"],
     access: accessConfigOf(values),
     limits: limitsOf(values),
     autoCreateTopics: values["auto.create.topics.enable"],

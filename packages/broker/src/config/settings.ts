@@ -286,7 +286,9 @@ export const brokerSettings = z.object({
 
   "groups.topic.num.partitions": whole(1, 256)
     .default(8)
-    .describe("Partitions of the internal topic of consumer groups; fixed at its creation."),
+    .describe(
+      "Partitions of the internal topics of consumer groups and of transactions; fixed at their creation.",
+    ),
   "group.heartbeat.interval.ms": whole(100, 60_000)
     .default(5 * SECOND_MS)
     .describe("Interval of group members' heartbeats."),
@@ -326,6 +328,13 @@ export const brokerSettings = z.object({
     .describe(
       "Time for which a group and its offsets are kept after its last member or commit, and " +
         "offsets of topics that the group no longer reads.",
+    ),
+
+  "transaction.max.timeout.ms": whole(SECOND_MS, 7 * DAY_MS)
+    .default(3_600 * SECOND_MS)
+    .describe(
+      "Longest timeout that a transactional producer may ask for. An open transaction holds up " +
+        "the readers of its partitions for that long.",
     ),
 
   ...accessSettings,

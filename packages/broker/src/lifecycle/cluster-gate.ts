@@ -17,6 +17,7 @@ import type {
   ReplicaPlace,
   NamedPartitions,
   PendingRule,
+  TransactionCoordinator,
 } from "@stratalog/services";
 
 /** The services that exist once the broker has entered its cluster. */
@@ -24,6 +25,7 @@ export interface ClusterServices {
   readonly metadata: Omit<ClusterMetadata, "isCurrent">;
   readonly controller: Controller;
   readonly coordinator: GroupCoordinator;
+  readonly transactions: TransactionCoordinator;
   readonly replicas: ReplicaLookup;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
@@ -55,6 +57,7 @@ export class ClusterGate {
   readonly metadata: ClusterMetadata;
   readonly controller: Controller;
   readonly coordinator: GroupCoordinator;
+  readonly transactions: TransactionCoordinator;
   readonly replicas: ReplicaLookup;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
@@ -126,6 +129,7 @@ export class ClusterGate {
     this.queueLeaders = { queuesAt: (...place) => formed().queueLeaders.queuesAt(...place) };
     this.health = healthGate(() => services()?.health);
     this.coordinator = new CoordinatorGate(() => services()?.coordinator);
+    this.transactions = transactionsGate(() => services()?.transactions);
   }
 
   /** Passes requests on from now. Called once, when the cluster has formed. */
@@ -170,9 +174,30 @@ function notFormed(): CodedError {
   return new CodedError("CLUSTER_NOT_FORMED", message);
 }
 
-function noCoordinator(): CodedError {
-  const message = "this broker does not coordinate groups yet; try again";
+function noCoordinator(of = "groups"): CodedError {
+  const message = `this broker does not coordinate ${of} yet; try again`;
   return new CodedError("COORDINATOR_NOT_AVAILABLE", message);
+}
+
+function transactionsGate(
+  current: () => TransactionCoordinator | undefined,
+): TransactionCoordinator {
+  const open = (): TransactionCoordinator => {
+    const coordinator = current();
+    if (coordinator === undefined) throw noCoordinator("transactions");
+    return coordinator;
+  };
+  return {
+    findCoordinator: async (...request) => open().findCoordinator(...request),
+    termOf: (transactionalId) => open().termOf(transactionalId),
+    init: async (request) => open().init(request),
+    add: async (request) => open().add(request),
+    end: async (request) => open().end(request),
+    abort: async (transactionalId) => open().abort(transactionalId),
+    forget: async (request) => open().forget(request),
+    describe: async (transactionalId) => open().describe(transactionalId),
+    list: async () => open().list(),
+  };
 }
 
 /** The group coordinator's gate. */

@@ -1,8 +1,12 @@
-import { type CoordinatorHosts, COORDINATORS, type GroupsSettings } from "@stratalog/coordinators";
+import { type BrokerCoordinators, brokerCoordinators } from "@stratalog/coordinators";
+import type { ReplicaRegistry } from "@stratalog/replicas";
 import type { JoinedParts } from "./broker-parts.ts";
 
 /** Creates a host for each kind of coordinator, from the broker's parts and settings. */
-export function hostCoordinators(parts: JoinedParts): CoordinatorHosts<GroupsSettings> {
+export function hostCoordinators(
+  parts: JoinedParts,
+  replicas: () => ReplicaRegistry,
+): BrokerCoordinators {
   const { brokerId, environment, config, storage, peers, leaders, controller } = parts;
   const { clock, timers, random, logger } = environment;
   const { view, client } = controller.node;
@@ -24,5 +28,15 @@ export function hostCoordinators(parts: JoinedParts): CoordinatorHosts<GroupsSet
   };
   const { partitions: partitionCount, heartbeatIntervalMs: pingIntervalMs } = config.groups;
   const groups = { ...config.groups, partitionCount, pingIntervalMs };
-  return COORDINATORS.host(context, { groups });
+  const transactions = { partitionCount, limits: { timeoutMsMax: config.transactionTimeoutMsMax } };
+  return brokerCoordinators(
+    context,
+    { groups, transactions },
+    {
+      calls: peers.hub.calls,
+      leaders,
+      timers: environment.steadyTime.timers,
+      replicaOf: (group) => replicas().runningReplica(group)?.replica,
+    },
+  );
 }

@@ -1,6 +1,6 @@
 import { type BrokerId, CONTROLLER_GROUP, type DirectoryId } from "@stratalog/base";
 import type { OpenController } from "@stratalog/controller";
-import { GroupCoordinators, GROUPS_KIND } from "@stratalog/coordinators";
+import type { GroupCoordinators, TransactionCoordinators } from "@stratalog/coordinators";
 import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
 import {
@@ -32,10 +32,11 @@ import { openCopies } from "./open-copies.ts";
 import { openRepairs } from "./open-repairs.ts";
 import { addPartitionGauges } from "./partition-gauges.ts";
 
-/** The replicas of this broker and the coordinator that runs on them. */
+/** The replicas of this broker and the coordinators that run on them. */
 export interface HostedReplicas {
   readonly replicas: ReplicaRegistry;
   readonly coordinator: GroupCoordinators;
+  readonly transactions: TransactionCoordinators;
   readonly drains: Drains;
   readonly elections: PreferredElections;
   readonly repairs: Repairs;
@@ -54,8 +55,12 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const { view } = controller.node;
   const deadlines = new Deadlines(steadyTime.clock, steadyTime.timers);
   stops.add("deadlines", () => deadlines.close());
-  const coordinators = hostCoordinators(parts);
-  const coordinator = new GroupCoordinators(coordinators.of(GROUPS_KIND));
+  const {
+    hosts,
+    groups: coordinator,
+    transactions,
+    link,
+  } = hostCoordinators(parts, () => replicas);
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const cleaner = openCleaner(parts);
@@ -70,6 +75,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
       fullDisks.leaveNoMajority(replicas) ? "full" : pressureOf(storage.logs),
     featureLevel: () => view.image.featureLevel,
     queues: queues.options,
+    askCoordinator: (group) => (producerId) => link.ask(group, producerId),
     cleaning: (group) => replicaCleaning({ cleaner, logs: storage.logs, brokerId }, group),
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({
@@ -80,7 +86,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     metadata: view,
     logs: storage.logs,
     host: peers.raftHost,
-    openers: { clients, coordinator: (place) => coordinators.open(place) },
+    openers: { clients, coordinator: (place) => hosts.open(place) },
     copier: openCopies(parts, (group) => replicas.runningReplica(group)),
     forgetState: (replica) => forgetState(keyValue, replica),
     leaders,
@@ -100,7 +106,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   health.start();
   stops.add("replica reports", () => health.stop());
   const queueLeaders = queues.serve(replicas);
-  return { replicas, coordinator, drains, elections, repairs, queueLeaders, health };
+  return { replicas, coordinator, transactions, drains, elections, repairs, queueLeaders, health };
 }
 
 /**

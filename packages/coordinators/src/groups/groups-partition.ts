@@ -139,7 +139,7 @@ export class GroupsPartition implements CoordinatorReplica {
       view.image.featureLevel < LEVEL.pollingSteps || streaming.has(memberKey(groupId, memberId));
     const definition = groupsMachine(`coordinator ${partition}`, topicsView(view), canTell);
     const machine = await opening.openMachine(definition);
-    const ask: AskCoordinator = () => Promise.resolve(undefined);
+    const ask: AskCoordinator = (producerId) => context.transactions.ask(opening.group, producerId);
     return new GroupsPartition({ ...context, ...settings.groups }, machine, streaming, ask);
   }
 

@@ -8,9 +8,10 @@ import {
 import { topicByName } from "@stratalog/metadata";
 import { entryPayloadOf, type StateMachineDefinition } from "@stratalog/state-machine";
 import { beforeEach, expect, test } from "vitest";
+import type { CoordinatorSettings } from "../coordinator-kinds.ts";
 import { GROUPS_KIND } from "../groups/groups-kind.ts";
-import type { GroupsSettings } from "../groups/groups-partition.ts";
 import { type CoordinatorBroker, CoordinatorCluster } from "../testing/coordinator-cluster.ts";
+import { TRANSACTIONS_KIND } from "../transactions/transactions-kind.ts";
 import type { CoordinatorKind, ReplicaOpening } from "./coordinator-kind.ts";
 import { CoordinatorTable } from "./coordinator-table.ts";
 import { forgetSnapshot, readStored } from "./stored-coordinator.ts";
@@ -55,7 +56,11 @@ const BOOKMARKS: CoordinatorKind<unknown, Awaited<ReturnType<typeof openMarks>>>
   },
 };
 
-const TABLE = new CoordinatorTable<GroupsSettings>([GROUPS_KIND, BOOKMARKS]);
+const TABLE = new CoordinatorTable<CoordinatorSettings>([
+  GROUPS_KIND,
+  TRANSACTIONS_KIND,
+  BOOKMARKS,
+]);
 
 let cluster: CoordinatorCluster;
 let leader: BrokerId;

@@ -1,4 +1,5 @@
 import { type BrokerId, replicaIdentity, sleep, withTimeout } from "@stratalog/base";
+import type { TopicImage } from "@stratalog/metadata";
 import type { GroupListener, RaftGroup } from "@stratalog/raft-host";
 import { ReplicatedStateMachine, type StateLog } from "@stratalog/state-machine";
 import { coordinatedElsewhere, errorAbout } from "./coordinator-errors.ts";
@@ -12,7 +13,7 @@ import { snapshotPrefix } from "./stored-coordinator.ts";
 
 /** One partition of a coordinator's topic, with the log of its replica on this broker. */
 export interface CoordinatorPlace {
-  readonly topic: { readonly name: string };
+  readonly topic: Pick<TopicImage, "name" | "partitions">;
   readonly partition: { readonly partition: number; readonly group: number };
   readonly log: StateLog;
 }
@@ -23,6 +24,7 @@ export interface HostedCoordinator {
   /** The group delivers committed frames after this index. */
   readonly appliedIndex: number;
   attach(group: RaftGroup): void;
+  settle?(producerId: number): Promise<void>;
   /** Saves a snapshot, unless the replica's files are about to be deleted. */
   close(reason: "stop" | "deleted"): Promise<void>;
 }
@@ -63,6 +65,8 @@ export class CoordinatorHost<Settings, Replica extends CoordinatorReplica = Coor
     const untrusted = `the state of ${this.#kind.noun.many} cannot be trusted`;
     const replica = await this.#kind.open({
       partition,
+      partitionCount: place.topic.partitions.length,
+      group,
       context,
       settings,
       openMachine: (definition) =>
@@ -84,6 +88,7 @@ export class CoordinatorHost<Settings, Replica extends CoordinatorReplica = Coor
       listener: machine,
       appliedIndex: machine.appliedIndex,
       attach: (raft) => machine.attach(raft),
+      ...(replica.settle && { settle: replica.settle.bind(replica) }),
       close: async (reason) => {
         if (this.#replicas.get(partition) === replica) this.#replicas.delete(partition);
         replica.stop();
@@ -91,6 +96,21 @@ export class CoordinatorHost<Settings, Replica extends CoordinatorReplica = Coor
         machine.close();
       },
     };
+  }
+
+  /** The kind's topic as this broker knows it; undefined before its first use. */
+  get topic(): TopicImage | undefined {
+    return this.#topic.image;
+  }
+
+  /** Creates the topic unless it exists. Rejects with COORDINATOR_NOT_AVAILABLE. */
+  ensureTopic(timeoutMs: number): Promise<TopicImage> {
+    return this.#topic.ensure(timeoutMs);
+  }
+
+  /** The replica of a partition that runs here, in whatever role. */
+  replicaOf(partition: number): Replica | undefined {
+    return this.#replicas.get(partition);
   }
 
   /** The replicas that lead here, by partition. */

@@ -12,6 +12,7 @@ import type { GroupListener } from "@stratalog/raft-host";
 import type { Controller, Leaders } from "@stratalog/services";
 import type { ReplicatedStateMachine, StateMachineDefinition } from "@stratalog/state-machine";
 import type { StoredCoordinator } from "./stored-coordinator.ts";
+import type { TransactionLink } from "./transaction-link.ts";
 
 /** What a broker gives to coordinators of every kind. */
 export interface CoordinatorContext {
@@ -21,6 +22,7 @@ export interface CoordinatorContext {
   isCurrent(): boolean;
   readonly client: Controller;
   readonly leaders: Pick<Leaders, "leaderOf">;
+  readonly transactions: TransactionLink;
   readonly store: KeyValueStore;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -49,11 +51,16 @@ export interface CoordinatorReplica {
   readonly machine: HostedMachine;
   /** Ends its timers and streams. The host then saves and closes `machine`. */
   stop(): void;
+  /** For a kind that takes part in transactions: ends what a producer's coordinator has decided. */
+  settle?(producerId: number): Promise<void>;
 }
 
 /** What a kind builds one replica from. */
 export interface ReplicaOpening<Settings> {
   readonly partition: number;
+  readonly partitionCount: number;
+  /** The number of its Raft group. */
+  readonly group: number;
   readonly context: CoordinatorContext;
   readonly settings: Settings;
   /** Loads the replica's snapshot. Rejects with STORAGE_DAMAGED or UNSUPPORTED_VERSION. */

@@ -1,6 +1,7 @@
 import {
   type BrokerId,
   brokerId,
+  CodedError,
   type GroupNumber,
   present,
   replicaIdentity,
@@ -8,6 +9,7 @@ import {
   SeededRandom,
   silentLogger,
   type TopicId,
+  withTimeout,
 } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore, settle } from "@stratalog/base/testing";
 import {
@@ -20,15 +22,15 @@ import {
   replayMetadata,
   type TopicImage,
 } from "@stratalog/metadata";
+import type { Calls } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
 import { FakeRaftCluster, type FakeRaftGroup } from "@stratalog/state-machine/testing";
-import { COORDINATORS } from "../coordinator-kinds.ts";
-import { GroupCoordinators } from "../groups/group-coordinators.ts";
-import { GROUPS_KIND } from "../groups/groups-kind.ts";
-import type { GroupsSettings } from "../groups/groups-partition.ts";
+import { type BrokerCoordinators, brokerCoordinators } from "../broker-coordinators.ts";
+import { type CoordinatorSettings, COORDINATORS } from "../coordinator-kinds.ts";
+import type { GroupCoordinators } from "../groups/group-coordinators.ts";
 import type { HostedCoordinator } from "../host/coordinator-host.ts";
 import type { CoordinatorContext } from "../host/coordinator-kind.ts";
-import type { CoordinatorHosts, CoordinatorTable } from "../host/coordinator-table.ts";
+import type { CoordinatorTable } from "../host/coordinator-table.ts";
 
 /** Retention of unused groups. */
 export const OFFSETS_RETENTION_MS = 3_600_000;
@@ -40,15 +42,20 @@ function uuid(number: number): string {
 }
 
 /** A broker of a {@link CoordinatorCluster}. */
-export interface CoordinatorBroker {
+export interface CoordinatorBroker extends Omit<BrokerCoordinators, "groups"> {
   readonly id: BrokerId;
-  readonly hosts: CoordinatorHosts<GroupsSettings>;
   readonly coordinators: GroupCoordinators;
   readonly store: MemoryKeyValueStore;
   readonly hosted: Map<
     GroupNumber,
     { readonly replica: HostedCoordinator; readonly raft: FakeRaftGroup }
   >;
+}
+
+/** A partition as a coordinator of transactions sees it. */
+interface StandInPartition {
+  readonly leader: BrokerId;
+  settle(producerId: number): Promise<void>;
 }
 
 /**
@@ -62,11 +69,19 @@ export class CoordinatorCluster {
   isCurrent = true;
   readonly fatal: Error[] = [];
   readonly brokers: CoordinatorBroker[] = [];
+  /** Stand-ins for the partitions of clients' topics, by Raft group. */
+  readonly partitions = new Map<GroupNumber, StandInPartition>();
+  /** The calls between brokers so far. */
+  readonly calls: { readonly to: BrokerId; readonly method: string }[] = [];
+  /** Brokers that answer no call. */
+  readonly silent = new Set<BrokerId>();
+  readonly #handlers = new Map<string, Parameters<Calls["handle"]>[2]>();
+  readonly #leaderListeners = new Set<() => void>();
   readonly #random = new SeededRandom(5);
   readonly #rafts = new Map<GroupNumber, FakeRaftCluster>();
   readonly #leaders = new Map<GroupNumber, FakeRaftGroup>();
   readonly #commitMs: number;
-  readonly #table: CoordinatorTable<GroupsSettings>;
+  readonly #table: CoordinatorTable<CoordinatorSettings>;
   #topicNumber = 0;
   #metadataIndex = 0;
 
@@ -146,6 +161,12 @@ export class CoordinatorCluster {
       this.#leaders.set(group, raft);
       this.#raft(group).elect(raft);
     }
+    this.announceLeaders();
+  }
+
+  /** Tells the brokers that leaders have changed. */
+  announceLeaders(): void {
+    for (const listener of this.#leaderListeners) listener();
   }
 
   /** Stops a broker and starts it again with the same store. */
@@ -170,7 +191,7 @@ export class CoordinatorCluster {
       // `change` returns the handler's response to this command.
       submit: (command) => Promise.resolve(this.change(command) as never),
     };
-    const context: CoordinatorContext = {
+    const context: Omit<CoordinatorContext, "transactions"> = {
       brokerId: brokerId(id),
       view: this.view,
       isCurrent: () => this.isCurrent,
@@ -194,12 +215,45 @@ export class CoordinatorCluster {
       reconnectMs: 10_000,
       initialRebalanceDelayMs: 3_000,
     };
-    const hosts = this.#table.host(context, { groups });
-    const coordinators = new GroupCoordinators(hosts.of(GROUPS_KIND));
-    return { id: brokerId(id), hosts, coordinators, store, hosted: new Map() };
+    const settings = { groups, transactions: { partitionCount: 2, limits: {} } };
+    const peers = this.#peersOf(brokerId(id));
+    const { groups: coordinators, ...rest } = brokerCoordinators(
+      context,
+      settings,
+      peers,
+      this.#table,
+    );
+    return { id: brokerId(id), ...rest, coordinators, store, hosted: new Map() };
+  }
+
+  #peersOf(self: BrokerId): Parameters<typeof brokerCoordinators>[2] {
+    const calls: Calls = {
+      call: (to, method, body, { timeoutMs }) => {
+        this.calls.push({ to, method });
+        const handler = this.#handlers.get(`${to} ${method}`);
+        if (handler === undefined) throw new CodedError("BROKER_NOT_AVAILABLE", `no broker ${to}`);
+        const answer = this.silent.has(to) ? new Promise<never>(() => {}) : handler(self, body);
+        return withTimeout(this.time, answer, { timeoutMs, what: method });
+      },
+      handle: (method, _callers, handler) => this.#handlers.set(`${self} ${method}`, handler),
+      demandMember: () => {},
+    };
+    const onChange = (listener: () => void) => {
+      this.#leaderListeners.add(listener);
+      return () => this.#leaderListeners.delete(listener);
+    };
+    return {
+      calls,
+      timers: this.time,
+      leaders: { leaderOf: (group) => this.#leaderOf(group), onChange },
+      replicaOf: (group) =>
+        this.partitions.get(group) ?? this.broker(self).hosted.get(group)?.replica,
+    };
   }
 
   #leaderOf(group: GroupNumber) {
+    const leader = this.partitions.get(group)?.leader;
+    if (leader !== undefined) return { leader, term: 1 };
     const raft = this.#leaders.get(group);
     if (raft === undefined) return undefined;
     return { leader: replicaIdentity(raft.self).brokerId, term: raft.term };

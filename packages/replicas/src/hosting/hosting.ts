@@ -42,6 +42,8 @@ export interface HostedReplica {
   attach(group: RaftGroup): void;
   /** Applies a changed configuration of the topic. */
   updateTopic?(topic: TopicImage): void;
+  /** Ends what the coordinator of a transactional producer has decided. Only a leader can. */
+  settle?(producerId: number): Promise<void>;
   /** Does periodic work, such as retention. Called about once a second. */
   maintain?(): void;
   /**

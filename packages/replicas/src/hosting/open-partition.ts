@@ -8,6 +8,7 @@ import {
   FIRST_COMPRESSIONS,
   STORED_RECORDS_MAX,
 } from "@stratalog/record-batch";
+import type { AskCoordinator } from "@stratalog/transactions";
 import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
 import { topicQueuesOf } from "../queues/topic-queues.ts";
 import type { HostedLog, ReplicaOpener } from "./hosting.ts";
@@ -37,6 +38,8 @@ export interface PartitionOpenerOptions {
   /** The cluster's feature level now. */
   readonly featureLevel: () => number;
   readonly queues: QueueOptions;
+  /** How a partition asks about a transactional producer. Without it their batches are refused. */
+  readonly askCoordinator?: (group: GroupNumber) => AskCoordinator;
   /** Without it no replica is compacted. */
   readonly cleaning?: (group: GroupNumber) => ReplicaCleaning;
 }
@@ -63,6 +66,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         featureLevel() >= LEVEL.kafkaClients ? COMPRESSIONS : FIRST_COMPRESSIONS,
       recordsMax: () =>
         featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
+      askCoordinator: options.askCoordinator?.(partition.group),
       snapshots: { store: keyValue, key: snapshotKey(partition.group) },
     };
     const { replica, queues } = await openWithQueues(replicaOptions, options.queues);
@@ -88,6 +92,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         queues.maintain();
         replica.maintain();
       },
+      settle: (producerId) => replica.settle(producerId),
       forgetBelow: (offset) => replica.forgetBelow(offset),
       snapshotAt: (end) => replica.snapshotAt(end),
       close: (reason) => {

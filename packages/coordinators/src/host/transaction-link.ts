@@ -1,0 +1,12 @@
+import type { TransactionStatus } from "@stratalog/transactions";
+
+/**
+ * A broker's way between the coordinators of transactions and their participants, which are named by
+ * their Raft group. Both calls reject within a few seconds when they get no answer.
+ */
+export interface TransactionLink {
+  /** Asks a producer's coordinator. Undefined: a quorum confirms that it has no such producer. */
+  ask(participant: number, producerId: number): Promise<TransactionStatus | undefined>;
+  /** Lets a participant's leader ask now. Resolves when it has done so, or its topic is deleted. */
+  settle(participant: number, producerId: number): Promise<void>;
+}

@@ -1,0 +1,73 @@
+import { CodedError, type GroupNumber, present } from "@stratalog/base";
+import { coordinatorOfProducer, type TransactionStatus } from "@stratalog/transactions";
+import type { CoordinatorHost } from "../host/coordinator-host.ts";
+import type { TransactionLink } from "../host/transaction-link.ts";
+import { LeaderQuestions, type LeaderQuestionsOptions } from "./leader-questions.ts";
+import { isDeleted } from "./partition-of-group.ts";
+import { type Question, SETTLE_CALL, STATE_CALL } from "./transaction-calls.ts";
+import { checkTransactionsLevel } from "./transactions-level.ts";
+import type { TransactionsPartition, TransactionsSettings } from "./transactions-partition.ts";
+
+/** Both lookups are made on use, because the host and the replicas are built with the link. */
+export interface PeerTransactionLinkOptions extends LeaderQuestionsOptions {
+  host(): CoordinatorHost<TransactionsSettings, TransactionsPartition>;
+  /** The replica of a partition or of groups that runs on this broker. */
+  replicaOf(group: GroupNumber): { settle?(producerId: number): Promise<void> } | undefined;
+}
+
+const TOPIC_WAIT_MS = 2_000;
+
+/** Makes and serves the calls `transaction.state` and `transaction.settle`. */
+export class PeerTransactionLink implements TransactionLink {
+  readonly #options: PeerTransactionLinkOptions;
+  readonly #states: LeaderQuestions<TransactionStatus>;
+  readonly #settles: LeaderQuestions<object>;
+
+  constructor(options: PeerTransactionLinkOptions) {
+    this.#options = options;
+    this.#states = new LeaderQuestions(STATE_CALL, options, (question) =>
+      this.#stateHere(question),
+    );
+    this.#settles = new LeaderQuestions(SETTLE_CALL, options, (question) =>
+      this.#settleHere(question),
+    );
+  }
+
+  async ask(participant: number, producerId: number): Promise<TransactionStatus | undefined> {
+    const host = this.#options.host();
+    checkTransactionsLevel(host.context);
+    // A missing topic proves nothing, since the metadata may be behind. Only a coordinator can call
+    // a producer unknown, so there must be one: also for a made-up id, or after a recovery.
+    const { partitions } = host.topic ?? (await host.ensureTopic(TOPIC_WAIT_MS));
+    const coordinator = partitions[coordinatorOfProducer(producerId, partitions.length)];
+    const { group } = present(coordinator, "the producer's coordinator");
+    return await this.#states.ask(group, { participant, producerId });
+  }
+
+  async settle(participant: number, producerId: number): Promise<void> {
+    try {
+      await this.#settles.ask(participant as GroupNumber, { participant, producerId });
+    } catch (error) {
+      if (!isDeleted(this.#options.host().context.view.image, participant)) throw error;
+    }
+  }
+
+  async #stateHere({ participant, producerId }: Question): Promise<TransactionStatus | undefined> {
+    const host = this.#options.host();
+    const count = host.topic?.partitions.length;
+    const replica = count && host.replicaOf(coordinatorOfProducer(producerId, count));
+    if (!replica) throw this.#notHere(`the coordinator of producer ${producerId}`);
+    return await replica.driver.status(producerId, participant);
+  }
+
+  async #settleHere({ participant, producerId }: Question): Promise<undefined> {
+    const replica = this.#options.replicaOf(participant as GroupNumber);
+    if (replica?.settle === undefined) throw this.#notHere(`Raft group ${participant}`);
+    await replica.settle(producerId);
+    return undefined;
+  }
+
+  #notHere(what: string): CodedError {
+    return new CodedError("NOT_LEADER", `broker ${this.#options.brokerId} does not run ${what}`);
+  }
+}

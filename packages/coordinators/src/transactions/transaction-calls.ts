@@ -1,0 +1,55 @@
+// The two calls between coordinators and participants. Each carries the questions of one turn.
+import { type ErrorCode, isErrorCode, type Shape, shape } from "@stratalog/base";
+import { declareCall, jsonBody, type PeerCall } from "@stratalog/raft-host";
+import { TRANSACTION_PHASES, type TransactionStatus } from "@stratalog/transactions";
+
+/** A producer, and the Raft group of a participant. */
+export interface Question {
+  readonly participant: number;
+  readonly producerId: number;
+}
+
+/** What became of one question. A failure is named, so that it is never taken for "unknown". */
+export type Reply<Answer> =
+  | { readonly type: "answered"; readonly answer?: Answer | undefined }
+  | { readonly type: "failed"; readonly code: ErrorCode; readonly message: string };
+
+/** A list of questions, and a reply to each in the same order. */
+export type ListCall<Answer> = PeerCall<readonly Question[], readonly Reply<Answer>[]>;
+
+const count = shape.integer(0);
+/** A later release may fail with a code that this one does not know. */
+const codeShape = shape.converted(
+  shape.text,
+  (code): ErrorCode => (isErrorCode(code) ? code : "INTERNAL"),
+  "an error code",
+);
+
+function declareList<Answer>(method: string, answer: Shape<Answer>): ListCall<Answer> {
+  const reply: Shape<Reply<Answer>> = shape.tagged({
+    answered: shape.object({ answer: shape.optional(answer) }),
+    failed: shape.object({ code: codeShape, message: shape.text }),
+  });
+  return declareCall({
+    method,
+    callers: "members",
+    request: jsonBody(shape.list(shape.object({ participant: count, producerId: count }))),
+    answer: jsonBody(shape.list(reply)),
+  });
+}
+
+/** From a participant to the producer's coordinator. No answer: it has no such producer. */
+export const STATE_CALL = declareList<TransactionStatus>(
+  "transaction.state",
+  shape.object({
+    transactionalId: shape.text,
+    phase: shape.oneOf(TRANSACTION_PHASES),
+    epoch: count,
+    number: count,
+    isListed: shape.flag,
+    openedAtMs: count,
+  }),
+);
+
+/** From a coordinator to a participant's leader: "ask now". It carries no outcome. */
+export const SETTLE_CALL = declareList("transaction.settle", shape.object({}));

@@ -1,0 +1,37 @@
+import type { GroupId } from "@stratalog/base";
+import { coordinatorPartition } from "@stratalog/groups";
+import { entryPayloadOf } from "@stratalog/state-machine";
+import type { CoordinatorKind, CoordinatorRecovery } from "../host/coordinator-kind.ts";
+import { forgetSnapshot, readStored } from "../host/stored-coordinator.ts";
+import {
+  openTransactionsPartition,
+  TRANSACTIONS_FORMS,
+  type TransactionsPartition,
+  type TransactionsSettings,
+} from "./transactions-partition.ts";
+
+/**
+ * A log that lost its majority may lack participants, decisions and epochs. Its commits are carried
+ * out, since readers may have seen parts of them. All other ids are forgotten: their producers must
+ * start over, and participants abort what a coordinator does not know.
+ */
+const recover: CoordinatorRecovery = {
+  highestOffsets: () => Promise.resolve([]),
+  async rewind(stored) {
+    const { index, term } = await readStored(TRANSACTIONS_FORMS, stored);
+    const payloads = [entryPayloadOf(TRANSACTIONS_FORMS, [{ type: "recovered" }])];
+    return { after: { index, term }, payloads };
+  },
+};
+
+/** Transactions, as a row of the table of coordinators. */
+export const TRANSACTIONS_KIND: CoordinatorKind<TransactionsSettings, TransactionsPartition> = {
+  topic: "__transactions",
+  noun: { one: "transactional id", many: "transactions" },
+  partitionCount: ({ transactions }) => transactions.partitionCount,
+  // The hash is that of groups, and takes any text.
+  partitionOf: (transactionalId, count) => coordinatorPartition(transactionalId as GroupId, count),
+  open: openTransactionsPartition,
+  forget: forgetSnapshot,
+  recover,
+};
