@@ -6,7 +6,12 @@
 import { present, silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment } from "@stratalog/broker";
 import type { LogStore } from "@stratalog/log-store";
-import { createFrame, EAGER_POLICY, type GroupLog } from "@stratalog/log-store/testing";
+import {
+  createFrame,
+  EAGER_POLICY,
+  type GroupLog,
+  TestTransactions,
+} from "@stratalog/log-store/testing";
 import {
   BatchBuilder,
   patchBaseOffset,
@@ -80,7 +85,8 @@ async function compact(store: LogStore, log: GroupLog): Promise<void> {
     sizes: () => ({ blockBytes: MIB, stepBytes: 4 * MIB, syncBytes: 8 * MIB }),
     admit,
   };
-  const request = { policy: EAGER_POLICY, sieve, pace, committedOffset: log.nextOffset };
+  const transactions = new TestTransactions();
+  const request = { policy: EAGER_POLICY, sieve, pace, stableOffset: log.nextOffset, transactions };
   while (await cleaner.clean({ ...request, pinnedOffsets: () => [] })) {
     peaksMib.push(peakMib);
     peakMib = 0;

@@ -65,7 +65,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "compaction",
     planted: PLANTED_IN_COMPACTION,
     dependsOn: [...packages("log-store", "raft-host", "partition", "simulator"), "lab/mutants"],
-    checks: [COMPACTION_CHECK, check("compaction/log-cleaner")],
+    checks: [check("compaction/transactions"), COMPACTION_CHECK, check("compaction/log-cleaner")],
   },
   {
     name: "compaction-crashes",

@@ -22,9 +22,9 @@ export const PLANTED_IN_COMPACTION: readonly Mutant[] = [
   },
   {
     id: "the last record of the log is removed",
-    path: "packages/log-store/src/core/compaction/round-plan.ts",
-    find: "log.committedOffset - 1",
-    replace: "log.committedOffset",
+    path: "packages/log-store/src/io/compaction/last-record.ts",
+    find: "endOffsetOf(visible, 0) - 1",
+    replace: "endOffsetOf(visible, 0)",
   },
   {
     id: "the batches that producers may repeat become gaps",
@@ -55,6 +55,61 @@ export const PLANTED_IN_COMPACTION: readonly Mutant[] = [
     path: "packages/log-store/src/io/compaction/frame-sieve.ts",
     find: 'if (outcome === "full") this.coveredFrom = offset + 1;',
     replace: "",
+  },
+  {
+    id: "a round passes the stable offset",
+    path: "packages/log-store/src/core/compaction/round-plan.ts",
+    find: "segment.nextOffset > stableOffset",
+    replace: "false",
+  },
+  {
+    id: "an aborted record supersedes a key",
+    path: "packages/log-store/src/io/compaction/frame-sieve.ts",
+    find: "let payload = settled &&",
+    replace:
+      "if (!settled) this.#filter.filter(frame.payload, this.#keeps);\n    let payload = settled &&",
+  },
+  {
+    id: "a pinned header keeps its transactional bit",
+    path: "packages/log-store/src/io/compaction/frame-sieve.ts",
+    find: "pinnedHeader(frame.payload)",
+    replace: "emptiedBatch(frame.payload)",
+  },
+  {
+    id: "an unreadable batch keeps its transactional bit",
+    path: "packages/log-store/src/io/compaction/frame-sieve.ts",
+    find: "payload = settled;",
+    replace: "payload = frame.payload;",
+  },
+  {
+    id: "the end of a transaction goes before the agreement",
+    path: "packages/log-store/src/io/compaction/frame-sieve.ts",
+    find: "baseOffset < this.#rules.endsExpiredOffset",
+    replace: "true",
+  },
+  {
+    id: "the end of a transaction goes at the agreed offset",
+    path: "packages/log-store/src/io/compaction/frame-sieve.ts",
+    find: "< this.#rules.endsExpiredOffset",
+    replace: "<= this.#rules.endsExpiredOffset",
+  },
+  {
+    id: "a round counts without a snapshot of the transactions",
+    path: "packages/log-store/src/io/compaction/log-cleaner.ts",
+    find: "!(await request.transactions.save())",
+    replace: "false",
+  },
+  {
+    id: "an aborted record counts as the last one",
+    path: "packages/log-store/src/io/compaction/last-record.ts",
+    find: "!outcomes.isAborted(batch)",
+    replace: "true",
+  },
+  {
+    id: "a round for ends forgets an older tombstone",
+    path: "packages/log-store/src/core/compaction/round-plan.ts",
+    find: "before < readFromOffset",
+    replace: "false",
   },
 ];
 

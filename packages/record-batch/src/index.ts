@@ -8,7 +8,7 @@ export {
   patchMaxTimestamp,
 } from "./core/batch-time.ts";
 export { BATCH_RECORDS_MAX, STORED_RECORDS_MAX, validateBatch } from "./core/batch-validation.ts";
-export { type Decoder, openBatchWith } from "./core/codec.ts";
+export { type Decoder, openBatchWith, withoutTransaction } from "./core/codec.ts";
 export { COMPRESSIONS, type Compression, FIRST_COMPRESSIONS } from "./core/compression.ts";
 export { crc32c } from "./core/crc32c.ts";
 export {

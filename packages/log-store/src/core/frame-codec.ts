@@ -203,7 +203,7 @@ export function decodeFrameHeader(
     payloadBytes <= FRAME_PAYLOAD_BYTES_MAX &&
     Number.isSafeInteger(index) &&
     Number.isSafeInteger(baseOffset) &&
-    (kind === "data" || kind === "gap" ? span > 0 : span === 0);
+    (kind === "gap" || (kind === "data") === span > 0);
   if (!isSane) return BAD_LENGTH;
   return {
     ok: true,

@@ -22,7 +22,7 @@ export interface Frame {
 
 /**
  * data: a record batch; noop: the first entry of a new leader; config: a membership change;
- * command: input of a state machine; gap: batches that compaction has removed (`gap-frame.ts`).
+ * command: input of a state machine; gap: entries that compaction has removed (`gap-frame.ts`).
  */
 export type FrameKind = "data" | "noop" | "config" | "command" | "gap";
 

@@ -1,8 +1,9 @@
 import { readUint32, writeInt32 } from "@stratalog/record-batch";
 import { type Frame, LogFrame } from "./frame.ts";
 
-// A gap frame stands for consecutive entries of one term whose batches compaction has removed. Its
-// header has the index and base offset of the first entry, and the span of all together.
+// A gap frame stands for consecutive entries of one term that compaction has removed: batches, and
+// the commands that ended transactions. Its header has the index and base offset of the first
+// entry, and the span of all together. That is 0 for commands alone, from feature level 3 on.
 //
 // The payload of a single entry is empty. Otherwise it is the number of entries (u32), then runs of
 // entries with equal spans, in unsigned varints: 2 × span for one entry, 2 × span + 1 and a count
@@ -53,7 +54,7 @@ export function gapFrom(frame: Frame, index: number): Frame {
   return createGap(place, runs);
 }
 
-/** Gaps that stand for consecutive frames, each of which is a batch or a gap itself. */
+/** Gaps that stand for consecutive frames, which may be gaps themselves. */
 export function gapsFor(frames: readonly Frame[]): readonly Frame[] {
   const gaps: { readonly place: Place; readonly runs: Run[] }[] = [];
   for (const frame of frames) {

@@ -95,6 +95,14 @@ export class GroupLog {
     return Math.max(agreements.at(-1)?.offset ?? 0, tombstonesRemovedBelow);
   }
 
+  /**
+   * Below this offset the ends of transactions have expired: for `delete.retention.ms` no replica
+   * has had a batch there that depends on one.
+   */
+  get endsRemovedBelow(): number {
+    return this.#state.cleaning.endsRemovedBelow ?? 0;
+  }
+
   /** The membership that was written last; undefined when the group's members never changed. */
   get membership(): StoredMembership | undefined {
     return this.#state.shape.membership;

@@ -30,10 +30,14 @@ export interface Block {
 export type BlockReader = (block: Block) => Uint8Array | Promise<Uint8Array>;
 
 /** What a round removes. */
-export interface SieveRules extends Omit<RoundPlan, "segments" | "passEndOffset"> {
+export interface SieveRules extends Omit<RoundPlan, "segments" | "passEndOffset" | "skipsOldest"> {
   readonly group: number;
   /** Base offsets of batches whose headers stay, because they tell their producers' sequences. */
   readonly pinnedOffsets: readonly number[];
+  /** The aborted transactions, as `packRanges` leaves them. */
+  readonly abortedRanges: Float64Array;
+  /** First byte of the commands that end transactions. */
+  readonly endTag: number;
   readonly indexIntervalBytes: number;
 }
 

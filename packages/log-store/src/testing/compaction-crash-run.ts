@@ -20,6 +20,7 @@ const group = groupNumber(1);
 const KEY_COUNT = 24;
 /** Holds half of the keys. */
 const FEW_KEY_BYTES = 200;
+const WRITER_COUNT = 2;
 const STEPS_PER_ROUND = 8;
 const CLEANED_FILE = /-\d+\.(seg|idx)$/;
 
@@ -29,12 +30,14 @@ export const COMPACTION_EVENTS = [
   "rounds on a full disk",
   "rounds with too many keys",
   "tombstone removals",
+  "aborts",
+  "removals of ends",
   "retention in a round",
   "resets in a round",
   "drops in a round",
 ] as const;
 
-/** Writes keyed records and compacts them, while other changes of the log disturb the rounds. */
+/** Writes keyed records, some in transactions, and compacts them while other changes disturb it. */
 class CompactionWorkload {
   readonly counts: Record<string, number> = {};
   readonly #store: LogStore;
@@ -61,7 +64,7 @@ class CompactionWorkload {
       if (step % STEPS_PER_ROUND > 0) continue;
       await this.#round(() => this.#disturb());
       const { cleanOffset } = this.#cleaner.status();
-      assert(cleanOffset <= this.#committed.offset, "uncommitted records were compacted");
+      assert(cleanOffset <= this.#stableOffset, "uncommitted records were compacted");
       await this.#full.check(this.#log, cleanOffset);
     }
     await this.#append();
@@ -76,6 +79,8 @@ class CompactionWorkload {
   /** What must hold after a crash now. The recovered log must also let its compaction go on. */
   expectation(): Expectation {
     const [committed, isDropping] = [this.#committed, this.#isDropping];
+    const stableOffset = this.#stableOffset;
+    const { transactions } = this.#full;
     const reportedOffset = this.#cleaner.durableCleanOffset;
     return async ({ store, fileSystem }) => {
       if (isDropping && store.group(group) === undefined) return;
@@ -83,7 +88,7 @@ class CompactionWorkload {
       assert(log.lastIndex >= committed.index, "acknowledged entries are lost");
       assert(cleaner.durableCleanOffset >= reportedOffset, "the clean offset has gone back");
       await this.#full.check(log, cleaner.durableCleanOffset);
-      if (await cleaner.clean(eagerRequest(fileSystem, committed.offset))) {
+      if (await cleaner.clean({ ...eagerRequest(fileSystem, stableOffset), transactions })) {
         await this.#full.check(log, cleaner.status().cleanOffset);
       }
     };
@@ -93,6 +98,10 @@ class CompactionWorkload {
   fillDisk({ operation, path }: FileCall): void {
     if (operation !== "write" || !CLEANED_FILE.test(path) || this.#random.below(40) > 0) return;
     throw new FileSystemError("ENOSPC", operation, path);
+  }
+
+  get #stableOffset(): number {
+    return this.#full.transactions.stableOffset(this.#committed.offset);
   }
 
   async #round(meanwhile: () => Promise<void>): Promise<void> {
@@ -105,17 +114,20 @@ class CompactionWorkload {
       await cleaner.sealOverdue(EAGER_POLICY);
     }
     const keyBytes = random.below(3) === 0 ? FEW_KEY_BYTES : undefined;
-    const request = eagerRequest(this.#fileSystem, this.#committed.offset, keyBytes);
+    const request = eagerRequest(this.#fileSystem, this.#stableOffset, keyBytes);
+    const { transactions } = this.#full;
+    const { endsRemovedBelow } = this.#log;
     const pace = { ...request.pace, admit: meanwhile };
     const removedBelow = this.#log.tombstonesRemovedBelow;
     try {
-      if (await cleaner.clean({ ...request, pace })) this.#count("rounds");
+      if (await cleaner.clean({ ...request, pace, transactions })) this.#count("rounds");
     } catch (error) {
       if (!CodedError.is(error) || error.code !== "STORAGE_FULL") throw error;
       this.#count("rounds on a full disk");
     }
     if (cleaner.isInPass) this.#count("rounds with too many keys");
     if (this.#log.tombstonesRemovedBelow > removedBelow) this.#count("tombstone removals");
+    if (this.#log.endsRemovedBelow > endsRemovedBelow) this.#count("removals of ends");
     if (random.below(3) > 0) await cleaner.persist();
     cleaner.agree(cleaner.durableCleanOffset, EAGER_POLICY);
   }
@@ -127,11 +139,12 @@ class CompactionWorkload {
     else if (choice < 25) await this.#store.checkpoint();
     else if (choice < 29) {
       this.#count("retention in a round");
-      log.setLogStart(this.#random.below(this.#committed.offset + 1));
+      log.setLogStart(this.#random.below(this.#stableOffset + 1));
     } else if (choice === 29) {
       this.#count("resets in a round");
       const reset = { index: log.lastIndex + 3, term: this.#term, nextOffset: log.nextOffset + 5 };
       await this.#write({ reset, frames: [] }, reset.index);
+      this.#full.transactions.open.clear();
     }
   }
 
@@ -150,8 +163,24 @@ class CompactionWorkload {
       const value = random.below(4) === 0 ? null : "v".repeat(random.below(200));
       return [`k${random.below(KEY_COUNT)}`, value];
     });
+    if (random.below(2) === 0) return this.#appendInTransaction(updates);
     const frame = keyedFrame(nextPlace(this.#log, this.#term), updates);
     return this.#write({ frames: [frame] }, random.below(3) === 0 ? index : frame.index);
+  }
+
+  /** Its entries are committed at once, so that no truncation changes what is open. */
+  async #appendInTransaction(updates: readonly Update[]): Promise<void> {
+    const { transactions } = this.#full;
+    const writer = this.#random.below(WRITER_COUNT);
+    const place = nextPlace(this.#log, this.#term);
+    const batch = keyedFrame(place, updates, transactions.write(writer, place.baseOffset));
+    await this.#write({ frames: [batch] }, batch.index);
+    if (this.#random.below(3) === 0) return;
+    const end = transactions.endFrame(nextPlace(this.#log, this.#term));
+    await this.#write({ frames: [end] }, end.index);
+    const outcome = this.#random.below(3) === 0 ? "abort" : "commit";
+    transactions.end(writer, end.baseOffset, outcome);
+    if (outcome === "abort") this.#count("aborts");
   }
 
   async #write(change: Omit<GroupWrite, "group">, commit: number): Promise<void> {

@@ -15,4 +15,5 @@ export type { DiskSpace, FileHandle, OpenMode, WriteMode } from "../ports/file-s
 export { GroupLog } from "../io/group-log.ts";
 export { crashCopyEverywhere, describeFrames } from "./copy-crash-run.ts";
 export { COMPACTION_EVENTS, crashCompactionEverywhere } from "./compaction-crash-run.ts";
+export { TestTransactions } from "./test-transactions.ts";
 export { EAGER_POLICY, type KeyedRecord, keyedRecords, readKeyed } from "./keyed-log.ts";

@@ -1,11 +1,13 @@
 import { assert, decodeUtf8, encodeUtf8, present } from "@stratalog/base";
 import {
   BatchBuilder,
+  belongsToTransaction,
   decodeBatch,
   patchBaseOffset,
   patchLeaderEpoch,
 } from "@stratalog/record-batch";
 import type { CompactionPolicy } from "../core/compaction/round-plan.ts";
+import type { Outcomes } from "../core/compaction/settlement.ts";
 import type { Frame } from "../core/frame.ts";
 import { createFrame } from "../core/frame-codec.ts";
 import type { FileSystem } from "../ports/file-system.ts";
@@ -13,6 +15,7 @@ import { sieveOn } from "../io/compaction/file-system-sieve.ts";
 import type { CleaningRequest } from "../io/compaction/log-cleaner.ts";
 import type { GroupLog } from "../io/group-log.ts";
 import type { FramePlace } from "./frames.ts";
+import { TestTransactions } from "./test-transactions.ts";
 
 /** A key and its value; null deletes. */
 export type Update = readonly [key: string | null, value: string | null];
@@ -37,7 +40,7 @@ export const EAGER_POLICY: CompactionPolicy = {
 /** A request for a round in small blocks, without pauses. */
 export function eagerRequest(
   fileSystem: FileSystem,
-  committedOffset: number,
+  stableOffset: number,
   keyBytes = 4_096,
 ): CleaningRequest {
   return {
@@ -47,15 +50,24 @@ export function eagerRequest(
       sizes: () => ({ blockBytes: 500, stepBytes: 800, syncBytes: 700 }),
       admit: () => Promise.resolve(),
     },
-    committedOffset,
+    stableOffset,
+    transactions: new TestTransactions(),
     pinnedOffsets: () => [],
   };
 }
 
-/** A data frame. The timestamp of a record is its offset. */
-export function keyedFrame(place: FramePlace, updates: readonly Update[]): Frame {
+/** A data frame; with a producer, one of a transaction. The timestamp of a record is its offset. */
+export function keyedFrame(
+  place: FramePlace,
+  updates: readonly Update[],
+  producerId?: number,
+): Frame {
   const bytesOf = (text: string | null) => (text === null ? null : encodeUtf8(text));
-  const builder = new BatchBuilder();
+  const builder = new BatchBuilder(
+    producerId === undefined
+      ? {}
+      : { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true },
+  );
   for (const [at, [key, value]] of updates.entries()) {
     builder.append({
       key: bytesOf(key),
@@ -77,13 +89,19 @@ export function keyedRecords(batch: Uint8Array): readonly KeyedRecord[] {
 }
 
 /** What a reader from the log start gets. */
-export async function readKeyed(log: GroupLog): Promise<readonly KeyedRecord[]> {
+export async function readKeyed(
+  log: GroupLog,
+  outcomes?: Outcomes,
+): Promise<readonly KeyedRecord[]> {
   const { logStartOffset, nextOffset: endOffset } = log;
   const records: KeyedRecord[] = [];
   for (let fromOffset = logStartOffset; fromOffset < endOffset; ) {
     const read = await log.readBatches({ fromOffset, endOffset, maxBytes: 4_000 });
-    assert(read.kind === "batches" && read.batches.length > 0, `no batch from ${fromOffset} on`);
-    records.push(...read.batches.flatMap(keyedRecords));
+    assert(read.kind === "batches" && read.nextOffset > fromOffset, `no end from ${fromOffset} on`);
+    // Only aborted batches leave a hole at the end.
+    assert(read.batches.length > 0 || outcomes !== undefined, `no batch from ${fromOffset} on`);
+    const visible = read.batches.filter((batch) => outcomes?.isAborted(batch) !== true);
+    records.push(...visible.flatMap(keyedRecords));
     fromOffset = read.nextOffset;
     read.release?.();
   }
@@ -92,6 +110,7 @@ export async function readKeyed(log: GroupLog): Promise<readonly KeyedRecord[]> 
 
 /** Every frame that was ever appended to a log, against which its compacted form is checked. */
 export class FullLog {
+  readonly transactions = new TestTransactions();
   readonly #frames = new Map<string, Frame>();
 
   add(frame: Frame): void {
@@ -100,9 +119,9 @@ export class FullLog {
 
   /** Throws unless Raft finds all entries, and a reader the view of the full log. */
   async check(log: GroupLog, cleanOffset: number): Promise<void> {
-    const all = await this.#originalRecords(log);
+    const all = await this.#originalRecords(log, cleanOffset);
     const full = all.filter(({ offset }) => offset >= log.logStartOffset);
-    const left = await readKeyed(log);
+    const left = await readKeyed(log, this.transactions);
     const known = new Set(full.map((record) => JSON.stringify(record)));
     assert(
       left.every((record) => known.delete(JSON.stringify(record))),
@@ -112,22 +131,30 @@ export class FullLog {
     const cleanKeys = left.filter(({ offset }) => offset < cleanOffset).map(({ key }) => key);
     assert(new Set(cleanKeys).size === cleanKeys.length, `a key is twice below ${cleanOffset}`);
     const offsets = new Set(left.map(({ offset }) => offset));
+    assert(left.at(-1)?.offset === full.at(-1)?.offset, "the last record is gone");
     for (const { offset } of lastRecords(full)) {
       assert(offsets.has(offset) || offset < log.tombstonesRemovedBelow, `${offset} is missing`);
     }
   }
 
-  async #originalRecords(log: GroupLog): Promise<readonly KeyedRecord[]> {
+  async #originalRecords(log: GroupLog, cleanOffset: number): Promise<readonly KeyedRecord[]> {
     const records: KeyedRecord[] = [];
     for (let next = log.firstIndex; next <= log.lastIndex; ) {
       const frames = await log.fetchFrames(next, log.lastIndex + 1, 900);
       assert(frames !== "compacted" && frames.length > 0, `no entry ${next}`);
-      for (const { kind, term, index, baseOffset, span } of frames) {
+      for (const { kind, term, index, baseOffset, span, payload } of frames) {
         const original = present(this.#frames.get(`${term}/${index}`), `entry ${term}/${index}`);
         const isSame = baseOffset === original.baseOffset && span === original.span;
         assert(index === next++ && isSame && log.term(index) === term, `entry ${index} has moved`);
-        if (original.kind === "data") records.push(...keyedRecords(original.payload));
-        else assert(kind === original.kind, `the ${original.kind} at ${index} is gone`);
+        if (original.kind !== "data") {
+          const mayGo = original.kind === "command" && baseOffset < log.endsRemovedBelow;
+          assert(kind === original.kind || mayGo, `the ${original.kind} at ${index} is gone`);
+          continue;
+        }
+        const isUnsettled = kind === "data" && belongsToTransaction(payload, 0);
+        assert(!isUnsettled || baseOffset >= cleanOffset, `batch ${index} is not settled`);
+        if (this.transactions.isAborted(original.payload)) continue;
+        records.push(...keyedRecords(original.payload));
       }
     }
     return records;

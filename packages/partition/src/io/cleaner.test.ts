@@ -5,6 +5,14 @@ import { EAGER_POLICY, StoreFixture } from "@stratalog/log-store/testing";
 import { expect, test } from "vitest";
 import { Cleaner } from "./cleaner.ts";
 
+const replica = {
+  stableOffset: 4,
+  producerOffsets: () => [],
+  isAborted: () => false,
+  abortedRanges: () => [],
+  saveSnapshot: () => Promise.resolve(true),
+};
+
 test.each([
   ["compacts by a current policy", true, 0, 1],
   ["does not by one from before its start", false, 0, 0],
@@ -14,7 +22,6 @@ test.each([
   const group = await fixture.group(1);
   await fixture.appendData(group, 2);
   await fixture.store.checkpoint();
-  const replica = { highWatermark: 4, producerOffsets: () => [] };
   const cleaned = { self: 1, placed: () => [1], log: fixture.store.openCleaner(group), replica };
   const setLag = (minLagMs: number): void =>
     cleaner.set(group, { ...cleaned, policy: { ...EAGER_POLICY, minLagMs } });
@@ -54,7 +61,6 @@ test("a log counts as failing from its second failure in a row until a sweep pas
     hasCurrentPolicies: () => true,
     ask: () => Promise.resolve([]),
   });
-  const replica = { highWatermark: 4, producerOffsets: () => [] };
   const log = fixture.store.openCleaner(group);
   cleaner.set(group, { self: 1, placed: () => [1], log, replica, policy: EAGER_POLICY });
   const afterSweeps = async (count: number): Promise<readonly number[]> => {

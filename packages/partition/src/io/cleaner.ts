@@ -7,6 +7,7 @@ import {
 } from "@stratalog/base";
 import type { CleaningPace, CompactionPolicy, LogCleaner, Sieve } from "@stratalog/log-store";
 import { agreedOffset, type CleanReport } from "../core/clean-reports.ts";
+import { TRANSACTION_END_TAG } from "../core/transaction-end.ts";
 import type { PartitionReplica } from "./partition-replica.ts";
 
 /** After a failed round a log waits for so many pauses, twice as many each time. */
@@ -19,7 +20,10 @@ export interface CleanedReplica {
   placed(): readonly number[];
   readonly policy: CompactionPolicy;
   readonly log: LogCleaner;
-  readonly replica: Pick<PartitionReplica, "highWatermark" | "producerOffsets">;
+  readonly replica: Pick<
+    PartitionReplica,
+    "stableOffset" | "producerOffsets" | "isAborted" | "abortedRanges" | "saveSnapshot"
+  >;
 }
 
 export interface CleanerOptions {
@@ -38,7 +42,7 @@ export interface CleanerOptions {
 /**
  * Compacts the replicas of one broker, leaders and followers alike. A sweep gives each log that is
  * due one round, so a large log does not starve the others. Then it asks the other replicas how far
- * they are, which decides when tombstones go.
+ * they are, which decides when tombstones and the ends of transactions go.
  */
 export class Cleaner {
   readonly counts = { rounds: 0, failures: 0, removedBytes: 0 };
@@ -163,7 +167,13 @@ export class Cleaner {
           if (!this.#has(group, cleaned)) throw new Error("the round is outdated");
         },
       },
-      committedOffset: replica.highWatermark,
+      stableOffset: replica.stableOffset,
+      transactions: {
+        endTag: TRANSACTION_END_TAG,
+        isAborted: (batch) => replica.isAborted(batch),
+        abortedRanges: () => replica.abortedRanges(),
+        save: () => replica.saveSnapshot(),
+      },
       pinnedOffsets: () => replica.producerOffsets(),
       onRemoved: (sizeBytes) => (this.counts.removedBytes += sizeBytes),
     });

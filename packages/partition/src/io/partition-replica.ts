@@ -263,6 +263,11 @@ export class PartitionReplica implements PartitionService, GroupListener {
     }));
   }
 
+  /** Whether a batch of the log belongs to a transaction that is known to be aborted. */
+  isAborted(batch: Uint8Array): boolean {
+    return this.#state.transactions.isAborted(batch);
+  }
+
   /** The aborted transactions that may still have batches in some replica's log. */
   abortedRanges(): readonly AbortedRange[] {
     return this.#state.transactions.aborted.all();
@@ -270,6 +275,8 @@ export class PartitionReplica implements PartitionService, GroupListener {
 
   /** Stores the parts durably, so that no restart needs an applied frame. False if that failed. */
   saveSnapshot(): Promise<boolean> {
+    // A successor may have stored a newer snapshot.
+    if (this.#state.isClosed) return Promise.resolve(false);
     return this.#parts.save({ isSynced: true });
   }
 

@@ -19,6 +19,8 @@ export interface ReplicaLog {
   readonly tombstonesRemovedBelow?: number;
   /** Below this offset no replica has a superseded record. At least `tombstonesRemovedBelow`. */
   readonly agreedCleanOffset?: number;
+  /** Below this offset every replica has settled its transactions, and their ends have expired. */
+  readonly endsRemovedBelow?: number;
   /** Set by the replica: the last applied index. The log keeps all entries above it. */
   appliedIndex: number;
   /** Set by the replica: entries from this index on stay, even below the log start. */

@@ -130,8 +130,8 @@ function check(frame: Frame, entry: Entry, nextOffset: number | undefined): void
   if (nextOffset !== undefined && baseOffset !== nextOffset) {
     throw new DivergenceError(`frame ${index} begins at offset ${baseOffset}, not ${nextOffset}`);
   }
-  // `span` is the number of offsets that a frame takes. Only data frames and gaps take some.
-  if ((kind === "data" || kind === "gap") !== span > 0) {
+  // `span` is the number of offsets that a frame takes. Data frames take some, and gaps may.
+  if (kind !== "gap" && (kind === "data") !== span > 0) {
     throw new DivergenceError(`frame ${index} of kind ${kind} takes ${span} offsets`);
   }
 }

@@ -19,8 +19,8 @@ export interface Frame {
 
 /**
  * data: a record batch; noop: the first entry of a new leader; config: a membership change;
- * command: a command of a state machine; gap: a committed batch that compaction has removed, which
- * still takes its offsets.
+ * command: a command of a state machine; gap: a committed batch or command that compaction has
+ * removed, which still takes its offsets.
  */
 export type FrameKind = "data" | "noop" | "config" | "command" | "gap";
 

@@ -8,6 +8,7 @@ import {
   BATCH_PREFIX_BYTES,
   CRC_POSITION,
   compressionTypeOf,
+  TRANSACTIONAL_BIT,
   totalBytesOf,
 } from "./header.ts";
 import { writeInt16, writeInt32 } from "./integers.ts";
@@ -50,6 +51,18 @@ export function replaceRecords(
   writeInt32(bytes, BATCH_LENGTH_POSITION, bytes.length - BATCH_PREFIX_BYTES);
   const attributes = (attributesOf(batch, 0) & ~COMPRESSION_MASK) | compressionNumber(compression);
   writeInt16(bytes, ATTRIBUTES_POSITION, attributes);
+  writeInt32(bytes, CRC_POSITION, crc32c(bytes, ATTRIBUTES_POSITION, bytes.length));
+  return bytes;
+}
+
+/** A copy of a batch without the transactional bit, and so with another checksum. */
+export function withoutTransaction(
+  batch: Uint8Array,
+  allocate = (sizeBytes: number): Uint8Array => new Uint8Array(sizeBytes),
+): Uint8Array {
+  const bytes = allocate(batch.length);
+  bytes.set(batch);
+  writeInt16(bytes, ATTRIBUTES_POSITION, attributesOf(batch, 0) & ~TRANSACTIONAL_BIT);
   writeInt32(bytes, CRC_POSITION, crc32c(bytes, ATTRIBUTES_POSITION, bytes.length));
   return bytes;
 }

@@ -38,7 +38,7 @@ export async function answerAudit(
     if (raft?.role !== "leader" || log === undefined) continue;
     const isVoter = raft.membership.confState.voters.includes(question.replica);
     const tombstones = {
-      removedBelow: log.tombstonesRemovedBelow,
+      removedBelow: Math.max(log.tombstonesRemovedBelow, log.endsRemovedBelow),
       agreedBelow: log.agreedCleanOffset,
     };
     const facts = {

@@ -1,5 +1,7 @@
-import { encodeUtf8 } from "@stratalog/base";
+import { encodeUtf8, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { createFrame, type GroupLog, StoreFixture } from "@stratalog/log-store/testing";
+import { testBatch } from "@stratalog/partition/testing";
+import { patchLeaderEpoch } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import type { AuditAnswer } from "./audit-call.ts";
 import { LogAudit } from "./log-audit.ts";
@@ -48,6 +50,21 @@ it.each([
 ])("the log %s against a leader's %s: %s", async (own, leader, type) => {
   const audit = new LogAudit(await logOf(own), { isFromDisk: true });
   expect(await audit.judge(await answerOf(await logOf(leader), audit))).toMatchObject({ type });
+});
+
+it("a batch that has lost its transactional bit equals the one that has it", async () => {
+  const sampleOf = async (value: string, isTransactional: boolean) => {
+    const fixture = await StoreFixture.open();
+    const group = await fixture.group(1);
+    const producer = { id: TRANSACTIONAL_PRODUCER_ID_MIN, epoch: 0, sequence: 0, isTransactional };
+    const payload = testBatch({ values: [value], producer });
+    patchLeaderEpoch(payload, 0, 1);
+    const frame = createFrame({ kind: "data", term: 1, index: 1, baseOffset: 0, span: 1, payload });
+    await fixture.write([{ group, frames: [frame] }]);
+    return sampleAt(fixture.store.view(group), 1);
+  };
+  expect(await sampleOf("a", true)).toEqual(await sampleOf("a", false));
+  expect(await sampleOf("a", true)).not.toEqual(await sampleOf("b", false));
 });
 
 describe("a compacted log that ends at offset 4", () => {

@@ -81,8 +81,8 @@ export class LogAudit {
   }
 
   /**
-   * Tombstones go only below an offset that every voter has durably passed. A voter that ends
-   * below it has gone back in time, and would get gaps in place of the deletions.
+   * Tombstones and the ends of transactions go only below an offset that every voter has durably
+   * passed. A voter that ends below it has gone back in time, and would get gaps in their place.
    */
   #judgeTombstones({ tombstones }: AuditAnswer): Verdict {
     // The older measure counts: the gaps may have arrived since the last answer.
@@ -92,8 +92,9 @@ export class LogAudit {
     if (!isChecked || offset === undefined) return { type: "agrees" };
     if (offset < tombstones.removedBelow) {
       const reason =
-        `the log ends at offset ${offset}, and the leader has removed tombstones up to ` +
-        `${tombstones.removedBelow}: this data directory is an older copy, with keys that were deleted`;
+        `the log ends at offset ${offset}, and the leader has removed tombstones or ends of ` +
+        `transactions up to ${tombstones.removedBelow}: this data directory is an older copy, ` +
+        "with keys that were deleted";
       return { type: "missed-tombstones", reason };
     }
     if (offset >= tombstones.agreedBelow) return { type: "agrees" };

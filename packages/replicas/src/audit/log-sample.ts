@@ -1,6 +1,11 @@
 import { type Shaped, shape } from "@stratalog/base";
 import type { Frame, LogView } from "@stratalog/raft-host";
-import { crc32c, isSparse } from "@stratalog/record-batch";
+import {
+  belongsToTransaction,
+  crc32c,
+  isSparse,
+  withoutTransaction,
+} from "@stratalog/record-batch";
 
 const count = shape.integer(0);
 
@@ -50,8 +55,8 @@ export async function sampleAt(log: LogView, index: number): Promise<Sample | un
   const frames = await log.fetchFrames(index, index + 1, 1);
   const frame = frames === "compacted" ? undefined : frames[0];
   if (frame === undefined) return undefined;
-  const { term, baseOffset, span, payload } = frame;
-  const checksum = isWhole(frame) ? crc32c(payload, 0, payload.length) >>> 0 : undefined;
+  const { term, baseOffset, span } = frame;
+  const checksum = isWhole(frame) ? checksumOf(frame) : undefined;
   return { index, term, baseOffset, span, ...(checksum !== undefined && { checksum }) };
 }
 
@@ -61,6 +66,13 @@ export function differ(a: Sample, b: Sample): boolean {
   return (
     a.baseOffset !== b.baseOffset || a.span !== b.span || (areWhole && a.checksum !== b.checksum)
   );
+}
+
+/** Leaves out the transactional bit, which each replica's compaction clears at its own time. */
+function checksumOf({ kind, payload }: Frame): number {
+  const isUnsettled = kind === "data" && belongsToTransaction(payload, 0);
+  const bytes = isUnsettled ? withoutTransaction(payload) : payload;
+  return crc32c(bytes, 0, bytes.length) >>> 0;
 }
 
 function isWhole({ kind, payload }: Frame): boolean {

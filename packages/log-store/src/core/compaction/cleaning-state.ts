@@ -1,6 +1,9 @@
 import { isCount } from "../group-descriptor.ts";
 
-/** Since `wallMs` no replica has a record that a later one below `offset` supersedes. */
+/**
+ * Since `wallMs` no replica has a record that a later one below `offset` supersedes, or a batch
+ * there that depends on a transaction's outcome.
+ */
 interface Agreement {
   readonly offset: number;
   readonly wallMs: number;
@@ -21,6 +24,10 @@ export interface CleaningState {
   readonly passEndOffset: number;
   /** No tombstone is below this offset. */
   readonly tombstoneOffset: number;
+  /** No command that ends a transaction is below this offset. Absent until a round meets one. */
+  readonly endCommandOffset?: number | undefined;
+  /** Such commands may be missing below this offset. Absent until one has expired. */
+  readonly endsRemovedBelow?: number | undefined;
   /** Offset after the last tombstone that expired here, or at the source of this log's copy. */
   readonly tombstonesRemovedBelow: number;
   /** Offsets [from, to) include all batches that stayed because they could not be read. */
@@ -62,13 +69,18 @@ export function expiredOffset(state: CleaningState, nowMs: number, retentionMs: 
   return state.agreements.findLast(({ wallMs }) => nowMs - wallMs >= retentionMs)?.offset ?? 0;
 }
 
+/** The offset of the newest agreement; 0 before the first. */
+export function lastAgreedOffset({ agreements }: CleaningState): number {
+  return agreements.at(-1)?.offset ?? 0;
+}
+
 /** The state with one more agreement. Leaving an older one out only keeps tombstones longer. */
 export function withAgreement(
   state: CleaningState,
   agreement: Agreement,
   retentionMs: number,
 ): CleaningState {
-  if (agreement.offset <= (state.agreements.at(-1)?.offset ?? 0)) return state;
+  if (agreement.offset <= lastAgreedOffset(state)) return state;
   const expired = expiredOffset(state, agreement.wallMs, retentionMs);
   const kept = state.agreements.filter(({ offset }) => offset >= expired);
   const [before, last] = [kept.at(-2), kept.at(-1)];
@@ -80,7 +92,8 @@ export function withAgreement(
 export function isCleaningState(value: unknown): value is CleaningState {
   const { agreements: _, ...counts } = NEVER_CLEANED;
   if (!hasCounts(value, Object.keys(counts))) return false;
-  const { agreements, unreadable } = value;
+  const { agreements, unreadable, endCommandOffset = 0, endsRemovedBelow = 0 } = value;
+  if (!isCount(endCommandOffset) || !isCount(endsRemovedBelow)) return false;
   if (unreadable !== undefined && !hasCounts(unreadable, ["from", "to"])) return false;
   return (
     Array.isArray(agreements) && agreements.every((each) => hasCounts(each, ["offset", "wallMs"]))

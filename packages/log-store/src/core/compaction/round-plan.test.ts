@@ -10,6 +10,8 @@ const POLICY = {
   mergeSpanMs: 0,
 };
 
+const ENDS = { stableIndex: 5, stableOffset: 50, lastOffset: 49 };
+
 /** Four sealed segments and an active one. Each has 10 offsets and was written in 100 ms. */
 function segments(aheadMs: number) {
   return [0, 1, 2, 3, 4].map((at) => ({
@@ -38,7 +40,7 @@ describe("A pass", () => {
     const { aheadMs, ...policy } = { aheadMs: 0, ...differences };
     const offsets = { cleanOffset, resumeOffset: cleanOffset, passEndOffset: cleanOffset };
     const cleaning = { ...NEVER_CLEANED, ...offsets };
-    const log = { segments: segments(aheadMs), stableIndex: 5, committedOffset: 50, cleaning };
+    const log = { segments: segments(aheadMs), ...ENDS, cleaning };
     const plan = planRound(log, { ...POLICY, ...policy }, { wallMs: 500, steadyMs: 500 });
     expect(plan?.passEndOffset).toBe(endOffset);
   });
@@ -50,7 +52,7 @@ it("a segment whose batches may lack their times is as young as the next one", (
     maxTimestampMs: -1,
     hasAllTimes: undefined,
   }));
-  const log = { segments: unknown, stableIndex: 5, committedOffset: 50, cleaning: NEVER_CLEANED };
+  const log = { segments: unknown, ...ENDS, cleaning: NEVER_CLEANED };
   const plan = planRound(log, { ...POLICY, minLagMs: 201 }, { wallMs: 500, steadyMs: 500 });
   expect(plan?.passEndOffset).toBe(20);
 });

@@ -7,7 +7,7 @@ export interface CompactionPolicy {
   readonly minLagMs: number;
   /** A segment that began this long ago is compacted, whatever the dirty ratio. */
   readonly maxLagMs: number;
-  /** How long a tombstone stays after every replica has removed its predecessors. */
+  /** How long tombstones and ends of transactions stay after all replicas are clean beyond them. */
   readonly deleteRetentionMs: number;
   /** Share of dirty bytes from which a pass begins. */
   readonly minDirtyRatio: number;
@@ -20,8 +20,10 @@ export interface PlannedLog {
   readonly segments: readonly SegmentFacts[];
   /** Entries up to here are committed, applied and in the segments. */
   readonly stableIndex: number;
-  /** Offset after a record that is committed. That record stays, so that readers reach the end. */
-  readonly committedOffset: number;
+  /** The transactions of all batches below this offset have ended. */
+  readonly stableOffset: number;
+  /** The last record that readers see. It stays, so that they reach the end. */
+  readonly lastOffset: number;
   readonly cleaning: CleaningState;
 }
 
@@ -35,8 +37,15 @@ export interface RoundPlan {
   readonly passEndOffset: number;
   /** Tombstones below this offset are removed. */
   readonly expiredOffset: number;
-  /** The last committed record. It stays in any case, so that readers reach the end. */
+  /**
+   * Commands that end transactions are removed below this offset. One at the offset stays: it
+   * may follow a segment's last record, so a replica that is clean up to there may lack it.
+   */
+  readonly endsExpiredOffset: number;
+  /** The last record that readers see. It stays in any case, so that they reach the end. */
   readonly lastOffset: number;
+  /** Whether the log has older segments than these. */
+  readonly skipsOldest: boolean;
 }
 
 /** What a round has learnt. */
@@ -45,6 +54,8 @@ export interface RoundOutcome {
   readonly coveredFrom: number;
   /** Offset of the first tombstone that stayed. */
   readonly tombstoneOffset: number | undefined;
+  /** Offset of the first command that ends a transaction and stayed. */
+  readonly endCommandOffset: number | undefined;
   readonly unreadable: CleaningState["unreadable"];
 }
 
@@ -54,24 +65,25 @@ export interface PlanTime {
   readonly steadyMs: number;
 }
 
-/** The round that is due: the rest of a pass, a new pass, or the removal of expired tombstones. */
+/**
+ * The round that is due: the rest of a pass, a new pass, or the removal of expired tombstones and
+ * ends of transactions.
+ */
 export function planRound(
   log: PlannedLog,
   policy: CompactionPolicy,
   now: PlanTime,
 ): RoundPlan | undefined {
-  const { cleaning } = log;
-  const { cleanOffset, resumeOffset, tombstoneOffset } = cleaning;
+  const { cleaning, lastOffset } = log;
+  const { cleanOffset, resumeOffset, tombstoneOffset, endCommandOffset = Infinity } = cleaning;
   const cleanable = cleanableSegments(log, policy, now.wallMs);
   const endOffset = cleanable.at(-1)?.nextOffset ?? 0;
   // After a restart the replica has to apply its log again first.
   if (endOffset < resumeOffset) return undefined;
-  const lastOffset = log.committedOffset - 1;
-  const expired = Math.min(
-    expiredOffset(cleaning, now.steadyMs, policy.deleteRetentionMs),
-    lastOffset,
-  );
-  const plan = { keysFrom: cleanOffset, expiredOffset: expired, lastOffset };
+  const endsExpired = expiredOffset(cleaning, now.steadyMs, policy.deleteRetentionMs);
+  const expired = Math.min(endsExpired, lastOffset);
+  const bounds = { expiredOffset: expired, endsExpiredOffset: endsExpired, lastOffset };
+  const plan = { ...bounds, keysFrom: cleanOffset, skipsOldest: false };
   if (resumeOffset > cleanOffset) {
     const segments = cleanable.filter(({ baseOffset }) => baseOffset < resumeOffset);
     return { ...plan, segments, keysTo: resumeOffset, passEndOffset: cleaning.passEndOffset };
@@ -81,21 +93,34 @@ export function planRound(
     dirty.some((segment) => isOverdue(segment, policy, now.wallMs)) ||
     (dirty.length > 0 && bytesOf(dirty) >= policy.minDirtyRatio * bytesOf(cleanable));
   if (isDue) return { ...plan, segments: cleanable, keysTo: endOffset, passEndOffset: endOffset };
-  const segments = cleanable.filter(
-    ({ baseOffset, nextOffset }) => nextOffset > tombstoneOffset && baseOffset < expired,
-  );
-  if (tombstoneOffset >= expired || segments.length === 0) return undefined;
-  return { ...plan, segments, keysTo: cleanOffset, passEndOffset: cleanOffset };
+  const hasTombstones = ({ baseOffset, nextOffset }: SegmentFacts): boolean =>
+    tombstoneOffset < expired && nextOffset > tombstoneOffset && baseOffset < expired;
+  // A command at a segment's edge may be on either side.
+  const hasEnds = ({ baseOffset, nextOffset }: SegmentFacts): boolean =>
+    endCommandOffset < endsExpired && nextOffset >= endCommandOffset && baseOffset < endsExpired;
+  const isWanted = (segment: SegmentFacts): boolean => hasTombstones(segment) || hasEnds(segment);
+  const first = cleanable.findIndex(isWanted);
+  if (first === -1) return undefined;
+  const segments = cleanable.slice(first, cleanable.findLastIndex(isWanted) + 1);
+  const skipsOldest = first > 0;
+  return { ...plan, segments, keysTo: cleanOffset, passEndOffset: cleanOffset, skipsOldest };
 }
 
 /** The state after a round whose segments are all in place. */
 export function afterRound(
   state: CleaningState,
-  { segments, keysFrom, passEndOffset }: RoundPlan,
+  { segments, keysFrom, passEndOffset, skipsOldest }: RoundPlan,
   outcome: RoundOutcome,
 ): CleaningState {
   const isPassOver = outcome.coveredFrom <= keysFrom;
+  const readFromOffset = skipsOldest ? (segments[0]?.baseOffset ?? 0) : 0;
   const readToOffset = segments.at(-1)?.nextOffset ?? 0;
+  const firstLeft = (before: number, met: number | undefined): number =>
+    before < readFromOffset ? before : (met ?? Math.max(before, readToOffset));
+  const endCommandOffset =
+    state.endCommandOffset === undefined
+      ? outcome.endCommandOffset
+      : firstLeft(state.endCommandOffset, outcome.endCommandOffset);
   const [known, found] = [state.unreadable, outcome.unreadable];
   const both = known &&
     found && { from: Math.min(known.from, found.from), to: Math.max(known.to, found.to) };
@@ -105,7 +130,8 @@ export function afterRound(
     cleanOffset: isPassOver ? passEndOffset : state.cleanOffset,
     resumeOffset: isPassOver ? passEndOffset : outcome.coveredFrom,
     passEndOffset,
-    tombstoneOffset: outcome.tombstoneOffset ?? Math.max(state.tombstoneOffset, readToOffset),
+    tombstoneOffset: firstLeft(state.tombstoneOffset, outcome.tombstoneOffset),
+    ...(endCommandOffset !== undefined && { endCommandOffset }),
   };
 }
 
@@ -125,12 +151,13 @@ export function bytesOf(segments: readonly Pick<SegmentFacts, "sizeBytes">[]): n
 }
 
 function cleanableSegments(
-  { segments, stableIndex, cleaning }: PlannedLog,
+  { segments, stableIndex, stableOffset, cleaning }: PlannedLog,
   { minLagMs, maxLagMs }: CompactionPolicy,
   nowMs: number,
 ): readonly SegmentFacts[] {
   const end = segments.findIndex((segment, at) => {
     if (!segment.isSealed || segment.lastIndex > stableIndex) return true;
+    if (segment.nextOffset > stableOffset) return true;
     if (minLagMs === 0 || segment.nextOffset <= cleaning.passEndOffset) return false;
     const newestMs = segment.hasAllTimes === true ? segment.maxTimestampMs : Infinity;
     // No record is newer than the next segment, whatever its producer's clock said.

@@ -1,15 +1,18 @@
 import { CodedError, laterRelease, present } from "@stratalog/base";
 import {
   BatchFilter,
+  belongsToTransaction,
   compressionTypeOf,
   emptiedBatch,
   type FilteredRecord,
   isCodecLoaded,
   loadCodec,
+  withoutTransaction,
 } from "@stratalog/record-batch";
 import { Arena } from "../../core/compaction/arena.ts";
 import { KeySet } from "../../core/compaction/key-set.ts";
 import type { RoundOutcome } from "../../core/compaction/round-plan.ts";
+import { type Outcomes, settleBatch, unpackOutcomes } from "../../core/compaction/settlement.ts";
 import { FRAME_HEADER_BYTES, type Frame } from "../../core/frame.ts";
 import { createFrame, decodeFrame, writeFrameHeader } from "../../core/frame-codec.ts";
 import { gapsFor, lastIndexOf } from "../../core/gap-frame.ts";
@@ -69,9 +72,10 @@ export class FrameSieve implements Sieve {
   }
 
   end(): Promise<RoundOutcome> {
-    const { coveredFrom, tombstoneOffset, unreadable } = present(this.#round, "round");
+    const round = present(this.#round, "round");
+    const { coveredFrom, tombstoneOffset, endCommandOffset, unreadable } = round;
     this.#round = undefined;
-    return Promise.resolve({ coveredFrom, tombstoneOffset, unreadable });
+    return Promise.resolve({ coveredFrom, tombstoneOffset, endCommandOffset, unreadable });
   }
 }
 
@@ -87,19 +91,23 @@ function asDamage(error: unknown, { path, position, endPosition }: Block): unkno
 class SieveRound implements RoundOutcome {
   coveredFrom: number;
   tombstoneOffset: number | undefined;
+  endCommandOffset: number | undefined;
   unreadable: RoundOutcome["unreadable"];
   readonly #rules: SieveRules;
   readonly #keys: KeySet;
   readonly #pinned: ReadonlySet<number>;
+  readonly #outcomes: Outcomes;
   /** The changed batches of one block. */
   readonly #batches = new Arena(ArrayBuffer);
-  readonly #filter = new BatchFilter((sizeBytes) => this.#batches.take(sizeBytes));
+  readonly #allocate = (sizeBytes: number): Uint8Array => this.#batches.take(sizeBytes);
+  readonly #filter = new BatchFilter(this.#allocate);
   #tombstonesRemovedBelow = 0;
 
   constructor(rules: SieveRules, { keyBytes, seed }: SieveOptions) {
     this.#rules = rules;
     this.#keys = new KeySet(keyBytes, seed);
     this.#pinned = new Set(rules.pinnedOffsets);
+    this.#outcomes = unpackOutcomes(rules.abortedRanges);
     this.coveredFrom = rules.keysFrom;
   }
 
@@ -131,15 +139,25 @@ class SieveRound implements RoundOutcome {
   /** What stays of a frame; undefined when a gap can stand for it. */
   #restOf(frame: Frame): Frame | undefined {
     const { kind, term, index, baseOffset, span } = frame;
+    if (kind === "command") return this.#keepsCommand(frame) ? frame : undefined;
     if (kind !== "data") return kind === "gap" ? undefined : frame;
-    let payload = this.#filter.filter(frame.payload, this.#keeps);
+    // Outcomes come first: an aborted record supersedes nothing.
+    const settled = settleBatch(frame.payload, this.#outcomes, this.#allocate);
+    let payload = settled && this.#filter.filter(settled, this.#keeps);
     if (payload === "unreadable") {
       this.unreadable = { from: baseOffset, to: this.unreadable?.to ?? baseOffset + span };
-      return frame;
+      payload = settled;
     }
-    if (this.#pinned.has(baseOffset)) payload ??= emptiedBatch(frame.payload);
+    if (this.#pinned.has(baseOffset)) payload ??= pinnedHeader(frame.payload);
     if (payload === frame.payload) return frame;
     return payload && createFrame({ kind, term, index, baseOffset, span, payload });
+  }
+
+  #keepsCommand({ payload, baseOffset }: Frame): boolean {
+    if (payload[0] !== this.#rules.endTag) return true;
+    if (baseOffset < this.#rules.endsExpiredOffset) return false;
+    this.endCommandOffset = baseOffset;
+    return true;
   }
 
   readonly #keeps = (record: Readonly<FilteredRecord>, bytes: Uint8Array): boolean => {
@@ -162,6 +180,12 @@ class SieveRound implements RoundOutcome {
     if (outcome === "full") this.coveredFrom = offset + 1;
     return outcome === "known";
   }
+}
+
+/** With its bit, a header would open a transaction on a replica that never gets the end. */
+function pinnedHeader(batch: Uint8Array): Uint8Array {
+  const header = emptiedBatch(batch);
+  return belongsToTransaction(header, 0) ? withoutTransaction(header) : header;
 }
 
 /** Verifies every frame: a rewritten batch gets a new checksum, which would hide old damage. */

@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import {
   type CleaningState,
+  lastAgreedOffset,
   NEVER_CLEANED,
   provenOffset,
   withAgreement,
@@ -15,12 +16,18 @@ import {
   type RoundOutcome,
   type RoundPlan,
 } from "../../core/compaction/round-plan.ts";
+import {
+  type AbortedOffsets,
+  type Outcomes,
+  packRanges,
+} from "../../core/compaction/settlement.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import type { Sieve } from "../../ports/sieve.ts";
 import type { Checkpointer } from "../checkpointer.ts";
 import type { GroupEntry } from "../group-entry.ts";
 import type { OpenStoreParts } from "../store-parts.ts";
 import { CleaningRound } from "./cleaning-round.ts";
+import { LastRecord } from "./last-record.ts";
 
 /** How far one replica's log is compacted. */
 export interface CompactionStatus {
@@ -36,13 +43,24 @@ export interface CompactionStatus {
   readonly lastCleanedMs: number | undefined;
 }
 
+/** What a replica knows of the transactions in its log. */
+export interface LogTransactions extends Outcomes {
+  /** First byte of the commands that end them. */
+  readonly endTag: number;
+  /** Those of one producer are ascending. */
+  abortedRanges(): readonly AbortedOffsets[];
+  /** Makes durable which of them have ended. Resolves with false if that failed. */
+  save(): Promise<boolean>;
+}
+
 /** What a round needs beside the log. */
 export interface CleaningRequest {
   readonly policy: CompactionPolicy;
   readonly sieve: Sieve;
   readonly pace: CleaningPace;
-  /** The replica's high watermark. */
-  readonly committedOffset: number;
+  /** Records below it are committed, and their transactions have ended. */
+  readonly stableOffset: number;
+  readonly transactions: LogTransactions;
   /** Base offsets of the batches that the replica remembers of its producers. */
   pinnedOffsets(): readonly number[];
   onRemoved?(sizeBytes: number): void;
@@ -58,6 +76,7 @@ export class LogCleaner {
   readonly #isDiskFull: () => boolean;
   /** Wall clock minus monotonic clock at the start. A jump of the wall clock expires no tombstone. */
   readonly #steadyStartMs: number;
+  readonly #lastRecord: LastRecord;
   #round: CleaningRound | undefined;
 
   constructor(
@@ -70,6 +89,7 @@ export class LogCleaner {
     this.#store = store;
     this.#checkpointer = checkpointer;
     this.#isDiskFull = isDiskFull;
+    this.#lastRecord = new LastRecord(entry.log);
     const { clock } = store.settings;
     this.#steadyStartMs = clock.wallMs() - clock.monotonicMs();
   }
@@ -99,10 +119,12 @@ export class LogCleaner {
     return resumeOffset > cleanOffset;
   }
 
-  /** Whether tombstones may be waiting for `agree`. */
+  /** Whether tombstones or ends of transactions may be waiting for `agree`. */
   get awaitsAgreement(): boolean {
-    const { tombstoneOffset, agreements } = this.#entry.state.cleaning;
-    return this.durableCleanOffset > Math.max(tombstoneOffset, agreements.at(-1)?.offset ?? 0);
+    const { cleaning } = this.#entry.state;
+    const { tombstoneOffset, endCommandOffset = Infinity } = cleaning;
+    const waitingFrom = Math.min(tombstoneOffset, endCommandOffset);
+    return this.durableCleanOffset > Math.max(waitingFrom, lastAgreedOffset(cleaning));
   }
 
   /** Every replica is durably clean below an offset. The retention of tombstones there begins now. */
@@ -125,20 +147,17 @@ export class LogCleaner {
    * code is STORAGE_DAMAGED.
    */
   async clean(request: CleaningRequest): Promise<boolean> {
-    const { state, writer, log } = this.#entry;
-    const wanted = this.#plan(request, state.hardState.commit);
-    if (wanted === undefined) return false;
-    // Recovery may take facts about newer segments from the WAL, which knows of no rewrite.
-    const checkpointedIndex = (): number => writer.durableCheckpoint?.hardState.commit ?? 0;
-    if ((wanted.segments.at(-1)?.lastIndex ?? 0) > checkpointedIndex()) {
-      writer.factsChanged();
-      await this.#checkpoint();
-    }
-    const plan = this.#plan(request, checkpointedIndex());
-    if (plan === undefined) return false;
+    const { state, log } = this.#entry;
     try {
-      const outcome = await this.#run(plan, request);
-      if (outcome === undefined) return false;
+      const plan = await this.#prepare(request);
+      const outcome = plan && (await this.#run(plan, request));
+      if (plan === undefined || outcome === undefined) return false;
+      // The others may remove the ends once this replica is clean beyond them. From then on it must
+      // never return to a state in which their transactions are open: a copy could inherit that.
+      if (outcome.endCommandOffset !== undefined && !(await request.transactions.save())) {
+        const message = "the state of transactions could not be stored; free some space";
+        throw new CodedError("STORAGE_FULL", message);
+      }
       if (outcome.unreadable !== undefined && outcome.unreadable.to > log.logStartOffset) {
         const message =
           "compaction cannot read batches between these offsets; later tombstones stay";
@@ -161,21 +180,42 @@ export class LogCleaner {
     if (!isDropped && durable !== state.cleaning) await this.#checkpoint();
   }
 
-  #plan({ policy, committedOffset }: CleaningRequest, commitIndex: number): RoundPlan | undefined {
+  /** The round that is due, once a checkpoint covers its segments. */
+  async #prepare(request: CleaningRequest): Promise<RoundPlan | undefined> {
+    const { state, writer } = this.#entry;
+    const { stableOffset, transactions } = request;
+    // A log is read for its last record only when a round may be due.
+    const wanted = this.#plan(request, state.hardState.commit, stableOffset - 1);
+    if (wanted === undefined) return undefined;
+    // Recovery may take facts about newer segments from the WAL, which knows of no rewrite.
+    const checkpointedIndex = (): number => writer.durableCheckpoint?.hardState.commit ?? 0;
+    if ((wanted.segments.at(-1)?.lastIndex ?? 0) > checkpointedIndex()) {
+      writer.factsChanged();
+      await this.#checkpoint();
+    }
+    const lastOffset = await this.#lastRecord.offsetBelow(stableOffset, transactions);
+    return this.#plan(request, checkpointedIndex(), lastOffset);
+  }
+
+  #plan(
+    { policy, stableOffset }: CleaningRequest,
+    commitIndex: number,
+    lastOffset: number,
+  ): RoundPlan | undefined {
     const { state, log, isDropped } = this.#entry;
     if (isDropped || state.damage !== undefined || this.#store.hasFailed) return undefined;
     const segments = log.segments();
     // Segments from before a reset stay in the list until it is flushed.
     if (segments[0]?.baseIndex !== log.firstIndex) return undefined;
     const stableIndex = Math.min(commitIndex, state.flushedIndex, state.appliedIndex);
-    const planned = { segments, stableIndex, committedOffset, cleaning: state.cleaning };
+    const planned = { segments, stableIndex, stableOffset, lastOffset, cleaning: state.cleaning };
     const wallMs = this.#store.settings.clock.wallMs();
     return planRound(planned, policy, { wallMs, steadyMs: this.#steadyMs() });
   }
 
   async #run(plan: RoundPlan, request: CleaningRequest): Promise<RoundOutcome | undefined> {
-    const { sieve, pace, policy } = request;
-    const { keysFrom, keysTo, expiredOffset, lastOffset } = plan;
+    const { sieve, pace, policy, transactions } = request;
+    const { keysFrom, keysTo, expiredOffset, endsExpiredOffset, lastOffset } = plan;
     const { list, context } = this.#entry.segments;
     const { group, indexIntervalBytes } = context;
     const planned = new Set(plan.segments);
@@ -191,8 +231,23 @@ export class LogCleaner {
       onRemoved: (sizeBytes) => request.onRemoved?.(sizeBytes),
     });
     const pinnedOffsets = request.pinnedOffsets();
-    const offsets = { keysFrom, keysTo, expiredOffset, lastOffset, pinnedOffsets };
-    await sieve.begin({ group, indexIntervalBytes, ...offsets });
+    const offsets = {
+      keysFrom,
+      keysTo,
+      expiredOffset,
+      endsExpiredOffset,
+      lastOffset,
+      pinnedOffsets,
+    };
+    const { endTag } = transactions;
+    const abortedRanges = packRanges(transactions.abortedRanges());
+    await sieve.begin({ group, indexIntervalBytes, ...offsets, endTag, abortedRanges });
+    const { cleaning } = this.#entry.state;
+    // Before the round, because it may end anywhere.
+    if ((cleaning.endCommandOffset ?? Infinity) < endsExpiredOffset) {
+      const endsRemovedBelow = Math.max(cleaning.endsRemovedBelow ?? 0, endsExpiredOffset);
+      this.#update({ ...cleaning, endsRemovedBelow });
+    }
     this.#round = round;
     const running = round.run();
     await Promise.allSettled([running]);

@@ -125,7 +125,7 @@ export class Transactions implements KeyedPart {
     const { log } = state;
     // A follower may begin with this log's first segment, and learn of the log start only later.
     const storedFrom = Math.min(log.logStartOffset, log.segments()[0]?.baseOffset ?? Infinity);
-    this.#table.aborted.forgetBelow(Math.max(storedFrom, log.agreedCleanOffset ?? 0));
+    this.#table.aborted.forgetBelow(Math.max(storedFrom, log.endsRemovedBelow ?? 0));
   }
 
   wantsBatch(batch: Uint8Array): boolean {
