@@ -56,6 +56,20 @@ export class AbortedRanges {
     return (ranges[low]?.[1] ?? Infinity) <= offset;
   }
 
+  /** The lowest offset from `from` on that lies in any range; Infinity when there is none. */
+  firstOffsetFrom(from: number): number {
+    let first = Infinity;
+    for (let page = this.#pages.length - 1; page >= 0; page--) {
+      const { ranges } = this.#pages[page] as Page;
+      for (let at = ranges.length - 1; at >= 0; at--) {
+        const range = ranges[at] as AbortedRange;
+        if (range[2] <= from) return first;
+        first = Math.min(first, Math.max(range[1], from));
+      }
+    }
+    return first;
+  }
+
   all(): readonly AbortedRange[] {
     return this.#pages.flatMap(({ ranges }) => ranges);
   }

@@ -1,5 +1,5 @@
 import { scanBound } from "./intake.ts";
-import type { JobFilter, JobView, QueueBound, QueueStatus } from "./job.ts";
+import type { JobFilter, JobRange, JobView, QueueBound, QueueStatus } from "./job.ts";
 import { endOf, type JobRun, sliceOf } from "./job-run.ts";
 import type { QueueDraft } from "./queue-draft.ts";
 import type { QueueState } from "./queue-state.ts";
@@ -10,8 +10,14 @@ export interface Selected {
   readonly nextOffset: number | undefined;
 }
 
-/** The status of a queue whose partition has records up to `endOffset`. */
-export function queueStatus(draft: QueueDraft, endOffset: number, nowMs: number): QueueStatus {
+/** The records that a queue may look at: those below `endOffset` that are not aborted. */
+export interface Backlog {
+  readonly endOffset: number;
+  /** Ascending. */
+  readonly aborted: readonly JobRange[];
+}
+
+export function queueStatus(draft: QueueDraft, backlog: Backlog, nowMs: number): QueueStatus {
   const { state, set, limits } = draft;
   const { jobs, scannedTo, doneOffset, lostCount } = state;
   const { waiting, delayed, folded, locked, retrying, dead } = jobs.counts;
@@ -20,23 +26,28 @@ export function queueStatus(draft: QueueDraft, endOffset: number, nowMs: number)
   const bound = scanBound(draft);
   if (bound !== undefined) bounds.push(bound);
   if (set.lockCount >= limits.locksMax) bounds.push("locks");
-  const unscanned = unscannedCount(state, 0, endOffset);
+  const unscanned = unscannedCount(state, 0, backlog);
   return {
     counts: { waiting: waiting + unscanned, delayed: delayed + folded, locked, retrying, dead },
     oldestMs: Math.max(0, nowMs - jobs.oldestWaitingMs),
     startOffset: open?.offset ?? scannedTo,
     doneOffset,
-    endOffset: Math.max(endOffset, scannedTo),
+    endOffset: Math.max(backlog.endOffset, scannedTo),
     lostCount,
     bounds,
   };
 }
 
-/** Records in [from, end) that the queue has not looked at, without the cancelled ones. */
-export function unscannedCount(state: QueueState, from: number, end: number): number {
-  const first = Math.max(from, state.scannedTo);
-  const cancelled = [...state.cancelled].filter((offset) => offset >= first && offset < end);
-  return Math.max(0, end - first) - cancelled.length;
+/** Records from an offset on that the queue has not looked at, without the cancelled ones. */
+export function unscannedCount(state: QueueState, from: number, backlog: Backlog): number {
+  const cancelled = [...state.cancelled].map((offset) => ({ offset, count: 1 }));
+  const gone = [...backlog.aborted, ...cancelled].toSorted((a, b) => a.offset - b.offset);
+  let [count, next] = [0, Math.max(from, state.scannedTo)];
+  for (const range of gone) {
+    count += Math.max(0, Math.min(range.offset, backlog.endOffset) - next);
+    next = Math.max(next, endOf(range));
+  }
+  return count + Math.max(0, backlog.endOffset - next);
 }
 
 /** Up to `maxJobs` jobs of a filter. It looks at no more than a step's worth of runs. */

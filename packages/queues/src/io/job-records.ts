@@ -44,9 +44,12 @@ export class JobRecords {
     this.#inflate = inflate;
   }
 
-  /** Committed batches from the one with an offset on; synchronous when they are in memory. */
+  /**
+   * Batches below the stable offset, aborted ones too, from the one with an offset on. Synchronous
+   * when they are in memory.
+   */
   batchesFrom(offset: number, maxBytes = READ_BYTES_MAX) {
-    const { log, highWatermark: endOffset } = this.#state;
+    const { log, stableOffset: endOffset } = this.#state;
     return log.readBatches({ fromOffset: offset, endOffset, maxBytes });
   }
 

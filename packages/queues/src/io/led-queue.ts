@@ -1,14 +1,15 @@
 import { DeadlineHeap, type Random, type Timers } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { Dispatcher, type NewLock } from "../core/dispatcher.ts";
-import { admitDue, skipDeleted } from "../core/intake.ts";
+import { admitDue, scanBound, skipDeleted } from "../core/intake.ts";
 import type { JobRange, QueueStatus, Settlement } from "../core/job.ts";
-import { queueStatus } from "../core/inspection.ts";
+import { type Backlog, queueStatus } from "../core/inspection.ts";
 import { ascending, endOf } from "../core/job-run.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import { TAKE_JOBS_MAX } from "../core/queue-limits.ts";
 import { checkStorableBounds, checkStorable } from "../core/request-check.ts";
 import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
+import { AbortedAhead } from "./aborted-ahead.ts";
 import type { JobRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
 import { Scanner } from "./scanner.ts";
@@ -32,6 +33,7 @@ export class LedQueue {
   readonly draft: QueueDraft;
   readonly dispatcher: Dispatcher;
   readonly scanner: Scanner;
+  readonly abortedAhead: AbortedAhead;
   readonly #leader: LeaderTools;
   /** By token, on the monotonic clock. */
   readonly #locks: DeadlineHeap<number>;
@@ -56,8 +58,9 @@ export class LedQueue {
       stop: (token) => this.#locks.delete(token),
     });
     this.scanner = new Scanner(context, draft, records, () => leader.wake());
+    this.abortedAhead = new AbortedAhead(state, draft.state, records);
     const untilMs = clock.monotonicMs() + FIRST_SCAN_MS_MAX;
-    this.#firstScan = { endOffset: state.highWatermark, untilMs };
+    this.#firstScan = { endOffset: state.stableOffset, untilMs };
   }
 
   /** Leadership has ended, or the queue was deleted or reset. */
@@ -69,9 +72,13 @@ export class LedQueue {
     return this.#firstScan === undefined && this.dispatcher.hasWork;
   }
 
+  get backlog(): Backlog {
+    const { stableOffset } = this.#leader.context.state;
+    return { endOffset: stableOffset, aborted: this.abortedAhead.ranges };
+  }
+
   get status(): QueueStatus {
-    const { state, clock } = this.#leader.context;
-    return queueStatus(this.draft, state.highWatermark, clock.wallMs());
+    return queueStatus(this.draft, this.backlog, this.#leader.context.clock.wallMs());
   }
 
   lockLeftMs(token: number): number {
@@ -85,6 +92,7 @@ export class LedQueue {
     this.#skipDeleted();
     if (commands.isBackedUp) return Infinity;
     this.scanner.step();
+    if (scanBound(this.draft) !== undefined) this.#searchAhead();
     const nowMs = clock.wallMs();
     const { jobs } = this.draft.state;
     if (jobs.earliestDueMs <= nowMs && admitDue(this.draft, nowMs)) this.#leader.wake();
@@ -155,6 +163,12 @@ export class LedQueue {
         return { offset, count: endOf(range) - offset, holder: { token }, action: "release" };
       });
     this.dispatcher.settle(settlements, this.#leader.context.clock.wallMs());
+  }
+
+  /** Keeps the counts right for metrics, which wait for no read. */
+  #searchAhead(): void {
+    if (this.abortedAhead.isReading) return;
+    void this.abortedAhead.search()?.then((isFurther) => isFurther && this.#leader.wake());
   }
 
   #skipDeleted(): void {

@@ -88,8 +88,9 @@ export class Operations {
     const isPlain = code === undefined && sinceMs === undefined && untilMs === undefined;
     if (isDryRun !== true || !isPlain || !states.includes("waiting")) return count;
     // A real purge makes room as it goes, and so gets to the records behind a bound.
-    const end = Math.min(endOffset, this.#leader.context.state.highWatermark);
-    const total = count + unscannedCount(draft.state, fromOffset, end);
+    const { backlog } = this.#queue;
+    const selected = { ...backlog, endOffset: Math.min(endOffset, backlog.endOffset) };
+    const total = count + unscannedCount(draft.state, fromOffset, selected);
     return Math.min(total, selection.maxJobs ?? Infinity);
   }
 
@@ -116,8 +117,8 @@ export class Operations {
     const { draft, scanner } = this.#queue;
     checkSelection(selection);
     await this.#catchUp();
-    const { highWatermark } = this.#leader.context.state;
-    const endOffset = Math.min(selection.endOffset ?? Infinity, highWatermark);
+    const { stableOffset } = this.#leader.context.state;
+    const endOffset = Math.min(selection.endOffset ?? Infinity, stableOffset);
     const { maxJobs = Infinity } = selection;
     let [count, fromOffset] = [0, selection.fromOffset ?? 0];
     while (count < maxJobs) {
@@ -135,15 +136,16 @@ export class Operations {
     return count;
   }
 
-  /** Waits until the queue knows the records that were acknowledged before the call. */
+  /** Waits until the queue knows the records that were committed before the call. */
   async #catchUp(): Promise<void> {
     const { state, clock } = this.#leader.context;
-    const { scanner } = this.#queue;
+    const { scanner, abortedAhead } = this.#queue;
     await this.#commit();
-    const [endOffset, untilMs] = [state.highWatermark, clock.monotonicMs() + SCAN_WAIT_MS_MAX];
+    const [endOffset, untilMs] = [state.stableOffset, clock.monotonicMs() + SCAN_WAIT_MS_MAX];
     while (!scanner.hasReached(endOffset) && clock.monotonicMs() < untilMs) {
       await scanner.nextRound();
     }
+    while (clock.monotonicMs() < untilMs && (await abortedAhead.search()) === true);
     this.#checkOpen();
   }
 

@@ -25,10 +25,14 @@ export function queueFull(
   if (bytes === 0 || bytes < topic.holdMaxBytes) return undefined;
   const stored = set?.queues.get(hold.queue)?.jobs.runOf(offset)?.state ?? "waiting";
   const jobState = stored === "folded" ? "delayed" : stored;
+  const cause =
+    offset >= state.stableOffset
+      ? `behind an open transaction at offset ${state.stableOffset}; have it ended, abort it`
+      : `for its ${jobState} job at offset ${offset}; have that job done, cancel it`;
   return new CodedError(
     "QUEUE_FULL",
-    `queue ${queue} keeps ${formatBytes(bytes)} of ${state.name} from deletion for its ${jobState} ` +
-      `job at offset ${offset}; have that job done, cancel it, or raise hold.max.bytes`,
+    `queue ${queue} keeps ${formatBytes(bytes)} of ${state.name} from deletion ${cause}, ` +
+      "or raise hold.max.bytes",
     { details: { queue, topic: state.topic, partition: state.partition, offset, jobState } },
   );
 }

@@ -71,7 +71,7 @@ export class QueueLeader implements LeaderTools {
 
   /** Opens new queues and drops deleted ones. */
   update(topic: TopicQueues): void {
-    const { log, highWatermark } = this.context.state;
+    const { log, stableOffset } = this.context.state;
     const { draft } = this;
     const sorted = topic.queues.toSorted((a, b) => a.number - b.number);
     this.#definitions = new Map(sorted.map((definition) => [definition.number, definition]));
@@ -83,7 +83,8 @@ export class QueueLeader implements LeaderTools {
     }
     for (const { number, from } of sorted) {
       if (number > draft.lastNumber) {
-        this.open(number, from === "latest" ? highWatermark : log.logStartOffset);
+        // The jobs of an open transaction are added when it commits, so they are later ones.
+        this.open(number, from === "latest" ? stableOffset : log.logStartOffset);
       } else if (draft.queues.has(number) && !this.#queues.has(number)) {
         this.#lead(number);
       }

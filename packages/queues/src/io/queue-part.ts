@@ -90,7 +90,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const isOwn = topic.queues.some(({ holdsRecords }) => holdsRecords);
     const heldOffset = topic.removesDone && isOwn ? this.firstHeldOffset : undefined;
     if (heldOffset !== undefined) {
-      this.#replica?.proposeLogStart(Math.min(heldOffset, state.highWatermark));
+      this.#replica?.proposeLogStart(Math.min(heldOffset, state.stableOffset));
     }
     const wasFull = this.refusal !== undefined;
     this.refusal =

@@ -14,7 +14,10 @@ import type { JobRecords } from "./job-records.ts";
 
 const FAILED_PAUSE_MS = 1_000;
 
-/** Reads committed records for one queue, a read at a time, and makes jobs of them. */
+/**
+ * Reads the records below the stable offset for one queue, a read at a time, and makes jobs of
+ * them. An aborted record never becomes one, and so counts as done.
+ */
 export class Scanner {
   readonly #context: PartContext;
   readonly #draft: QueueDraft;
@@ -60,7 +63,7 @@ export class Scanner {
 
   #next(): ScanRequest | undefined {
     const { state, clock } = this.#context;
-    return nextScan(this.#draft, state.highWatermark, clock.wallMs());
+    return nextScan(this.#draft, state.stableOffset, clock.wallMs());
   }
 
   async #scan(request: ScanRequest): Promise<void> {
@@ -70,11 +73,12 @@ export class Scanner {
       const read = reading instanceof Promise ? await reading : reading;
       const batches = read.kind === "batches" ? read.batches : [];
       for (const stored of batches) {
-        const opening = this.#records.plain(stored);
+        const isAborted = state.transactions.isAborted(stored);
+        const opening = isAborted ? stored : this.#records.plain(stored);
         const plain = opening instanceof Promise ? await opening : opening;
         const rest = this.#restOf(request);
         if (rest === undefined) break;
-        const result = resultOf(plain, rest);
+        const result = isAborted ? noJobs(stored) : resultOf(plain, rest);
         if (result.endOffset > rest.fromOffset) admit(this.#draft, result, clock.wallMs());
         if (result.endOffset < endOffsetOf(stored, 0) || result.endOffset >= rest.endOffset) break;
       }
@@ -93,7 +97,7 @@ export class Scanner {
   #restOf(request: ScanRequest): ScanRequest | undefined {
     if (this.#isClosed) return undefined;
     if (request.isRepeated) return request;
-    return newRecordsScan(this.#draft, this.#context.state.highWatermark);
+    return newRecordsScan(this.#draft, this.#context.state.stableOffset);
   }
 
   /** An earlier policy of the topic has compacted these offsets away. */
@@ -114,9 +118,13 @@ export class Scanner {
   }
 }
 
+function noJobs(batch: Uint8Array): ScanResult {
+  return { found: [], endOffset: endOffsetOf(batch, 0) };
+}
+
 function resultOf(batch: Uint8Array, request: ScanRequest): ScanResult {
   const [offset, endOffset] = [baseOffsetOf(batch, 0), endOffsetOf(batch, 0)];
-  if (isControl(batch, 0)) return { found: [], endOffset };
+  if (isControl(batch, 0)) return noJobs(batch);
   const opened = compressionTypeOf(batch, 0) === "none" ? openBatch(batch) : undefined;
   const cursor = opened?.ok === true ? opened.cursor : undefined;
   return scanBatch({ offset, count: endOffset - offset }, cursor, request);

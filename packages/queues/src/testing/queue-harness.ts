@@ -1,4 +1,4 @@
-import { encodeUtf8, present, SeededRandom } from "@stratalog/base";
+import { encodeUtf8, present, SeededRandom, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import type { PartContext, RetentionPolicy } from "@stratalog/partition";
 import { openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
@@ -37,9 +37,12 @@ export interface TestJob {
   readonly priority?: number | string;
 }
 
+type BatchOptions = ConstructorParameters<typeof BatchBuilder>[0];
+type Phase = "open" | "committing" | "aborting";
+
 /** A batch of jobs. */
-export function jobBatch(jobs: readonly TestJob[]): Uint8Array {
-  const builder = new BatchBuilder({});
+export function jobBatch(jobs: readonly TestJob[], options: BatchOptions = {}): Uint8Array {
+  const builder = new BatchBuilder(options);
   for (const { key, value = "job", at, priority } of jobs) {
     const headers = Object.entries({ [DUE_HEADER]: at, [PRIORITY_HEADER]: priority })
       .filter(([, text]) => text !== undefined)
@@ -64,8 +67,12 @@ export function testPart(context: PartContext, time: ManualTime, limits?: Partia
 export class QueueHarness {
   readonly partition: ReplicaHarness;
   readonly queues: QueuePart;
+  /** What the coordinator says of each producer's transaction; by default "open". */
+  readonly #phases: Map<number, Phase>;
+  readonly #sequences = new Map<number, number>();
 
-  private constructor(partition: ReplicaHarness, queues: QueuePart) {
+  private constructor(partition: ReplicaHarness, queues: QueuePart, phases: Map<number, Phase>) {
+    this.#phases = phases;
     this.partition = partition;
     this.queues = queues;
   }
@@ -74,7 +81,18 @@ export class QueueHarness {
     const time = new ManualTime();
     let part: QueuePart | undefined;
     const parts = [(context: PartContext) => (part = testPart(context, time, limits))];
-    const harness = new QueueHarness(await openLeader({ time, parts }), present(part, "the part"));
+    const phases = new Map<number, Phase>();
+    const status = {
+      transactionalId: "orders",
+      epoch: 0,
+      number: 1,
+      isListed: true,
+      openedAtMs: 1,
+    };
+    const askCoordinator = (producerId: number) =>
+      Promise.resolve({ ...status, phase: phases.get(producerId) ?? "open" });
+    const partition = await openLeader({ time, parts, askCoordinator });
+    const harness = new QueueHarness(partition, present(part, "the part"), phases);
     harness.queues.attach(harness.partition.replica);
     await harness.define({ queues: [{ ...MAIL, ...queue }] });
     return harness;
@@ -94,6 +112,29 @@ export class QueueHarness {
     const batch = codec ? await compressBatch(jobBatch(jobs), codec) : jobBatch(jobs);
     await this.run(this.partition.replica.produce({ batch, acks: "all", timeoutMs: 1_000 }));
     await this.counts();
+  }
+
+  /** Adds jobs in the transaction of a writer, which opens it. Writers count from 0. */
+  async addIn(writer: number, jobs: readonly TestJob[], codec?: "gzip"): Promise<void> {
+    const producerId = TRANSACTIONAL_PRODUCER_ID_MIN + writer;
+    const baseSequence = this.#sequences.get(writer) ?? 0;
+    this.#sequences.set(writer, baseSequence + jobs.length);
+    const plain = jobBatch(jobs, {
+      producerId,
+      producerEpoch: 0,
+      baseSequence,
+      isTransactional: true,
+    });
+    const batch = codec ? await compressBatch(plain, codec) : plain;
+    await this.run(this.partition.replica.produce({ batch, acks: "all", timeoutMs: 1_000 }));
+  }
+
+  /** Ends the transaction of a writer. */
+  async end(writer: number, phase: Exclude<Phase, "open">): Promise<void> {
+    const producerId = TRANSACTIONAL_PRODUCER_ID_MIN + writer;
+    this.#phases.set(producerId, phase);
+    await this.run(this.partition.replica.settle(producerId));
+    this.#phases.delete(producerId);
   }
 
   /** Lets time pass, and commits what is proposed. */

@@ -52,7 +52,9 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
   );
   const reset = open(RESET, async ({ group, queue, to }) => {
     const { service, queues } = local(group);
-    const offset = to.type === "offset" ? to.offset : (await service.listOffset(to.type)).offset;
+    // The jobs of an open transaction are added when it commits, so "latest" does not pass them.
+    const bound = to.type === "earliest" ? "earliest" : "stable";
+    const offset = to.type === "offset" ? to.offset : (await service.listOffset(bound)).offset;
     await queues.reset(queue, offset);
     return undefined;
   });
