@@ -175,6 +175,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     health: cluster.health,
     controller,
     coordinator,
+    transactionCoordinator: cluster.transactions,
     accessHost: parts.access.host,
     brokerFacts: brokerFacts(config, environment.fileSystem, parts.httpPort),
     upgrade,
