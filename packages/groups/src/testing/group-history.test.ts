@@ -1,5 +1,6 @@
 // Goal: whatever members do and whichever messages are lost, two members never read the same
-// partition, and finally one member reads each.
+// partition, and finally one member reads each. Of the offsets that are committed, plainly or by a
+// transaction, the one that was sent last counts.
 //
 // Method: a model of members with their own view of what they own, messages in both directions that
 // may be late or lost, coordinators that fail over, and topics that are created, grow and are

@@ -41,6 +41,9 @@ export const HAPPENINGS = {
   expire: 1,
   "expire-unheard": 1,
   commit: 3,
+  "send-offsets": 3,
+  "send-anonymously": 2,
+  "end-transaction": 3,
   ...POLLER_HAPPENINGS,
   ...CLUSTER_HAPPENINGS,
 } as const;
@@ -48,7 +51,7 @@ export const HAPPENINGS = {
 /** One event. */
 export interface Happening {
   readonly what: keyof typeof HAPPENINGS;
-  /** Number of the member, 0 to 3. */
+  /** Number of the member and of its producer, 0 to 3. */
   readonly member: number;
   /** Selects one of several subscriptions or topics. */
   readonly choice: number;
@@ -123,7 +126,13 @@ function perform(world: GroupWorld, { what, member: number, choice, count }: Hap
     case "expire-unheard":
       return world.expire(member);
     case "commit":
-      return world.commit(member);
+      return world.commit(member, choice);
+    case "send-offsets":
+      return world.commit(member, choice, number);
+    case "send-anonymously":
+      return world.sendAnonymously(number, name, count);
+    case "end-transaction":
+      return world.endTransaction(number, choice < 40 ? "committed" : "aborted");
     case "restart-poller":
       world.stop(poller, choice < 50 ? "leave" : "crash");
       poller.start();

@@ -14,6 +14,7 @@ import { groupsFormat } from "../core/snapshot.ts";
 import type { AssignorName } from "../core/group.ts";
 import { ModelMember } from "./model-member.ts";
 import { ModelPoller } from "./model-poller.ts";
+import { OffsetLedger } from "./offset-ledger.ts";
 import { checkMoves } from "./sticky-oracle.ts";
 
 const { decodeSnapshot, encodeSnapshot, recordFromJson, recordToJson } = groupsFormat;
@@ -38,6 +39,7 @@ export class GroupWorld {
   readonly #assignor: AssignorName;
   /** Members that have opened a stream to the present coordinator. */
   readonly #streamed = new Set<MemberId>();
+  readonly #ledger = new OffsetLedger();
   #topicNumber = 0;
 
   constructor(assignor: AssignorName) {
@@ -63,6 +65,7 @@ export class GroupWorld {
     const topic = this.topics.get(name);
     this.topics.delete(name);
     const deleted = topic === undefined ? [] : [topic.topicId];
+    for (const topicId of deleted) this.#ledger.forgetTopic(topicId);
     this.run({ type: "topics-changed", deleted });
   }
 
@@ -201,22 +204,45 @@ export class GroupWorld {
 
   /**
    * A member commits an offset in its epoch. The commit must succeed for a member of the group, and
-   * fail for one that was removed.
+   * fail for one that was removed. With `producerId` it is part of that producer's transaction.
    */
-  commit(member: ModelMember): void {
-    const key = [...member.owned][0];
+  commit(member: ModelMember, choice: number, producerId?: number): void {
+    const key = [...member.owned][choice % 2];
     if (key === undefined) return;
     const { topicId, partition } = parsePartitionKey(key);
     const name = [...this.topics].find(([, topic]) => topic.topicId === topicId)?.[0];
     if (name === undefined) return;
     const { memberId, epoch: memberEpoch } = member;
-    const offsets: CommitOffsets["offsets"] = [
-      { topic: name, partition, offset: this.nowMs, metadata: "" },
-    ];
+    const offset = this.nowMs;
+    const offsets: CommitOffsets["offsets"] = [{ topic: name, partition, offset, metadata: "" }];
+    const within = producerId === undefined ? {} : { transaction: { producerId, epoch: 0 } };
     const command = { groupId: GROUP, member: { memberId, memberEpoch }, offsets };
-    const refusal = this.run({ type: "commit-offsets", ...command });
+    const refusal = this.run({ type: "commit-offsets", ...command, ...within });
     const expected = member.isFenced ? "UNKNOWN_MEMBER" : undefined;
     assert(refusal === expected, `the commit of ${memberId} was answered ${refusal ?? "done"}`);
+    if (refusal === undefined) this.#ledger.add({ key, offset, producerId });
+  }
+
+  /** A transaction that names no member sends offsets of the first partitions of a topic. */
+  sendAnonymously(producerId: number, name: string, count: number): void {
+    const topic = this.topics.get(name);
+    if (topic === undefined) return;
+    const offsets = Array.from(
+      { length: Math.min(count, topic.partitionCount) },
+      (_, partition) => {
+        return { topic: name, partition, offset: this.nowMs, metadata: "" };
+      },
+    );
+    const transaction = { producerId, epoch: 0 };
+    this.run({ type: "commit-offsets", groupId: GROUP, isAnonymous: true, transaction, offsets });
+    for (const { partition, offset } of offsets) {
+      this.#ledger.add({ key: toPartitionKey(topic.topicId, partition), offset, producerId });
+    }
+  }
+
+  endTransaction(producerId: number, outcome: "committed" | "aborted"): void {
+    this.run({ type: "end-transaction", producerId, outcome });
+    this.#ledger.end(producerId, outcome === "committed");
   }
 
   /** Lets all members reconnect, all messages arrive, and removed members expire. */
@@ -249,8 +275,9 @@ export class GroupWorld {
     throw new Error("the group does not settle");
   }
 
-  /** Checks that no two members of the group read the same partition. */
+  /** Checks that no two members of the group read the same partition, and the group's offsets. */
   check(): void {
+    this.#ledger.check(this.state, this.group);
     if (this.group !== undefined) ownersOf(this.group);
     const workers = new Set<PartitionKey>();
     for (const member of [...this.members, ...this.pollers]) {
