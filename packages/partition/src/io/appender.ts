@@ -1,4 +1,9 @@
-import { type Clock, CodedError, type ErrorCode } from "@stratalog/base";
+import {
+  type Clock,
+  CodedError,
+  type ErrorCode,
+  TRANSACTIONAL_PRODUCER_ID_MIN,
+} from "@stratalog/base";
 import {
   BATCH_HEADER_BYTES,
   COMPRESSIONS,
@@ -151,6 +156,8 @@ export class Appender {
     checkReadyLeader(this.#state, request.leaderEpoch);
     const header = this.#validate(request.batch);
     if (header.isTransactional) this.#transactions.checkAdmitted(header, request);
+    else if (header.producerId >= TRANSACTIONAL_PRODUCER_ID_MIN)
+      this.#transactions.checkPlain(header);
     const identity = identityOf(header);
     if (identity !== undefined) {
       if (request.acks !== "all") {

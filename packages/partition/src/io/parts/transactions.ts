@@ -112,6 +112,16 @@ export class Transactions implements KeyedPart {
     }
   }
 
+  /**
+   * Throws for a plain batch of a producer whose transaction is open here. It would take a
+   * sequence, and the transaction's next batch would be acknowledged as its duplicate.
+   */
+  checkPlain({ producerId }: BatchHeader): void {
+    if (this.#table.find(producerId) === undefined) return;
+    const message = `producer ${producerId} has an open transaction, and this batch is outside it`;
+    throw new CodedError("INVALID_TRANSACTION_STATE", message, { details: { producerId } });
+  }
+
   /** Ends what the producer's coordinator has decided. */
   settle(producerId: number): Promise<void> {
     return this.#participant.settle(producerId);
