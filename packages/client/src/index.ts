@@ -32,6 +32,7 @@ export { Admin } from "./io/admin/admin.ts";
 export type * from "./io/admin/admin-types.ts";
 export type { DescribeCompactionOptions, PartitionCompaction } from "./io/admin/compaction.ts";
 export type * from "./io/admin/repair-types.ts";
+export type * from "./io/admin/transaction-types.ts";
 export type {
   FollowerDescription,
   PartitionReplication,

@@ -12,7 +12,15 @@ export interface LeaderQuestion {
 }
 
 /** The offset in an answer; `timestampMs` is that of its record, for lookups by time. */
-export interface FoundOffset extends Pick<OffsetAnswer, "agreedCleanOffset" | "compaction"> {
+export interface FoundOffset
+  extends Pick<
+    OffsetAnswer,
+    | "agreedCleanOffset"
+    | "compaction"
+    | "stableOffset"
+    | "openTransaction"
+    | "abortedTransactionCount"
+  > {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -114,9 +122,7 @@ async function takeAnswers<Question extends LeaderQuestion>(
     } else if (answer.error !== null) {
       failures.push({ asked, error: fromWireError(answer.error) });
     } else {
-      const { offset, timestampMs, agreedCleanOffset, compaction } = answer;
-      const place = { topic, partition, offset, timestampMs };
-      work.found[asked.index] = { ...place, agreedCleanOffset, compaction };
+      work.found[asked.index] = { ...answer, topic, partition, timestampMs: answer.timestampMs };
     }
   }
   return failures;

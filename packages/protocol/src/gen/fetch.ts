@@ -374,6 +374,11 @@ export interface OffsetAnswer {
   readonly stableOffset?: number;
   /** Present while a transaction is open in the partition. */
   readonly openTransaction: OpenTransaction | null;
+  /**
+   * Aborted transactions that may still have records in the partition. With 0, only compaction
+   * leaves offsets without a record.
+   */
+  readonly abortedTransactionCount: number;
 }
 
 /** How far the leader's replica of a partition is compacted. */

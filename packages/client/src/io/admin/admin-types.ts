@@ -238,6 +238,17 @@ export interface GroupDescription {
   readonly offsets: readonly CommittedOffset[];
 }
 
+/** The oldest open transaction of a partition, which readers wait for. */
+export interface HoldingTransaction {
+  /** Its first offset, which is the partition's stable offset. */
+  readonly offset: bigint;
+  readonly producerId: number;
+  /** Undefined for a user who may not describe it, and for a second after an election. */
+  readonly transactionalId: string | undefined;
+  /** In milliseconds since 1970; undefined for a second after an election. */
+  readonly openedAtMs: number | undefined;
+}
+
 /** How far behind a group is in one partition. */
 export interface GroupLag {
   readonly topic: string;
@@ -251,13 +262,19 @@ export interface GroupLag {
   readonly committed: bigint | undefined;
   /** End of the partition, confirmed by its quorum; undefined when its leader did not answer. */
   readonly end: bigint | undefined;
-  /** Records from `committed` to `end`; undefined when either is. */
+  /**
+   * Offsets from `committed` to `end`, or to an open transaction that the group must wait for.
+   * Undefined when either is.
+   */
   readonly lag: bigint | undefined;
+  /** The partition's oldest open transaction, if it has one. */
+  readonly heldBy?: HoldingTransaction;
 }
 
 /**
  * Where a group continues: the log's start or end, an offset, the first record at or after a time
  * (milliseconds since 1970 or a Date), or the committed offset plus `shift`, which may be negative.
+ * "latest" lies before the open transactions, so that the group gets each of them whole.
  */
 export type ResetPoint =
   | "earliest"
@@ -289,7 +306,7 @@ export interface PartitionReset {
   readonly from: bigint | undefined;
   /** The new offset, always within the partition's range. */
   readonly to: bigint;
-  /** Records from the new offset to the end. */
+  /** Offsets from the new one to the end, or to an open transaction. */
   readonly lag: bigint;
 }
 

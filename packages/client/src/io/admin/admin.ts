@@ -7,7 +7,6 @@ import { innerOffset } from "../consume/committer.ts";
 import type { OffsetCommit } from "../consume/consumer-options.ts";
 import { callCoordinator } from "../group-calls.ts";
 import { listOffsets, offsetSpecOf } from "../list-offsets.ts";
-import { QueueAdmin } from "../queue/queue-admin.ts";
 import type {
   AdminCallOptions,
   ChangeUpgradeOptions,
@@ -41,6 +40,7 @@ import { groupLag, planReset, refuseMembers } from "./group-offsets.ts";
 import { NEW_TOPIC_OPTIONS } from "./new-topic-options.ts";
 import { replicationOf, type ReplicationDescription } from "./replication.ts";
 import { listTopicClients } from "./topic-clients.ts";
+import { TransactionAdmin } from "./transaction-admin.ts";
 import { changeUpgrade, describeUpgrade } from "./upgrade.ts";
 import { brokerDescription, groupDescription, topicDescription } from "./describe.ts";
 
@@ -50,10 +50,10 @@ const PAGE_SIZE = 1_000;
 const PAGES_MAX = 100;
 
 /**
- * Creates, changes and describes topics, groups, queues and the cluster, through any broker. It
- * need not be closed. Made by `Stratalog.admin`.
+ * Creates, changes and describes topics, groups, queues, transactions and the cluster, through any
+ * broker. It need not be closed. Made by `Stratalog.admin`.
  */
-export class Admin extends QueueAdmin {
+export class Admin extends TransactionAdmin {
   readonly #cluster: Cluster;
 
   constructor(cluster: Cluster) {

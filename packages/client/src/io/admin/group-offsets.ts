@@ -1,10 +1,11 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import { type ResetRule, resetTarget } from "../../core/offset-reset.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { placeOf } from "../../core/options/option-kind.ts";
 import { fromPublicTime } from "../../core/public-time.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { partitionName, type TopicPartition, ungroup } from "../../core/topic-partition.ts";
+import type { FoundOffset } from "../ask-leaders.ts";
 import type { Cluster } from "../cluster.ts";
 import { listOffsets, type OffsetSpec } from "../list-offsets.ts";
 import type {
@@ -14,6 +15,7 @@ import type {
   ResetPoint,
   ResetRequest,
 } from "./admin-types.ts";
+import { holderAt, stableOffsetAt } from "./partition-ends.ts";
 
 const RESET_PLACE = placeOf(["earliest", "latest"], ["offset", "timestamp", "shift"]);
 
@@ -35,17 +37,25 @@ export async function groupLag(
   return partitions.toSorted(byPlace).map(({ topic, partition }) => {
     const key = partitionName({ topic, partition });
     const [offset, end] = [committed.get(key), ends.get(key)];
-    const lag = offset === undefined || end === undefined ? undefined : Math.max(0, end - offset);
+    const lag = offset === undefined || end === undefined ? undefined : lagAt(offset, end);
+    const heldBy = end && holderAt(end);
     return publicResult({
       topic,
       partition,
       memberId: owners.get(key)?.memberId,
       clientId: owners.get(key)?.clientId,
       committed: publicOffset(offset),
-      end: publicOffset(end),
+      end: publicOffset(end?.offset),
       lag: publicOffset(lag),
+      ...(heldBy && { heldBy }),
     });
   });
+}
+
+/** A group that is past the stable offset reads uncommitted records, and so waits for nothing. */
+function lagAt(offset: number, end: FoundOffset): number {
+  const stableOffset = stableOffsetAt(end);
+  return Math.max(0, (offset > stableOffset ? end.offset : stableOffset) - offset);
 }
 
 /**
@@ -61,13 +71,9 @@ export async function planReset(
   const { to, signal } = request;
   const committed = group === undefined ? new Map<string, number>() : committedOffsets(group);
   const partitions = await wantedPartitions(cluster, group, request);
-  const ask = async (at: OffsetSpec): Promise<readonly number[]> => {
-    const found = await listOffsets(
-      cluster,
-      partitions.map(({ topic, partition }) => ({ topic, partition, at })),
-      signal,
-    );
-    return found.map(({ offset }) => offset);
+  const ask = (at: OffsetSpec): Promise<readonly FoundOffset[]> => {
+    const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
+    return listOffsets(cluster, questions, signal);
   };
   const [earliest, latest] = [await ask("earliest"), await ask("latest")];
   const rule = ruleOf(to);
@@ -75,9 +81,13 @@ export async function planReset(
   const atTime = isByTime ? await ask(rule) : [];
   return partitions.map((each, index) => {
     const known = committed.get(partitionName(each));
-    const range = { earliest: earliest[index] ?? 0, latest: latest[index] ?? 0 };
+    const end = present(latest[index], "the partition's end");
+    const range = {
+      earliest: earliest[index]?.offset ?? 0,
+      latest: rule === "latest" ? stableOffsetAt(end) : end.offset,
+    };
     const target = resetTarget(
-      { ...each, ...range, committed: known, atTime: atTime[index] },
+      { ...each, ...range, committed: known, atTime: atTime[index]?.offset },
       rule,
     );
     if (target === undefined) {
@@ -85,7 +95,7 @@ export async function planReset(
       throw new CodedError("INVALID_REQUEST", message);
     }
     const { topic, partition } = each;
-    const lag = toPublicOffset(range.latest - target);
+    const lag = toPublicOffset(lagAt(target, end));
     const place = { topic, partition, from: publicOffset(known), to: toPublicOffset(target) };
     return publicResult({ ...place, lag });
   });
@@ -143,9 +153,9 @@ async function endsOf(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   signal: AbortSignal | undefined,
-): Promise<ReadonlyMap<string, number>> {
+): Promise<ReadonlyMap<string, FoundOffset>> {
   const topics = [...new Set(partitions.map(({ topic }) => topic))];
-  const ends = new Map<string, number>();
+  const ends = new Map<string, FoundOffset>();
   const asked = topics.map(async (topic) => {
     await cluster.refresh([topic], signal);
     const { leaders } = await cluster.topic(topic, signal);
@@ -154,7 +164,7 @@ async function endsOf(
       .filter((each) => each.topic === topic && leaders[each.partition] !== undefined)
       .map(({ partition }) => ({ topic, partition, at: "latest" as const }));
     for (const each of await listOffsets(cluster, questions, signal)) {
-      ends.set(partitionName(each), each.offset);
+      ends.set(partitionName(each), each);
     }
   });
   for (const outcome of await Promise.allSettled(asked)) {

@@ -107,8 +107,8 @@ function targetOf(query: Omit<WireQuery, "topic" | "partition">): OffsetTarget {
 
 function answerOf(environment: MethodEnvironment, answer: OffsetAnswer): Input<WireAnswer> {
   if (!answer.ok) return { offset: -1, error: toWireError(localized(environment, answer.error)) };
-  const { compaction, sizeBytes } = answer.status;
-  const found = { ...answer.listed, openTransaction: answer.oldestOpen };
+  const { compaction, sizeBytes, abortedTransactionCount } = answer.status;
+  const found = { ...answer.listed, openTransaction: answer.oldestOpen, abortedTransactionCount };
   if (compaction === undefined) return found;
   const { progress, ...figures } = compaction;
   const progressPercent = progress === undefined ? undefined : Math.floor(100 * progress);

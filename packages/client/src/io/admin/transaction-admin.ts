@@ -1,0 +1,169 @@
+import { CodedError, present } from "@stratalog/base";
+import type { TransactionSummary as WireSummary } from "@stratalog/protocol";
+import { RETRY_BACKOFF } from "../../core/backoff.ts";
+import { ungroup } from "../../core/topic-partition.ts";
+import type { Connection, MethodResponse } from "../../ports/transport.ts";
+import type { Cluster } from "../cluster.ts";
+import { QueueAdmin } from "../queue/queue-admin.ts";
+import { answerTimeoutMs, retryUntil } from "../retry-until.ts";
+import type { AdminCallOptions } from "./admin-types.ts";
+import { describeEnds } from "./partition-ends.ts";
+import type {
+  DescribeEndsOptions,
+  ListTransactionsOptions,
+  PartitionEnds,
+  TransactionDescription,
+  TransactionSummary,
+} from "./transaction-types.ts";
+
+const BROKER_TIMEOUT_MS = 5_000;
+/** More ids than a broker holds: a limit against one that never ends the list. */
+const PAGES_MAX = 10_000;
+const OUTCOMES = {
+  TRANSACTION_OUTCOME_UNSPECIFIED: undefined,
+  TRANSACTION_OUTCOME_COMMITTED: "committed",
+  TRANSACTION_OUTCOME_ABORTED: "aborted",
+} as const;
+
+/**
+ * The calls of `Admin` about transactions. All but `describeEnds` reject with UNSUPPORTED_VERSION
+ * until the cluster is upgraded to feature level 3.
+ */
+export class TransactionAdmin extends QueueAdmin {
+  readonly #cluster: Cluster;
+
+  constructor(cluster: Cluster) {
+    super(cluster);
+    this.#cluster = cluster;
+  }
+
+  /**
+   * The transactions that have not ended, by id. A broker that does not answer is logged, and those
+   * that it coordinates are missing.
+   */
+  async listTransactions(
+    options: ListTransactionsOptions = {},
+  ): Promise<readonly TransactionSummary[]> {
+    const cluster = this.#cluster;
+    await cluster.refresh([], options.signal);
+    const brokers = cluster.cache.brokerIds().flatMap((id) => cluster.broker(id) ?? []);
+    const outcomes = await Promise.allSettled(brokers.map((broker) => listAt(broker, options)));
+    const failures = outcomes.flatMap((each) =>
+      each.status === "rejected" ? [CodedError.from(each.reason)] : [],
+    );
+    for (const error of failures) {
+      if (!error.retriable || failures.length === outcomes.length) throw error;
+      const message = `the transactions of one broker are missing: ${error.message}`;
+      cluster.environment.logger.warn({ error: error.message }, message);
+    }
+    const listed = outcomes.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
+    // Two brokers may list an id while its coordinator moves.
+    const byId = new Map(listed.map((one) => [one.transactionalId, summaryOf(one)]));
+    return [...byId.values()].sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));
+  }
+
+  /** Everything about a transactional id. Rejects with TRANSACTION_NOT_FOUND. */
+  async describeTransaction(
+    transactionalId: string,
+    { signal }: AdminCallOptions = {},
+  ): Promise<TransactionDescription> {
+    const answer = await this.#askCoordinator("describeTransaction", transactionalId, signal);
+    const summary = summaryOf(
+      present(answer.transaction ?? undefined, "the described transaction"),
+    );
+    return { ...summary, partitions: ungroup(answer.partitions) };
+  }
+
+  /**
+   * Aborts the open transaction of an id, as its timeout would; its producer can begin the next.
+   * Resolves with false when none was open. Rejects with TRANSACTION_NOT_FOUND.
+   */
+  async abortTransaction(
+    transactionalId: string,
+    { signal }: AdminCallOptions = {},
+  ): Promise<boolean> {
+    return (await this.#askCoordinator("abortTransaction", transactionalId, signal)).aborted;
+  }
+
+  /** Where each partition ends, how far readers get, and which transaction holds them there. */
+  async describeEnds(
+    topic: string,
+    options: DescribeEndsOptions = {},
+  ): Promise<readonly PartitionEnds[]> {
+    return await describeEnds(this.#cluster, topic, options);
+  }
+
+  #askCoordinator<M extends "describeTransaction" | "abortTransaction">(
+    method: M,
+    transactionalId: string,
+    signal: AbortSignal | undefined,
+  ): Promise<MethodResponse<"TransactionService", M>> {
+    const cluster = this.#cluster;
+    const leftMs = cluster.timeLeft();
+    const isRead = method === "describeTransaction";
+    const request = { transactionalId };
+    return retryUntil(cluster, { backoff: RETRY_BACKOFF, leftMs, signal }, async (attempt) => {
+      const found = await cluster.callAny({
+        service: "TransactionService",
+        method: "findTransactionCoordinator",
+        request,
+        effect: "read",
+        signal,
+      });
+      const coordinator = cluster.brokerAt(found.brokerId, found.host, found.port);
+      const limits = {
+        timeoutMs: isRead ? answerTimeoutMs(attempt, leftMs()) : Math.max(1, leftMs()),
+        signal,
+      };
+      try {
+        const value = await coordinator.call(
+          "TransactionService",
+          method,
+          request as never,
+          limits,
+        );
+        return { ok: true, value };
+      } catch (thrown) {
+        const error = CodedError.from(thrown);
+        // A repeat of an abort that has worked could hit the producer's next transaction.
+        if (!error.retriable || (!isRead && error.outcomeUnknown)) throw error;
+        return { ok: false, error };
+      }
+    });
+  }
+}
+
+async function listAt(
+  broker: Connection,
+  { prefix, includeIdle, signal }: ListTransactionsOptions,
+): Promise<readonly WireSummary[]> {
+  const listed: WireSummary[] = [];
+  const limits = { timeoutMs: BROKER_TIMEOUT_MS, signal };
+  let pageToken = "";
+  for (let page = 0; page < PAGES_MAX; page++) {
+    const request = { prefix, includeIdle, pageToken };
+    const answer = await broker.call("TransactionService", "listTransactions", request, limits);
+    listed.push(...answer.transactions);
+    pageToken = answer.nextPageToken;
+    if (pageToken === "") return listed;
+  }
+  throw new CodedError(
+    "INTERNAL",
+    `the list of transactions does not end after ${PAGES_MAX} pages`,
+  );
+}
+
+function summaryOf(wire: WireSummary): TransactionSummary {
+  const { transactionalId, state, producerId, epoch, timeoutMs, openedAtMs, partitionCount } = wire;
+  return {
+    transactionalId,
+    state,
+    producerId,
+    epoch,
+    timeoutMs,
+    openedAtMs,
+    lastOutcome: OUTCOMES[wire.lastOutcome],
+    partitionCount,
+    coordinator: wire.coordinatorId,
+  };
+}
