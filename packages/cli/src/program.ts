@@ -19,6 +19,7 @@ import { addQuotaCommand } from "./commands/quota-command.ts";
 import { addReplayCommand } from "./commands/replay-command.ts";
 import { addTokenCommand } from "./commands/token-command.ts";
 import { addTopicCommand } from "./commands/topic-command.ts";
+import { addTransactionCommand } from "./commands/transaction-command.ts";
 import { addUserCommand } from "./commands/user-command.ts";
 
 const VERSION = "0.3.0";
@@ -68,6 +69,7 @@ function createTree(context: CliContext): Command {
   addConsumeCommand(program, context);
   addReplayCommand(program, context);
   addGroupCommand(program, context);
+  addTransactionCommand(program, context);
   addQueueCommand(program, context);
   addDlqCommand(program, context);
   addConsoleCommand(program, context);

@@ -1,4 +1,4 @@
-import { checkGrant, type Grant, GrantIndex, grantText } from "@stratalog/access";
+import { checkGrant, type Grant, GrantIndex, grantText, type Resource } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import type { Admin } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
@@ -39,11 +39,19 @@ async function matchesOf(
 ): Promise<readonly string[] | undefined> {
   if (resource === "cluster") return undefined;
   const call = { prefix: pattern.replace(/\*$/, ""), signal };
-  const names =
-    resource === "topic"
-      ? (await admin.listTopics(call)).map(({ name }) => name)
-      : (await admin.listGroups(call)).map(({ groupId }) => groupId);
+  const names = await namesOf(admin, resource, call);
   return names.filter((name) => pattern.endsWith("*") || name === pattern);
+}
+
+async function namesOf(
+  admin: Admin,
+  resource: Exclude<Resource, "cluster">,
+  call: { readonly prefix: string; readonly signal: AbortSignal },
+): Promise<readonly string[]> {
+  if (resource === "topic") return (await admin.listTopics(call)).map(({ name }) => name);
+  if (resource === "group") return (await admin.listGroups(call)).map(({ groupId }) => groupId);
+  const transactions = await admin.listTransactions({ ...call, includeIdle: true });
+  return transactions.map(({ transactionalId }) => transactionalId);
 }
 
 function matchesText({ resource }: Grant, names: readonly string[] | undefined): string {

@@ -22,11 +22,13 @@ const RIGHT_FLAGS = [
   ["--group <group>", "read", "group", "join it and commit offsets"],
   ["--describe-group <group>", "describe", "group", "see its members and lag"],
   ["--manage-group <group>", "manage", "group", "delete it"],
+  ["--transaction <id>", "write", "transaction", "use this transactional id, and abort it"],
+  ["--describe-transaction <id>", "describe", "transaction", "see its state and partitions"],
   ["--describe-cluster", "describe", "cluster", "see status, health and repairs"],
   ["--admin", "manage", "cluster", "do everything"],
 ] as const;
 
-const PATTERNS = "A topic or group is a name, 'prefix*' or '*'. Each flag may be given again.";
+const PATTERNS = "A topic, group or id is a name, 'prefix*' or '*'. Each flag may be given again.";
 
 /** Adds `strata access`. */
 export function addAccessCommand(program: Command, context: CliContext): void {
@@ -102,6 +104,7 @@ function addRights(access: Command, context: CliContext): void {
       [
         "access grant shop --write orders",
         "access grant billing --read 'orders*' --group billing",
+        "access grant billing --write invoices --transaction 'billing-*'",
         "access grant anonymous --read prices",
       ],
       PATTERNS,
@@ -165,7 +168,7 @@ function addCheck(access: Command, context: CliContext): void {
     .addArgument(
       new Argument("<right>", "what it wants").choices(["describe", "read", "write", "manage"]),
     )
-    .argument("<thing>", "a topic, topic:NAME, group:NAME or cluster", parseThing)
+    .argument("<thing>", "a topic, topic:NAME, group:NAME, transaction:ID or cluster", parseThing)
     .action(
       async (user: string, right: UserGrant["right"], thing: Thing, options: FormatOptions) => {
         const { runCheck } = await import("../access/run-rights.ts");
@@ -176,8 +179,13 @@ function addCheck(access: Command, context: CliContext): void {
 
 function parseThing(text: string): Thing {
   if (text === "cluster") return { resource: "cluster", pattern: "" };
-  if (text.startsWith("group:")) return { resource: "group", pattern: text.slice("group:".length) };
+  for (const resource of ["group", "transaction"] as const) {
+    if (text.startsWith(`${resource}:`))
+      return { resource, pattern: text.slice(resource.length + 1) };
+  }
   const pattern = text.replace(/^topic:/, "");
   if (!pattern.includes(":")) return { resource: "topic", pattern };
-  throw new InvalidArgumentError("Write a topic, topic:NAME, group:NAME or cluster.");
+  throw new InvalidArgumentError(
+    "Write a topic, topic:NAME, group:NAME, transaction:ID or cluster.",
+  );
 }

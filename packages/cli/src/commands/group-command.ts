@@ -9,6 +9,7 @@ import {
 } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { formatCounted } from "../output/figures.ts";
+import { printHolds } from "../transaction/hold-text.ts";
 import { addResetOffsets } from "./reset-offsets-command.ts";
 
 /** Adds `strata group` with the alias `strata groups`. */
@@ -100,6 +101,7 @@ Examples:
             String(each.lag ?? "-"),
           ]),
         });
+        if (options.output === "table") printHolds(context.output, partitions);
       });
     });
 }

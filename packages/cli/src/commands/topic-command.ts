@@ -18,6 +18,7 @@ import {
   withClusterOption,
   withFormatOptions,
 } from "./client-command.ts";
+import { printHolds } from "../transaction/hold-text.ts";
 import type { CliContext } from "./cli-context.ts";
 import { formatCounted } from "../output/figures.ts";
 import { addDeleteRecords } from "./delete-records-command.ts";
@@ -174,29 +175,46 @@ Examples:
         );
         const lookup = { topic: name, partitions: led.map(({ partition }) => partition) };
         const starts = await offsetsOf(client, { ...lookup, at: "earliest" }, signal);
-        const ends = await offsetsOf(client, { ...lookup, at: "latest" }, signal);
-        const partitions = described.partitions.map((partition) => ({
-          ...partition,
-          startOffset: starts.get(partition.partition),
-          endOffset: ends.get(partition.partition),
-        }));
         const asked = { partitions: lookup.partitions, signal };
+        const ends = await client.admin().describeEnds(name, asked);
+        const endOf = new Map(ends.map((end) => [end.partition, end]));
+        const partitions = described.partitions.map((each) => {
+          const { endOffset, stableOffset, heldBy } = endOf.get(each.partition) ?? {};
+          return {
+            ...each,
+            startOffset: starts.get(each.partition),
+            endOffset,
+            stableOffset,
+            heldBy,
+          };
+        });
+        const isHeld = ends.some(({ heldBy }) => heldBy !== undefined);
         const compaction = await client.admin().describeCompaction(name, asked);
         const clients = await client.admin().listTopicClients(name, { signal });
         const queues = await queuesOf(client, name, signal);
         await printFacts(context, options, {
           json: { ...described, partitions, compaction, clients, queues },
-          headings: ["partition", "leader", "epoch", "replicas", "start", "end"],
+          headings: [
+            "partition",
+            "leader",
+            "epoch",
+            "replicas",
+            "start",
+            ...(isHeld ? ["stable"] : []),
+            "end",
+          ],
           rows: partitions.map((each) => [
             each.partition,
             each.leader ?? "none",
             each.leaderEpoch,
             replicasText(each),
-            each.startOffset === undefined ? "-" : Number(each.startOffset),
-            each.endOffset === undefined ? "-" : Number(each.endOffset),
+            ...[each.startOffset, ...(isHeld ? [each.stableOffset] : []), each.endOffset].map(
+              (offset) => (offset === undefined ? "-" : Number(offset)),
+            ),
           ]),
         });
         if (options.output === "table") {
+          printHolds(context.output, ends);
           await printCompaction(context, compaction);
           context.output.line("");
           await printConfig(context, options, described);

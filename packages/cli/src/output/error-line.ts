@@ -7,6 +7,7 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   UNKNOWN_BROKER: "`strata cluster status` shows the brokers",
   REASSIGNMENT_IN_PROGRESS: "`strata cluster repairs` shows how far it is",
   GROUP_NOT_FOUND: "`strata group list` shows the groups",
+  TRANSACTION_NOT_FOUND: "`strata transaction list --all` shows the ids",
   QUEUE_NOT_FOUND: "`strata queue list` shows the queues",
   QUEUE_ALREADY_EXISTS: "`strata queue describe` shows it",
   QUEUE_FULL: "`strata queue peek` shows what that job waits for",

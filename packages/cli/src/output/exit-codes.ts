@@ -25,6 +25,7 @@ const OF_CODE: Partial<Record<ErrorCode, number>> = {
   UNKNOWN_TOPIC_OR_PARTITION: EXIT.notFound,
   UNKNOWN_BROKER: EXIT.notFound,
   GROUP_NOT_FOUND: EXIT.notFound,
+  TRANSACTION_NOT_FOUND: EXIT.notFound,
   QUEUE_NOT_FOUND: EXIT.notFound,
   USER_NOT_FOUND: EXIT.notFound,
   TOKEN_NOT_FOUND: EXIT.notFound,

@@ -1,0 +1,95 @@
+import type { TransactionDescription, TransactionSummary } from "@stratalog/client";
+import { printResult } from "../access/access-run.ts";
+import type { CliContext } from "../commands/cli-context.ts";
+import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
+import type { TransactionListOptions } from "../commands/transaction-command.ts";
+import { formatDuration, formatSpan } from "../output/figures.ts";
+import { formatTable } from "../output/table.ts";
+import { openSpanText } from "./hold-text.ts";
+
+const GROUPS_TOPIC = "__groups";
+
+/** Runs `strata transaction list`. */
+export async function runTransactionList(
+  options: TransactionListOptions,
+  context: CliContext,
+): Promise<void> {
+  const { prefix = "", all: includeIdle = false } = options;
+  const listed = await useClient(options, (client) =>
+    client.admin().listTransactions({ prefix, includeIdle, signal: context.signal }),
+  );
+  const transactions = listed.toSorted((a, b) => openedOrLast(a) - openedOrLast(b));
+  await printFacts(context, options, {
+    json: transactions,
+    headings: ["id", "state", "open for", "timeout", "partitions", "producer", "coordinator"],
+    rows: transactions.map((each) => [
+      each.transactionalId,
+      each.state,
+      each.openedAtMs === undefined ? "-" : openSpanText(each.openedAtMs),
+      timeoutText(each),
+      each.partitionCount,
+      each.producerId,
+      each.coordinator,
+    ]),
+  });
+  if (transactions.length > 0 || includeIdle || options.output === "json") return;
+  context.output.note("no transaction is open; --all also shows idle ids");
+}
+
+/** Runs `strata transaction describe`. */
+export async function runTransactionDescribe(
+  id: string,
+  options: FormatOptions,
+  context: CliContext,
+): Promise<void> {
+  const described = await useClient(options, (client) =>
+    client.admin().describeTransaction(id, { signal: context.signal }),
+  );
+  printResult(context, options, described, descriptionLines(described));
+}
+
+/** Runs `strata transaction abort`. */
+export async function runTransactionAbort(
+  transactionalId: string,
+  options: FormatOptions,
+  context: CliContext,
+): Promise<void> {
+  const aborted = await useClient(options, (client) =>
+    client.admin().abortTransaction(transactionalId, { signal: context.signal }),
+  );
+  const line = aborted
+    ? `aborted the transaction of ${transactionalId}`
+    : `nothing aborted: ${transactionalId} has no open transaction`;
+  printResult(context, options, { transactionalId, aborted }, [line]);
+}
+
+function descriptionLines(described: TransactionDescription): readonly string[] {
+  const { transactionalId, state, openedAtMs, lastOutcome, producerId, epoch } = described;
+  const since =
+    openedAtMs === undefined
+      ? ""
+      : `, begun ${openSpanText(openedAtMs)} ago at ${new Date(openedAtMs).toISOString()}`;
+  const last = lastOutcome === undefined ? "" : `; the last transaction was ${lastOutcome}`;
+  const lines = [
+    `${transactionalId}: ${state}${since}${last}`,
+    `producer ${producerId}, epoch ${epoch}, timeout ${timeoutText(described)}, ` +
+      `coordinated by broker ${described.coordinator}`,
+  ];
+  const byTopic = new Map<string, number[]>();
+  for (const { topic, partition } of described.partitions) {
+    byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
+  }
+  const rows = [...byTopic].map(([topic, numbers]) => [
+    topic === GROUPS_TOPIC ? `${topic} (offsets of groups)` : topic,
+    numbers.toSorted((a, b) => a - b).join(" "),
+  ]);
+  return rows.length === 0 ? lines : [...lines, "", formatTable(["topic", "partitions"], rows)];
+}
+
+function timeoutText({ timeoutMs }: TransactionSummary): string {
+  return timeoutMs < 1_000 ? formatDuration(timeoutMs) : formatSpan(timeoutMs);
+}
+
+function openedOrLast({ openedAtMs }: TransactionSummary): number {
+  return openedAtMs ?? Number.MAX_SAFE_INTEGER;
+}
