@@ -1,11 +1,5 @@
 import { type BrokerId, CodedError, type GroupId, type MemberId } from "@stratalog/base";
-import {
-  describeGroup,
-  type Group,
-  groupStateName,
-  type GroupsState,
-  pendingKeys,
-} from "@stratalog/groups";
+import { describeGroup, type Group, groupStateName, type GroupsState } from "@stratalog/groups";
 import type {
   CommitRequest,
   CoordinatorMessage,
@@ -23,7 +17,7 @@ import type { GroupsPartition, GroupsSettings } from "./groups-partition.ts";
 import { KafkaGroupRouter } from "./kafka-group-router.ts";
 import { CoordinatedSession } from "./member-session.ts";
 import { commitAll } from "./offset-commits.ts";
-import { allOffsets, keyFinder, offsetsIn } from "./offset-reads.ts";
+import { allOffsets, offsetsIn, offsetsWithPending } from "./offset-reads.ts";
 import { whenStable } from "./stable-offsets.ts";
 
 /**
@@ -84,15 +78,12 @@ export class GroupCoordinators implements GroupCoordinator {
     const state = await this.#host.call(id, replica, replica.machine.read());
     const { view, timers } = this.#host.context;
     const group = state.groups.get(id);
-    const offsets = offsetsIn(group, partitions, view.image);
-    if (onPending === "ignore" || group === undefined || group.pending.length === 0) return offsets;
-    const keyOf = keyFinder(group, view.image);
-    const pending = pendingKeys(group);
-    if (onPending === "mark") {
-      const isPending = (one: GroupOffset): boolean => keyOf(one).some((key) => pending.has(key));
-      return offsets.map((one) => (isPending(one) ? { ...one, isPending: true } : one));
+    if (onPending === "ignore" || group === undefined || group.pending.length === 0) {
+      return offsetsIn(group, partitions, view.image);
     }
-    const keys = partitions === "all" ? [...pending] : offsets.flatMap(keyOf);
+    const found = offsetsWithPending(group, partitions, view.image);
+    if (onPending === "mark") return found.map(({ offset }) => offset);
+    const keys = found.flatMap(({ pendingKey }) => pendingKey ?? []);
     const stable = await whenStable({ machine: replica.machine, timers }, id, keys);
     return offsetsIn(stable.groups.get(id), partitions, view.image);
   }

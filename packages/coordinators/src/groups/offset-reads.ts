@@ -3,7 +3,9 @@ import {
   type Group,
   isLaterPartition,
   offsetFields,
+  parsePartitionKey,
   type PartitionKey,
+  pendingKeys,
   toPartitionKey,
 } from "@stratalog/groups";
 import { type MetadataImage, topicByName } from "@stratalog/metadata";
@@ -26,16 +28,25 @@ export function offsetsIn(
   });
 }
 
-/** Finds the key of an offset's partition; none if there is no such partition. */
-export function keyFinder(
+/** Like `offsetsIn`, with `isPending`. "all" includes partitions whose first offset is pending. */
+export function offsetsWithPending(
   group: Group,
+  partitions: readonly NamedPartitions[] | "all",
   image: MetadataImage,
-): (one: GroupOffset) => PartitionKey[] {
+): readonly { readonly offset: GroupOffset; readonly pendingKey?: PartitionKey }[] {
+  const pending = pendingKeys(group);
   const topicIdOf = topicFinder(group, image);
-  return ({ topic, partition }) => {
-    const topicId = topicIdOf(topic);
-    return topicId === undefined ? [] : [toPartitionKey(topicId, partition)];
-  };
+  const firsts = (partitions === "all" ? [...pending] : []).flatMap((key) => {
+    const { topicId, partition } = parsePartitionKey(key);
+    const topic = group.offsets.has(key) ? undefined : image.topics.get(topicId)?.name;
+    return topic === undefined ? [] : [offsetOf(group, { topic, topicId, partition })];
+  });
+  return [...offsetsIn(group, partitions, image), ...firsts].map((offset) => {
+    const topicId = topicIdOf(offset.topic);
+    const key = topicId && toPartitionKey(topicId, offset.partition);
+    if (key === undefined || !pending.has(key)) return { offset };
+    return { offset: { ...offset, isPending: true }, pendingKey: key };
+  });
 }
 
 /** Offsets of existing topics, sorted by topic and partition. */

@@ -230,6 +230,8 @@ describe("a reader of offsets", () => {
   it("can have pending ones marked, and a description does not wait", async () => {
     const marked = await soon(fetch("mark", [0, 1]));
     expect(marked.map(({ isPending }) => isPending)).toEqual([true, undefined]);
+    const all = await soon(leader().coordinators.fetchOffsets(GROUP, "all", "mark"));
+    expect(all).toMatchObject([{ topic: "orders", partition: 0, isPending: true }]);
     expect((await soon(leader().coordinators.describeGroup(GROUP))).offsets).toEqual([]);
   });
 });
