@@ -189,7 +189,7 @@ function transactionsGate(
   };
   return {
     findCoordinator: async (...request) => open().findCoordinator(...request),
-    termOf: (transactionalId) => open().termOf(transactionalId),
+    leadingSinceMs: (transactionalId) => open().leadingSinceMs(transactionalId),
     init: async (request) => open().init(request),
     add: async (request) => open().add(request),
     end: async (request) => open().end(request),

@@ -111,8 +111,8 @@ export class KafkaGroupRouter implements KafkaGroups {
     return await this.#call(groupId, replica, commitEach(replica, commit));
   }
 
-  termOf(id: string): number {
-    return this.#find(id as GroupId).machine.role.term;
+  leadingSinceMs(id: string): number {
+    return this.#find(id as GroupId).machine.leadingSinceMs;
   }
 
   /** Why a member may not read the committed offsets; undefined when it may. */

@@ -42,8 +42,8 @@ export class TransactionCoordinators implements TransactionCoordinator {
     return await this.#host.awaitLeader(id, options.timeoutMs);
   }
 
-  termOf(transactionalId: string): number {
-    return this.#find(transactionalId).machine.role.term;
+  leadingSinceMs(transactionalId: string): number {
+    return this.#find(transactionalId).machine.leadingSinceMs;
   }
 
   init(request: RequestOf<"init">): ReturnType<TransactionCoordinator["init"]> {

@@ -100,9 +100,9 @@ export class KafkaGroupService {
     return [...(await kafkaGroups.commitEach({ ...commit, offsets })), ...refused];
   }
 
-  /** The Raft term in which this broker coordinates a group that the caller may commit to. */
-  termOf(groupId: string, call: Caller): number {
-    return this.#for(groupId, "commitOffsets", call).termOf(groupId);
+  /** Since when this broker coordinates a group that the caller may commit to. */
+  leadingSinceMs(groupId: string, call: Caller): number {
+    return this.#for(groupId, "commitOffsets", call).leadingSinceMs(groupId);
   }
 
   async fetchOffsets(query: OffsetQuery, call: Caller): Promise<OffsetsRead> {

@@ -171,8 +171,8 @@ export interface KafkaGroups {
   ): Pick<Subscription, "topics" | "prefixes" | "pattern"> | undefined;
   /** In a transaction it also rejects with INVALID_TRANSACTION_STATE and INVALID_PRODUCER_EPOCH. */
   commitEach(commit: CommitEach): Promise<readonly OffsetOutcome[]>;
-  /** The Raft term in which this broker coordinates the group. */
-  termOf(groupId: string): number;
+  /** Since when this broker coordinates the group, by the monotonic clock. */
+  leadingSinceMs(groupId: string): number;
   /** Checks a member's id and epoch before it reads offsets. Undefined: the member may read. */
   refuseReader(groupId: string, member: ClassicCommitter): OffsetRefusalCode | undefined;
   /**

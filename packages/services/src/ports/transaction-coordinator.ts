@@ -48,8 +48,8 @@ export interface TransactionCoordinator {
     transactionalId: string,
     options: { readonly timeoutMs: number },
   ): Promise<BrokerId>;
-  /** The Raft term in which this broker coordinates the id. */
-  termOf(transactionalId: string): number;
+  /** Since when this broker coordinates the id, by the monotonic clock. */
+  leadingSinceMs(transactionalId: string): number;
   /**
    * Aborts what the id has open, waits until that has ended, and raises the epoch. `number` is that
    * of the next transaction; each further one has the next.

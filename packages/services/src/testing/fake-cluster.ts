@@ -29,6 +29,7 @@ import type {
 import { FakeReplication, openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
 import { openWithQueues } from "@stratalog/queues";
 import { batchTasks } from "@stratalog/record-batch";
+import type { TransactionStatus } from "@stratalog/transactions";
 import type { PreferredElections } from "../ports/elections.ts";
 import type { OperatedQueues, QueueLeaders } from "../ports/queue-leaders.ts";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
@@ -66,6 +67,8 @@ export class FakeCluster
   commits: "at-once" | "by-hand" = "at-once";
   /** Whether new partitions elect their first replica automatically. */
   elects: "at-once" | "by-hand" = "at-once";
+  /** What partitions are told about transactional producers, by their ids. */
+  readonly transactions = new Map<number, TransactionStatus>();
   readonly harnesses = new Map<string, ReplicaHarness>();
   readonly #queues = new Map<PartitionService, OpenQueues>();
   readonly #random = new SeededRandom(7);
@@ -105,6 +108,7 @@ export class FakeCluster
     for (const partition of present(topicByName(this.image, name), name).partitions) {
       this.lead(partition.group, 1);
       const harness = await openLeader({
+        askCoordinator: async (producerId) => this.transactions.get(producerId),
         open: (options) => this.#open({ topicId, group: partition.group }, options),
       });
       this.harnesses.set(`${name}/${partition.partition}`, harness);

@@ -23,7 +23,7 @@ export function fakeKafkaGroups(
     poll: answer("poll"),
     subscriptionOf: answers.subscriptionOf ?? (() => undefined),
     commitEach: answer("commitEach"),
-    termOf: answers.termOf ?? (() => 1),
+    leadingSinceMs: answers.leadingSinceMs ?? (() => 0),
     refuseReader: answers.refuseReader ?? (() => undefined),
     deleteOffsets: answer("deleteOffsets"),
     describeClassic: answer("describeClassic"),

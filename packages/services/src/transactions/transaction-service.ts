@@ -59,10 +59,10 @@ export class TransactionService {
     return await this.#coordinator.findCoordinator(stored, { timeoutMs: call.timeoutMs });
   }
 
-  /** The Raft term in which this broker coordinates the id. Only its producer may ask. */
-  termOf(transactionalId: string, call: Caller): number {
+  /** Since when this broker coordinates the id. Only its producer may ask. */
+  leadingSinceMs(transactionalId: string, call: Caller): number {
     const stored = this.#asProducer("endTransaction", { transactionalId }, call);
-    return this.#coordinator.termOf(stored.transactionalId);
+    return this.#coordinator.leadingSinceMs(stored.transactionalId);
   }
 
   /** Starts an instance of a producer. The result has the id as it is stored. */

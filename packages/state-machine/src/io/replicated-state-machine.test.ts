@@ -146,6 +146,18 @@ describe("ReplicatedStateMachine", () => {
     expect(queued.outcome).toBe("NOT_LEADER");
   });
 
+  it("knows since when it leads", async () => {
+    const one = await replica(1);
+    const two = await replica(2);
+    elect(one);
+    elect(two);
+    time.advance(50);
+    elect(one);
+    time.advance(7);
+    one.machine.onRole(one.machine.role);
+    expect(time.monotonicMs() - one.machine.leadingSinceMs).toBe(7);
+  });
+
   it("drops the speculative state with the leadership", async () => {
     const one = await replica(1);
     const two = await replica(2);

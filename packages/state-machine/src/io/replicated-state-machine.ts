@@ -45,6 +45,7 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
   #appliedIndex: number;
   #appliedTerm: number;
   #role: GroupRole = { role: "follower", term: 0, leader: undefined };
+  #leadingSinceMs = 0;
   #confirmation: Promise<number> | undefined;
   /** Saves run one after the other; this is the last requested one. */
   #lastSave: Promise<void> = Promise.resolve();
@@ -119,6 +120,11 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
     return this.isLeader && this.#group?.isLeaderReady === true;
   }
 
+  /** When this replica last became the leader, by the monotonic clock. */
+  get leadingSinceMs(): number {
+    return this.#leadingSinceMs;
+  }
+
   /** Connects the replica to its group. Call it once, before the group delivers anything. */
   attach(group: Replication): void {
     assert(this.#group === undefined, "a state machine is attached once");
@@ -177,6 +183,9 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
     const wasLeader = previousRole === "leader";
     if (wasLeader && (role.role !== "leader" || role.term !== previousTerm)) {
       this.#proposer.onLeadershipLost();
+    }
+    if (role.role === "leader" && !(wasLeader && role.term === previousTerm)) {
+      this.#leadingSinceMs = this.#options.clock.monotonicMs();
     }
     for (const listener of this.#roleListeners) listener(role);
   }
