@@ -51,6 +51,13 @@ const ERRORS: Readonly<Partial<Record<ErrorCode, KafkaError>>> = {
   UNKNOWN_MEMBER: "UNKNOWN_MEMBER_ID",
   FENCED_MEMBER_EPOCH: "FENCED_MEMBER_EPOCH",
   FENCED_INSTANCE_ID: "FENCED_INSTANCE_ID",
+  // After a timeout. franz-go goes on with a new epoch after this error, but not after
+  // PRODUCER_FENCED. The other clients treat both alike.
+  TRANSACTION_ABORTED: "INVALID_PRODUCER_EPOCH",
+  TRANSACTION_NOT_FOUND: "INVALID_PRODUCER_ID_MAPPING",
+  INVALID_TRANSACTION_STATE: "INVALID_TXN_STATE",
+  INVALID_TRANSACTION_TIMEOUT: "INVALID_TRANSACTION_TIMEOUT",
+  TRANSACTION_LIMIT: "POLICY_VIOLATION",
   QUEUE_NOT_FOUND: "UNKNOWN_TOPIC_OR_PARTITION",
   // Producers do not retry this error, and show its message, which names the job that holds.
   QUEUE_FULL: "POLICY_VIOLATION",
@@ -63,6 +70,7 @@ const ERRORS: Readonly<Partial<Record<ErrorCode, KafkaError>>> = {
 function denialOf({ details }: CodedError): KafkaError {
   if (details["resource"] === "topic") return "TOPIC_AUTHORIZATION_FAILED";
   if (details["resource"] === "group") return "GROUP_AUTHORIZATION_FAILED";
+  if (details["resource"] === "transaction") return "TRANSACTIONAL_ID_AUTHORIZATION_FAILED";
   return "CLUSTER_AUTHORIZATION_FAILED";
 }
 
@@ -141,7 +149,7 @@ const BUSY_COORDINATOR: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /**
- * Kafka's error code for a failed call to a group's coordinator. A broker that starts, hands over
+ * Kafka's error code for a failed call to a coordinator. A broker that starts, hands over
  * or has handed over answers NOT_COORDINATOR, whether it knows the coordinator or not: kafkajs
  * looks for the coordinator again after that, but crashes after COORDINATOR_NOT_AVAILABLE.
  */
@@ -152,8 +160,8 @@ export function coordinatorErrorOf(error: unknown, call: { readonly logger: Logg
 }
 
 /**
- * Kafka's error code for a failed FindCoordinator or ListGroups. Any broker answers these, so
- * clients do not retry them after NOT_COORDINATOR.
+ * Kafka's error code for a failed FindCoordinator, ListGroups or ListTransactions. Any broker
+ * answers these, so clients do not retry them after NOT_COORDINATOR.
  */
 export function groupSearchErrorOf(error: unknown, call: { readonly logger: Logger }): number {
   return isTransient(error) ? KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE : kafkaErrorOf(error, call);

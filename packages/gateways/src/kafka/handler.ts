@@ -15,6 +15,8 @@ export interface KafkaClient extends ConnectedClient {
   clientId: string;
   software: ConnectedClient["software"];
   readonly topics: Set<string>;
+  /** By the monotonic clock of the broker's state. */
+  readonly openedAtMs: number;
   /** Aborts when the connection has closed. */
   readonly closed: AbortSignal;
 }

@@ -8,11 +8,11 @@ import { groupHandlers } from "./groups/group-handlers.ts";
 import type { KafkaHandler } from "./handler.ts";
 import type { KafkaSettings } from "./kafka-settings.ts";
 import { fetchHandler } from "./records/fetch-handler.ts";
-import { initProducerIdHandler } from "./records/init-producer-id-handler.ts";
 import { listOffsetsHandler } from "./records/list-offsets-handler.ts";
 import { produceHandler } from "./records/produce-handler.ts";
 import { saslHandlers } from "./sasl/sasl-handlers.ts";
 import { shareHandlers } from "./share/share-handlers.ts";
+import { transactionHandlers } from "./transactions/transaction-handlers.ts";
 
 /** The handlers of all APIs that are served. */
 export function kafkaHandlers(settings: KafkaSettings): readonly KafkaHandler[] {
@@ -21,7 +21,7 @@ export function kafkaHandlers(settings: KafkaSettings): readonly KafkaHandler[] 
     produceHandler,
     fetchHandler(),
     listOffsetsHandler,
-    initProducerIdHandler,
+    ...transactionHandlers(),
     ...groupHandlers,
     ...shareHandlers(),
     ...adminHandlers(settings),

@@ -99,6 +99,7 @@ export class KafkaConnection {
       clientId: "",
       software: undefined,
       topics: new Set(),
+      openedAtMs: environment.clock.monotonicMs(),
       closed: this.#closed.signal,
     };
     this.#lastRequestMs = environment.steadyTime.clock.monotonicMs();

@@ -15,7 +15,7 @@ import { startKafkaPort } from "../testing/running-kafka-port.ts";
 import { startSecuredKafkaPort } from "../testing/secured-kafka-port.ts";
 
 it.each([
-  [1, "TRANSACTIONAL_ID_AUTHORIZATION_FAILED", "transactions"],
+  [1, "TRANSACTIONAL_ID_AUTHORIZATION_FAILED", "feature level 3"],
   [2, "CLUSTER_AUTHORIZATION_FAILED", "share groups"],
   [9, "INVALID_REQUEST", "type 9"],
 ] as const)(
@@ -36,7 +36,7 @@ it("a client that retries gets one line, and the next one counts the others", as
   const time = new ManualTime();
   await using port = await startKafkaPort({ time: { clock: time, timers: time } });
   const client = await port.connect();
-  const ask = () => client.call(findCoordinatorApi, 3, { key: "t", keyType: 1 });
+  const ask = () => client.call(findCoordinatorApi, 3, { key: "t", keyType: 2 });
   for (let count = 0; count < 5; count++) await ask();
   time.advance(10_000);
   await ask();

@@ -6,7 +6,8 @@ import {
   silentLogger,
   type Time,
 } from "@stratalog/base";
-import type { Services, TokenIssuer } from "@stratalog/services";
+import { LEVEL } from "@stratalog/metadata";
+import type { Services, TokenIssuer, TransactionCoordinator } from "@stratalog/services";
 import {
   fakeAccessHost,
   type FakeCluster,
@@ -38,11 +39,19 @@ export async function startKafkaPort(
       /** The time of quotas, tokens and connections. */
       readonly time?: Time;
       readonly issuer?: TokenIssuer;
+      /** With one, the cluster has the feature level of transactions. */
+      readonly transactionCoordinator?: TransactionCoordinator;
     } = {},
 ): Promise<RunningKafkaPort> {
-  const { time = machineTime, issuer } = options;
+  const { time = machineTime, issuer, transactionCoordinator } = options;
   const accessHost = { ...fakeAccessHost, time, issuer };
-  const { cluster, coordinator, services } = await fakeServices({ accessHost });
+  const { cluster, coordinator, services } = await fakeServices({
+    accessHost,
+    ...(transactionCoordinator && { transactionCoordinator }),
+  });
+  if (transactionCoordinator !== undefined) {
+    cluster.apply({ type: "feature-level-raised", level: LEVEL.transactions });
+  }
   const warnings: LogFields[] = [];
   const logger: Logger = {
     ...silentLogger,

@@ -15,9 +15,10 @@ type SaslAnswer = ResponseOf<typeof saslAuthenticateApi>;
 export const ISSUED_MS = 50_000;
 
 /** A port in `enforce` whose time a test moves. Its issuer takes a user's name for a token. */
-export async function startSecuredKafkaPort() {
+export async function startSecuredKafkaPort(options: Parameters<typeof startKafkaPort>[0] = {}) {
   const time = new ManualTime();
   const port = await startKafkaPort({
+    ...options,
     autoCreateTopics: true,
     time: { clock: time, timers: time },
     issuer: { verify: async (user) => ({ user, expiresMs: time.wallMs() + ISSUED_MS }) },

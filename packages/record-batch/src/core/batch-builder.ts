@@ -8,6 +8,7 @@ import {
   BATCH_LENGTH_POSITION,
   BATCH_MAGIC,
   BATCH_PREFIX_BYTES,
+  CONTROL_BIT,
   CRC_POSITION,
   LAST_OFFSET_DELTA_POSITION,
   LEADER_EPOCH_POSITION,
@@ -39,6 +40,8 @@ export interface ProducerFields {
  */
 export interface BatchBuilderOptions extends ProducerFields {
   readonly isTransactional?: boolean;
+  /** The batch holds a marker of Kafka's protocol. No broker takes such a batch from a client. */
+  readonly isControl?: boolean;
   /** Initial size of the buffer in bytes; it doubles as needed. Default 1,024. */
   readonly initialBytes?: number;
   /**
@@ -164,7 +167,8 @@ export class BatchBuilder {
     writeInt16(
       bytes,
       ATTRIBUTES_POSITION,
-      options.isTransactional === true ? TRANSACTIONAL_BIT : 0,
+      (options.isTransactional === true ? TRANSACTIONAL_BIT : 0) |
+        (options.isControl === true ? CONTROL_BIT : 0),
     );
     writeInt32(bytes, LAST_OFFSET_DELTA_POSITION, this.#recordCount - 1);
     writeInt64(bytes, BASE_TIMESTAMP_POSITION, this.#baseTimestamp);

@@ -67,7 +67,7 @@ export class FakeCluster
   commits: "at-once" | "by-hand" = "at-once";
   /** Whether new partitions elect their first replica automatically. */
   elects: "at-once" | "by-hand" = "at-once";
-  /** What partitions are told about transactional producers, by their ids. */
+  /** The coordinator's answers to partitions, by producer id. */
   readonly transactions = new Map<number, TransactionStatus>();
   readonly harnesses = new Map<string, ReplicaHarness>();
   readonly #queues = new Map<PartitionService, OpenQueues>();

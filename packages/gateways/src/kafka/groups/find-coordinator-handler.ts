@@ -19,7 +19,7 @@ interface Answer {
   readonly port: number;
 }
 
-/** Finds the broker that coordinates a group. */
+/** Finds the broker that coordinates a group or a transactional id. */
 export const findCoordinatorHandler = kafkaHandler(
   findCoordinatorApi,
   "findCoordinator",
@@ -36,12 +36,14 @@ export const findCoordinatorHandler = kafkaHandler(
   },
 );
 
-async function find(groupId: string, keyType: number, call: KafkaCall): Promise<Answer> {
-  if (keyType !== KEY_TYPE.group) return refuseKeyType(keyType, call);
+async function find(key: string, keyType: number, call: KafkaCall): Promise<Answer> {
+  const isTransaction = keyType === KEY_TYPE.transaction;
+  if (!isTransaction && keyType !== KEY_TYPE.group) return refuseKeyType(keyType, call);
   const { services, listener } = call;
   try {
     const timeoutMs = Math.min(call.timeoutMs, SEARCH_MS_MAX);
-    const nodeId = await services.groups.findCoordinator(groupId, { ...call, timeoutMs });
+    const service = isTransaction ? services.transactions : services.groups;
+    const nodeId = await service.findCoordinator(key, { ...call, timeoutMs });
     if (!services.cluster.availability().isServing(nodeId)) {
       return failed(KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE, `broker ${nodeId} is fenced`);
     }
@@ -53,33 +55,29 @@ async function find(groupId: string, keyType: number, call: KafkaCall): Promise<
     const { host, port } = address;
     return { errorCode: KAFKA_ERRORS.NONE, errorMessage: null, nodeId, host, port };
   } catch (error) {
-    return failed(groupSearchErrorOf(error, call), CodedError.from(error).message);
+    const { code, message } = CodedError.from(error);
+    if (isTransaction && (code === "INVALID_REQUEST" || code === "UNSUPPORTED_VERSION")) {
+      return refuse("TRANSACTIONAL_ID_AUTHORIZATION_FAILED", message, call);
+    }
+    return failed(groupSearchErrorOf(error, call), message);
   }
 }
 
-/**
- * The errors are chosen by what clients do with them: librdkafka ends its search at these two
- * denials alone, and retries any other error until its timeout, without showing it.
- */
 function refuseKeyType(keyType: number, call: KafkaCall): Answer {
-  const refuse = (error: KafkaError, reason: string): Answer => {
-    call.logRefusal(reason);
-    return failed(KAFKA_ERRORS[error], reason);
-  };
-  switch (keyType) {
-    case KEY_TYPE.transaction:
-      return refuse(
-        "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-        "transactions are not supported: leave transactional.id unset",
-      );
-    case KEY_TYPE.share:
-      return refuse(
-        "CLUSTER_AUTHORIZATION_FAILED",
-        "the state of share groups is in their partitions, and has no coordinator",
-      );
-    default:
-      return refuse("INVALID_REQUEST", `there are no coordinators of type ${keyType}`);
+  if (keyType !== KEY_TYPE.share) {
+    return refuse("INVALID_REQUEST", `there are no coordinators of type ${keyType}`, call);
   }
+  const reason = "the state of share groups is in their partitions, and has no coordinator";
+  return refuse("CLUSTER_AUTHORIZATION_FAILED", reason, call);
+}
+
+/**
+ * The errors are chosen by what clients do with them: librdkafka ends its search at a denial alone,
+ * and retries any other error until its timeout, without showing it.
+ */
+function refuse(error: KafkaError, reason: string, call: KafkaCall): Answer {
+  call.logRefusal(reason);
+  return failed(KAFKA_ERRORS[error], reason);
 }
 
 function failed(errorCode: number, errorMessage: string): Answer {

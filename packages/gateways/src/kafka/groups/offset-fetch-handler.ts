@@ -23,8 +23,9 @@ export const offsetFetchHandler = kafkaHandler(
   offsetFetchApi,
   "fetchOffsets",
   async (request, call) => {
+    const { requireStable } = request;
     if (call.version < LIST_SINCE) {
-      const query = { groupId: request.groupId, topics: request.topics };
+      const query = { groupId: request.groupId, topics: request.topics, requireStable };
       const { topics, errorCode } = await fetchGroup(query, call);
       if (call.version >= GROUP_ERROR_SINCE || errorCode === KAFKA_ERRORS.NONE) {
         return { topics, errorCode };
@@ -33,7 +34,7 @@ export const offsetFetchHandler = kafkaHandler(
       return { topics: failedTopics(request.topics, errorCode) };
     }
     const groups = distinct(request.groups, ({ groupId }) => groupId).map(async (group) => {
-      return { groupId: group.groupId, ...(await fetchGroup(group, call)) };
+      return { groupId: group.groupId, ...(await fetchGroup({ ...group, requireStable }, call)) };
     });
     return { groups: await Promise.all(groups) };
   },
@@ -46,19 +47,26 @@ export const offsetFetchHandler = kafkaHandler(
 interface WantedGroup {
   readonly groupId: string;
   readonly topics: Topics;
+  /** An offset that an open transaction may still change is answered with an error to retry. */
+  readonly requireStable: boolean;
   readonly memberId?: string | null;
   readonly memberEpoch?: number;
 }
 
 async function fetchGroup(
-  { groupId, topics, memberId = null, memberEpoch = -1 }: WantedGroup,
+  { groupId, topics, requireStable, memberId = null, memberEpoch = -1 }: WantedGroup,
   call: KafkaCall,
 ): Promise<{ readonly topics: FetchedTopics; readonly errorCode: number }> {
   const partitions = topics === null ? "all" : partitionsOf(topics);
   const member = { memberId: (memberId ?? "") as MemberId, generation: memberEpoch };
   try {
     const answer = await call.services.kafkaGroups.fetchOffsets(
-      { groupId, partitions, ...(memberId === null || memberEpoch < 0 ? {} : { member }) },
+      {
+        groupId,
+        partitions,
+        requireStable,
+        ...(memberId === null || memberEpoch < 0 ? {} : { member }),
+      },
       call,
     );
     if (!answer.ok) return { topics: [], errorCode: groupErrorOf(answer.code) };
@@ -92,7 +100,7 @@ function partitionsOf(topics: NonNullable<Topics>) {
 
 function topicsToWire(offsets: readonly GroupOffset[]): FetchedTopics {
   const topics = new Map<string, FetchedTopics[number]["partitions"][number][]>();
-  for (const { topic, partition, offset, leaderEpoch = -1, metadata } of offsets) {
+  for (const { topic, partition, offset, leaderEpoch = -1, metadata, isPending } of offsets) {
     const partitions = topics.get(topic) ?? [];
     topics.set(topic, partitions);
     partitions.push({
@@ -100,7 +108,7 @@ function topicsToWire(offsets: readonly GroupOffset[]): FetchedTopics {
       committedOffset: offset,
       committedLeaderEpoch: leaderEpoch,
       metadata,
-      errorCode: KAFKA_ERRORS.NONE,
+      errorCode: isPending === true ? KAFKA_ERRORS.UNSTABLE_OFFSET_COMMIT : KAFKA_ERRORS.NONE,
     });
   }
   return [...topics].map(([name, partitions]) => ({ name, partitions }));

@@ -5,6 +5,8 @@ import { partitionErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 import { visibleTopicName } from "../visible-topic.ts";
 import { FetchSessions, TOPIC_IDS_SINCE } from "./fetch-session.ts";
+import { fillerAt } from "./filler.ts";
+import { readsCommitted } from "./isolation-level.ts";
 
 type Response = ResponseTo<typeof fetchApi>;
 type Topic = Response["responses"][number];
@@ -14,7 +16,6 @@ type Partition = Topic["partitions"][number];
 const ZSTD_SINCE = 10;
 /** Bound for the records of one answer, which are in memory until they are sent. */
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
-const READ_COMMITTED = 1;
 
 /** Reads records, and waits for them. */
 export function fetchHandler() {
@@ -35,14 +36,15 @@ export function fetchHandler() {
       }
       // An answer holds at most a second of the quota, so that records flow without long gaps.
       const quotaBytes = call.services.quotas.perSecond(call.principal, "fetch");
+      const isCommitted = readsCommitted(request);
       const limits = {
+        isUncommitted: !isCommitted,
         minBytes: request.minBytes,
         maxBytes: Math.min(request.maxBytes, ANSWER_BYTES_MAX, quotaBytes),
         maxWaitMs: request.maxWaitMs,
         signal: call.signal,
       };
       const results = await turn.poll.poll(limits, turn.answer);
-      const isCommitted = request.isolationLevel === READ_COMMITTED;
       return {
         errorCode: KAFKA_ERRORS.NONE,
         sessionId: turn.sessionId,
@@ -75,8 +77,8 @@ function byTopic(
 
 function partitionToWire(result: PolledResult, isCommitted: boolean, call: KafkaCall): Partition {
   if ("error" in result) return failedPartition(result, errorOf(result, result.error, call));
-  const { batches, bounds, release } = result.result;
-  const { highWatermark, logStartOffset } = bounds;
+  const { batches, bounds, release, nextOffset, holeEpoch } = result.result;
+  const { highWatermark, stableOffset, logStartOffset } = bounds;
   if (release !== undefined) call.onSent(release);
   if (
     call.version < ZSTD_SINCE &&
@@ -88,11 +90,11 @@ function partitionToWire(result: PolledResult, isCommitted: boolean, call: Kafka
     partitionIndex: result.partition,
     errorCode: KAFKA_ERRORS.NONE,
     highWatermark,
-    // There are no transactions, so every record is stable and none is aborted.
-    lastStableOffset: highWatermark,
+    lastStableOffset: stableOffset,
     logStartOffset,
+    // Aborted batches are left out of a committed read, so the client has nothing to filter.
     abortedTransactions: isCommitted ? [] : null,
-    records: batches,
+    records: holeEpoch === undefined ? batches : [...batches, fillerAt(nextOffset - 1, holeEpoch)],
   };
 }
 

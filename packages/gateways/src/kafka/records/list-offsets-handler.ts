@@ -3,6 +3,7 @@ import type { OffsetTarget } from "@stratalog/partition";
 import type { OffsetAnswer } from "@stratalog/services";
 import { lookupErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
+import { readsCommitted } from "./isolation-level.ts";
 
 type Partition = ResponseTo<typeof listOffsetsApi>["topics"][number]["partitions"][number];
 
@@ -17,22 +18,24 @@ const NEWEST_SINCE = 7;
 /** First version that knows OFFSET_NOT_AVAILABLE. */
 const NOT_AVAILABLE_SINCE = 5;
 
-/** Finds offsets by time, and the ends of partitions. */
+/** Finds offsets by time, and the ends of partitions. Committed reads end at the stable offset. */
 export const listOffsetsHandler = kafkaHandler(
   listOffsetsApi,
   "describeTopic",
   async (request, call) => {
+    const isCommitted = readsCommitted(request);
     const named = request.topics.filter(({ partitions }) => partitions.length > 0);
     const topics = named.map(async ({ name, partitions }) => {
       const answers = partitions.map(async (asked): Promise<Partition> => {
         const { partitionIndex, timestamp, currentLeaderEpoch: leaderEpoch } = asked;
-        const at = timestamp >= 0 ? { timestampMs: timestamp } : TARGETS[timestamp];
+        const target = timestamp >= 0 ? { timestampMs: timestamp } : TARGETS[timestamp];
+        const at = target === "latest" && isCommitted ? "stable" : target;
         if (at === undefined || (at === "newest" && call.version < NEWEST_SINCE)) {
           return { partitionIndex, errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION };
         }
         const query = { topic: name, partition: partitionIndex, at, leaderEpoch };
         const [answer] = await call.services.offsets.list([query], call.principal);
-        return { partitionIndex, ...answerToWire(answer, at, call) };
+        return { partitionIndex, ...answerToWire(answer, { at, isCommitted }, call) };
       });
       return { name, partitions: await Promise.all(answers) };
     });
@@ -42,16 +45,17 @@ export const listOffsetsHandler = kafkaHandler(
 
 function answerToWire(
   answer: OffsetAnswer | undefined,
-  at: OffsetTarget,
+  { at, isCommitted }: { readonly at: OffsetTarget; readonly isCommitted: boolean },
   call: KafkaCall,
 ): Omit<Partition, "partitionIndex"> {
   if (answer?.ok !== true) return { errorCode: errorOf(answer?.error, call) };
-  const { offset, timestampMs = -1, recordEpoch: leaderEpoch } = answer.listed;
+  const { offset, stableOffset, timestampMs = -1, recordEpoch: leaderEpoch } = answer.listed;
   const errorCode = KAFKA_ERRORS.NONE;
   // A search for a record that finds none has no timestamp. The answer then leaves out the offset,
   // which is sent as -1.
-  const isRecord = at !== "latest" && at !== "earliest";
-  if (isRecord && timestampMs === -1) return { errorCode };
+  const isRecord = typeof at === "object" || at === "newest";
+  const isMissing = timestampMs === -1 || (isCommitted && offset >= stableOffset);
+  if (isRecord && isMissing) return { errorCode };
   return { errorCode, timestamp: timestampMs, offset, leaderEpoch };
 }
 

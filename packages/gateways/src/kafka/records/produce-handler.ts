@@ -9,7 +9,6 @@ import {
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
   compressionTypeOf,
-  isTransactional,
   magicOf,
   totalBytesOf,
 } from "@stratalog/record-batch";
@@ -33,7 +32,6 @@ const FAULT_MESSAGES = {
 const REFUSALS = {
   INVALID_REQUIRED_ACKS: "acks must be -1, 0 or 1",
   INVALID_RECORD: "the records are not one batch of format 2",
-  UNSUPPORTED_VERSION: "transactions are not supported",
   UNSUPPORTED_COMPRESSION_TYPE: "zstd needs a newer version of the request",
 } as const;
 
@@ -128,7 +126,7 @@ function appendErrorOf(error: unknown, call: KafkaCall): number {
 
 /** Kafka's error for an append that cannot be served; undefined for a valid one. */
 function refuse(
-  { acks, transactionalId }: Request,
+  { acks }: Request,
   records: Uint8Array | null,
   version: number,
 ): keyof typeof REFUSALS | undefined {
@@ -138,11 +136,6 @@ function refuse(
   const isOneBatch =
     magicOf(records, 0) === BATCH_MAGIC && totalBytesOf(records, 0) >= records.length;
   if (!isOneBatch) return "INVALID_RECORD";
-  // Transactions are not supported. A producer normally learns that before its first batch. As in
-  // Kafka, the id means nothing to any other batch: some clients send an empty one for none.
-  if (transactionalId !== null && isTransactional(records, 0)) {
-    return "UNSUPPORTED_VERSION";
-  }
   if (version < ZSTD_SINCE && compressionTypeOf(records, 0) === "zstd") {
     return "UNSUPPORTED_COMPRESSION_TYPE";
   }
