@@ -11,6 +11,7 @@ import { NEW_QUEUE_OPTIONS } from "../src/io/queue/queue-admin.ts";
 import { QUEUE_OPTIONS } from "../src/io/queue/queue-options.ts";
 import { WORK_OPTIONS } from "../src/io/queue/work-options.ts";
 import { REPLAY_OPTIONS } from "../src/io/replay/replay-options.ts";
+import { TRANSFORM_OPTIONS } from "../src/io/transaction/transform-options.ts";
 
 /** Calls, their options, and the files whose types say what each option means. */
 const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly string[]])[] = [
@@ -22,6 +23,11 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
   ["log.producer(options)", PRODUCER_OPTIONS, ["io/producer/producer-options.ts"]],
   ["log.consumer(options)", CONSUMER_OPTIONS, ["io/consume/consumer-options.ts"]],
   ["consumer.run(options)", RUN_OPTIONS, ["io/consume/run-options.ts"]],
+  [
+    "consumer.transform(options)",
+    TRANSFORM_OPTIONS,
+    ["io/transaction/transform-options.ts", "io/consume/run-options.ts"],
+  ],
   ["log.replay(options)", REPLAY_OPTIONS, ["io/replay/replay-options.ts"]],
   [
     "log.materialize(options)",

@@ -84,7 +84,7 @@ export type { JobContext, JobHandler, JobsOptions, WorkOptions } from "./io/queu
 export { Worker } from "./io/queue/worker.ts";
 export { Replay } from "./io/replay/replay.ts";
 export type { PartitionProgress, ReplayProgress } from "./io/replay/replay-progress.ts";
-export type { ReplayOptions, ReplayPoint } from "./io/replay/replay-options.ts";
+export type { ReplayEnd, ReplayOptions, ReplayPoint } from "./io/replay/replay-options.ts";
 export type {
   ClientMetrics,
   CommittedEvent,
@@ -93,6 +93,8 @@ export type {
   RebalanceEvent,
   StoredEvent,
 } from "./io/telemetry.ts";
+export { Transaction } from "./io/transaction/transaction.ts";
+export type { TransformOptions, TransformResult } from "./io/transaction/transform-options.ts";
 export { type ClientOptions, Stratalog } from "./io/stratalog.ts";
 export type { ClientEnvironment } from "./ports/environment.ts";
 export type { Connection, OutgoingStream, StreamListener, Transport } from "./ports/transport.ts";

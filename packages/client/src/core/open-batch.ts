@@ -12,6 +12,7 @@ interface OpenBatchOptions {
   readonly nowMs: number;
   /** Pool of buffers of earlier batches. */
   readonly buffers: BatchBuffers;
+  readonly isTransactional?: boolean | undefined;
 }
 
 /**
@@ -29,8 +30,9 @@ export class OpenBatch {
     this.createdMs = options.nowMs;
     this.#maxBytes = options.maxBytes;
     const initialBytes = options.expectedBytes;
-    const { buffers: pool } = options;
-    this.#builder = new BatchBuilder({ initialBytes, buffer: pool.take(initialBytes), pool });
+    const { buffers: pool, isTransactional = false } = options;
+    const buffer = pool.take(initialBytes);
+    this.#builder = new BatchBuilder({ initialBytes, buffer, pool, isTransactional });
   }
 
   get sizeBytes(): number {

@@ -19,6 +19,7 @@ export interface PartitionQueueOptions extends LaneOptions {
    */
   readonly kind: "plain" | "conditional";
   readonly buffers: BatchBuffers;
+  readonly isTransactional?: boolean;
 }
 
 /** The effect of adding a record. */
@@ -50,6 +51,7 @@ export class PartitionQueue {
   isDirty = false;
   #maxBatchBytes: number;
   readonly #buffers: BatchBuffers;
+  readonly #isTransactional: boolean | undefined;
   #open: OpenBatch | undefined;
   #expectedBytes = FIRST_BATCH_BYTES;
   #throttledUntilMs = Number.NEGATIVE_INFINITY;
@@ -60,6 +62,7 @@ export class PartitionQueue {
     this.kind = options.kind;
     this.#maxBatchBytes = options.maxBatchBytes;
     this.#buffers = options.buffers;
+    this.#isTransactional = options.isTransactional;
     this.lane = new ProduceLane(options);
   }
 
@@ -151,6 +154,7 @@ export class PartitionQueue {
       expectedBytes: this.#expectedBytes,
       nowMs,
       buffers: this.#buffers,
+      isTransactional: this.#isTransactional,
     });
     this.#open = open;
     return open;

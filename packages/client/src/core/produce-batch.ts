@@ -1,5 +1,10 @@
 import type { CodedError } from "@stratalog/base";
-import { baseSequenceOf, patchProducer, producerIdOf } from "@stratalog/record-batch";
+import {
+  baseSequenceOf,
+  patchProducer,
+  producerEpochOf,
+  producerIdOf,
+} from "@stratalog/record-batch";
 import type { BatchWaiters } from "./batch-waiters.ts";
 
 /** State of a batch: being compressed, ready to send, in flight, or waiting for a retry. */
@@ -43,7 +48,9 @@ export function isWaiting({ phase }: ProduceBatch): boolean {
 export function stampBatch(batch: ProduceBatch, identity: ProducerIdentity): void {
   const { bytes, sequence } = batch;
   const isCurrent =
-    baseSequenceOf(bytes, 0) === sequence && producerIdOf(bytes, 0) === identity.producerId;
+    baseSequenceOf(bytes, 0) === sequence &&
+    producerIdOf(bytes, 0) === identity.producerId &&
+    producerEpochOf(bytes, 0) === identity.producerEpoch;
   if (!isCurrent) patchProducer(bytes, { ...identity, baseSequence: sequence });
 }
 

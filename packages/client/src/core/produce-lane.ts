@@ -98,7 +98,7 @@ export class ProduceLane {
 
   /** Sets a new identity; sequence numbers start at 0. */
   setIdentity(identity: ProducerIdentity): void {
-    assert(this.needsIdentity, "identity for a lane that has one");
+    assert(this.#inFlight === 0 && !this.#anyMayBeStored(), "new numbers for a sent batch");
     this.#identity = identity;
     this.#knownUntilMs = Number.NEGATIVE_INFINITY;
     this.#reset = "none";

@@ -1,5 +1,5 @@
 import { assert } from "@stratalog/base";
-import type { RecordInput } from "@stratalog/record-batch";
+import { isTransactional, type RecordInput } from "@stratalog/record-batch";
 import type { BatchBuffers } from "./batch-buffers.ts";
 import { OpenBatch } from "./open-batch.ts";
 import type { ProduceBatch } from "./produce-batch.ts";
@@ -24,8 +24,9 @@ export function splitBatch(
   { maxBytes, buffers, isRefused }: SplitOptions,
 ): readonly ProduceBatch[] {
   const expectedBytes = isRefused === undefined ? maxBytes : 0;
+  const kind = { buffers, isTransactional: isTransactional(batch.bytes, 0) };
   const open = (): OpenBatch =>
-    new OpenBatch({ maxBytes, expectedBytes, nowMs: batch.createdMs, buffers });
+    new OpenBatch({ maxBytes, expectedBytes, nowMs: batch.createdMs, ...kind });
   let part = open();
   const opened = [part];
   let recordIndex = 0;

@@ -35,6 +35,7 @@ export class WorkWindow<Item> {
   readonly #order: WorkOrder;
   readonly #limit: number;
   readonly #onDropped: ((item: Item) => void) | undefined;
+  readonly #onPassed: ((item: Item) => void) | undefined;
   /** The last work of each lane. */
   readonly #lanes = new Map<string, Work<Item>>();
   #works: Work<Item>[] = [];
@@ -59,10 +60,13 @@ export class WorkWindow<Item> {
     readonly limit: number;
     /** Called once for each work that is dropped before it is done. */
     readonly onDropped?: (item: Item) => void;
+    /** Called in order for each work that `doneTo` passes. */
+    readonly onPassed?: ((item: Item) => void) | undefined;
   }) {
     this.#order = options.order;
     this.#limit = options.limit;
     this.#onDropped = options.onDropped;
+    this.#onPassed = options.onPassed;
     this.#doneTo = options.offset;
     this.#takenTo = options.offset;
     this.#startedTo = options.offset;
@@ -187,6 +191,7 @@ export class WorkWindow<Item> {
       if (oldest?.state !== "done") break;
       this.#doneTo = oldest.nextOffset;
       this.#head++;
+      this.#onPassed?.(oldest.item);
     }
     // Copies the rest of the array, so this runs only when half of it is done.
     if (this.#head * 2 < this.#works.length || this.#head === 0) return;

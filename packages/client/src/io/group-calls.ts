@@ -8,14 +8,14 @@ import { answerTimeoutMs, retryUntil } from "./retry-until.ts";
  * First timeout for finding the coordinator: brokers answer from memory, and members must rejoin
  * soon.
  */
-const FIND_TIMEOUT_MS = 300;
+export const FIND_TIMEOUT_MS = 300;
 /**
  * Methods that get a short timeout and are then repeated. The others get all the remaining time,
  * because a commit that timed out could still arrive and undo a newer one.
  */
 const READS: readonly PropertyKey[] = ["describeGroup", "fetchOffsets"];
 
-/** A broker that coordinates a group. */
+/** A broker that coordinates a group or a transactional id. */
 export interface Coordinator {
   readonly brokerId: number;
   readonly connection: Connection;

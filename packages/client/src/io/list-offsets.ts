@@ -5,7 +5,7 @@ import { askLeaders, type FoundOffset, type LeaderQuestion } from "./ask-leaders
 import type { Cluster } from "./cluster.ts";
 
 /** Which offset of a partition to look up. */
-export type OffsetSpec = "earliest" | "latest" | { readonly timestampMs: number };
+export type OffsetSpec = "earliest" | "latest" | "stable" | { readonly timestampMs: number };
 
 /** Checks and converts a position that the application passed. Throws INVALID_REQUEST. */
 export function offsetSpecOf(
@@ -40,10 +40,16 @@ export async function listOffsets(
     ask: async (connection, group, limits) => {
       const queries = group.map(({ topic, partition, at }) => {
         if (at === "earliest") return { topic, partition, earliest: {} };
-        if (at === "latest") return { topic, partition, latest: {} };
+        // Released brokers refuse a question for the stable offset.
+        if (at === "latest" || at === "stable") return { topic, partition, latest: {} };
         return { topic, partition, timestampMs: at.timestampMs };
       });
-      return (await connection.call("FetchService", "listOffsets", { queries }, limits)).answers;
+      const { answers } = await connection.call("FetchService", "listOffsets", { queries }, limits);
+      return answers.map((answer, index) =>
+        group[index]?.at === "stable"
+          ? { ...answer, offset: answer.stableOffset ?? answer.offset }
+          : answer,
+      );
     },
   });
 }

@@ -59,7 +59,7 @@ export class BatchSource<Key, Value> {
       }
     } catch (error) {
       if (reading.isClosed) return undefined;
-      throw error;
+      throw this.#queue.fetcher.withHold(error);
     }
   }
 

@@ -3,7 +3,9 @@ import type { PartitionPosition } from "../../core/positions.ts";
 import { fromPublicOffset } from "../../core/public-offset.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Cluster } from "../cluster.ts";
-import { callCoordinator } from "../group-calls.ts";
+import { callCoordinator, findCoordinator } from "../group-calls.ts";
+import { CoordinatorLink } from "../transaction/coordinator-link.ts";
+import type { OffsetClaim, OffsetOwner } from "../transaction/running-transaction.ts";
 import type { OffsetCommit } from "./consumer-options.ts";
 import type { GroupSession } from "./group-session.ts";
 
@@ -28,16 +30,19 @@ export function innerOffset(given: OffsetCommit): CommitOffset {
 const OFFSETS_PER_COMMIT = 10_000;
 
 /** Commits offsets of a group: through the member's session, or by a separate call. */
-export class Committer {
+export class Committer implements OffsetOwner {
   readonly #cluster: Cluster;
-  readonly #groupId: string;
+  readonly groupId: string;
   #last: Promise<void> = Promise.resolve();
+  /** The ends of the transactions that have its offsets. */
+  readonly #holds = new Set<Promise<void>>();
+  #link: CoordinatorLink | undefined;
   /** The member's session; undefined for a consumer without one. */
   session: GroupSession | undefined;
 
   constructor(cluster: Cluster, groupId: string) {
     this.#cluster = cluster;
-    this.#groupId = groupId;
+    this.groupId = groupId;
   }
 
   /**
@@ -87,6 +92,55 @@ export class Committer {
     return outcome;
   }
 
+  /** Whether a transaction has offsets of this consumer and has not ended. */
+  get isHeld(): boolean {
+    return this.#holds.size > 0;
+  }
+
+  /** Resolves when the commits and transactions that have begun are over. */
+  async idle(): Promise<void> {
+    await Promise.all([this.#last, ...this.#holds]);
+  }
+
+  /** Offsets for a transaction, in the name of the member as it is now. */
+  claim(
+    offsets: readonly CommitOffset[],
+    hooks: { readonly check: () => void; readonly onCommitted?: () => void },
+  ): OffsetClaim {
+    return {
+      owner: this,
+      member: memberOf(this.session),
+      offsets,
+      check: hooks.check,
+      onCommitted: () => {
+        this.#cluster.telemetry.committed(this.groupId, offsets);
+        hooks.onCommitted?.();
+      },
+    };
+  }
+
+  hold(ended: Promise<void>): void {
+    if (this.#holds.has(ended)) return;
+    this.#holds.add(ended);
+    void ended.then(() => this.#holds.delete(ended));
+  }
+
+  readonly commitPending: OffsetOwner["commitPending"] = async (claim, writer, limits) => {
+    const { groupId } = this;
+    this.#link ??= new CoordinatorLink(this.#cluster, ({ signal }) =>
+      findCoordinator(this.#cluster, groupId, signal),
+    );
+    // A plain commit that arrived later would remove these offsets.
+    await this.#last;
+    for (let from = 0; from < claim.offsets.length; from += OFFSETS_PER_COMMIT) {
+      const offsets = claim.offsets.slice(from, from + OFFSETS_PER_COMMIT);
+      const request = { writer, commit: { groupId, offsets, ...claim.member } };
+      await this.#link.call(limits, (connection, each) =>
+        connection.call("TransactionService", "commitTransactionOffsets", request, each),
+      );
+    }
+  };
+
   async #commit(offsets: readonly CommitOffset[], signal: AbortSignal): Promise<void> {
     for (let from = 0; from < offsets.length; from += OFFSETS_PER_COMMIT) {
       await this.#commitSome(offsets.slice(from, from + OFFSETS_PER_COMMIT), signal);
@@ -98,7 +152,7 @@ export class Committer {
     if (session?.isJoined === true) {
       try {
         await this.#cluster.scope.race(session.commit(offsets), signal);
-        this.#cluster.telemetry.committed(this.#groupId, offsets);
+        this.#cluster.telemetry.committed(this.groupId, offsets);
         return;
       } catch (thrown) {
         // An unknown topic is usually worth a retry. Here it was deleted, because the coordinator
@@ -107,15 +161,17 @@ export class Committer {
         // The session's stream broke, so the commit falls back to the separate call below.
       }
     }
-    const member =
-      session === undefined ? {} : { memberId: session.memberId, memberEpoch: session.epoch };
-    await callCoordinator(this.#cluster, this.#groupId, {
+    await callCoordinator(this.#cluster, this.groupId, {
       method: "commitOffsets",
-      request: { groupId: this.#groupId, offsets, ...member },
+      request: { groupId: this.groupId, offsets, ...memberOf(session) },
       signal,
     });
-    this.#cluster.telemetry.committed(this.#groupId, offsets);
+    this.#cluster.telemetry.committed(this.groupId, offsets);
   }
+}
+
+function memberOf(session: GroupSession | undefined): OffsetClaim["member"] {
+  return session === undefined ? {} : { memberId: session.memberId, memberEpoch: session.epoch };
 }
 
 function isDeleted(thrown: unknown): boolean {

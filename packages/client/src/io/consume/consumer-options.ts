@@ -77,6 +77,8 @@ interface CommonOptions<Key, Value> {
    * that no record is repeated and a crash loses some. "manual": only by `commit`.
    */
   readonly commit?: CommitMode;
+  /** Whether records of open and aborted transactions are read too. Default false. */
+  readonly uncommitted?: boolean;
   /** Milliseconds between commits. Default 1,000. */
   readonly commitIntervalMs?: number;
 }
@@ -148,6 +150,7 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
     signal: { kind: signal, otherWords: ["abortSignal"] },
     autoOffsetReset: { kind: oneOf("earliest", "latest", "none") },
     fromBeginning: { kind: flag },
+    uncommitted: { kind: flag },
     commit: {
       kind: orForms(oneOf("before", "after", "manual"), [true, "after"]),
       otherWords: ["autoCommit", "enableAutoCommit"],
@@ -165,6 +168,7 @@ export interface ConsumerSettings {
   readonly topicPrefixes: readonly string[];
   readonly assign: readonly AssignedPartition[] | undefined;
   readonly reset: OffsetReset;
+  readonly isUncommitted: boolean;
   /** "manual" without a group. */
   readonly commit: CommitMode;
   readonly commitIntervalMs: number;
@@ -199,6 +203,7 @@ export function consumerSettings<Key, Value>(
     topicPrefixes,
     assign: options.assign,
     reset: options.autoOffsetReset ?? (isFromBeginning ? "earliest" : "latest"),
+    isUncommitted: options.uncommitted ?? false,
     commit: group === undefined ? "manual" : (options.commit ?? "after"),
     commitIntervalMs: options.commitIntervalMs ?? 1_000,
     bufferBytes: options.bufferBytes ?? BUFFER_BYTES_DEFAULT,

@@ -1,17 +1,20 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsumedBatch } from "../../core/consumed-batch.ts";
-import { ConsumedRecord } from "../../core/consumed-record.ts";
+import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Cluster } from "../cluster.ts";
 import { BatchQueue } from "../fetch/batch-queue.ts";
-import type { Feed } from "../fetch/feed.ts";
 import { listOffsets, offsetSpecOf } from "../list-offsets.ts";
 import { Scope } from "../scope.ts";
 import { takeOptions } from "../take-options.ts";
+import { newTransform, type RunParts } from "../transaction/new-transform.ts";
+import type { OffsetClaim } from "../transaction/running-transaction.ts";
+import type { OffsetsToCommit } from "../transaction/transaction.ts";
+import { TRANSFORM_OPTIONS, type TransformOptions } from "../transaction/transform-options.ts";
+import { AskedCommits } from "./asked-commits.ts";
 import { BatchSource } from "./batch-source.ts";
-import { type CommitOffset, innerOffset, offsetAfter } from "./committer.ts";
 import { ConsumerEvents, type ConsumerListener } from "./consumer-events.ts";
 import {
   type ConsumerOffset,
@@ -25,17 +28,22 @@ import {
 import { DeadLetterSink } from "./dead-letter-sink.ts";
 import { CurrentDelivery } from "./current-delivery.ts";
 import { HandlerRun } from "./handler-run.ts";
+import { resetFeed } from "./out-of-range.ts";
 import { PartitionOwner } from "./partition-owner.ts";
 import { PartitionTable } from "./partition-table.ts";
 import { RecordLoop } from "./record-loop.ts";
 import { RUN_OPTIONS, type RunOptions, runSettings } from "./run-options.ts";
-import { isOfNewTopic, resetAfter, resetOffset } from "./start-offsets.ts";
+import { startSpecOf } from "./start-offsets.ts";
 
 const CLOSE_TIMEOUT_MS = 5_000;
 /** Share of the close timeout for handlers; the last commit and the leave get the rest. */
 const DRAIN_SHARE = 0.6;
-/** Time in which a group revokes a deleted topic and assigns the recreated one. */
-const REASSIGNMENT_MS = 2_000;
+
+interface Run<Key, Value> {
+  readonly reader: HandlerRun<Key, Value>;
+  readonly over: Promise<void>;
+  readonly isTransform: boolean;
+}
 
 /**
  * Reads topics as a member of a group, or fixed partitions: by
@@ -57,7 +65,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   readonly #owner: PartitionOwner;
   readonly #source: BatchSource<Key, Value>;
   readonly #loop: RecordLoop<Key, Value>;
-  #run: { readonly reader: HandlerRun<Key, Value>; readonly over: Promise<void> } | undefined;
+  readonly #commits: AskedCommits;
+  #run: Run<Key, Value> | undefined;
   #closing: Promise<void> | undefined;
 
   constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>) {
@@ -74,7 +83,12 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
       serdes: { key: options.key, value: options.value },
       endOf: () => Number.POSITIVE_INFINITY,
       onData: () => {},
-      onOutOfRange: (feed, error) => void this.#reset(feed, error),
+      isUncommitted: settings.isUncommitted,
+      yieldsHoles: true,
+      onOutOfRange: (feed, error) => {
+        const moveTo = this.#moveTo.bind(this);
+        void resetFeed(feed, error, { cluster, scope, settings, table, queue, moveTo });
+      },
     });
     this.#queue = queue;
     const table = new PartitionTable(queue.fetcher);
@@ -100,7 +114,18 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
       signal: this.#signal,
       isClosing: () => owner.isClosing,
       commitsAhead,
-      check: () => this.#checkNoRun(),
+      check: () => {
+        this.#checkNoRun();
+        owner.transform = undefined;
+      },
+    });
+    this.#commits = new AskedCommits({
+      scope,
+      settings,
+      table,
+      delivery: this.#delivery,
+      committer: owner.committer,
+      checkDone: (offsets) => this.#run?.reader.check(offsets),
     });
     scope.onClose(() => {
       table.abortAll(scope.closedError());
@@ -162,30 +187,37 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    */
   run(options: RunOptions<Key, Value>): Promise<void> {
     const taken = takeOptions(RUN_OPTIONS, options, this.#cluster.environment.logger);
-    const settings = runSettings(taken, this.#settings.commit);
     this.#checkNoRun();
-    const { group } = this.#settings;
-    const { deadLetter } = settings;
-    const sink =
-      deadLetter === undefined ? undefined : new DeadLetterSink(this.#cluster, deadLetter, group);
-    const signals = [taken.signal, this.#signal].filter((each) => each !== undefined);
-    const reader = new HandlerRun<Key, Value>({
-      cluster: this.#cluster,
-      scope: this.#scope,
-      source: this.#source,
-      table: this.#table,
-      settings,
-      handler: taken.handler,
-      deadLetters: sink,
-      signal: signals.length === 0 ? undefined : AbortSignal.any(signals),
+    const { handler } = taken;
+    const parts = this.#runParts(taken);
+    const reader = new HandlerRun<Key, Value>({ ...parts, handler });
+    return this.#start(reader, undefined, async () => {
+      try {
+        await reader.run();
+      } finally {
+        await parts.deadLetters?.close();
+      }
     });
-    this.#delivery.clear();
-    this.#loop.release();
-    this.#redeliver();
-    this.#owner.reader = reader;
-    const over = this.#runToEnd(reader, sink);
-    this.#run = { reader, over };
-    return over;
+  }
+
+  /**
+   * Like `run`, and sends the records that the handler returns, exactly once: they are committed in
+   * one transaction with the offset of their input, as dead letters are. After a crash or an abort
+   * the handler is called again for records that were not committed, so its other effects may
+   * repeat. The consumer must be a member of a group.
+   */
+  transform<OutKey = unknown, OutValue = unknown>(
+    options: TransformOptions<Key, Value, OutKey, OutValue>,
+  ): Promise<void> {
+    const taken = takeOptions(TRANSFORM_OPTIONS, options, this.#cluster.environment.logger);
+    this.#checkNoRun();
+    const { reader, transform } = newTransform(taken as TransformOptions<Key, Value>, {
+      run: this.#runParts(taken),
+      consumer: this.#settings,
+      owner: this.#owner,
+      onDoubt: (error) => this.#queue.fail(error),
+    });
+    return this.#start(reader, transform, () => transform.run(reader));
   }
 
   /**
@@ -216,38 +248,18 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<void> {
     this.#scope.check(options.signal);
-    const signal = options.signal ?? this.#scope.signal;
-    const { committer } = this.#owner;
-    if (committer === undefined) {
-      throw new CodedError("INVALID_REQUEST", "a consumer without a group has nowhere to commit");
+    if (this.#run?.isTransform === true) {
+      throw new CodedError("INVALID_REQUEST", "transform commits by itself, in its transactions");
     }
-    if (what === undefined) {
-      this.#checkDelivery();
-      this.#delivery.completeRead();
-      const positions = this.#table
-        .uncommitted()
-        .filter(
-          ({ topic, partition, passed: offset }) =>
-            !this.#isCommittedAhead({ topic, partition, offset }),
-        );
-      await this.#scope.race(committer.commitPassed(positions, signal), options.signal);
-      return;
-    }
-    const offsets = what instanceof ConsumedRecord ? [offsetAfter(what)] : what.map(innerOffset);
-    if (what instanceof ConsumedRecord) {
-      this.#checkOwned(what);
-      if (offsets.some((each) => this.#isCommittedAhead(each))) return;
-    }
-    this.#run?.reader.check(offsets);
-    for (const each of offsets) {
-      const position = this.#table.get(each);
-      if (position === undefined || each.offset > position.delivered) continue;
-      // A periodic commit may be queued behind this one. It commits `passed`, the offset before
-      // which all records are done, so an old value would undo this commit.
-      position.passAtLeast(each.offset);
-    }
-    await this.#scope.race(committer.commit(offsets, signal), options.signal);
-    for (const each of offsets) this.#table.get(each)?.markCommitted(each.offset);
+    await this.#commits.commit(what, options.signal);
+  }
+
+  /** @internal The offsets for `Transaction.commitOffsets`. */
+  claimOffsets(what: OffsetsToCommit | undefined): OffsetClaim {
+    this.#scope.check();
+    if (this.#run === undefined) return this.#commits.claim(what);
+    const advice = "read by a loop, or use consumer.transform in place of run";
+    throw new CodedError("INVALID_REQUEST", `a transaction cannot commit for a run: ${advice}`);
   }
 
   /** Continues at another offset of an assigned partition. */
@@ -263,7 +275,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     point: "earliest" | "latest" | SeekTime,
     partitions: readonly TopicPartition[] = this.assignment,
   ): Promise<void> {
-    const at = offsetSpecOf(point);
+    const at = startSpecOf(offsetSpecOf(point), this.#settings);
     const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
     const found = await listOffsets(this.#cluster, questions, this.#scope.signal);
     for (const each of found) this.#moveTo(each, each.offset);
@@ -303,16 +315,42 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     return this.close();
   }
 
-  async #runToEnd(reader: HandlerRun<Key, Value>, sink: DeadLetterSink | undefined): Promise<void> {
-    try {
-      await reader.run();
-    } finally {
+  #runParts(options: Omit<RunOptions<Key, Value>, "handler">): RunParts<Key, Value> {
+    const cluster = this.#cluster;
+    const { commit, group } = this.#settings;
+    const settings = runSettings(options, commit);
+    const { deadLetter } = settings;
+    const signals = [options.signal, this.#signal].filter((each) => each !== undefined);
+    return {
+      cluster,
+      scope: this.#scope,
+      source: this.#source,
+      table: this.#table,
+      settings,
+      deadLetters: deadLetter && new DeadLetterSink(cluster, deadLetter, group),
+      signal: signals.length === 0 ? undefined : AbortSignal.any(signals),
+    };
+  }
+
+  /** Makes `reader` the consumer's reader until `run` has ended. */
+  #start(
+    reader: HandlerRun<Key, Value>,
+    transform: PartitionOwner["transform"],
+    run: () => Promise<void>,
+  ): Promise<void> {
+    this.#delivery.clear();
+    this.#loop.release();
+    this.#redeliver();
+    this.#owner.reader = reader;
+    this.#owner.transform = transform;
+    const over = run().finally(() => {
       this.#owner.reader = this.#delivery;
       this.#delivery.suspend();
       this.#run = undefined;
       this.#redeliver();
-      await sink?.close();
-    }
+    });
+    this.#run = { reader, over, isTransform: transform !== undefined };
+    return over;
   }
 
   /** Delivers records again that an earlier loop or run did not finish. */
@@ -326,54 +364,9 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     this.#table.seek(partition, offset);
   }
 
-  /** Moves a partition whose offset is out of range to where the `reset` setting says. */
-  async #reset(feed: Feed, error: CodedError): Promise<void> {
-    const { topic, partition, position: gone } = feed;
-    const reset = resetAfter(error, gone, this.#settings.reset);
-    const isRecreated = isOfNewTopic(error);
-    const isWanted = (): boolean =>
-      this.#table.positionOf(feed) !== undefined && feed.state === "stopped";
-    try {
-      const isMember = this.#settings.assign === undefined;
-      if (isMember && isRecreated) await this.#scope.sleep(REASSIGNMENT_MS);
-      if (!isWanted()) return;
-      const place = reset === "earliest" ? "its first record" : "its end";
-      const message = `${error.message}${reset === "none" ? "" : `; reading goes on at ${place}`}`;
-      this.#cluster.environment.logger.warn({ topic, partition, reset }, message);
-      const rules = { reset, signal: this.#scope.signal, isWanted };
-      const offset = await resetOffset(this.#cluster, feed, rules);
-      if (offset === undefined) return;
-      // `skip` keeps fetched records that are not done yet: the broker may have deleted them.
-      const isBehind = (this.#table.positionOf(feed)?.passed ?? gone) < gone;
-      if (isBehind && offset >= gone && !isRecreated) this.#queue.fetcher.skip(feed, offset);
-      else this.#moveTo(feed, offset);
-    } catch (failure) {
-      if (this.#scope.isClosed) return;
-      this.#queue.failAt(feed, reset === "none" ? error : CodedError.from(failure));
-    }
-  }
-
   #checkNoRun(): void {
     if (this.#run === undefined) return;
     throw new TypeError("a run reads this consumer: wait for its end, or make two consumers");
-  }
-
-  /** Whether `next` would undo a commit of the mode "before", which commits whole batches ahead. */
-  #isCommittedAhead(next: CommitOffset): boolean {
-    const committed = this.#table.get(next)?.committed ?? -1;
-    return this.#settings.commit === "before" && next.offset < committed;
-  }
-
-  /** Throws when the current record's partition was revoked meanwhile. */
-  #checkDelivery(): void {
-    const { position } = this.#delivery;
-    if (position !== undefined && this.#table.get(position) !== position) throw goneError(position);
-  }
-
-  #checkOwned(partition: TopicPartition): void {
-    this.#checkDelivery();
-    const isMember = this.#settings.assign === undefined;
-    if (isMember && this.#table.get(partition) === undefined) throw goneError(partition);
   }
 
   async #close(timeoutMs: number): Promise<void> {
@@ -387,9 +380,4 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     await this.#scope.waitFor(leave(), timeoutMs);
     this.#scope.close();
   }
-}
-
-function goneError(partition: TopicPartition): CodedError {
-  const key = partitionName(partition);
-  return new CodedError("FENCED_MEMBER_EPOCH", `this consumer does not have ${key} any more`);
 }

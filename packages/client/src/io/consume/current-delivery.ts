@@ -54,6 +54,13 @@ export class CurrentDelivery implements PartitionReader {
     return this.#isSuspended;
   }
 
+  /** The offset after the records that were read. A batch of which none was read counts whole. */
+  get readTo(): number {
+    const reading = this.#reading;
+    const isPartly = reading !== undefined && reading.to > reading.from;
+    return isPartly ? Math.min(reading.to, this.#end) : this.#end;
+  }
+
   /** Starts a delivery of the records before `end`. */
   begin(position: PartitionPosition, end: number): void {
     if (this.#position !== undefined) {
@@ -102,8 +109,7 @@ export class CurrentDelivery implements PartitionReader {
     this.#completedCount++;
     const reading = this.#reading;
     const hasUnread = reading !== undefined && reading.to < this.#end;
-    // A batch of which no record was read counts as done, as when the loop requests the next one.
-    position.pass(hasUnread && reading.to > reading.from ? reading.to : this.#end);
+    position.pass(this.readTo);
     if (!hasUnread) this.clear();
   }
 

@@ -8,6 +8,7 @@ import {
 import { Admin } from "../admin/admin.ts";
 import type { Cluster } from "../cluster.ts";
 import { Producer } from "../producer/producer.ts";
+import type { ProducerRecord } from "../producer/producer-record.ts";
 import type { DeadLetterOptions } from "./run-options.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -15,13 +16,21 @@ const TIMEOUT_MS = 30_000;
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Why a record is given up. */
-interface Failure {
+export interface Failure {
   readonly error: unknown;
   readonly attempts: number;
 }
 
+type FailedRecord = ConsumedRecord<unknown, unknown>;
+type Letter = ProducerRecord<Uint8Array, Uint8Array>;
+
+/** Takes the records whose handlers have failed for good. */
+export interface DeadLetterSender {
+  send(record: FailedRecord, failure: Failure): Promise<unknown>;
+}
+
 /** Copies records whose handlers failed to a dead-letter topic. */
-export class DeadLetterSink {
+export class DeadLetterSink implements DeadLetterSender {
   readonly #cluster: Cluster;
   readonly #options: DeadLetterOptions;
   readonly #group: string;
@@ -37,7 +46,27 @@ export class DeadLetterSink {
   /**
    * Resolves when a copy of the record is stored. If it rejects, the record must not count as done.
    */
-  async send(record: ConsumedRecord<unknown, unknown>, failure: Failure): Promise<void> {
+  async send(record: FailedRecord, failure: Failure): Promise<void> {
+    const letter = await this.#copy(record, failure);
+    const { topic } = letter;
+    try {
+      const deliveryTimeoutMs = this.#options.timeoutMs ?? TIMEOUT_MS;
+      this.#producer ??= new Producer(this.#cluster, { deliveryTimeoutMs });
+      await this.#producer.send(letter);
+    } catch (thrown) {
+      throw unwritable({ topic, record, thrown, failure: failure.error });
+    }
+    this.#warn(record, topic, failure);
+  }
+
+  /** The copy of a record, for a transaction to send. */
+  async letterOf(record: FailedRecord, failure: Failure): Promise<Letter> {
+    const letter = await this.#copy(record, failure);
+    this.#warn(record, letter.topic, failure);
+    return letter;
+  }
+
+  async #copy(record: FailedRecord, failure: Failure): Promise<Letter> {
     const { topic: origin, partition, position } = record;
     const named = this.#options.topic;
     const topic =
@@ -53,9 +82,7 @@ export class DeadLetterSink {
         failedAtMs: this.#cluster.environment.clock.wallMs(),
         ...describeFailure(failure.error),
       });
-      const deliveryTimeoutMs = this.#options.timeoutMs ?? TIMEOUT_MS;
-      this.#producer ??= new Producer(this.#cluster, { deliveryTimeoutMs });
-      await this.#producer.send({
+      return {
         topic,
         // Records of one partition stay together, so that they can be sent back in their order.
         partition: partition % partitionCount,
@@ -63,11 +90,10 @@ export class DeadLetterSink {
         value: record.valueBytes,
         headers,
         timestamp: record.timestamp,
-      });
+      };
     } catch (thrown) {
       throw unwritable({ topic, record, thrown, failure: failure.error });
     }
-    this.#warn(record, topic, failure);
   }
 
   /** Closes the producer; `send` has waited for all of its records. */
@@ -75,7 +101,7 @@ export class DeadLetterSink {
     await this.#producer?.close({ timeoutMs: 0 });
   }
 
-  #warn(record: ConsumedRecord<unknown, unknown>, topic: string, failure: Failure): void {
+  #warn(record: FailedRecord, topic: string, failure: Failure): void {
     const { topic: origin, partition, position: offset } = record;
     const { error } = describeFailure(failure.error);
     const times = failure.attempts === 1 ? "once" : `${failure.attempts} times`;
@@ -112,7 +138,7 @@ export class DeadLetterSink {
 
 function unwritable(what: {
   readonly topic: string;
-  readonly record: ConsumedRecord<unknown, unknown>;
+  readonly record: FailedRecord;
   readonly thrown: unknown;
   readonly failure: unknown;
 }): CodedError {

@@ -8,11 +8,13 @@ import type { Scope } from "../scope.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import { CallContext } from "./call-context.ts";
 import type { CommitOffset } from "./committer.ts";
-import type { DeadLetterSink } from "./dead-letter-sink.ts";
+import type { DeadLetterSender } from "./dead-letter-sink.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
+import type { ResultSink } from "./result-sink.ts";
 import { type HandledRecord, RunLane } from "./run-lane.ts";
 import type { RecordHandler, RunSettings } from "./run-options.ts";
+import { pauseStuckLanes, resumeIfUnstuck, STUCK_MS } from "./stuck-lanes.ts";
 
 /** The parts that a run uses. */
 export interface HandlerRunOptions<Key, Value> {
@@ -22,15 +24,14 @@ export interface HandlerRunOptions<Key, Value> {
   readonly table: PartitionTable;
   readonly settings: RunSettings;
   readonly handler: RecordHandler<Key, Value>;
-  readonly deadLetters: DeadLetterSink | undefined;
+  /** What its `send` resolves with is the record's result. */
+  readonly deadLetters: DeadLetterSender | undefined;
+  readonly results?: ResultSink;
   /** Ends the run. */
   readonly signal: AbortSignal | undefined;
 }
 
 type RecordWork<Key, Value> = Work<HandledRecord<Key, Value>>;
-
-/** A partition is stuck when its window is full and has not advanced for this time. */
-const STUCK_MS = 1_000;
 
 /**
  * Calls a handler for every record of a consumer's partitions, several at a time, in the configured
@@ -73,7 +74,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       }
     } catch (error) {
       // After a stop this error is only its consequence; `#failure` or the signal has the cause.
-      if (!this.#stop.signal.aborted) this.#fail(error);
+      if (!this.#stop.signal.aborted) this.fail(error);
     } finally {
       signal?.removeEventListener("abort", onAbort);
     }
@@ -108,7 +109,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     }
     // Pending retries run at once, as this consumer's last attempt.
     for (const work of this.#backoffs.keys()) if (work.item.lane.isLeaving) this.#retryNow(work);
-    this.#startReady();
+    this.proceed();
     const idle = Promise.all(lanes.map((lane) => lane.whenIdle()));
     await this.#options.scope.waitFor(idle, this.#options.settings.drainTimeoutMs);
     for (const lane of lanes.filter(({ isDiscarded }) => !isDiscarded)) {
@@ -149,7 +150,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     // The records in work may have finished during the pause, so that no event would continue the
     // lane.
     this.#fill(lane);
-    this.#startReady();
+    this.proceed();
   }
 
   /** How long the oldest running handler has run; 0 without one. */
@@ -186,17 +187,17 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const lane = this.#laneOf(taken);
     lane.addBatch(taken.batch);
     this.#fill(lane);
-    this.#startReady();
+    this.proceed();
   }
 
   #laneOf({ position }: OwnedBatch<Key, Value>): RunLane<Key, Value> {
     const key = partitionName(position);
     const known = this.#lanes.get(key);
     if (known?.position === position) return known;
-    const { settings, table } = this.#options;
+    const { settings, table, results } = this.#options;
     const { orderBy: order, readAhead } = settings;
     const owned = table.signalOf(position);
-    const lane = new RunLane<Key, Value>({ position, order, readAhead, owned });
+    const lane = new RunLane<Key, Value>({ position, order, readAhead, owned, results });
     this.#lanes.set(key, lane);
     return lane;
   }
@@ -209,30 +210,30 @@ export class HandlerRun<Key, Value> implements PartitionReader {
         this.#scheduler.offer(work);
       }
     } catch (error) {
-      this.#fail(error);
+      this.fail(error);
       return;
     }
     lane.passDoneRecords();
-    // A partition that `#watchStuck` paused is fetched again once its window has room.
-    if (!lane.isStuck || lane.hasWaitingBatches || !lane.window.hasRoom || lane.isDiscarded) return;
-    lane.isStuck = false;
-    this.#options.table.resume(lane.position, "run");
+    resumeIfUnstuck(lane, this.#options.table);
   }
 
   /**
    * Starts every handler that may run. Synchronous handlers finish inside this loop, so it must not
    * be entered again.
    */
-  #startReady(): void {
+  proceed(): void {
     if (this.#isStarting) return;
     this.#isStarting = true;
-    const { yielder } = this.#options.source;
-    for (let work = this.#scheduler.next(); work !== undefined; work = this.#scheduler.next()) {
+    const { source, results } = this.#options;
+    const { yielder } = source;
+    while (results?.isFull !== true) {
+      const work = this.#scheduler.next();
+      if (work === undefined) break;
       this.#call(work);
       if (!yielder.isDue) continue;
       void yielder.yield().finally(() => {
         this.#isStarting = false;
-        this.#startReady();
+        this.proceed();
       });
       return;
     }
@@ -254,13 +255,13 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     }
     if (!isThenable(outcome)) {
       context.end();
-      this.#onDone(work);
+      this.#onDone(work, outcome);
       return;
     }
     Promise.resolve(outcome).then(
-      () => {
+      (result) => {
         context.end();
-        this.#onDone(work);
+        this.#onDone(work, result);
       },
       (error: unknown) => {
         context.end();
@@ -269,13 +270,14 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     );
   }
 
-  #onDone(work: RecordWork<Key, Value>): void {
+  #onDone(work: RecordWork<Key, Value>, result: unknown): void {
     const { lane } = work.item;
     // The handler's signal has aborted, so the handler may have stopped early.
     if (lane.isDiscarded || lane.signal.aborted) {
       this.#leaveUndone(work);
       return;
     }
+    if (this.#options.results !== undefined) work.item.result = result;
     this.#scheduler.finish(work);
     lane.finishRecord(work.item.batch);
     this.#afterWork(lane);
@@ -310,7 +312,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     // Storing the dead letter does not count as the handler's time.
     work.item.startedMs = Number.POSITIVE_INFINITY;
     deadLetters.send(record, { error, attempts }).then(
-      () => this.#onDone(work),
+      (result) => this.#onDone(work, result),
       (failure: unknown) => this.#giveUp(work, failure),
     );
   }
@@ -319,10 +321,10 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#scheduler.suspend(work);
     const again = (): void => {
       this.#retryNow(work);
-      this.#startReady();
+      this.proceed();
     };
     this.#backoffs.set(work, this.#cluster.environment.timers.after(delayMs, again));
-    this.#startReady();
+    this.proceed();
   }
 
   #retryNow(work: RecordWork<Key, Value>): void {
@@ -340,11 +342,12 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   /** The record failed permanently, so the run ends and no commit passes it. */
   #giveUp(work: RecordWork<Key, Value>, error: unknown): void {
     const isOver = work.item.lane.isDiscarded || work.item.lane.signal.aborted;
-    if (!isOver) this.#fail(error);
+    if (!isOver) this.fail(error);
     this.#leaveUndone(work);
   }
 
-  #fail(error: unknown): void {
+  /** Ends the run with an error. */
+  fail(error: unknown): void {
     this.#failure ??= error;
     this.#stop.abort();
     for (const lane of this.#lanes.values()) lane.window.abandon();
@@ -360,7 +363,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       this.#idle?.resolve();
       this.#idle = undefined;
     }
-    this.#startReady();
+    this.proceed();
   }
 
   #removeLane(lane: RunLane<Key, Value>, end: () => unknown): void {
@@ -372,21 +375,9 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     end();
   }
 
-  /** Pauses stuck partitions and drops their waiting batches, to free fetch buffer for others. */
   #watchStuck(): void {
     this.#stuckTimer = this.#cluster.environment.timers.after(STUCK_MS, () => this.#watchStuck());
-    const { table } = this.#options;
-    const isAlone = table.positions().length < 2;
-    for (const lane of this.#lanes.values()) {
-      const { window, position } = lane;
-      const hasStopped =
-        window.doneTo === lane.doneToAtLastCheck && !window.hasRoom && lane.hasWaitingBatches;
-      lane.doneToAtLastCheck = window.doneTo;
-      if (!hasStopped || isAlone || table.get(position) !== position) continue;
-      lane.isStuck = true;
-      table.pause(position, "run");
-      lane.dropWaiting();
-    }
+    pauseStuckLanes(this.#lanes.values(), this.#options.table);
   }
 
   #nowMs(): number {

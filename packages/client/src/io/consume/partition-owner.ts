@@ -11,7 +11,7 @@ import type { AssignedPartition, ConsumerSettings } from "./consumer-options.ts"
 import { GroupMembership } from "./group-membership.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
-import { findStartOffsets } from "./start-offsets.ts";
+import { findStartOffsets, startSpecOf } from "./start-offsets.ts";
 
 /** The parts that an owner uses. */
 export interface PartitionOwnerOptions {
@@ -45,6 +45,11 @@ export class PartitionOwner {
   readonly committer: Committer | undefined;
   /** The current reader: a loop or a run. */
   reader: PartitionReader;
+  /**
+   * The transform that alone commits. It stays after its end, until the application reads in
+   * another way, because a successor may have committed since.
+   */
+  transform: { flush(): Promise<void> } | undefined;
   #member: GroupMembership | undefined;
   #starting: Promise<void> | undefined;
   /**
@@ -136,7 +141,7 @@ export class PartitionOwner {
   async #addFixed(wanted: readonly AssignedPartition[]): Promise<void> {
     const questions = wanted.flatMap(({ topic, partition, offset: at }): OffsetQuestion[] => {
       if (typeof at === "bigint" || typeof at === "number") return [];
-      return [{ topic, partition, at: offsetSpecOf(at) }];
+      return [{ topic, partition, at: startSpecOf(offsetSpecOf(at), this.#settings) }];
     });
     const found = await listOffsets(this.#cluster, questions, this.reading.signal);
     const offsets = new Map(found.map((each) => [partitionName(each), each.offset]));
@@ -183,8 +188,8 @@ export class PartitionOwner {
   }
 
   async #takeOver(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<void> {
-    const { group, reset } = this.#settings;
-    const rules = { group, reset, signal: this.#scope.signal };
+    const { group, reset, isUncommitted } = this.#settings;
+    const rules = { group, reset, isUncommitted, signal: this.#scope.signal };
     const starts = await findStartOffsets(this.#cluster, partitions, rules);
     if (!isWanted()) return;
     const positions = starts.map((start) => this.#table.add(start));
@@ -254,6 +259,8 @@ export class PartitionOwner {
    */
   async #commitLast(going: readonly PartitionPosition[]): Promise<void> {
     const { commit } = this.#settings;
+    if (this.transform !== undefined) return await this.transform.flush();
+    if (this.committer?.isHeld === true) await this.committer.idle();
     if (commit === "before") for (const each of going) each.pass(each.delivered);
     if (commit === "manual") return;
     const last = new Set(going);
@@ -278,7 +285,7 @@ export class PartitionOwner {
     const { commitIntervalMs, commit, maxPollIntervalMs } = this.#settings;
     this.#tickTimer?.cancel();
     this.#tickTimer = this.#cluster.environment.timers.after(commitIntervalMs, () => this.#tick());
-    if (commit === "after" && !this.#isCommitting) {
+    if (commit === "after" && this.transform === undefined && !this.#isCommitting) {
       this.#isCommitting = true;
       void this.#tryCommit(this.#table.uncommitted()).then(() => {
         this.#isCommitting = false;

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type ErrorCode } from "@stratalog/base";
 import { type PartitionPosition, Positions } from "../../core/positions.ts";
 import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Feed } from "../fetch/feed.ts";
@@ -80,6 +80,12 @@ export class PartitionTable {
     return this.#positions.get(partition);
   }
 
+  /** Throws FENCED_MEMBER_EPOCH unless the consumer has had these partitions all the time. */
+  checkOwned(positions: readonly PartitionPosition[]): void {
+    const lost = positions.find((each) => this.get(each) !== each);
+    if (lost !== undefined) throw goneError(lost, "FENCED_MEMBER_EPOCH");
+  }
+
   partitions(): readonly TopicPartition[] {
     return this.#positions.all().map(({ topic, partition }) => ({ topic, partition }));
   }
@@ -137,6 +143,21 @@ export class PartitionTable {
     }
   }
 
+  /** Goes back to an offset whose record is not done after all. */
+  rewindTo(partition: TopicPartition, offset: number): void {
+    const { feed, position } = this.#row(partition);
+    position.moveTo(offset);
+    this.#fetcher.rewind(feed, offset);
+  }
+
+  /** Whether every record that can be read is done, by the latest pushes of the brokers. */
+  isCaughtUp(): boolean {
+    for (const { feed, position } of this.#rows.values()) {
+      if (position.passed < feed.stableOffset) return false;
+    }
+    return true;
+  }
+
   /** Fetches the records again that were fetched and not delivered. */
   refetch(partition: TopicPartition): void {
     const { feed, position } = this.#row(partition);
@@ -150,7 +171,8 @@ export class PartitionTable {
   }
 }
 
-function goneError(partition: TopicPartition): CodedError {
+/** The error for work on a partition that the consumer has lost. */
+export function goneError(partition: TopicPartition, code: ErrorCode = "ABORTED"): CodedError {
   const key = partitionName(partition);
-  return new CodedError("ABORTED", `this consumer does not have ${key} any more`);
+  return new CodedError(code, `this consumer does not have ${key} any more`);
 }

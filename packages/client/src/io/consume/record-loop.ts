@@ -147,8 +147,13 @@ export class RecordLoop<Key, Value> {
   /** Waits for the next batch; false when the consumer has closed. */
   async #nextBatch(): Promise<boolean> {
     this.#options.check();
-    this.release();
-    this.#current = await this.#options.source.next(this.#options.signal);
-    return this.#current !== undefined;
+    for (;;) {
+      this.release();
+      this.#current = await this.#options.source.next(this.#options.signal);
+      if (this.#current?.batch.count !== 0) return this.#current !== undefined;
+      // A hole is done as soon as all records before it are.
+      const hole = this.#readable;
+      hole?.position.passAtLeast(hole.batch.end);
+    }
   }
 }

@@ -4,6 +4,7 @@ import type { PartitionPosition } from "../../core/positions.ts";
 import { type Work, type WorkOrder, WorkWindow } from "../../core/work-window.ts";
 import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
 import { onAbort } from "../abort-watch.ts";
+import type { ResultSink } from "./result-sink.ts";
 
 /** A batch whose records are being handled. It occupies the fetch buffer until all are done. */
 export interface HeldBatch<Key, Value> {
@@ -25,6 +26,8 @@ export class HandledRecord<Key, Value> {
   attempts = 0;
   /** Start of the last call, monotonic. */
   startedMs = 0;
+  /** What its handler has returned, if the run has a sink for that. */
+  result: unknown;
 
   constructor(
     record: ConsumedRecord<Key, Value>,
@@ -64,13 +67,18 @@ export class RunLane<Key, Value> {
     readonly readAhead: number;
     /** Aborts when the partition is removed. */
     readonly owned: AbortSignal;
+    readonly results?: ResultSink | undefined;
   }) {
-    const { position, order, readAhead, owned } = options;
+    const { position, order, readAhead, owned, results } = options;
     this.position = position;
     this.#isKeyed = order === "key";
     const offset = position.delivered;
     const onDropped = ({ batch }: HandledRecord<Key, Value>): void => this.finishRecord(batch);
-    this.window = new WorkWindow({ offset, order, limit: readAhead, onDropped });
+    const onPassed =
+      results &&
+      (({ record, result }: HandledRecord<Key, Value>) =>
+        results.add(position, record.position, result));
+    this.window = new WorkWindow({ offset, order, limit: readAhead, onDropped, onPassed });
     this.#unlink = onAbort(owned, () => this.abort(CodedError.from(owned.reason)));
   }
 

@@ -156,7 +156,7 @@ export interface RunSettings {
 
 /** Fills in defaults of checked options. */
 export function runSettings<Key, Value>(
-  options: RunOptions<Key, Value>,
+  options: Omit<RunOptions<Key, Value>, "handler">,
   commit: CommitMode,
 ): RunSettings {
   const { retry, deadLetter } = options;

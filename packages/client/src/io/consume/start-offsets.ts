@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { groupByTopic, partitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Cluster } from "../cluster.ts";
 import { callCoordinator } from "../group-calls.ts";
-import { listOffsets } from "../list-offsets.ts";
+import { listOffsets, type OffsetSpec } from "../list-offsets.ts";
 import type { OffsetReset } from "./consumer-options.ts";
 
 /** Where reading of a partition begins. */
@@ -15,7 +15,16 @@ export interface StartOffset extends TopicPartition {
 /** Where reading begins without a committed offset. */
 export interface ResetRules {
   readonly reset: OffsetReset;
+  readonly isUncommitted: boolean;
   readonly signal: AbortSignal;
+}
+
+/** A reader of committed records that begins at "latest" misses none of an open transaction. */
+export function startSpecOf(
+  at: OffsetSpec,
+  reader: { readonly isUncommitted: boolean },
+): OffsetSpec {
+  return at === "latest" && !reader.isUncommitted ? "stable" : at;
 }
 
 /** Where reading begins. */
@@ -43,7 +52,7 @@ export async function findStartOffsets(
     [missing.filter(isNew), "earliest"],
   ] as const) {
     if (some.length === 0) continue;
-    for (const each of await resetOffsets(cluster, some, { reset: rule, signal })) {
+    for (const each of await resetOffsets(cluster, some, { ...rules, reset: rule })) {
       found.set(partitionName(each), each.offset);
     }
   }
@@ -83,7 +92,8 @@ async function resetOffsets(
       `there is no usable offset for ${names}, and autoOffsetReset is "none"`,
     );
   }
-  const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at: reset }));
+  const at = startSpecOf(reset, rules);
+  const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
   return await listOffsets(cluster, questions, signal);
 }
 
@@ -116,7 +126,8 @@ interface Stored {
 
 const NOTHING: Stored = { committed: new Map(), fromFirst: new Set() };
 
-async function fetchStored(
+/** Waits while a transaction has offsets of one of the partitions. */
+export async function fetchStored(
   cluster: Cluster,
   groupId: string,
   about: { readonly partitions: readonly TopicPartition[]; readonly signal: AbortSignal },

@@ -20,7 +20,7 @@ import { Fetcher } from "./fetcher.ts";
 export interface OpenedFeedBatch<Key, Value> extends BatchExtent {
   /** The fetcher's state of the batch's partition. */
   readonly feed: Feed;
-  readonly reader: BatchReader<Key, Value>;
+  readonly reader: Pick<BatchReader<Key, Value>, "next">;
   /** False after a seek, pause or removal of its feed. */
   isCurrent(): boolean;
   /** Frees its share of the fetch buffer, so that the broker may send more. Must be called once. */
@@ -33,12 +33,17 @@ export interface BatchQueueOptions<Key, Value> {
   readonly scope: Scope;
   readonly bufferBytes: number;
   readonly serdes: ConsumerSerdes<Key, Value>;
+  readonly isUncommitted: boolean;
+  /** Whether offsets without records come as batches with a `count` of 0, so that commits pass them. */
+  readonly yieldsHoles: boolean;
   /** Offset at which a partition's reading ends. */
   readonly endOf: (feed: Feed) => number;
   readonly onOutOfRange: (feed: Feed, error: CodedError) => void;
   /** Called after each push from a broker. */
   readonly onData: () => void;
 }
+
+const NO_RECORDS = { next: () => undefined };
 
 /** The fetched batches of all partitions, checked and decompressed, one after the other. */
 export class BatchQueue<Key, Value> {
@@ -50,11 +55,13 @@ export class BatchQueue<Key, Value> {
 
   constructor(options: BatchQueueOptions<Key, Value>) {
     this.#options = options;
-    const { cluster, scope, bufferBytes } = options;
+    const { cluster, scope, bufferBytes, isUncommitted, endOf } = options;
     this.fetcher = new Fetcher({
       cluster,
       scope,
       bufferBytes,
+      isUncommitted,
+      endOf,
       listener: {
         onData: () => {
           options.onData();
@@ -109,7 +116,12 @@ export class BatchQueue<Key, Value> {
 
   /** Undefined when the batch has nothing to read, or became outdated while its codec loaded. */
   async #open(fetched: FetchedBatch): Promise<OpenedFeedBatch<Key, Value> | undefined> {
-    const { feed, bytes, from } = fetched;
+    const { feed, bytes, from, holeEnd } = fetched;
+    if (holeEnd !== undefined) {
+      if (!this.#options.yieldsHoles) return undefined;
+      const hole = { feed, reader: NO_RECORDS, from, end: holeEnd, count: 0 };
+      return { ...hole, isCurrent: () => isCurrent(fetched), release: () => {} };
+    }
     const validation = validateBatch(bytes, {
       maxBytes: Number.MAX_SAFE_INTEGER,
       controlBatches: "accept",

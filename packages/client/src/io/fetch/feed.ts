@@ -1,4 +1,5 @@
 import type { ConsumePush } from "@stratalog/protocol";
+import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
 import type { FetchStream } from "./fetch-stream.ts";
 
 /**
@@ -16,6 +17,16 @@ export interface Feed {
   position: number;
   /** End of the committed records at the last push; −1 before the first. */
   highWatermark: number;
+  /** End of what a reader of committed records may read; −1 before the first push. */
+  stableOffset: number;
+  /** Since when the stable offset has been the same, with a transaction open there; monotonic. */
+  stableSinceMs: number;
+  /** The transaction that begins at the stable offset. */
+  openTransaction: ConsumePush["openTransaction"];
+  /** How many of the offsets that it has passed were aborted, at least. */
+  abortedCount: number;
+  /** Its newest hole, until that is taken from the queue. */
+  lastHole: FetchedBatch | undefined;
   logStartOffset: number;
   leaderEpoch: number;
   /** Compaction may have removed tombstones below this offset before the feed reached them. */
@@ -39,6 +50,8 @@ export interface Feed {
   lastPushMs: number;
 }
 
+const NO_BYTES = new Uint8Array();
+
 /** A feed that is not subscribed yet. */
 export function newFeed(topic: string, partition: number, offset: number): Feed {
   return {
@@ -48,6 +61,11 @@ export function newFeed(topic: string, partition: number, offset: number): Feed 
     isConfirmed: false,
     position: offset,
     highWatermark: -1,
+    stableOffset: -1,
+    stableSinceMs: 0,
+    openTransaction: null,
+    abortedCount: 0,
+    lastHole: undefined,
     logStartOffset: 0,
     leaderEpoch: 0,
     missedTombstonesBelow: 0,
@@ -65,6 +83,11 @@ export function newFeed(topic: string, partition: number, offset: number): Feed 
 /** Takes the partition's facts from a push, before the feed's position passes its batches. */
 export function notePush(feed: Feed, push: ConsumePush): void {
   feed.highWatermark = push.highWatermark;
+  const stableOffset = push.stableOffset ?? push.highWatermark;
+  const isSame = stableOffset === feed.stableOffset && feed.openTransaction !== null;
+  if (!isSame) feed.stableSinceMs = feed.lastPushMs;
+  feed.stableOffset = stableOffset;
+  feed.openTransaction = push.openTransaction ?? null;
   feed.logStartOffset = push.logStartOffset;
   feed.leaderEpoch = push.leaderEpoch;
   if (push.tombstonesRemovedBelow > Math.max(feed.position, feed.missedTombstonesBelow)) {
@@ -72,16 +95,56 @@ export function notePush(feed: Feed, push: ConsumePush): void {
   }
 }
 
-/** A fetched batch, with the feed's generation at that time. */
+/**
+ * How many aborted offsets of a push lie before `end`, at least: the broker does not say which of
+ * its holes they are.
+ */
+export function abortedBefore(end: number, push: ConsumePush): number {
+  let holesBeyond = Math.max(0, push.nextOffset - end);
+  for (const bytes of holesBeyond > 0 ? push.batches : []) {
+    holesBeyond -= Math.max(0, endOffsetOf(bytes, 0) - Math.max(end, baseOffsetOf(bytes, 0)));
+  }
+  return Math.max(0, push.abortedCount - holesBeyond);
+}
+
+/** A fetched batch, or a hole, with the feed's generation at that time. */
 export interface FetchedBatch {
   readonly feed: Feed;
   readonly generation: number;
   readonly bytes: Uint8Array;
   /** First offset to read. */
   readonly from: number;
+  /** For offsets without records, at the end of a push: where they end. `bytes` is empty then. */
+  holeEnd?: number;
   readonly stream: FetchStream;
   /** What the batch uses of the stream's credit: the bytes that the broker may send ahead. */
   readonly creditBytes: number;
+}
+
+/** Moves a feed past a push, and adds its batches to `queue`, then the hole after them. */
+export function takePush(
+  feed: Feed,
+  push: ConsumePush,
+  { stream, queue }: { readonly stream: FetchStream; readonly queue: FetchedBatch[] },
+): void {
+  const { generation } = feed;
+  for (const bytes of push.batches) {
+    const from = feed.position;
+    queue.push({ feed, generation, bytes, from, stream, creditBytes: bytes.length });
+    if (bytes.length > 0) feed.position = Math.max(from, endOffsetOf(bytes, 0));
+  }
+  const { position: from } = feed;
+  const { nextOffset: holeEnd } = push;
+  if (holeEnd <= from) return;
+  feed.position = holeEnd;
+  // Holes take no credit, so a reader that stands still must not collect one for each push.
+  const { lastHole } = feed;
+  if (lastHole?.generation === generation && lastHole.holeEnd === from) {
+    lastHole.holeEnd = holeEnd;
+    return;
+  }
+  feed.lastHole = { feed, generation, bytes: NO_BYTES, from, holeEnd, stream, creditBytes: 0 };
+  queue.push(feed.lastHole);
 }
 
 /** False when the feed had a seek, pause or removal after the batch was fetched. */

@@ -21,6 +21,7 @@ export interface FetchStreamOptions {
   readonly clientId: string;
   /** Bytes of batches that may be in flight or unread. */
   readonly bufferBytes: number;
+  readonly isUncommitted: boolean;
 }
 
 const MESSAGE_BYTES = 512 * 1024;
@@ -50,9 +51,9 @@ export class FetchStream {
       onEnd: (error) => listener.onEnd(error),
     });
     const maxMessageBytes = Math.min(MESSAGE_BYTES, Math.max(1_024, options.bufferBytes));
-    const { clientId } = options;
+    const { clientId, isUncommitted: uncommitted } = options;
     this.#stream.write({
-      open: { clientId, maxMessageBytes, codecs: CODECS, sparseBatches: true },
+      open: { clientId, maxMessageBytes, codecs: CODECS, sparseBatches: true, uncommitted },
     });
     this.#stream.write({ credit: { bytes: options.bufferBytes } });
   }

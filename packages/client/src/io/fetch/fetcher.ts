@@ -1,12 +1,20 @@
 import { CodedError, type Timer } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
-import { endOffsetOf } from "@stratalog/record-batch";
 import { backoffMs, LEADER_BACKOFF, waitAfter } from "../../core/backoff.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { FetchStream } from "./fetch-stream.ts";
-import { type Feed, type FetchedBatch, isCurrent, newFeed, notePush } from "./feed.ts";
+import {
+  abortedBefore,
+  type Feed,
+  type FetchedBatch,
+  isCurrent,
+  newFeed,
+  notePush,
+  takePush,
+} from "./feed.ts";
 import { topicRecreated, interrupted, permanentFailure } from "./fetch-errors.ts";
+import { noteHeldUp, withHold } from "./held-up-feeds.ts";
 
 /** Receives the fetcher's events. */
 interface FetcherListener {
@@ -24,6 +32,9 @@ export interface FetcherOptions {
   readonly scope: Scope;
   /** Bytes buffered or in flight per broker. */
   readonly bufferBytes: number;
+  readonly isUncommitted: boolean;
+  /** Offset at which a partition's reading ends. */
+  readonly endOf: (feed: Feed) => number;
   readonly listener: FetcherListener;
 }
 
@@ -140,6 +151,7 @@ export class Fetcher {
         this.#queue = this.#queue.slice(this.#head);
         this.#head = 0;
       }
+      if (batch.feed.lastHole === batch) batch.feed.lastHole = undefined;
       if (isCurrent(batch)) return batch;
       this.release(batch);
     }
@@ -148,6 +160,11 @@ export class Fetcher {
   /** Returns the credit of a batch that was read or dropped. */
   release(batch: FetchedBatch): void {
     if (batch.creditBytes > 0) batch.stream.release(batch.creditBytes);
+  }
+
+  /** The error of an aborted wait, with the open transaction that it waited for. */
+  withHold(error: unknown): unknown {
+    return withHold(error, this.#feeds);
   }
 
   /** Ends a feed's subscription and makes its fetched batches outdated. */
@@ -243,10 +260,7 @@ export class Fetcher {
     if (known !== undefined) return known;
     const connection = this.#cluster.broker(brokerId);
     if (connection === undefined) return undefined;
-    const options = {
-      clientId: this.#cluster.options.clientId,
-      bufferBytes: this.#options.bufferBytes,
-    };
+    const options = { ...this.#options, clientId: this.#cluster.options.clientId };
     const stream: FetchStream = new FetchStream(connection, options, {
       onPush: (push) => this.#onPush(stream, push),
       onThrottled: () => this.#options.listener.onData(),
@@ -273,13 +287,8 @@ export class Fetcher {
     feed.attempts = 0;
     feed.lastPushMs = this.#nowMs();
     notePush(feed, push);
-    for (const bytes of push.batches) {
-      const { generation } = feed;
-      const from = feed.position;
-      this.#queue.push({ feed, generation, bytes, from, stream, creditBytes: bytes.length });
-      if (bytes.length > 0) feed.position = Math.max(from, endOffsetOf(bytes, 0));
-    }
-    feed.position = Math.max(feed.position, push.nextOffset);
+    if (push.abortedCount > 0) feed.abortedCount += abortedBefore(this.#options.endOf(feed), push);
+    takePush(feed, push, { stream, queue: this.#queue });
     this.#options.listener.onData();
   }
 
@@ -337,6 +346,7 @@ export class Fetcher {
     if (this.#scope.isClosed || this.#feeds.size === 0) return;
     this.#watchTimer = this.#cluster.environment.timers.after(SILENT_MS, () => this.#watch());
     const nowMs = this.#nowMs();
+    if (!this.#options.isUncommitted) noteHeldUp(this.#feeds, this.#cluster.waits);
     const silent = [...this.#bySubscription.values()].filter(
       ({ lastPushMs }) => nowMs - lastPushMs >= SILENT_MS,
     );

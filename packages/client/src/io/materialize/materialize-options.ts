@@ -6,7 +6,7 @@ import {
   REPLAY_END,
   REPLAY_OPTIONS,
   type ReplayOptions,
-  type ReplayPoint,
+  type ReplayEnd,
 } from "../replay/replay-options.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 
@@ -27,8 +27,8 @@ export interface MaterializeOptions<State, Key = Uint8Array, Value = Uint8Array>
    * INVALID_REQUEST for a record without one.
    */
   readonly keyOf?: (record: ConsumedRecord<Key, Value>) => string | null;
-  /** Where the fold ends, exclusive. Default "end": the ends of the partitions as it begins. */
-  readonly to?: "end" | ReplayPoint;
+  /** Where the fold ends, exclusive. Default "end": the ends of the partitions as it begins. "stable" waits for no open transaction. */
+  readonly to?: ReplayEnd;
   /** Where snapshots are stored. Default: none, so that every view is folded from the beginning. */
   readonly store?: SnapshotStore;
   /** Name of the view in the store. Default: the topic's. */

@@ -7,7 +7,7 @@ import { viewKeyOf } from "../../core/view-header.ts";
 import type { Cluster } from "../cluster.ts";
 import { Replay } from "../replay/replay.ts";
 import { newestTopic } from "../replay/newest-topic.ts";
-import type { ReplayPoint } from "../replay/replay-options.ts";
+import type { ReplayEnd } from "../replay/replay-options.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
 import type { MaterializeOptions } from "./materialize-options.ts";
 import { MemorySnapshotStore } from "./snapshot-store.ts";
@@ -32,7 +32,7 @@ class Folded<State> {
 }
 
 /**
- * The end of one pass over the new records. "dense": each offset had its record. "compacted": some
+ * The end of one pass over the new records. "dense": each offset had its record, or was aborted. "compacted": some
  * were removed. "missed-tombstones": a deletion may be among those, so a deleted key may remain.
  */
 type PassOutcome = "dense" | "compacted" | "missed-tombstones";
@@ -114,9 +114,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
    * past `to`, or compaction is. When compaction has removed tombstones that the view lacks, the
    * view is folded again from the start.
    */
-  refresh(
-    options: { readonly to?: "end" | ReplayPoint; readonly signal?: AbortSignal } = {},
-  ): Promise<void> {
+  refresh(options: { readonly to?: ReplayEnd; readonly signal?: AbortSignal } = {}): Promise<void> {
     const run = this.#refreshing.then(() => this.#foldNewRecords(options));
     // The next call waits for this one, whatever its outcome.
     this.#refreshing = run.catch(() => {});
@@ -134,10 +132,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     this.#resumedKeys = this.#folded.states.size;
   }
 
-  async #foldNewRecords(options: {
-    to?: "end" | ReplayPoint;
-    signal?: AbortSignal;
-  }): Promise<void> {
+  async #foldNewRecords(options: { to?: ReplayEnd; signal?: AbortSignal }): Promise<void> {
     const { topic } = this.#options;
     const { to = "end", signal = this.#options.signal } = options;
     for (let rebuildCount = 0, passCount = 1; ; passCount++) {
@@ -149,7 +144,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       }
       // Compaction may have removed a key's record in favour of one beyond the end of the pass.
       // So the view is complete only after a pass that lacked no record.
-      if (outcome === "dense" || to !== "end") break;
+      if (outcome === "dense" || typeof to === "object") break;
       if (passCount >= PASSES_MAX) throw outrunByCompaction(topic, "min.compaction.lag.ms");
     }
     this.#published = this.#folded;
@@ -166,7 +161,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   }
 
   async #boundsUpTo(
-    to: "end" | ReplayPoint,
+    to: ReplayEnd,
     signal: AbortSignal | undefined,
   ): Promise<readonly ReplayPartition[]> {
     const { topic, partitions } = this.#options;
@@ -188,7 +183,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
         );
       }
     }
-    if (to !== "end") for (const each of bounds) checkUncompacted(each);
+    if (typeof to === "object") for (const each of bounds) checkUncompacted(each);
     return bounds;
   }
 
@@ -233,7 +228,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       const end = Math.max(wantedStart, Math.min(wantedEnd, latest));
       positions.set(partition, Math.max(end, positions.get(partition) ?? 0));
     }
-    return recordCount < replay.progress.total ? "compacted" : "dense";
+    return recordCount + replay.abortedCount < replay.progress.total ? "compacted" : "dense";
   }
 
   #apply(record: ConsumedRecord<Key, Value>): void {

@@ -1,3 +1,5 @@
+import { CodedError } from "@stratalog/base";
+import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProducerIdentity } from "../../core/produce-batch.ts";
 import type { Cluster } from "../cluster.ts";
 
@@ -9,16 +11,39 @@ import type { Cluster } from "../cluster.ts";
 export class IdentitySource {
   readonly #cluster: Cluster;
   readonly #shared = new Map<string, Promise<ProducerIdentity>>();
+  readonly #awaiting = new Set<PartitionQueue>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
+  /**
+   * Gives a queue's lane the identity that it needs, and then calls `onEnd`. Does nothing while an
+   * earlier request for the queue runs.
+   */
+  supply(queue: PartitionQueue, onEnd: (failure?: CodedError) => void): void {
+    if (this.#awaiting.has(queue)) return;
+    this.#awaiting.add(queue);
+    const { lane } = queue;
+    const request = lane.identity === undefined ? this.#first(queue.kind) : this.#fresh();
+    request.then(
+      (identity) => {
+        this.#awaiting.delete(queue);
+        if (lane.needsIdentity) lane.setIdentity(identity);
+        onEnd();
+      },
+      (error: unknown) => {
+        this.#awaiting.delete(queue);
+        onEnd(CodedError.from(error));
+      },
+    );
+  }
+
   /** The first identity of all lanes of a kind. */
-  shared(kind: string): Promise<ProducerIdentity> {
+  #first(kind: string): Promise<ProducerIdentity> {
     let identity = this.#shared.get(kind);
     if (identity === undefined) {
-      identity = this.fresh();
+      identity = this.#fresh();
       this.#shared.set(kind, identity);
       // After a failed request the next caller tries again.
       identity.catch(() => this.#shared.delete(kind));
@@ -27,7 +52,7 @@ export class IdentitySource {
   }
 
   /** A new identity. */
-  async fresh(): Promise<ProducerIdentity> {
+  async #fresh(): Promise<ProducerIdentity> {
     const { producerId, producerEpoch } = await this.#cluster.callAny({
       service: "AdminService",
       method: "initProducerId",

@@ -3,11 +3,13 @@ import type { Acks } from "@stratalog/base";
 import type { Compression } from "@stratalog/record-batch";
 import { BatchBuffers } from "../../core/batch-buffers.ts";
 import {
+  aName,
   checkedLater,
   flag,
   numberFrom,
   objectWith,
   oneOf,
+  wholeNumberFrom,
 } from "../../core/options/option-kind.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
@@ -41,6 +43,13 @@ export interface ProducerOptions<Key = unknown, Value = unknown> {
   readonly maxBlockMs?: number;
   /** Batches of one partition in flight at once, 1 to 5. Default 5. */
   readonly maxInFlight?: number;
+  /**
+   * Name of this producer's transactions: its first one aborts what a predecessor of that name has
+   * open, and fences it. Default: a random name, which needs no right.
+   */
+  readonly transactionalId?: string;
+  /** Milliseconds until a transaction that has not asked to commit is aborted. Default 10,000. */
+  readonly transactionTimeoutMs?: number;
   /** Turns keys into bytes. Default: bytes and text as they are, all else JSON. */
   readonly key?: Serializer<Key>;
   /** Turns values into bytes. Default as for keys. */
@@ -74,11 +83,26 @@ export const PRODUCER_OPTIONS: OptionSetOf<ProducerOptions> = {
       kind: numberFrom(1, IN_FLIGHT_MAX),
       otherWords: ["maxInFlightRequests", "maxInFlightRequestsPerConnection"],
     },
+    transactionalId: { kind: aName },
+    transactionTimeoutMs: { kind: wholeNumberFrom(1, 2 ** 31 - 1) },
     key: { kind: objectWith("a serde", "serialize"), otherWords: ["keySerializer"] },
     value: { kind: objectWith("a serde", "serialize"), otherWords: ["valueSerializer"] },
   },
-  harmless: { enableIdempotence: true, clientId: "any" },
+  harmless: {
+    enableIdempotence: true,
+    clientId: "any",
+    // Earlier releases ignored these, so they are not refused as misspelt.
+    transactionTimeout: "any",
+    "transaction.timeout.ms": "any",
+    "transactional.id": "any",
+  },
 };
+
+/** Whether a queue may send now. If not, the gate marks it dirty once it may. */
+export type SendGate = (
+  queue: PartitionQueue,
+  sender: { markDirty(queue: PartitionQueue): void },
+) => boolean;
 
 /** The options with defaults filled in, and internal settings. */
 export interface ProducerSettings {
@@ -94,13 +118,15 @@ export interface ProducerSettings {
   /** Milliseconds until an append without an answer counts as failed. */
   readonly sendTimeoutMs: number;
   readonly onBatchClosed: (queue: PartitionQueue) => void;
+  /** Only the producer that sends the records of transactions has one. */
+  readonly gate: SendGate | undefined;
   readonly buffers: BatchBuffers;
 }
 
 /** Fills in the defaults of checked options. Throws INVALID_CONFIG for options that contradict. */
 export function producerSettings(
   options: Omit<ProducerOptions, "key" | "value">,
-  hooks: Pick<ProducerSettings, "onBatchClosed" | "sendTimeoutMs">,
+  hooks: Pick<ProducerSettings, "onBatchClosed" | "sendTimeoutMs" | "gate">,
 ): ProducerSettings {
   const acks = options.acks ?? "all";
   const isIdempotent = options.idempotent ?? acks === "all";

@@ -57,6 +57,7 @@ export class ProducerTopic {
         buffers: this.#settings.buffers,
         maxBatchBytes: this.#settings.maxBatchBytes,
         isIdempotent: this.#settings.isIdempotent,
+        isTransactional: this.#settings.gate !== undefined,
         maxInFlight: this.#settings.maxInFlight,
       });
       this.#queues[partition] = queue;

@@ -4,6 +4,8 @@ import type { ProduceBatch } from "../../core/produce-batch.ts";
 import { fromPublicOffset } from "../../core/public-offset.ts";
 import type { Cluster } from "../cluster.ts";
 import { Scope } from "../scope.ts";
+import { Transaction } from "../transaction/transaction.ts";
+import { TransactionRunner } from "../transaction/transaction-runner.ts";
 import { abortableWait } from "./abortable-wait.ts";
 import { Admission } from "./admission.ts";
 import { BatchResults } from "./batch-results.ts";
@@ -12,6 +14,7 @@ import {
   type ProducerOptions,
   type ProducerSettings,
   producerSettings,
+  type SendGate,
 } from "./producer-options.ts";
 import { checkRecords, type ProducerRecord } from "./producer-record.ts";
 import type { AppendRequest, EnqueueOptions, SendBatch, WaitOptions } from "./producer-requests.ts";
@@ -32,14 +35,18 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   readonly #memory: BufferMemory;
   readonly #accumulator: RecordAccumulator<Key, Value>;
   readonly #sender: Sender;
+  readonly #newTransactions: () => TransactionRunner;
+  #transactions: TransactionRunner | undefined;
   #firstFailure: CodedError | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(cluster: Cluster, options: ProducerOptions<Key, Value>) {
+  /** @internal Use `Stratalog.producer`. */
+  constructor(cluster: Cluster, options: ProducerOptions<Key, Value>, gate?: SendGate) {
     this.#scope = new Scope("producer", cluster.environment.timers, cluster.scope);
     this.#settings = producerSettings(options, {
       sendTimeoutMs: cluster.options.requestTimeoutMs,
       onBatchClosed: (queue) => this.#accumulator.onBatchClosed(queue),
+      gate,
     });
     const { maxBufferBytes: limitBytes, maxBlockMs } = this.#settings;
     const { environment } = cluster;
@@ -64,6 +71,13 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     });
     const stop = (): void => this.#sender.stop(this.#scope.closedError());
     this.#scope.onClose(stop);
+    this.#newTransactions = () =>
+      new TransactionRunner(cluster, {
+        // `transaction` has the types of the serdes.
+        options: options as ProducerOptions,
+        scope: this.#scope,
+        newWriter: (...settings) => new Producer(cluster, ...settings),
+      });
   }
 
   /** Resolves when the producer is closed, for whatever reason. */
@@ -151,6 +165,24 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
+   * Runs `work` in a transaction: what it sends through `tx` becomes visible all or none. Commits
+   * when `work` returns, and resolves with its value; aborts when it throws or a send fails. Only
+   * after OUTCOME_UNKNOWN may a rejected transaction have committed. Calls run one after the other.
+   */
+  async transaction<Result>(
+    work: (tx: Transaction<Key, Value>) => Result | PromiseLike<Result>,
+    options: WaitOptions = {},
+  ): Promise<Result> {
+    this.#checkOpen(options.signal);
+    if (typeof work !== "function") {
+      const advice = "write producer.transaction(async (tx) => { await tx.send(record) })";
+      throw new CodedError("INVALID_REQUEST", `a transaction needs a function: ${advice}`);
+    }
+    this.#transactions ??= this.#newTransactions();
+    return await this.#transactions.run((open) => work(new Transaction(open)), options.signal);
+  }
+
+  /**
    * Waits until every record that was sent so far is stored. Rejects with the first failure since
    * the last `flush`.
    */
@@ -161,8 +193,9 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Waits until every record is stored, for at most `timeoutMs` (default 10,000), then gives up the
-   * others. Rejects with the first failure of a record whose result was not awaited.
+   * Waits until every record is stored and every transaction has ended, for at most `timeoutMs`
+   * (default 10,000), then gives up the others. Rejects with the first failure of a record whose
+   * result was not awaited.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     this.#closing ??= this.#close(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
@@ -174,7 +207,9 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   async #close(timeoutMs: number): Promise<void> {
+    const ending = this.#transactions?.close(timeoutMs);
     await this.#scope.waitFor(this.#drain(), timeoutMs);
+    if (ending !== undefined) await ending;
     // Gives up the remaining records.
     this.#scope.close();
     await this.#accumulator.idle();

@@ -48,7 +48,6 @@ export class Sender {
   readonly #dirty: PartitionQueue[] = [];
   /** Queues with records, which `#sweep` checks for old batches. */
   readonly #busy = new Set<PartitionQueue>();
-  readonly #awaitingIdentity = new Set<PartitionQueue>();
   readonly #alarms: QueueAlarms;
   readonly #search: LeaderSearch;
   readonly #streams = new Map<number, ProducerStream>();
@@ -172,6 +171,8 @@ export class Sender {
 
   #dispatchQueue(queue: PartitionQueue, nowMs: number): void {
     const { lane } = queue;
+    const { gate } = this.#settings;
+    if (gate !== undefined && !queue.isEmpty && !gate(queue, this)) return;
     lane.settle();
     this.#maybeClose(queue, nowMs);
     if (queue.isEmpty) {
@@ -322,25 +323,12 @@ export class Sender {
     this.#search.handleFailure(sent, error);
   }
 
-  /** A lane starts with a shared identity, and needs a fresh one to restart its numbering. */
   #requestIdentity(queue: PartitionQueue): void {
-    if (this.#awaitingIdentity.has(queue)) return;
-    this.#awaitingIdentity.add(queue);
-    const { lane } = queue;
-    const request =
-      lane.identity === undefined ? this.#identities.shared(queue.kind) : this.#identities.fresh();
-    request.then(
-      (identity) => {
-        this.#awaitingIdentity.delete(queue);
-        if (lane.needsIdentity) lane.setIdentity(identity);
-        this.markDirty(queue);
-      },
-      (error: unknown) => {
-        this.#awaitingIdentity.delete(queue);
-        this.#onBlocked(queue, error);
-        this.#alarms.wakeAfter(queue, RETRY_BACKOFF.firstMs);
-      },
-    );
+    this.#identities.supply(queue, (failure) => {
+      if (failure === undefined) return this.markDirty(queue);
+      this.#onBlocked(queue, failure);
+      this.#alarms.wakeAfter(queue, RETRY_BACKOFF.firstMs);
+    });
   }
 
   /** Gives up old batches, and refreshes leaders that do not answer. */

@@ -1,6 +1,8 @@
 import type { Cluster } from "../cluster.ts";
 import { Producer } from "../producer/producer.ts";
 import type { ProducerOptions } from "../producer/producer-options.ts";
+import type { ProducerRecord } from "../producer/producer-record.ts";
+import { serializeOnce } from "../transaction/serialized-bytes.ts";
 import { findQueue } from "./queue-calls.ts";
 import type { QueueName } from "./queue-types.ts";
 
@@ -9,6 +11,7 @@ export class JobSender<Key, Value> {
   readonly producer: Producer<Key, Value>;
   readonly #cluster: Cluster;
   readonly #name: QueueName;
+  readonly #options: ProducerOptions<Key, Value>;
   #topic: string | undefined;
   /** Calls that wait for the topic, in their order. */
   #waiting: { go(topic: string): void; fail(error: unknown): void }[] = [];
@@ -17,6 +20,7 @@ export class JobSender<Key, Value> {
   constructor(cluster: Cluster, name: QueueName, options: ProducerOptions<Key, Value>) {
     this.#cluster = cluster;
     this.#name = name;
+    this.#options = options;
     this.producer = new Producer(cluster, options);
   }
 
@@ -28,6 +32,16 @@ export class JobSender<Key, Value> {
     });
     this.#search ??= this.#find();
     return signal === undefined ? result : this.#cluster.scope.race(result, signal);
+  }
+
+  /** The record with its topic, and with key and value as this producer would write them. */
+  async serialized(record: Omit<ProducerRecord<Key, Value>, "topic">): Promise<ProducerRecord> {
+    const [key, value, topic] = await Promise.all([
+      serializeOnce(record.key, this.#options.key),
+      serializeOnce(record.value, this.#options.value),
+      this.withTopic((found) => Promise.resolve(found), undefined),
+    ]);
+    return { ...record, topic, key, value };
   }
 
   /** Waits up to `timeoutMs` until every job is stored. */

@@ -14,9 +14,10 @@ export interface QueueOptions<Key = Uint8Array, Value = Uint8Array> {
   /** Writes and reads values. Default as for keys. */
   readonly value?: Serde<Value> | undefined;
   /** How jobs are sent: the options of a producer, without its serdes. */
-  readonly producer?: Omit<ProducerOptions, "key" | "value"> | undefined;
+  readonly producer?: Omit<ProducerOptions, (typeof NOT_FOR_JOBS)[number]> | undefined;
 }
 
+const NOT_FOR_JOBS = ["key", "value", "transactionalId", "transactionTimeoutMs"] as const;
 const SERDE = objectWith("a serde", "serialize", "deserialize");
 const OF_THE_QUEUE = "it is a setting of the queue: give it to createQueue or alterQueue";
 
@@ -34,7 +35,7 @@ export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
   elsewhere: {
     ...Object.fromEntries(
       Object.keys(PRODUCER_OPTIONS.rules)
-        .filter((name) => name !== "key" && name !== "value")
+        .filter((name) => !NOT_FOR_JOBS.some((each) => each === name))
         .map((name) => [name, `write producer: { ${name} }`]),
     ),
     attempts: OF_THE_QUEUE,

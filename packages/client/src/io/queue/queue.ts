@@ -3,6 +3,7 @@ import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import type { AdminCallOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../cluster.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
+import type { ProducerRecord } from "../producer/producer-record.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
 import type { SendResult } from "../producer/send-waiter.ts";
 import { Scope } from "../scope.ts";
@@ -106,6 +107,12 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
       (topic) => sender.producer.sendBatch({ topic, records }, options),
       options.signal,
     );
+  }
+
+  /** @internal The record that a transaction sends for a job. */
+  async recordFor(job: NewJob<Written<Key>, Written<Value>>): Promise<ProducerRecord> {
+    const { clock, logger } = this.#cluster.environment;
+    return await this.#sender.serialized(recordOf(job, clock.wallMs(), logger));
   }
 
   /**

@@ -2,6 +2,7 @@ import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
   either,
+  flag,
   listOf,
   numberFrom,
   objectWith,
@@ -22,6 +23,9 @@ export type ReplayPoint =
   | { readonly offsets: Readonly<Record<number, bigint | number>> }
   | { readonly timestamp: number | Date };
 
+/** Where a replay or a view ends. */
+export type ReplayEnd = "end" | "stable" | ReplayPoint;
+
 /** Options of `replay`. */
 export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
   /** Name of the topic; UNKNOWN_TOPIC_OR_PARTITION when it does not exist. */
@@ -35,8 +39,13 @@ export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
   readonly keys?: readonly (string | Uint8Array)[];
   /** Where to begin. Default "earliest". */
   readonly from?: "earliest" | ReplayPoint;
-  /** Where to end, exclusive. Default "end": where each partition ends when the replay begins. */
-  readonly to?: "end" | ReplayPoint;
+  /**
+   * Where to end, exclusive. Default "end": where each partition ends when the replay begins.
+   * "stable" ends before a partition's oldest open transaction, and so waits for none.
+   */
+  readonly to?: ReplayEnd;
+  /** Whether records of open and aborted transactions are read too. Default false. */
+  readonly uncommitted?: boolean;
   /** Ends the replay with ABORTED. */
   readonly signal?: AbortSignal;
   /** Bytes buffered or in flight per broker: 1 KiB to 64 MiB. Default 8 MiB. */
@@ -54,7 +63,7 @@ export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
 const PLACE_FIELDS = ["offset", "offsets", "timestamp"];
 
 /** Where a replay or a fold may end. */
-export const REPLAY_END = placeOf(["end"], PLACE_FIELDS);
+export const REPLAY_END = placeOf(["end", "stable"], PLACE_FIELDS);
 
 /** The rules of the options, with the names that other clients use for them. */
 export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
@@ -69,6 +78,7 @@ export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
       otherWords: ["start", "fromBeginning", "fromOffset", "fromTimestamp", "offset", "timestamp"],
     },
     to: { kind: REPLAY_END, otherWords: ["end", "until", "toOffset"] },
+    uncommitted: { kind: flag },
     signal: { kind: signal, otherWords: ["abortSignal"] },
     bufferBytes: { kind: BUFFER_BYTES },
     onProgress: { kind: aFunction },

@@ -4,7 +4,7 @@ import { planReplay, type ReplayPartition, type PartitionRange } from "../../cor
 import type { Cluster } from "../cluster.ts";
 import { listOffsets, offsetSpecOf, type OffsetSpec } from "../list-offsets.ts";
 import { newestTopic } from "./newest-topic.ts";
-import { REPLAY_END, type ReplayOptions, type ReplayPoint } from "./replay-options.ts";
+import { REPLAY_END, type ReplayEnd, type ReplayOptions } from "./replay-options.ts";
 
 type RangeOptions = Pick<ReplayOptions, "topic" | "partitions" | "from" | "to">;
 
@@ -76,7 +76,7 @@ function outOfRangeError(partition: ReplayPartition): CodedError {
 
 /** The offset that a point stands for in each partition. */
 async function resolvePoint(
-  point: "earliest" | "end" | ReplayPoint,
+  point: "earliest" | ReplayEnd,
   place: {
     readonly partitions: readonly number[];
     /** Each partition's offset for "earliest" or "end"; also used where `offsets` has no entry. */
@@ -86,6 +86,7 @@ async function resolvePoint(
 ): Promise<readonly number[]> {
   const { partitions, named, resolve } = place;
   if (point === "earliest" || point === "end") return named;
+  if (point === "stable") return await resolve(point);
   if (!REPLAY_END.accepts(point)) {
     throw new CodedError("INVALID_REQUEST", `to: it may be ${REPLAY_END.allowed}`);
   }

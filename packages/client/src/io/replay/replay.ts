@@ -1,5 +1,4 @@
 import { CodedError } from "@stratalog/base";
-import type { BatchReader } from "../../core/batch-reader.ts";
 import { ConsumedBatch } from "../../core/consumed-batch.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { KeyFilter } from "../../core/key-filter.ts";
@@ -8,6 +7,7 @@ import type { Cluster } from "../cluster.ts";
 import { BatchQueue, type OpenedFeedBatch } from "../fetch/batch-queue.ts";
 import { BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
 import type { Feed } from "../fetch/feed.ts";
+import { isHeldUp, withHold } from "../fetch/held-up-feeds.ts";
 import { Scope } from "../scope.ts";
 import { ProgressMeter, type ReplayProgress } from "./replay-progress.ts";
 import type { ReplayOptions } from "./replay-options.ts";
@@ -20,6 +20,8 @@ const TOPIC_CHECK_MS = 500;
  * Reads the existing records of a topic, then ends. The end of each partition is fixed when the
  * first record is requested. Records are in order within a partition. Iterate once:
  * `for await (const record of replay)`, or `replay.batches()` for the fastest way.
+ *
+ * It waits for the transactions that are open before its end, and leaves aborted records out.
  *
  * Of a compacted topic it reads what is left. A key's last record, also a tombstone, can be missing
  * when one beyond the end has replaced it; `materialize` reads on in that case.
@@ -67,6 +69,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   /** @internal Compaction may have removed tombstones below this offset before they were read. */
   missedTombstonesBelow(partition: number): number {
     return this.#feeds.get(partition)?.missedTombstonesBelow ?? 0;
+  }
+
+  /** @internal How many offsets of its range are known to be aborted. */
+  get abortedCount(): number {
+    return [...this.#ends.keys()].reduce((sum, feed) => sum + feed.abortedCount, 0);
   }
 
   /**
@@ -147,7 +154,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
 
   /**
    * Waits for data. A replay reads existing records, so a long silence means that no broker serves
-   * them.
+   * them, unless an open transaction explains it.
    */
   async #waitFor(changed: Promise<void>): Promise<void> {
     const { requestTimeoutMs } = this.#cluster.options;
@@ -156,12 +163,16 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     try {
       const outcome = Promise.race([changed.then(() => false), isSilent]);
       if (!(await this.#scope.race(outcome, this.#options.signal))) return;
+    } catch (error) {
+      throw withHold(error, this.#ends.keys());
     } finally {
       isSilent.catch(() => {
         // Data arrived or the replay ended; the timeout no longer matters.
       });
       waiting.abort();
     }
+    const unfinished = [...this.#ends.keys()].filter(({ state }) => state !== "removed");
+    if (unfinished.every(isHeldUp)) return;
     const { topic } = this.#options;
     throw new CodedError(
       "REQUEST_TIMED_OUT",
@@ -188,6 +199,8 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
       scope: this.#scope,
       bufferBytes: this.#bufferBytes,
       serdes: { key, value },
+      isUncommitted: this.#options.uncommitted ?? false,
+      yieldsHoles: false,
       endOf: (feed) => this.#ends.get(feed) ?? 0,
       onData: () => this.#finishFeeds(),
       // Retention deleted records before they were read, which a replay must report.
@@ -207,7 +220,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     return queue;
   }
 
-  #nextOf(reader: BatchReader<Key, Value>): ConsumedRecord<Key, Value> | undefined {
+  #nextOf(reader: OpenedFeedBatch<Key, Value>["reader"]): ConsumedRecord<Key, Value> | undefined {
     if (this.#filter === undefined) return reader.next();
     for (let record = reader.next(); record !== undefined; record = reader.next()) {
       if (this.#filter.accepts(record)) return record;

@@ -1,0 +1,131 @@
+import { CodedError } from "@stratalog/base";
+import { ConsumedRecord } from "../../core/consumed-record.ts";
+import type { Scope } from "../scope.ts";
+import type { OffsetClaim } from "../transaction/running-transaction.ts";
+import type { OffsetsToCommit } from "../transaction/transaction.ts";
+import { type CommitOffset, type Committer, innerOffset, offsetAfter } from "./committer.ts";
+import type { ConsumerSettings } from "./consumer-options.ts";
+import type { CurrentDelivery } from "./current-delivery.ts";
+import { goneError, type PartitionTable } from "./partition-table.ts";
+
+/** The parts of a consumer that commits use. */
+interface CommitParts {
+  readonly scope: Scope;
+  readonly settings: ConsumerSettings;
+  readonly table: PartitionTable;
+  readonly delivery: CurrentDelivery;
+  readonly committer: Committer | undefined;
+  /** Throws for offsets beyond records that a run has not finished. */
+  readonly checkDone: (offsets: readonly CommitOffset[]) => void;
+}
+
+/** The commits that the application asks for: at once, or with a transaction. */
+export class AskedCommits {
+  readonly #parts: CommitParts;
+
+  constructor(parts: CommitParts) {
+    this.#parts = parts;
+  }
+
+  async commit(what: OffsetsToCommit | undefined, given: AbortSignal | undefined): Promise<void> {
+    const { scope, table, delivery } = this.#parts;
+    const signal = given ?? scope.signal;
+    const committer = this.#committer();
+    if (what === undefined) {
+      this.#checkDelivery();
+      delivery.completeRead();
+      const positions = table
+        .uncommitted()
+        .filter(
+          ({ topic, partition, passed: offset }) =>
+            !this.#isCommittedAhead({ topic, partition, offset }),
+        );
+      await scope.race(committer.commitPassed(positions, signal), given);
+      return;
+    }
+    const offsets = this.#offsetsOf(what);
+    const isRecord = what instanceof ConsumedRecord;
+    if (isRecord && offsets.some((each) => this.#isCommittedAhead(each))) return;
+    this.#parts.checkDone(offsets);
+    // A periodic commit may be queued behind this one. It commits `passed`, the offset before which
+    // all records are done, so an old value would undo this commit.
+    for (const each of offsets) this.#pass(each);
+    await scope.race(committer.commit(offsets, signal), given);
+    for (const each of offsets) table.get(each)?.markCommitted(each.offset);
+  }
+
+  /** The offsets that `commit` would commit now. Their records are done once they are committed. */
+  claim(what: OffsetsToCommit | undefined): OffsetClaim {
+    const { table, settings } = this.#parts;
+    const committer = this.#committer();
+    if (settings.commit !== "manual") {
+      throw new CodedError(
+        "INVALID_REQUEST",
+        'this consumer also commits by itself, outside of transactions: give it commit: "manual"',
+      );
+    }
+    const offsets = what === undefined ? this.#readOffsets() : this.#offsetsOf(what);
+    const owned = offsets.flatMap((each) => {
+      const position = table.get(each);
+      return position === undefined ? [] : [{ position, next: each }];
+    });
+    return committer.claim(offsets, {
+      check: () => table.checkOwned(owned.map(({ position }) => position)),
+      onCommitted: () => {
+        for (const { position, next } of owned) {
+          if (table.get(position) === position) this.#pass(next);
+          position.markCommitted(next.offset);
+        }
+      },
+    });
+  }
+
+  /** The offsets after all that was read, where they are not committed. */
+  #readOffsets(): readonly CommitOffset[] {
+    const { table, delivery } = this.#parts;
+    this.#checkDelivery();
+    return table.positions().flatMap((position) => {
+      const { topic, partition, passed, committed } = position;
+      const isCurrent = position === delivery.position;
+      const offset = isCurrent ? delivery.readTo : passed;
+      // The current record's offset always goes along, because it fences a replaced member.
+      return isCurrent || offset !== committed ? [{ topic, partition, offset }] : [];
+    });
+  }
+
+  #offsetsOf(what: OffsetsToCommit): readonly CommitOffset[] {
+    if (!(what instanceof ConsumedRecord)) return what.map(innerOffset);
+    this.#checkDelivery();
+    const isMember = this.#parts.settings.assign === undefined;
+    if (isMember && this.#parts.table.get(what) === undefined) {
+      throw goneError(what, "FENCED_MEMBER_EPOCH");
+    }
+    return [offsetAfter(what)];
+  }
+
+  #pass(next: CommitOffset): void {
+    const position = this.#parts.table.get(next);
+    if (position !== undefined && next.offset <= position.delivered) {
+      position.passAtLeast(next.offset);
+    }
+  }
+
+  #committer(): Committer {
+    const { committer } = this.#parts;
+    if (committer !== undefined) return committer;
+    throw new CodedError("INVALID_REQUEST", "a consumer without a group has nowhere to commit");
+  }
+
+  /** Whether `next` would undo a commit of the mode "before", which commits whole batches ahead. */
+  #isCommittedAhead(next: CommitOffset): boolean {
+    const committed = this.#parts.table.get(next)?.committed ?? -1;
+    return this.#parts.settings.commit === "before" && next.offset < committed;
+  }
+
+  /** Throws when the current record's partition was revoked meanwhile. */
+  #checkDelivery(): void {
+    const { table, delivery } = this.#parts;
+    const { position } = delivery;
+    if (position !== undefined) table.checkOwned([position]);
+  }
+}

@@ -1,0 +1,33 @@
+import type { PartitionTable } from "./partition-table.ts";
+import type { RunLane } from "./run-lane.ts";
+
+/** A partition is stuck when its window is full and has not advanced for this time. */
+export const STUCK_MS = 1_000;
+
+/** Pauses stuck partitions and drops their waiting batches, to free fetch buffer for others. */
+export function pauseStuckLanes<Key, Value>(
+  lanes: Iterable<RunLane<Key, Value>>,
+  table: PartitionTable,
+): void {
+  const isAlone = table.positions().length < 2;
+  for (const lane of lanes) {
+    const { window, position } = lane;
+    const hasStopped =
+      window.doneTo === lane.doneToAtLastCheck && !window.hasRoom && lane.hasWaitingBatches;
+    lane.doneToAtLastCheck = window.doneTo;
+    if (!hasStopped || isAlone || table.get(position) !== position) continue;
+    lane.isStuck = true;
+    table.pause(position, "run");
+    lane.dropWaiting();
+  }
+}
+
+/** Fetches a partition again that was stuck, once its window has room. */
+export function resumeIfUnstuck<Key, Value>(
+  lane: RunLane<Key, Value>,
+  table: PartitionTable,
+): void {
+  if (!lane.isStuck || lane.hasWaitingBatches || !lane.window.hasRoom || lane.isDiscarded) return;
+  lane.isStuck = false;
+  table.resume(lane.position, "run");
+}

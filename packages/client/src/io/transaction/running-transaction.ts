@@ -1,0 +1,247 @@
+import { CodedError, deferred, type Deferred } from "@stratalog/base";
+import type { PartitionQueue } from "../../core/partition-queue.ts";
+import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
+import type { Cluster } from "../cluster.ts";
+import { handled } from "../producer/field-encoding.ts";
+import type { SendGate } from "../producer/producer-options.ts";
+import type { ProducerRecord } from "../producer/producer-record.ts";
+import type { EnqueueOptions, SendBatch } from "../producer/producer-requests.ts";
+import type { SendResult } from "../producer/send-waiter.ts";
+import type { LinkLimits } from "./coordinator-link.ts";
+import { abortedBy } from "./endings.ts";
+import type { WriterSession } from "./writer-session.ts";
+
+/** The producer that sends the records of transactions, until one of them does not commit. */
+export interface RecordWriter {
+  send(record: ProducerRecord): Promise<SendResult>;
+  sendBatch(batch: SendBatch<unknown, unknown>): Promise<readonly SendResult[]>;
+  enqueue(record: ProducerRecord, options: EnqueueOptions): void | Promise<void>;
+  flush(): Promise<void>;
+  close(options: { readonly timeoutMs: number }): Promise<void>;
+}
+
+/** The side of a consumer that a transaction commits offsets for. */
+export interface OffsetOwner {
+  readonly groupId: string;
+  /** Keeps the consumer's partitions from moving until `ended` resolves. */
+  hold(ended: Promise<void>): void;
+  /** Stores offsets that count once the writer's transaction commits. */
+  commitPending(
+    claim: OffsetClaim,
+    writer: WriterSession["writer"],
+    limits: LinkLimits,
+  ): Promise<void>;
+}
+
+type ClaimedOffset = TopicPartition & { readonly offset: number };
+
+/** Offsets to commit, with the member that owned their partitions when they were read. */
+export interface OffsetClaim {
+  readonly owner: OffsetOwner;
+  readonly member: { readonly memberId?: string; readonly memberEpoch?: number };
+  readonly offsets: readonly ClaimedOffset[];
+  /** Throws when the consumer has lost one of the partitions since. */
+  check(): void;
+  onCommitted(): void;
+}
+
+/**
+ * A transaction from its start to its end. It lists a partition at the coordinator before a batch
+ * goes there, and counts the writes that the commit must wait for. Its first failure is final: from
+ * then on nothing is sent.
+ */
+export class RunningTransaction {
+  readonly #cluster: Cluster;
+  readonly #session: WriterSession;
+  readonly #writer: RecordWriter;
+  readonly #controller = new AbortController();
+  readonly #ended = deferred<void>();
+  /** Whether the coordinator has listed a queue's partition; false while it is being asked. */
+  readonly #isListed = new Map<PartitionQueue, boolean>();
+  readonly #groupIds = new Set<string>();
+  /** What the next Add lists, and what it then releases. */
+  #wanted: { queues: PartitionQueue[]; groupIds: string[]; wake: (() => void)[] } | undefined;
+  #adding: Promise<void> | undefined;
+  readonly #claims: OffsetClaim[] = [];
+  #pendingCount = 0;
+  #drained: Deferred<void> | undefined;
+  #isSealed = false;
+  #isPrepared = false;
+  #isUsed = false;
+  #failure: CodedError | undefined;
+
+  constructor(cluster: Cluster, session: WriterSession, writer: RecordWriter) {
+    this.#cluster = cluster;
+    this.#session = session;
+    this.#writer = writer;
+  }
+
+  /** Whether anything was written, so that the transaction needs an end. */
+  get isUsed(): boolean {
+    return this.#isUsed;
+  }
+
+  /** Whether the coordinator may know of it. */
+  get isOpened(): boolean {
+    return this.#adding !== undefined;
+  }
+
+  /** Whether every write was acknowledged, so that the commit may be requested. */
+  get isPrepared(): boolean {
+    return this.#isPrepared;
+  }
+
+  /** TRANSACTION_ABORTED or PRODUCER_FENCED, once it cannot commit any more. */
+  get failure(): CodedError | undefined {
+    return this.#failure;
+  }
+
+  /** Starts a write that the commit waits for. If it fails, so does the transaction. */
+  write<T>(start: (writer: RecordWriter) => Promise<T>): Promise<T> {
+    if (this.#isPrepared || (this.#isSealed && this.#failure === undefined)) {
+      const late = new CodedError(
+        "INVALID_TRANSACTION_STATE",
+        "tx was used after its function had returned: await everything that uses it",
+      );
+      if (this.#isPrepared) return Promise.reject(late);
+      this.fail(late);
+    }
+    if (this.#failure !== undefined) return handled(Promise.reject(this.#failure));
+    this.#isUsed = true;
+    return handled(this.#track(start));
+  }
+
+  /** Lists a group ahead of its offsets. */
+  listGroup(groupId: string): void {
+    if (this.#groupIds.has(groupId)) return;
+    this.#groupIds.add(groupId);
+    this.#nextAdd().groupIds.push(groupId);
+  }
+
+  /** Adds offsets, within a `write`. They are sent once, at the end, so that none arrives late. */
+  claim(claim: OffsetClaim): void {
+    this.listGroup(claim.owner.groupId);
+    claim.owner.hold(this.#ended.promise);
+    this.#claims.push(claim);
+  }
+
+  readonly gate: SendGate = (queue, sender) => {
+    if (this.#failure !== undefined) return false;
+    const isListed = this.#isListed.get(queue);
+    if (isListed === undefined) {
+      this.#isListed.set(queue, false);
+      const { queues, wake } = this.#nextAdd();
+      queues.push(queue);
+      wake.push(() => sender.markDirty(queue));
+    }
+    if (isListed !== true) return false;
+    if (!queue.lane.needsIdentity) return true;
+    // The leader has refused the lane's numbers, and other numbers could store a record twice.
+    this.fail(queue.lane.batches()[0]?.lastError);
+    return false;
+  };
+
+  /** Makes the transaction unable to commit, and fails its writes. Returns its first failure. */
+  fail(cause: unknown): CodedError {
+    if (this.#failure !== undefined) return this.#failure;
+    this.#failure = abortedBy(CodedError.from(cause));
+    this.#controller.abort();
+    // The writes have the failure already.
+    if (this.#isUsed) void handled(this.#writer.close({ timeoutMs: 0 }));
+    return this.#failure;
+  }
+
+  /** Takes no more writes. Resolves when all records and offsets are acknowledged. */
+  async prepare(): Promise<void> {
+    this.#isSealed = true;
+    const hasUnawaited = this.#pendingCount > 0;
+    if (this.#claims.length > 0) void handled(this.#track(() => this.#commitOffsets()));
+    if (this.#pendingCount > 0) {
+      this.#drained = deferred<void>();
+      await this.#drained.promise;
+      // A write that is chained to the last one must abort the transaction, not miss its commit.
+      if (hasUnawaited) await this.#endOfTurn();
+    }
+    if (this.#failure !== undefined) throw this.#failure;
+    this.#isPrepared = true;
+  }
+
+  /** Resolves when no Add is on its way. */
+  async quiet(): Promise<void> {
+    await this.#adding;
+  }
+
+  end(isCommitted: boolean): void {
+    if (isCommitted) for (const claim of this.#claims) claim.onCommitted();
+    this.#ended.resolve();
+  }
+
+  async #track<T>(start: (writer: RecordWriter) => Promise<T>): Promise<T> {
+    this.#pendingCount++;
+    try {
+      return await start(this.#writer);
+    } catch (error) {
+      throw this.fail(error);
+    } finally {
+      if (--this.#pendingCount === 0) this.#drained?.resolve();
+    }
+  }
+
+  /** One Add lists everything that was wanted in a turn, or while the Add before it was away. */
+  #nextAdd() {
+    if (this.#wanted !== undefined) return this.#wanted;
+    this.#wanted = { queues: [], groupIds: [], wake: [] };
+    this.#adding = this.#add(this.#adding).catch((error: unknown) => void this.fail(error));
+    return this.#wanted;
+  }
+
+  async #add(before: Promise<void> | undefined): Promise<void> {
+    await Promise.all([before, this.#endOfTurn()]);
+    const wanted = this.#wanted;
+    this.#wanted = undefined;
+    if (wanted === undefined || this.#failure !== undefined) return;
+    const session = this.#session;
+    const participants = { partitions: wanted.queues, groupIds: wanted.groupIds };
+    if (before === undefined) await session.open(participants, this.#limits());
+    else await session.add(participants, this.#limits());
+    const { identity } = session;
+    for (const queue of wanted.queues) {
+      // The lane has sent nothing in this transaction yet.
+      if (identity !== undefined && queue.lane.identity !== identity) {
+        queue.lane.setIdentity(identity);
+      }
+      this.#isListed.set(queue, true);
+    }
+    for (const wake of wanted.wake) wake();
+  }
+
+  async #commitOffsets(): Promise<void> {
+    await this.#adding;
+    if (this.#failure !== undefined) return;
+    const commits = mergeClaims(this.#claims)
+      .filter(({ offsets }) => offsets.length > 0)
+      .map((claim) => claim.owner.commitPending(claim, this.#session.writer, this.#limits()));
+    await Promise.all(commits);
+    // A member that has joined again may have read the old offsets before these arrived.
+    for (const claim of this.#claims) claim.check();
+  }
+
+  #limits(): LinkLimits {
+    return { leftMs: this.#cluster.timeLeft(), signal: this.#controller.signal };
+  }
+
+  #endOfTurn(): Promise<void> {
+    return new Promise((resolve) => this.#cluster.environment.timers.endOfTurn(resolve));
+  }
+}
+
+/** One claim for each consumer: the last offset of each partition, and the first member epoch. */
+function mergeClaims(claims: readonly OffsetClaim[]): readonly OffsetClaim[] {
+  const merged = new Map<OffsetOwner, { first: OffsetClaim; last: Map<string, ClaimedOffset> }>();
+  for (const claim of claims) {
+    const known = merged.get(claim.owner) ?? { first: claim, last: new Map() };
+    merged.set(claim.owner, known);
+    for (const each of claim.offsets) known.last.set(partitionName(each), each);
+  }
+  return [...merged.values()].map(({ first, last }) => ({ ...first, offsets: [...last.values()] }));
+}

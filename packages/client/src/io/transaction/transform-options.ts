@@ -1,0 +1,71 @@
+import { CodedError } from "@stratalog/base";
+import type { ConsumedRecord } from "../../core/consumed-record.ts";
+import type { OptionSetOf } from "../../core/options/option-check.ts";
+import { numberFrom, objectWith } from "../../core/options/option-kind.ts";
+import type { ConsumerSettings } from "../consume/consumer-options.ts";
+import { type HandlerContext, RUN_OPTIONS, type RunOptions } from "../consume/run-options.ts";
+import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
+import type { ProducerRecord } from "../producer/producer-record.ts";
+import { TRANSACTION_TIMEOUT_MS } from "./transaction-runner.ts";
+
+/** The records that a handler makes of its input: any number, one, or none. */
+export type TransformResult<Key = unknown, Value = unknown> =
+  | readonly ProducerRecord<Key, Value>[]
+  | ProducerRecord<Key, Value>
+  | null
+  | undefined
+  | void;
+
+/** Options of `consumer.transform`. */
+export interface TransformOptions<
+  Key = Uint8Array,
+  Value = Uint8Array,
+  OutKey = unknown,
+  OutValue = unknown,
+> extends Omit<RunOptions<Key, Value>, "handler"> {
+  /** Returns the records to send for a record. It may be called again; only one result counts. */
+  readonly handler: (
+    record: ConsumedRecord<Key, Value>,
+    context: HandlerContext,
+  ) =>
+    | TransformResult<NoInfer<OutKey>, NoInfer<OutValue>>
+    | PromiseLike<TransformResult<NoInfer<OutKey>, NoInfer<OutValue>>>;
+  /** Milliseconds between commits while there is more to read. Default 100. */
+  readonly commitIntervalMs?: number;
+  /** How results are sent: the options of a producer, such as serdes and `transactionalId`. */
+  readonly producer?: ProducerOptions<OutKey, OutValue>;
+}
+
+const COMMIT_INTERVAL_MS = 100;
+
+/** The rules of the options. */
+export const TRANSFORM_OPTIONS: OptionSetOf<TransformOptions> = {
+  owner: "transform",
+  code: "INVALID_CONFIG",
+  rules: {
+    ...RUN_OPTIONS.rules,
+    commitIntervalMs: { kind: numberFrom(0, 3_600_000) },
+    producer: { kind: objectWith("an object") },
+  },
+  elsewhere: Object.fromEntries(
+    Object.keys(PRODUCER_OPTIONS.rules).map((name) => [name, `write producer: { ${name} }`]),
+  ),
+};
+
+/** The interval of commits. Throws INVALID_CONFIG for options that contradict exactly once. */
+export function checkTransform(
+  options: { readonly commitIntervalMs?: number; readonly producer: ProducerOptions },
+  consumer: ConsumerSettings,
+): number {
+  const timeoutMs = options.producer.transactionTimeoutMs ?? TRANSACTION_TIMEOUT_MS;
+  const { commitIntervalMs = Math.min(COMMIT_INTERVAL_MS, timeoutMs / 2) } = options;
+  const refuse = (problem: string): never => {
+    throw new CodedError("INVALID_CONFIG", `transform: ${problem}`);
+  };
+  if (consumer.assign !== undefined) refuse("the consumer needs group and topics, not assign");
+  if (consumer.commit === "before") refuse('the consumer must not have commit: "before"');
+  if (commitIntervalMs > timeoutMs / 2) {
+    refuse(`commitIntervalMs must be at most half of transactionTimeoutMs, ${timeoutMs}`);
+  }
+  return commitIntervalMs;
+}
