@@ -28,7 +28,7 @@ export function handleTransactionCommand(
     case "abort":
       return abort(state, command.transactionalId);
     case "finish":
-      return finish(state, command);
+      return finish(state, command, context);
     case "forget":
       return forget(state, command);
     case "expire":

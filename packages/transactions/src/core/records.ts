@@ -36,7 +36,7 @@ export const recordShape = shape.tagged({
     mayResume: shape.flag,
   }),
   /** Every participant has ended. */
-  finished: shape.exact({ transactionalId }),
+  finished: shape.exact({ transactionalId, atMs: count }),
   forgotten: shape.exact({ transactionalId }),
   /** The log may lack entries, so only the ids that are committing stay. */
   recovered: shape.exact({}),

@@ -26,7 +26,10 @@ export function replayTransactions(
   const { transactionalId } = record;
   const producer = present(state.producers.get(transactionalId), "the producer of a record");
   if (record.type !== "forgotten") {
-    return { ...state, producers: state.producers.with(transactionalId, after(producer, record)) };
+    const next = after(producer, record);
+    const growth = next.participants.size - producer.participants.size;
+    const producers = state.producers.with(transactionalId, next);
+    return { ...state, producers, participantCount: state.participantCount + growth };
   }
   const producers = state.producers.without(transactionalId);
   return { ...state, producers, ids: state.ids.without(producer.producerId) };
@@ -41,7 +44,8 @@ function withInstance(
   const producers = state.producers.with(transactionalId, producer);
   if (formerId === producerId) return { ...state, producers };
   const others = formerId === undefined ? state.ids : state.ids.without(formerId);
-  return { producers, ids: others.with(producerId, transactionalId), lastProducerId: producerId };
+  const ids = others.with(producerId, transactionalId);
+  return { ...state, producers, ids, lastProducerId: producerId };
 }
 
 function after(producer: TransactionalProducer, step: Step): TransactionalProducer {
@@ -63,7 +67,13 @@ function after(producer: TransactionalProducer, step: Step): TransactionalProduc
     }
     case "finished": {
       const number = producer.number + 1;
-      return { ...producer, phase: "idle", number, participants: NO_PARTICIPANTS };
+      return {
+        ...producer,
+        phase: "idle",
+        number,
+        participants: NO_PARTICIPANTS,
+        sinceMs: step.atMs,
+      };
     }
     default:
       return unreachable(step, "a record of transactions");

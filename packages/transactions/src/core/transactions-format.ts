@@ -1,4 +1,4 @@
-import { decodeJson, encodeJson, type StateFormat, shape } from "@stratalog/base";
+import { decodeJson, encodeUtf8, type StateFormat, shape } from "@stratalog/base";
 import {
   fromStored,
   recordShape,
@@ -6,7 +6,11 @@ import {
   type TransactionRecord,
   toStored,
 } from "./records.ts";
-import { type TransactionsState, transactionsOf } from "./transactions-state.ts";
+import {
+  type TransactionalProducer,
+  type TransactionsState,
+  transactionsOf,
+} from "./transactions-state.ts";
 
 const VERSION = 1;
 
@@ -17,9 +21,18 @@ const snapshotShape = shape.exact({
   producers: shape.list(storedProducerShape),
 });
 
+/** Most ids are idle from one snapshot to the next, so their texts are kept. */
+const texts = new WeakMap<TransactionalProducer, string>();
+
+function textOf(producer: TransactionalProducer): string {
+  const text = texts.get(producer) ?? JSON.stringify(toStored(producer));
+  texts.set(producer, text);
+  return text;
+}
+
 /**
  * The stored forms of a coordinator. A snapshot is no list of records, as other state machines
- * have: replaying one for each of 100,000 ids would block the broker for seconds.
+ * have: replaying one for each id would copy a bucket of the maps as often.
  */
 export const transactionsFormat: StateFormat<TransactionsState, TransactionRecord> = {
   recordToJson: (record) => ({ version: VERSION, ...record }),
@@ -27,12 +40,12 @@ export const transactionsFormat: StateFormat<TransactionsState, TransactionRecor
     versionShape.read(value, "record");
     return recordShape.read(value, "record");
   },
-  encodeSnapshot: ({ producers, lastProducerId }) =>
-    encodeJson({
-      version: VERSION,
-      lastProducerId,
-      producers: Array.from(producers.values(), toStored),
-    }),
+  encodeSnapshot({ producers, lastProducerId }) {
+    const list = Array.from(producers.values(), textOf).join(",");
+    return encodeUtf8(
+      `{"version":${VERSION},"lastProducerId":${lastProducerId},"producers":[${list}]}`,
+    );
+  },
   decodeSnapshot(bytes) {
     const decoded = decodeJson(bytes, snapshotShape);
     if (!decoded.ok) return decoded;

@@ -32,7 +32,7 @@ export interface TransactionalProducer extends Instance {
   readonly phase: TransactionPhase;
   /** Raft groups. Empty while idle. */
   readonly participants: ReadonlySet<number>;
-  /** Wall clock of the last `init`, or of the opening of the last transaction. */
+  /** Wall clock of the opening of its transaction; while idle, of its last use. */
   readonly sinceMs: number;
   /** Of the last instances that had transactions, the newest last. */
   readonly endings: readonly Ending[];
@@ -42,6 +42,8 @@ export interface TransactionalProducer extends Instance {
 export interface TransactionsState {
   readonly producers: PersistentMap<string, TransactionalProducer>;
   readonly ids: PersistentMap<number, string>;
+  /** Sum of the participants of all producers. */
+  readonly participantCount: number;
   /** The highest producer id that was handed out; 0 before the first. */
   readonly lastProducerId: number;
 }
@@ -63,6 +65,7 @@ export function transactionsOf(
   return {
     producers: PersistentMap.of(producers.map((each) => [each.transactionalId, each])),
     ids: PersistentMap.of(producers.map((each) => [each.producerId, each.transactionalId])),
+    participantCount: producers.reduce((sum, each) => sum + each.participants.size, 0),
     lastProducerId,
   };
 }

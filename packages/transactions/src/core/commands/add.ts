@@ -33,6 +33,10 @@ export function add(
     const message = `a transaction has at most ${limits.participantsMax} partitions; split the work of ${transactionalId}`;
     return refuse("TRANSACTION_LIMIT", message, { transactionalId });
   }
+  if (state.participantCount + participants.length > limits.allParticipantsMax) {
+    const message = `the open transactions at the coordinator of ${transactionalId} have ${state.participantCount} partitions together; end some first`;
+    return refuse("TRANSACTION_LIMIT", message, { transactionalId });
+  }
   if (producer.phase === "open" && participants.length === 0) return done([]);
   return done([{ type: "added", transactionalId, participants, atMs: nowMs }]);
 }

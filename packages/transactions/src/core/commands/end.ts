@@ -53,14 +53,13 @@ function answerRepeat(
   const { transactionalId, endings } = producer;
   const { number, outcome } = request;
   const own = endings.find((ending) => isSameInstance(ending, request));
-  if (own === undefined) {
-    // PRODUCER_FENCED would claim that nothing was committed.
-    const oldest = endings.length === ENDINGS_MAX ? endings[0] : undefined;
-    if (number === undefined || oldest === undefined || number >= oldest.number) return undefined;
-    const message = `newer producers have taken over ${transactionalId}, and the outcome of its transaction ${number} is forgotten`;
+  // Any other refusal would claim that nothing was committed.
+  const oldestKnown = own ?? (endings.length === ENDINGS_MAX ? endings[0] : undefined);
+  if (number !== undefined && number < (oldestKnown?.number ?? 0)) {
+    const message = `${transactionalId} has had later transactions, and the outcome of transaction ${number} is forgotten`;
     return refuse("OUTCOME_UNKNOWN", message, { transactionalId });
   }
-  if ((number ?? own.number) !== own.number) return undefined;
+  if (own === undefined || (number ?? own.number) !== own.number) return undefined;
   if (own.reason === outcome) return done([]);
   if (own.reason === "committed" || own.reason === "aborted") {
     return invalidState(producer, `its last transaction was ${own.reason}`);
@@ -81,10 +80,14 @@ export function abort(state: TransactionsState, transactionalId: string): Transa
 }
 
 /** Notes that every participant has ended a transaction. */
-export function finish(state: TransactionsState, name: TransactionName): TransactionDecision {
+export function finish(
+  state: TransactionsState,
+  name: TransactionName,
+  { nowMs }: TransactionContext,
+): TransactionDecision {
   const producer = producerIn(state, name);
   if (producer === undefined || !isDecided(producer)) return done([]);
-  return done([{ type: "finished", transactionalId: name.transactionalId }]);
+  return done([{ type: "finished", transactionalId: name.transactionalId, atMs: nowMs }]);
 }
 
 function interrupt(

@@ -34,7 +34,7 @@ export function expire(
 ): TransactionDecision {
   const records: TransactionRecord[] = [];
   for (const { transactionalId, phase, sinceMs } of state.producers.values()) {
-    const keptMs = isUnnamed(transactionalId) ? limits.shortRetentionMs : limits.retentionMs;
+    const keptMs = isUnnamed(transactionalId) ? limits.unnamedRetentionMs : limits.retentionMs;
     if (phase !== "idle" || nowMs - sinceMs < keptMs) continue;
     if (records.push({ type: "forgotten", transactionalId }) === EXPIRED_MAX) break;
   }

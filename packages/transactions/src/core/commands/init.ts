@@ -65,7 +65,7 @@ function initNew(
   const room: TransactionRecord[] = [];
   if (state.producers.size >= limits.idsMax) {
     const oldest = longestIdle(state);
-    if (oldest === undefined || nowMs - oldest.sinceMs < limits.shortRetentionMs) {
+    if (oldest === undefined || nowMs - oldest.sinceMs < limits.crowdedRetentionMs) {
       const message = `the coordinator of ${transactionalId} has ${state.producers.size} transactional ids in use; use ids again, and close unnamed producers`;
       return refuse("TRANSACTION_LIMIT", message, { transactionalId });
     }

@@ -1,0 +1,158 @@
+// Instances of one producer whose requests are lost, doubled and delivered in any order, against
+// what each of them was promised.
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { handleTransactionCommand } from "./handle-command.ts";
+import { TRANSACTION_LIMITS } from "./limits.ts";
+import { EPOCH_MAX } from "./producer-id.ts";
+import type { TransactionRecord } from "./records.ts";
+import { replayTransactions } from "./replay.ts";
+import type { InstanceRequest, TransactionCommand } from "./transaction-command.ts";
+import { transactionsFormat } from "./transactions-format.ts";
+import { emptyTransactions, isDecided, type TransactionsState } from "./transactions-state.ts";
+
+const ID = "billing";
+const CONTEXT = { nowMs: 1_000, partition: 0, partitionCount: 1, limits: TRANSACTION_LIMITS };
+const CERTAIN_ABORTS = ["TRANSACTION_ABORTED", "PRODUCER_FENCED", "INVALID_TRANSACTION_STATE"];
+
+/** A process. `writer` is what it takes for its next or running transaction. */
+interface Process {
+  writer?: InstanceRequest;
+}
+
+class World {
+  state: TransactionsState = emptyTransactions();
+  readonly #processes: Process[] = [{}];
+  /** Every command so far: any of them may arrive again. */
+  readonly #sent: TransactionCommand[] = [];
+  /** By transaction: the participants that were acknowledged, and the stored outcome. */
+  readonly #acknowledged = new Map<string, Set<number>>();
+  readonly #outcomes = new Map<string, string>();
+  readonly #calledAborted = new Set<string>();
+
+  step(action: string, pick: number): void {
+    const process = this.#processes.at(-1 - (pick % 4 === 0 ? pick % this.#processes.length : 0))!;
+    const { writer } = process;
+    const producer = this.state.producers.get(ID);
+    if (action === "start") this.#processes.push({});
+    else if (action === "late" && this.#sent.length > 0)
+      this.#deliver(this.#sent[pick % this.#sent.length]!);
+    else if (action === "init" || writer === undefined) {
+      const answer = this.#send(
+        { type: "init", transactionalId: ID, timeoutMs: 1, previous: writer },
+        pick,
+      );
+      if (answer?.writer) process.writer = { transactionalId: ID, ...answer.writer };
+    } else if (action === "add")
+      this.#send({ type: "add", ...writer, participants: [pick % 3] }, pick);
+    else if (action === "committed" || action === "aborted") {
+      const answer = this.#send({ type: "end", ...writer, outcome: action }, pick);
+      if (answer && !answer.mustWait) process.writer = { ...writer, number: writer.number! + 1 };
+    } else if (producer?.phase === "open" && action === "time-out")
+      this.#send({ ...producer, type: action }, pick);
+    else if (producer && isDecided(producer)) this.#send({ ...producer, type: "finish" }, pick);
+  }
+
+  /** One request in seven is held back, and one answer in seven is lost. */
+  #send(command: TransactionCommand, pick: number) {
+    this.#sent.push(command);
+    if (pick % 7 === 1) return undefined;
+    const response = this.#deliver(command);
+    return pick % 7 === 2 ? undefined : response;
+  }
+
+  #deliver(command: TransactionCommand) {
+    const decision = handleTransactionCommand(this.state, command, CONTEXT);
+    if (!decision.ok) {
+      const isCertain = CERTAIN_ABORTS.includes(decision.code);
+      if (command.type === "end" && command.outcome === "committed" && isCertain)
+        this.#calledAborted.add(keyOf(command));
+    } else {
+      for (const record of decision.records) this.#apply(record, command);
+      if (!decision.response.mustWait) this.#checkAnswer(command);
+    }
+    return decision.ok ? decision.response : undefined;
+  }
+
+  #checkAnswer(command: TransactionCommand): void {
+    if (command.type === "end") expect(this.#outcomes.get(keyOf(command))).toBe(command.outcome);
+    if (command.type !== "add") return;
+    expect(this.#outcomes.has(keyOf(command))).toBe(false);
+    const before = this.#acknowledged.get(keyOf(command)) ?? [];
+    this.#acknowledged.set(keyOf(command), new Set([...before, ...command.participants]));
+  }
+
+  #apply(record: TransactionRecord, command: TransactionCommand): void {
+    const before = this.state.producers.get(ID);
+    const json = JSON.parse(JSON.stringify(transactionsFormat.recordToJson(record))) as unknown;
+    this.state = replayTransactions(
+      this.state,
+      nearLastEpoch(transactionsFormat.recordFromJson(json), before),
+    );
+    const after = this.state.producers.get(ID)!;
+    expect([...this.state.ids]).toEqual([[after.producerId, ID]]);
+    expect(after.epoch).toBeLessThan(2 ** 15);
+    if (before === undefined) return;
+    expect(after.producerId > before.producerId || after.epoch >= before.epoch).toBe(true);
+    // A decision stays as it is until its own `finish`.
+    if (isDecided(before)) expect(command).toMatchObject({ type: "finish", number: before.number });
+    if (before.phase !== "open" || !isDecided(after)) return;
+    const key = keyOf(before);
+    expect(this.#outcomes.has(key)).toBe(false);
+    this.#outcomes.set(key, after.phase === "committing" ? "committed" : "aborted");
+    expect(after.participants).toEqual(this.#acknowledged.get(key) ?? new Set());
+    // Only the transaction's own instance ends it and keeps its epoch.
+    if (after.epoch === before.epoch) expect(command.type === "end" && keyOf(command)).toBe(key);
+    else expect(after.phase).toBe("aborting");
+  }
+
+  check(): void {
+    const committed = [...this.#calledAborted].filter(
+      (key) => this.#outcomes.get(key) === "committed",
+    );
+    expect(committed).toEqual([]);
+    const loaded = transactionsFormat.decodeSnapshot(transactionsFormat.encodeSnapshot(this.state));
+    expect(loaded.ok && plain(loaded.value)).toEqual(plain(this.state));
+  }
+}
+
+function keyOf({ producerId, epoch, number }: InstanceRequest): string {
+  return `${producerId}/${epoch}/${number}`;
+}
+
+/** The first instance begins a few epochs before the last, so that histories pass it. */
+function nearLastEpoch(record: TransactionRecord, before: unknown): TransactionRecord {
+  if (record.type !== "initialized" || before !== undefined) return record;
+  return { ...record, producer: { ...record.producer, epoch: EPOCH_MAX - 4 } };
+}
+
+function plain({ producers, ids, ...counts }: TransactionsState) {
+  return [[...producers], [...ids], counts];
+}
+
+it("a coordinator keeps its promises, however requests are delayed and repeated", () => {
+  const weights = {
+    start: 1,
+    init: 2,
+    add: 5,
+    committed: 4,
+    aborted: 1,
+    "time-out": 1,
+    finish: 6,
+    late: 4,
+  };
+  const action = fc.oneof(
+    ...Object.entries(weights).map(([name, weight]) => ({ arbitrary: fc.constant(name), weight })),
+  );
+  const history = fc.array(fc.tuple(action, fc.nat(10_000)), { maxLength: 250, size: "max" });
+  fc.assert(
+    fc.property(history, (steps) => {
+      const world = new World();
+      world.step("init", 3);
+      world.step("start", 3);
+      for (const [name, pick] of steps) world.step(name, pick);
+      world.check();
+    }),
+    { numRuns: Number(process.env["RUNS"] ?? 60) },
+  );
+});
