@@ -104,7 +104,7 @@ interface LeaderRebalanceConfig {
 
 /** Settings of consumer groups. */
 interface GroupsConfig {
-  /** Partitions of the internal topic for groups and their offsets; fixed when it is created. */
+  /** Partitions of the internal topics of groups and of transactions; fixed at their creation. */
   readonly partitions: number;
   /** Heartbeat interval requested from members. Each member sets its own session timeout. */
   readonly heartbeatIntervalMs: number;

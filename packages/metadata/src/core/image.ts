@@ -70,8 +70,8 @@ export interface PartitionImage extends ReplicaSet {
 }
 
 /**
- * clients: contains records. coordinator: its partitions contain group state and cannot be read or
- * written as a log.
+ * clients: contains records. coordinator: its partitions contain the state of groups or of
+ * transactions, and cannot be read or written as a log.
  */
 export type TopicKind = "clients" | "coordinator";
 
