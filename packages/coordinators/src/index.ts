@@ -3,3 +3,4 @@ export { COORDINATORS } from "./coordinator-kinds.ts";
 export type { GroupCoordinators } from "./groups/group-coordinators.ts";
 export type { StoredCoordinator } from "./host/stored-coordinator.ts";
 export type { TransactionCoordinators } from "./transactions/transaction-coordinators.ts";
+export { TRANSACTIONS_TOPIC } from "./transactions/transactions-kind.ts";

@@ -1,3 +1,4 @@
+import { TRANSACTIONS_TOPIC } from "@stratalog/coordinators";
 import type { PartitionKey } from "@stratalog/groups";
 import { topicsByName } from "@stratalog/metadata";
 import { type PlannedGroup, keyOfPartition, type RecoveryPlan } from "./recovery-plan.ts";
@@ -36,6 +37,8 @@ export interface RecoveryReport {
   readonly lostBrokers: readonly number[];
   /** Topics that are known only from their logs. Their settings and last partitions may be lost. */
   readonly rebuiltTopics: readonly string[];
+  /** Whether the cluster has had transactions, of which only a part may be left. */
+  readonly mayTearTransactions: boolean;
   /** The controller, then the partitions by topic and number. */
   readonly logs: readonly RecoveredLog[];
 }
@@ -49,15 +52,20 @@ export function reportOfPlan(plan: RecoveryPlan): RecoveryReport {
     const key = keyOfPartition(each);
     committed.set(key, Math.max(each.offset, committed.get(key) ?? 0));
   }
+  const isNeeded = groups.some(({ remains }) => !remains.isComplete);
+  const hasTransactions =
+    former.topicIds.has(TRANSACTIONS_TOPIC) ||
+    surveys.some(({ logs }) => logs.some(({ topic }) => topic === TRANSACTIONS_TOPIC));
   return {
     formerClusterId,
     clusterId,
-    isNeeded: groups.some(({ remains }) => !remains.isComplete),
+    isNeeded,
     survivingBrokers,
     lostBrokers: [...image.brokers.keys()].filter((id) => !survivingBrokers.includes(id)),
     rebuiltTopics: topicsByName(image)
       .filter(({ topicId }) => !former.topics.has(topicId))
       .map(({ name }) => name),
+    mayTearTransactions: isNeeded && hasTransactions,
     logs: groups
       .toSorted((a, b) => (a.topic?.name ?? "").localeCompare(b.topic?.name ?? "", "en"))
       .map((group) => logOf(group, committed)),

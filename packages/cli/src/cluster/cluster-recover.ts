@@ -13,6 +13,9 @@ import type { CliContext } from "../commands/cli-context.ts";
 import type { RecoverOptions } from "../commands/recover-command.ts";
 import { formatTable } from "../output/table.ts";
 
+const TORN_TRANSACTIONS =
+  "the last transactions may be torn: check for commits that count in some partitions or groups only";
+
 /**
  * Runs `strata cluster recover`, which forms a new cluster from the surviving data directories. A
  * survey describes directories on another machine: `--survey` prints one, `--with` reads it.
@@ -48,9 +51,12 @@ async function readSurveys(path: string): Promise<ReturnType<typeof decodeSurvey
 }
 
 /** What a log may have lost. `left` says how many of its copies survive. */
-function lossOf({ kind, left, endOffset, committedOffset }: RecoveredLog): string {
+function lossOf({ name, kind, left, endOffset, committedOffset }: RecoveredLog): string {
   if (left === "majority") return "nothing";
   if (kind === "controller") return "the last changes of topics";
+  if (name.startsWith("__transactions/")) {
+    return left === "none" ? "all its transactions" : "its open transactions and last outcomes";
+  }
   if (kind === "coordinator") {
     return left === "none" ? "all offsets of its groups" : "the last commits of its groups";
   }
@@ -86,6 +92,7 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
   ] as const;
   return [
     ...lists.flatMap(([what, names]) => (names.length > 0 ? `${what}: ${names.join(", ")}` : [])),
+    ...(report.mayTearTransactions ? [TORN_TRANSACTIONS] : []),
     isDryRun
       ? "nothing was changed: add --execute"
       : "done; when every directory is recovered, start the brokers and restart all clients",

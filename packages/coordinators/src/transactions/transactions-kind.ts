@@ -10,6 +10,9 @@ import {
   type TransactionsSettings,
 } from "./transactions-partition.ts";
 
+/** Name of the internal topic whose partitions coordinate transactions. */
+export const TRANSACTIONS_TOPIC = "__transactions";
+
 /**
  * A log that lost its majority may lack participants, decisions and epochs. Its commits are carried
  * out, since readers may have seen parts of them. All other ids are forgotten: their producers must
@@ -18,15 +21,16 @@ import {
 const recover: CoordinatorRecovery = {
   highestOffsets: () => Promise.resolve([]),
   async rewind(stored) {
-    const { index, term } = await readStored(TRANSACTIONS_FORMS, stored);
-    const payloads = [entryPayloadOf(TRANSACTIONS_FORMS, [{ type: "recovered" }])];
+    const { state, index, term } = await readStored(TRANSACTIONS_FORMS, stored);
+    const isNeeded = [...state.producers.values()].some(({ phase }) => phase !== "committing");
+    const payloads = isNeeded ? [entryPayloadOf(TRANSACTIONS_FORMS, [{ type: "recovered" }])] : [];
     return { after: { index, term }, payloads };
   },
 };
 
 /** Transactions, as a row of the table of coordinators. */
 export const TRANSACTIONS_KIND: CoordinatorKind<TransactionsSettings, TransactionsPartition> = {
-  topic: "__transactions",
+  topic: TRANSACTIONS_TOPIC,
   noun: { one: "transactional id", many: "transactions" },
   partitionCount: ({ transactions }) => transactions.partitionCount,
   // The hash is that of groups, and takes any text.

@@ -1,0 +1,136 @@
+// The topic of the transactions' coordinators among whole brokers that grow, drain, fail and recover.
+import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { BatchBuilder } from "@stratalog/record-batch";
+import type { Services, WriterRequest } from "@stratalog/services";
+import { describe, expect, it } from "vitest";
+import { CALL } from "./changing-cluster.ts";
+import { OperatedCluster } from "./operated-cluster.ts";
+import { recover } from "./stopped-directories.ts";
+
+const HOUR_MS = 3_600_000;
+
+/** Tries a call at the coordinator of an id until it passes, as a client does. */
+async function at<T>(
+  cluster: OperatedCluster,
+  id: string,
+  call: (transactions: Services["transactions"]) => Promise<T>,
+): Promise<T> {
+  for (let attempt = 0; ; attempt++) {
+    try {
+      const broker = await cluster.settled(cluster.services.transactions.findCoordinator(id, CALL));
+      const { services } = cluster.serving.find((machine) => machine.id === broker) ?? cluster;
+      return await cluster.settled(call(services!.transactions));
+    } catch (error) {
+      if (!CodedError.is(error) || !error.retriable || attempt > 100) throw error;
+      await cluster.pass(250);
+    }
+  }
+}
+
+function write(cluster: OperatedCluster, writer: WriterRequest, partition: number) {
+  const { transactionalId, producerId, epoch: producerEpoch } = writer;
+  return cluster.retried(partition, (leader) => {
+    const fields = { producerId, producerEpoch, baseSequence: 0, isTransactional: true };
+    const builder = new BatchBuilder(fields);
+    builder.append({ key: null, value: encodeUtf8(transactionalId), timestampMs: 1_000 });
+    return leader.produce({ batch: builder.build(), acks: "all", timeoutMs: 5_000 });
+  });
+}
+
+/** Opens a transaction that writes its id to both partitions of the cluster's topic. */
+async function open(cluster: OperatedCluster, transactionalId: string, topics = ["orders"]) {
+  const writer = await at(cluster, transactionalId, (transactions) =>
+    transactions.init({ transactionalId, timeoutMs: HOUR_MS }, CALL),
+  );
+  const partitions = topics.map((topic) => ({ topic, partitions: [0, 1] }));
+  await at(cluster, transactionalId, (transactions) =>
+    transactions.add({ ...writer, partitions, groupIds: [] }, CALL),
+  );
+  for (const partition of [0, 1]) await write(cluster, writer, partition);
+  return writer;
+}
+
+function commit(cluster: OperatedCluster, writer: WriterRequest): Promise<void> {
+  return at(cluster, writer.transactionalId, (transactions) =>
+    transactions.end({ ...writer, outcome: "committed" }, CALL),
+  );
+}
+
+/** The committed records of both partitions, once nothing is open there. */
+async function readBoth(cluster: OperatedCluster): Promise<readonly (readonly string[])[]> {
+  await cluster.reach(() =>
+    [0, 1].flatMap((partition) => {
+      const { highWatermark = 0, stableOffset } = cluster.leaderNow(partition) ?? {};
+      return highWatermark > 0 && stableOffset === highWatermark ? [] : `${partition} is held`;
+    }),
+  );
+  return [await cluster.read(0), await cluster.read(1)];
+}
+
+describe("the coordinator of a transaction", () => {
+  it("keeps it open while its topic grows, is drained, repaired and moved away", async () => {
+    using cluster = await OperatedCluster.found(1, 3, ["auto.replica.rebalance.enable=false"]);
+    const writer = await open(cluster, "kept");
+    await cluster.start(2, 3);
+    await cluster.healed();
+    expect(cluster.brokersOf("__transactions/0")).toHaveLength(3);
+
+    const find = () => at(cluster, "kept", (each) => each.findCoordinator("kept", CALL));
+    const broker = await find();
+    cluster.machine(broker).services!.drains.change({ broker, durationMs: 3_000 }, CALL);
+    await cluster.pass(2_000);
+    expect(await find()).not.toBe(broker);
+    await cluster.pass(2_000);
+
+    await cluster.start(4);
+    cluster.wipe(1);
+    await cluster.healed();
+    for (const name of ["__transactions/0", "__transactions/1"]) {
+      expect(new Set(cluster.brokersOf(name))).toEqual(new Set([2, 3, 4]));
+    }
+    await cluster.crashAndRestart();
+    await commit(cluster, writer);
+    expect(await readBoth(cluster)).toEqual([["kept"], ["kept"]]);
+  });
+
+  it("commits the rest when one of its topics is deleted, and refuses a made-up producer", async () => {
+    using cluster = await OperatedCluster.found(3, 0);
+    const stranger = { transactionalId: "stranger", producerId: 2 ** 52, epoch: 0 };
+    await expect(write(cluster, stranger, 0)).rejects.toMatchObject({
+      code: "INVALID_TRANSACTION_STATE",
+    });
+    await cluster.createTopic({}, "gone");
+    const writer = await open(cluster, "rest", ["orders", "gone"]);
+    await cluster.settled(cluster.services.topics.delete({ name: "gone" }, CALL));
+    await commit(cluster, writer);
+    await open(cluster, "next").then((next) => commit(cluster, next));
+    const details = await at(cluster, "rest", (each) => each.describe("rest", CALL));
+    expect(details).toMatchObject({ phase: "idle", lastOutcome: "committed" });
+    expect(await readBoth(cluster)).toEqual([
+      ["rest", "next"],
+      ["rest", "next"],
+    ]);
+  });
+
+  it("forgets it in a recovery, after which nothing hangs and its producer cannot commit", async () => {
+    using cluster = await OperatedCluster.found(3, 0);
+    await commit(cluster, await open(cluster, "before"));
+    const writer = await open(cluster, "open");
+    await cluster.pass(200);
+    for (const id of [1, 2, 3]) cluster.crash(id);
+    expect(await recover(cluster, [3])).toMatchObject({ mayTearTransactions: true });
+    await cluster.start(3);
+    await expect(commit(cluster, writer)).rejects.toMatchObject({ code: "TRANSACTION_NOT_FOUND" });
+    expect(await readBoth(cluster)).toEqual([["before"], ["before"]]);
+    await commit(cluster, await open(cluster, "open"));
+    expect(await cluster.read(0)).toEqual(["before", "open"]);
+  });
+
+  it("takes timeouts up to transaction.max.timeout.ms", async () => {
+    using cluster = await OperatedCluster.found(1, 0, ["transaction.max.timeout.ms=5000"]);
+    const init = (timeoutMs: number) =>
+      at(cluster, "a", (each) => each.init({ transactionalId: "a", timeoutMs }, CALL));
+    await init(5_000);
+    await expect(init(5_001)).rejects.toMatchObject({ code: "INVALID_TRANSACTION_TIMEOUT" });
+  });
+});
