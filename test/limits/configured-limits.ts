@@ -39,6 +39,12 @@ const ROWS: readonly Row[] = [
   ["request.timeout.ms", "the request is answered with what there is, or ends: REQUEST_TIMED_OUT"],
   ["metadata.max.topics", "INVALID_REQUEST"],
   [
+    "transaction.max.timeout.ms",
+    "INVALID_TRANSACTION_TIMEOUT",
+    "test/simulated/transaction-coordinators.test.ts",
+    "takes timeouts up to transaction.max.timeout.ms",
+  ],
+  [
     "group.max.session.timeout.ms",
     "INVALID_SESSION_TIMEOUT",
     "packages/groups/src/core/classic/classic-group.test.ts",

@@ -3,6 +3,7 @@ import { CONFIGURED_LIMITS } from "./configured-limits.ts";
 import { FIXED_LIMITS } from "./fixed-limits.ts";
 import { OTHER_LIMITS } from "./other-limits.ts";
 import { QUEUE_ROWS } from "./queue-rows.ts";
+import { TRANSACTION_ROWS } from "./transaction-rows.ts";
 
 /** A setting as the schema has it. */
 export interface Setting {
@@ -78,6 +79,7 @@ export function limitsPage(): string {
   ]);
   const others = OTHER_LIMITS.map(({ what, bound, beyond }) => [what, bound, beyond]);
   const queues = QUEUE_ROWS.map(({ what, bound, beyond }) => [what, bound, beyond]);
+  const transactions = TRANSACTION_ROWS.map(({ what, bound, beyond }) => [what, bound, beyond]);
   return `${INTRODUCTION}
 ## With a setting
 
@@ -92,6 +94,10 @@ ${table(["what", "most", "beyond it"], [...fixed, ...others])}
 ## Queues
 
 ${table(["what", "most", "beyond it"], queues)}
+
+## Transactions
+
+${table(["what", "most", "beyond it"], transactions)}
 
 ${NOTES}`;
 }

@@ -7,6 +7,7 @@ import { CONFIGURED_LIMITS } from "./configured-limits.ts";
 import { OTHER_LIMITS } from "./other-limits.ts";
 import { limitsPage, settings } from "./limits-page.ts";
 import { QUEUE_ROWS } from "./queue-rows.ts";
+import { TRANSACTION_ROWS } from "./transaction-rows.ts";
 
 /** How the name of a setting says that it bounds something. */
 const BOUNDS = /(?:^|\.)(?:max|inflight|handshake|idle|keepalive|stalled|reserve)(?:\.|$)/;
@@ -24,7 +25,8 @@ describe("the page about limits", () => {
   });
 
   it("tells of nothing that no test holds to its edge", async () => {
-    for (const { proof } of [...CONFIGURED_LIMITS, ...OTHER_LIMITS, ...QUEUE_ROWS]) {
+    const rows = [...CONFIGURED_LIMITS, ...OTHER_LIMITS, ...QUEUE_ROWS, ...TRANSACTION_ROWS];
+    for (const { proof } of rows) {
       const text = await readFile(join(repositoryRoot, proof.file), "utf8");
       expect([proof.file, proof.claim, text.includes(proof.claim)]).toEqual([
         proof.file,
