@@ -109,6 +109,13 @@ groups:
         annotations:
           summary: a queue is at a bound
           description: "Queue {{ $labels.queue }} is at its bound of {{ $labels.bound }}."
+      - alert: StratalogTransactionOpen
+        # Over all brokers, so that the time goes on when another becomes the coordinator.
+        expr: max by (job) (stratalog_transactions_oldest_open_seconds) > 300
+        for: 1m
+        annotations:
+          summary: a transaction stays open
+          description: "Readers have waited for a transaction for {{ $value | humanizeDuration }}."
       - alert: StratalogLogInsFail
         expr: rate(stratalog_access_events_total{event="log-in-failed"}[5m]) > 0.1
         for: 10m

@@ -79,6 +79,7 @@ describe("the metrics of a broker", () => {
       "method",
       "mode",
       "node",
+      "reason",
       "state",
       "topic",
     ];
@@ -141,6 +142,7 @@ describe("the dashboard", () => {
       "stratalog_produce_seconds_bucket",
       "stratalog_group_lag_records",
       "stratalog_queue_oldest_job_seconds",
+      "stratalog_transactions_oldest_open_seconds",
       "stratalog_under_replicated_partitions",
       "stratalog_partitions_leaderless",
       "stratalog_wal_sync_seconds_total",

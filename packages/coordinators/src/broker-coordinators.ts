@@ -1,3 +1,4 @@
+import { END_REASONS, type EndReason } from "@stratalog/transactions";
 import { type CoordinatorSettings, COORDINATORS } from "./coordinator-kinds.ts";
 import { GroupCoordinators } from "./groups/group-coordinators.ts";
 import { GROUPS_KIND } from "./groups/groups-kind.ts";
@@ -17,6 +18,8 @@ export interface BrokerCoordinators {
   readonly groups: GroupCoordinators;
   readonly transactions: TransactionCoordinators;
   readonly link: TransactionLink;
+  /** Transactions that were decided here since the start. */
+  readonly decidedCounts: ReadonlyMap<EndReason, number>;
 }
 
 /** Creates the hosts of all kinds, and begins to answer the calls of transactions. */
@@ -29,8 +32,13 @@ export function brokerCoordinators(
   const { brokerId } = context;
   const host = () => hosts.of(TRANSACTIONS_KIND);
   const link: TransactionLink = new PeerTransactionLink({ ...peers, brokerId, host });
-  const hosts = table.host({ ...context, transactions: link }, settings);
+  const decidedCounts = new Map(END_REASONS.map((reason) => [reason, 0]));
+  const onDecided = (reason: EndReason): void => {
+    decidedCounts.set(reason, (decidedCounts.get(reason) ?? 0) + 1);
+  };
+  const counted = { ...settings, transactions: { ...settings.transactions, onDecided } };
+  const hosts = table.host({ ...context, transactions: link }, counted);
   const groups = hosts.of(GROUPS_KIND);
   const transactions = new TransactionCoordinators(host(), groups);
-  return { hosts, groups: new GroupCoordinators(groups), transactions, link };
+  return { hosts, groups: new GroupCoordinators(groups), transactions, link, decidedCounts };
 }

@@ -1,5 +1,6 @@
 import { type BrokerCoordinators, brokerCoordinators } from "@stratalog/coordinators";
 import type { ReplicaRegistry } from "@stratalog/replicas";
+import { addTransactionMetrics } from "../telemetry/transaction-metrics.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 
 /** Creates a host for each kind of coordinator, from the broker's parts and settings. */
@@ -29,7 +30,7 @@ export function hostCoordinators(
   const { partitions: partitionCount, heartbeatIntervalMs: pingIntervalMs } = config.groups;
   const groups = { ...config.groups, partitionCount, pingIntervalMs };
   const transactions = { partitionCount, limits: { timeoutMsMax: config.transactionTimeoutMsMax } };
-  return brokerCoordinators(
+  const coordinators = brokerCoordinators(
     context,
     { groups, transactions },
     {
@@ -39,4 +40,11 @@ export function hostCoordinators(
       replicaOf: (group) => replicas().runningReplica(group)?.replica,
     },
   );
+  addTransactionMetrics(parts.metrics, {
+    clock,
+    active: () => coordinators.transactions.active(),
+    decidedCounts: coordinators.decidedCounts,
+    partitions: () => [...replicas().running()].flatMap(({ replica }) => replica.service ?? []),
+  });
+  return coordinators;
 }

@@ -1,0 +1,56 @@
+import type { Clock } from "@stratalog/base";
+import type { PartitionService } from "@stratalog/partition";
+import type { BrokerMetrics } from "./broker-metrics.ts";
+
+/** What the metrics of transactions are read from, at each scrape. */
+export interface TransactionSources {
+  readonly clock: Pick<Clock, "wallMs">;
+  /** The transactions coordinated here that have not finished, with the time of their opening. */
+  active(): Iterable<{ readonly sinceMs: number }>;
+  readonly decidedCounts: ReadonlyMap<string, number>;
+  /** The replicas of partitions on this broker. */
+  partitions(): readonly Pick<PartitionService, "isLeader" | "bounds" | "describe">[];
+}
+
+export function addTransactionMetrics(metrics: BrokerMetrics, sources: TransactionSources): void {
+  const holders = () =>
+    sources.partitions().flatMap((each) => (each.isLeader && each.bounds.oldestOpen) || []);
+  metrics.addGauge({
+    name: "transactions_open",
+    help: "Transactions coordinated here that are open, or have not ended in all partitions.",
+    read: () => [...sources.active()].length,
+  });
+  metrics.addGauge({
+    name: "transactions_oldest_open_seconds",
+    help: "Age of the oldest transaction that is coordinated here or holds a partition led from here.",
+    read() {
+      const nowMs = sources.clock.wallMs();
+      // Partitions count too, since a coordinator without a leader reports nothing.
+      const timesMs = [
+        ...Array.from(sources.active(), ({ sinceMs }) => sinceMs),
+        ...holders().flatMap(({ openedAtMs }) => openedAtMs ?? []),
+      ];
+      return timesMs.reduce((ageMs, timeMs) => Math.max(ageMs, nowMs - timeMs), 0) / 1_000;
+    },
+  });
+  metrics.addLabelledCounter({
+    name: "transactions_decided",
+    help:
+      "Transactions committed or aborted by their producer, or aborted by their timeout, an " +
+      "operator, or a new start of their producer (fenced).",
+    labels: ["reason"],
+    read: () =>
+      Array.from(sources.decidedCounts, ([reason, value]) => ({ labels: { reason }, value })),
+  });
+  metrics.addGauge({
+    name: "transactions_held_partitions",
+    help: "Partitions led from here whose readers wait for an open transaction.",
+    read: () => holders().length,
+  });
+  metrics.addGauge({
+    name: "transactions_aborted_ranges",
+    help: "Aborted transactions that the replicas here keep in memory until their records are gone.",
+    read: () =>
+      sources.partitions().reduce((sum, each) => sum + each.describe().abortedTransactionCount, 0),
+  });
+}
