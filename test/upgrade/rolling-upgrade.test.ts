@@ -127,6 +127,14 @@ async function writesOnce(cluster: ProcessCluster, client: Stratalog, topic: str
   return (await Promise.all(figures)).some((bytes = 0) => bytes > 0);
 }
 
+async function refusesTransactions(client: Stratalog): Promise<void> {
+  const refusal = { code: "UNSUPPORTED_VERSION", message: expect.stringContaining("level 3") };
+  await using producer = client.producer();
+  await expect(producer.transaction(() => expect.unreachable())).rejects.toMatchObject(refusal);
+  await using consumer = client.consumer({ group: "transform", topics: [TOPIC] });
+  await expect(consumer.transform({ handler: () => {} })).rejects.toMatchObject(refusal);
+}
+
 /** Starts a release on a directory that a newer one has written to. */
 async function refuseOld(broker: BrokerProcess, old: string): Promise<void> {
   await broker.stop();
@@ -166,6 +174,7 @@ describe.each(OLD)(
           acknowledged.push(...(await roll(cluster, client, { tag, program, onMixed })));
         };
         await answers(STRATA, cluster.addresses, "forth");
+        await refusesTransactions(client);
         await rollTo(STRATA, "forth");
         expect(controllers).toContain(old);
         await answers(old, cluster.addresses, "back");
@@ -176,6 +185,7 @@ describe.each(OLD)(
         }
         const upgraded = await client.admin().describeUpgrade();
         expect(upgraded).toMatchObject({ featureLevel: level, isHeld: false });
+        await refusesTransactions(client);
         expect(await writesOnce(cluster, client, "before")).toBe(level > 1);
         acknowledged.push(...(await finishUnderLoad(client)));
         expect(await writesOnce(cluster, client, "after")).toBe(true);

@@ -1,0 +1,71 @@
+import { deferred, silentLogger } from "@stratalog/base";
+import type { ConnectOptions, Producer, ProducerRecord, Stratalog } from "@stratalog/client";
+import { vi } from "vitest";
+import type { TestCluster } from "../test-cluster.ts";
+
+/** Decides about a call of a client: `pass` sends it to its broker. */
+type Interceptor = (method: string, pass: () => Promise<unknown>) => Promise<unknown>;
+
+/** A client whose log lines and calls a test sees, and whose calls it may fail or hold back. */
+export async function watchedClient(
+  cluster: TestCluster,
+  options: Omit<ConnectOptions, "brokers"> = {},
+) {
+  const logged: string[] = [];
+  const warn = (_fields: unknown, text?: string): void => void logged.push(text ?? "");
+  const log = cluster.connect({ ...options, logger: { ...silentLogger, warn } });
+  const watched = {
+    log,
+    logged,
+    calls: [] as string[],
+    intercept: undefined as Interceptor | undefined,
+    [Symbol.asyncDispose]: () => log.close({ timeoutMs: 2_000 }),
+  };
+  for (const brokerId of cluster.brokerIds) {
+    const connection = await log.connection({ brokerId });
+    const call = connection.call.bind(connection);
+    connection.call = (async (...args: Parameters<typeof call>) => {
+      const method = String(args[1]);
+      watched.calls.push(method);
+      const pass = (): Promise<unknown> => call(...args);
+      return await (watched.intercept?.(method, pass) ?? pass());
+    }) as typeof call;
+  }
+  return watched;
+}
+
+/** The values of a topic as text, by partition and offset. */
+export async function valuesOf(
+  log: Stratalog,
+  topic: string,
+  options: { readonly uncommitted?: boolean; readonly to?: "stable" } = {},
+): Promise<(string | null)[]> {
+  const records = [];
+  for await (const record of log.replay({ topic, ...options })) records.push(record);
+  return records.toSorted((a, b) => a.partition - b.partition).map((record) => record.text());
+}
+
+/** Stores a record in a transaction that stays open until `commit` or `abort`. */
+export async function leaveOpen(producer: Producer, record: ProducerRecord) {
+  const [stored, decided] = [deferred<void>(), deferred<void>()];
+  const ended = producer.transaction(async (tx) => {
+    await tx.send(record);
+    stored.resolve();
+    await decided.promise;
+  });
+  await Promise.race([stored.promise, ended]);
+  return {
+    commit: (): Promise<void> => {
+      decided.resolve();
+      return ended;
+    },
+    abort: async (): Promise<void> => {
+      decided.reject(new Error("aborted on purpose"));
+      await Promise.allSettled([ended]);
+    },
+  };
+}
+
+export function until(check: () => unknown): Promise<unknown> {
+  return vi.waitFor(check, { timeout: 30_000, interval: 20 });
+}
