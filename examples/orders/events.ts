@@ -22,8 +22,8 @@ export interface Order {
 }
 
 /**
- * The next state of an order. Events may arrive twice, since a handler runs again after a crash: an
- * event of an earlier step changes nothing, so the fold is idempotent.
+ * The next state of an order. A redrive repeats "placed", and a job that runs twice repeats
+ * "notified": an event of an earlier step changes nothing.
  */
 export function applyEvent(order: Order | undefined, event: OrderEvent): Order | undefined {
   if (event.type === "placed") return order ?? { ...event, status: "placed" };

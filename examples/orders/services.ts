@@ -1,9 +1,9 @@
-import { type Consumer, string, type Stratalog } from "@stratalog/client";
+import { type Consumer, type ProducerRecord, string, type Stratalog } from "@stratalog/client";
 import { ORDERS, type OrderEvent, orderEvent } from "./events.ts";
 
-type Answer = OrderEvent | undefined;
+type Answer = ProducerRecord | undefined;
 
-/** A service: a consumer group that answers one kind of event with another. */
+/** A service: a consumer group that answers one kind of event with a record. */
 export interface Service {
   readonly consumer: Consumer<string, OrderEvent>;
   /**
@@ -16,14 +16,14 @@ export interface Service {
 /**
  * Starts a service. It processes different orders concurrently, and the events of one order in
  * sequence. A handler that throws runs again, three times in all; then the event becomes a dead
- * letter in "orders.dlq". An event is done when its answer is stored.
+ * letter in "orders.dlq". An answer is committed together with the offset of its event, so each
+ * event is answered exactly once, whatever crashes.
  */
 export function startService(
   log: Stratalog,
   group: string,
-  answer: (order: string, event: OrderEvent) => Answer | Promise<Answer>,
+  answer: (order: string, event: OrderEvent) => Answer,
 ): Service {
-  const producer = log.producer({ key: string, value: orderEvent });
   const consumer = log.consumer({
     group,
     topics: [ORDERS],
@@ -31,16 +31,12 @@ export function startService(
     key: string,
     value: orderEvent,
   });
-  const running = consumer.run({
+  const running = consumer.transform({
     concurrency: 16,
     orderBy: "key",
     retry: { attempts: 3, backoffMs: 20 },
     deadLetter: true,
-    handler: async ({ key, value }) => {
-      if (key === null || value === null) return;
-      const next = await answer(key, value);
-      if (next !== undefined) await producer.send({ topic: ORDERS, key, value: next });
-    },
+    handler: ({ key, value }) => (key === null || value === null ? undefined : answer(key, value)),
   });
   return { consumer, running };
 }
@@ -51,11 +47,11 @@ export function startStock(log: Stratalog, shelf: Map<string, number>): Service 
   return startService(log, "stock", (order, event) => {
     if (event.type !== "placed") return undefined;
     const left = shelf.get(event.item) ?? 0;
-    // Idempotent: a retry after a crash reserves nothing twice.
+    // The shelf is outside the transaction, and a handler runs again after a crash.
     if (!reserved.has(order) && left === 0) throw new Error(`there is no ${event.item}`);
     if (!reserved.has(order)) shelf.set(event.item, left - 1);
     reserved.add(order);
-    return { type: "reserved" };
+    return eventOf(order, { type: "reserved" });
   });
 }
 
@@ -63,6 +59,10 @@ export function startStock(log: Stratalog, shelf: Map<string, number>): Service 
 export function startPayment(log: Stratalog, bank: { charge(order: string): number }): Service {
   return startService(log, "payment", (order, event) => {
     if (event.type !== "reserved") return undefined;
-    return { type: "paid", price: bank.charge(order) };
+    return eventOf(order, { type: "paid", price: bank.charge(order) });
   });
+}
+
+function eventOf(order: string, event: OrderEvent): ProducerRecord {
+  return { topic: ORDERS, key: order, value: event };
 }

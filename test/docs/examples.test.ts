@@ -29,6 +29,7 @@ declare global {
   var order: Order, state: OrderState | undefined;
   function apply(state: OrderState | undefined, record: object): OrderState;
   function bill(order: Order, options?: { readonly signal: AbortSignal }): Promise<void>;
+  function invoiceOf(order: Order): Promise<object>;
   var user: { readonly id: string }, mail: object;
   function send(mail: unknown, options: { readonly signal: AbortSignal }): Promise<void>;
   function handle(value: unknown, offset: bigint): Promise<void>;
@@ -44,7 +45,8 @@ it("the guide's examples compile", async () => {
   const guide = await readFile(join(repositoryRoot, "packages/client/README.md"), "utf8");
   const compaction = await readFile(join(repositoryRoot, "docs/compaction.md"), "utf8");
   const queues = await readFile(join(repositoryRoot, "docs/queues.md"), "utf8");
-  const examples = blocksOf(guide + compaction + queues).filter(
+  const transactions = await readFile(join(repositoryRoot, "docs/transactions.md"), "utf8");
+  const examples = blocksOf(guide + compaction + queues + transactions).filter(
     ({ language }) => language === "ts",
   );
   expect(examples.length).toBeGreaterThan(6);

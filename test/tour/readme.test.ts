@@ -31,6 +31,7 @@ function commandsOf(blocks: readonly CodeBlock[]): readonly string[] {
 const blocks = await codeBlocks("README.md");
 const firstSteps = await codeBlocks("docs/getting-started.md");
 const queues = await codeBlocks("docs/queues.md");
+const transactions = await codeBlocks("docs/transactions.md");
 
 let folder = "";
 let cluster: RunningProgram;
@@ -126,6 +127,13 @@ describe("the guide to queues", () => {
     let printed = "";
     for (const command of commandsOf(queues)) printed += await runCommand(command);
     expect(printed).toMatch(/resizing cat.jpg.*delayed.*not an image.*revive 1 job.*purged 1 job/s);
+  });
+});
+
+describe("the guide to transactions", () => {
+  it("shows a first program that prints what it says", async () => {
+    const example = transactions.find(({ language }) => language === "js")!.text;
+    expect(await runProgram(example)).toBe("sold out\nbook\n");
   });
 });
 
