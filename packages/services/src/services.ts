@@ -61,7 +61,7 @@ export interface ServicesOptions {
   readonly health: Health;
   readonly controller: Controller;
   readonly coordinator: GroupCoordinator;
-  readonly transactionCoordinator?: TransactionCoordinator;
+  readonly transactionCoordinator: TransactionCoordinator;
   readonly brokerFacts: BrokerFacts;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;

@@ -19,6 +19,7 @@ import {
   FakeDrains,
   FakeRepairs,
   FakeUpgrade,
+  noTransactionCoordinator,
 } from "@stratalog/services/testing";
 import type { ClientPort } from "../client-port.ts";
 import type { CallMetrics } from "../grpc/call-environment.ts";
@@ -88,6 +89,7 @@ export async function fakeServices(
     controller: cluster,
     coordinator,
     accessHost: fakeAccessHost,
+    transactionCoordinator: noTransactionCoordinator,
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),

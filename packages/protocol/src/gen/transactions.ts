@@ -35,7 +35,10 @@ export interface TransactionService {
    * INVALID_TRANSACTION_STATE.
    */
   readonly endTransaction: UnaryMethod<EndTransactionRequest, EndTransactionResponse>;
-  /** Forgets the id of a producer that is done and has nothing open. */
+  /**
+   * Forgets the unnamed id of a producer that is done and has nothing open. A named id stays, so
+   * that it goes on fencing.
+   */
   readonly closeTransactions: UnaryMethod<CloseTransactionsRequest, CloseTransactionsResponse>;
   /** Transactions that the answering broker coordinates. For all of them, ask every broker. */
   readonly listTransactions: UnaryMethod<ListTransactionsRequest, ListTransactionsResponse>;
@@ -149,7 +152,7 @@ export interface CloseTransactionsRequest {
   readonly writer: TransactionWriter | null;
 }
 
-/** The id is forgotten. */
+/** The id is forgotten, if it could be. */
 export interface CloseTransactionsResponse {
 }
 

@@ -6,6 +6,7 @@ export { FakeDrains } from "./fake-drains.ts";
 export { FakeRepairs } from "./fake-repairs.ts";
 export { FakeUpgrade } from "./fake-upgrade.ts";
 export { noServiceMetrics } from "./no-service-metrics.ts";
+export { noTransactionCoordinator } from "./no-transaction-coordinator.ts";
 export type { ServicesOptions } from "../services.ts";
 export { fakeAccessControl, fakeAccessHost } from "./fake-access.ts";
 export { grantsOf, SecuredCluster } from "./secured-cluster.ts";

@@ -16,6 +16,7 @@ import { FakeDrains } from "./fake-drains.ts";
 import { FakeRepairs } from "./fake-repairs.ts";
 import { FakeUpgrade } from "./fake-upgrade.ts";
 import { noServiceMetrics } from "./no-service-metrics.ts";
+import { noTransactionCoordinator } from "./no-transaction-coordinator.ts";
 
 const JOB_BYTES = 1_000;
 
@@ -128,6 +129,7 @@ export async function scriptedQueue(partitionCount: number) {
     health: cluster,
     controller: cluster,
     coordinator: new FakeCoordinator(),
+    transactionCoordinator: noTransactionCoordinator,
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),

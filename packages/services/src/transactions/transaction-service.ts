@@ -37,7 +37,7 @@ interface TransactionServiceOptions {
   readonly access: Access;
   readonly rights: TransactionRights;
   readonly metadata: ClusterMetadata;
-  readonly coordinator: TransactionCoordinator | undefined;
+  readonly coordinator: TransactionCoordinator;
   readonly groups: GroupService;
   readonly kafkaGroups: KafkaGroupService;
 }
@@ -119,8 +119,7 @@ export class TransactionService {
     call: Caller,
   ): Promise<void> {
     const transaction = this.#asProducer("endTransaction", commit.transaction, call);
-    const checked = { ...commit, transaction };
-    await this.#options.groups.commitOffsets(checked, call);
+    await this.#options.groups.commitOffsets({ ...commit, transaction }, call);
   }
 
   /** Like `commitOffsets`, but each offset is stored or refused independently. */
@@ -129,8 +128,7 @@ export class TransactionService {
     call: Caller,
   ): Promise<readonly OffsetOutcome[]> {
     const transaction = this.#asProducer("endTransaction", commit.transaction, call);
-    const checked = { ...commit, transaction };
-    return await this.#options.kafkaGroups.commitEach(checked, call);
+    return await this.#options.kafkaGroups.commitEach({ ...commit, transaction }, call);
   }
 
   /** Commits or aborts. It needs no right on topics: a producer that has lost one can still end. */
@@ -165,10 +163,8 @@ export class TransactionService {
 
   /** Throws below the feature level of transactions. */
   get #coordinator(): TransactionCoordinator {
-    const { metadata, coordinator } = this.#options;
-    checkLevel(metadata);
-    if (coordinator !== undefined) return coordinator;
-    throw new CodedError("UNSUPPORTED_VERSION", "there are no transactions here");
+    checkLevel(this.#options.metadata);
+    return this.#options.coordinator;
   }
 
   #idFor(operation: Operation, id: string, { principal }: Caller): string {
