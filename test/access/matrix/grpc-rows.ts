@@ -35,6 +35,7 @@ export function grpcRows(subject: Subject): GrpcRows {
     },
     AdminService: adminRows(subject),
     GroupService: groupRows(subject),
+    TransactionService: transactionRows(subject),
     QueueService: queueRows(subject),
     AccessService: accessRows(subject),
   };
@@ -85,6 +86,30 @@ function groupRows({ name }: Subject): GrpcRows["GroupService"] {
     listGroups: [["seeGroup", {}, { lists: true }]],
     describeGroup: [["seeGroup", { groupId }]],
     deleteGroup: [["manageGroup", { groupId }, { deletes: true }]],
+  };
+}
+
+/** The writer has another producer id than the subject, so that nothing is opened. */
+function transactionRows({ name }: Subject): GrpcRows["TransactionService"] {
+  const id = { transactionalId: name };
+  const writer = { ...id, producerId: 2 ** 52 };
+  const unknown = { meets: "TRANSACTION_NOT_FOUND" };
+  const commit = { groupId: name, offsets: [{ topic: name }] };
+  return {
+    findTransactionCoordinator: [["seeTransaction", id]],
+    initTransactions: [["transact", id]],
+    addToTransaction: [
+      ["transactTopic", { writer, partitions: [{ topic: name, partitions: [0] }] }, unknown],
+      ["transactGroup", { writer, groupIds: [name] }, unknown],
+    ],
+    commitTransactionOffsets: [
+      ["transactOffsets", { writer, commit }, { meets: "INVALID_TRANSACTION_STATE" }],
+    ],
+    endTransaction: [["transact", { writer, outcome: "TRANSACTION_OUTCOME_ABORTED" }, unknown]],
+    closeTransactions: [["transact", { writer }]],
+    listTransactions: [["seeTransaction", { includeIdle: true }, { lists: true }]],
+    describeTransaction: [["seeTransaction", id]],
+    abortTransaction: [["transact", id]],
   };
 }
 

@@ -33,8 +33,9 @@ export async function startGuardedBroker() {
       await access.createUser({ name: user, grants: grantsOf(...grants) });
       return (await access.createToken({ user })).token;
     },
-    /** Creates what is missing of a topic with a record, a queue, a group with an offset, and a user. */
+    /** Creates what is missing of a topic with a record, a queue, a group, an id and a user. */
     async provide(name: string): Promise<Subject> {
+      const id = { transactionalId: name };
       await owner.grpc("AccessService", "changeUser", { name, create: true });
       await root.admin().createTopic({ name, partitions: 1, ifNotExists: true });
       await root.admin().createQueue({ name, ifNotExists: true });
@@ -44,6 +45,8 @@ export async function startGuardedBroker() {
         groupId: name,
         offsets: [{ topic: name }],
       });
+      await untilServed(owner, "TransactionService", "findTransactionCoordinator", id);
+      await untilServed(owner, "TransactionService", "initTransactions", id);
       const { wire } = await owner.grpc("AdminService", "describeTopic", { name });
       return { name, topicId: /[\da-f]{8}-[\da-f-]{27}/.exec(wire)![0] };
     },

@@ -14,6 +14,7 @@ const NEAR_MISSES = ["pay", "pay.eu2", "PAY.EU", "pay.eu.*", "ay.*"];
 const RIGHTS = [
   ...["describe", "read", "write", "manage"].map((right) => `${right} topic`),
   ...["describe", "read", "manage"].map((right) => `${right} group`),
+  ...["describe", "write"].map((right) => `${right} transaction`),
   "describe cluster",
 ];
 

@@ -24,12 +24,17 @@ export const RULES = {
   seeOffsets: ["describe group", "describe topic"],
   manageGroup: ["manage group"],
   deleteOffsets: ["manage group", "read topic"],
+  transact: ["write transaction"],
+  transactTopic: ["write transaction", "write topic"],
+  transactGroup: ["write transaction", "read group"],
+  transactOffsets: ["write transaction", "read group", "read topic"],
+  seeTransaction: ["describe transaction"],
   seeCluster: ["describe cluster"],
   administer: ["manage cluster"],
 } as const;
 export type Rule = keyof typeof RULES;
 
-/** A topic, a group and a user share one name, so that a check of the wrong kind shows. */
+/** A topic, a group, a transactional id and a user share one name, so that a wrong check shows. */
 export interface Subject {
   readonly name: string;
   readonly topicId: string;

@@ -29,3 +29,19 @@ test.each([
   result.release?.();
   expect(releasedCount).toBe(read);
 });
+
+test.each([
+  { name: "are passed and counted", blockCount: 3, nextOffset: 4, bytes: 10 },
+  { name: "are not read without end", blockCount: 1_000, nextOffset: 17, bytes: 0 },
+])("aborted blocks $name", async ({ blockCount, nextOffset, bytes }) => {
+  const replica = {
+    async read({ offset }: { readonly offset: number }) {
+      const batches = offset < blockCount ? [] : [new Uint8Array(10)];
+      const block = { batches, bytes: 10 * batches.length, abortedCount: 1 - batches.length };
+      return { ...block, nextOffset: offset + 1, hasMore: offset < blockCount };
+    },
+  };
+  const abortedCount = Math.min(blockCount, nextOffset);
+  const result = await readUpTo(replica, { offset: 0, maxBytes: 100 });
+  expect(result).toMatchObject({ nextOffset, bytes, abortedCount });
+});
