@@ -9,6 +9,7 @@ export interface ConsumeCommandOptions extends ConnectionOptions {
   readonly group?: string;
   readonly from: string;
   readonly max?: number;
+  readonly uncommitted?: boolean;
   readonly json?: boolean;
 }
 
@@ -21,7 +22,8 @@ Examples:
   strata consume orders --group billing --from start      shares the partitions, commits offsets
 
 An offset outside of a partition becomes its nearest end. In a group, --from applies to partitions
-without a committed offset, and is start or end. A record is committed after it was printed.`;
+without a committed offset, and is start or end. A record is committed after it was printed.
+Records of a transaction, and all that follow them, appear once it has ended; a longer wait names it.`;
 
 /** Adds `strata consume`. */
 export function addConsumeCommand(program: Command, context: CliContext): void {
@@ -31,6 +33,7 @@ export function addConsumeCommand(program: Command, context: CliContext): void {
     .option("--group <name>", "join this consumer group")
     .option("--from <where>", POSITION_HELP, "end")
     .option("--max <count>", "end after this many records", wholeNumber(1, 1_000_000_000))
+    .option("--uncommitted", "also the records of open and aborted transactions")
     .option("--json", "one JSON object a line: where, when, key, value, headers")
     .addHelpText("after", EXAMPLES)
     .action(async (topic: string, options: ConsumeCommandOptions, command: Command) => {

@@ -3,6 +3,7 @@ import type { DeleteRecordsOptions } from "@stratalog/client";
 import { type Command, InvalidArgumentError } from "commander";
 import { timeInWords } from "../records/time-text.ts";
 import { parsePosition, type TopicPosition, warnOfPositions } from "../records/topic-position.ts";
+import { holdLines } from "../transaction/hold-text.ts";
 import type { CliContext } from "./cli-context.ts";
 import { type FormatOptions, printFacts, useClient, withFormatOptions } from "./client-command.ts";
 import { addPartition } from "./option-parsers.ts";
@@ -45,8 +46,13 @@ Examples:
       if (when !== "") output.note(`deleting the records${when}`);
       const before = limitOf(end);
       const deletion = { before, signal, ...(partitions === undefined ? {} : { partitions }) };
-      const left = await useClient(options, (client) => {
-        return client.admin().deleteRecords(name, deletion);
+      const left = await useClient(options, async (client) => {
+        const held = (await client.admin().describeEnds(name, deletion)).filter(
+          ({ stableOffset }) => end.kind !== "offset" || end.offset > stableOffset,
+        );
+        for (const line of holdLines(held))
+          output.note(`strata: a deletion cannot pass this: ${line}`);
+        return await client.admin().deleteRecords(name, deletion);
       });
       await printFacts(context, options, {
         json: left,

@@ -10,6 +10,7 @@ export interface ReplayCommandOptions extends ConnectionOptions {
   readonly to: string;
   readonly partition?: number;
   readonly max?: number;
+  readonly uncommitted?: boolean;
   readonly json?: boolean;
 }
 
@@ -22,7 +23,8 @@ Examples:
   strata replay orders --partition 3 --from 100 --max 10
 
 The end of each partition is fixed when the replay starts. Order holds within a partition. An offset
-outside of a partition becomes its nearest end; with --partition it is an error.`;
+outside of a partition becomes its nearest end; with --partition it is an error. A replay waits for
+the transactions that are open before its end; --to stable ends before them.`;
 
 /** Adds `strata replay`. */
 export function addReplayCommand(program: Command, context: CliContext): void {
@@ -30,9 +32,10 @@ export function addReplayCommand(program: Command, context: CliContext): void {
     .summary("print the records of a topic, and end")
     .description("Prints the records of a topic in a range, without a group, and ends.")
     .option("--from <where>", POSITION_HELP, "start")
-    .option("--to <where>", "end, an offset, or @time; exclusive", "end")
+    .option("--to <where>", "end, stable, an offset, or @time; exclusive", "end")
     .option("--partition <number>", "only this partition", wholeNumber(0, 9999))
     .option("--max <count>", "end after this many records", wholeNumber(1, 1_000_000_000))
+    .option("--uncommitted", "also the records of open and aborted transactions")
     .option("--json", "one JSON object a line: where, when, key, value, headers")
     .addHelpText("after", EXAMPLES)
     .action(async (topic: string, options: ReplayCommandOptions, command: Command) => {

@@ -1,4 +1,4 @@
-import { CodedError, redriveGroupOf, type Stratalog } from "@stratalog/client";
+import { CodedError, type PartitionEnds, redriveGroupOf, type Stratalog } from "@stratalog/client";
 
 /** The records of a dead-letter topic and the progress of its redrive. */
 export interface DeadLetterTopic {
@@ -7,12 +7,15 @@ export interface DeadLetterTopic {
 }
 
 /** One partition of a dead-letter topic. */
-interface DeadLetterPartition {
-  readonly partition: number;
+interface DeadLetterPartition extends Pick<PartitionEnds, "topic" | "partition" | "heldBy"> {
   readonly start: bigint;
   /** Offset of the first record that was not redriven. */
   readonly next: bigint;
+  /** Offset after the last committed record that can be read without waiting. */
   readonly end: bigint;
+  readonly recordCount: bigint;
+  /** Records from `next` on. */
+  readonly waitingCount: bigint;
 }
 
 /** Describes a dead-letter topic. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
@@ -23,19 +26,40 @@ export async function describeDeadLetters(
 ): Promise<DeadLetterTopic> {
   const admin = client.admin();
   const starts = await admin.listOffsets({ topic, at: "earliest" }, { signal });
-  const ends = await admin.listOffsets({ topic, at: "latest" }, { signal });
+  const firsts = new Map(starts.map(({ partition, offset }) => [partition, offset]));
+  const ends = await admin.describeEnds(topic, { signal });
   const redriven = await redrivenOffsets(client, topic, signal);
-  const partitions = starts.map(({ partition, offset: start }) => {
-    const end = ends.find((each) => each.partition === partition)?.offset ?? start;
+  const partitions = ends.map(async ({ partition, stableOffset: end, heldBy, hasAborted }) => {
+    const start = firsts.get(partition) ?? end;
     const committed = redriven.get(partition) ?? start;
-    return { partition, start, end, next: committed < start ? start : committed };
+    const next = committed < start ? start : committed;
+    const counts = { recordCount: end - start, waitingCount: end > next ? end - next : 0n };
+    const byOffsets = { topic, partition, heldBy, start, next, end, ...counts };
+    return hasAborted ? await recounted(client, byOffsets, signal) : byOffsets;
   });
-  return { topic, partitions };
+  return { topic, partitions: await Promise.all(partitions) };
+}
+
+/** Aborted letters take offsets too, and no redrive reaches an end that lies behind them. */
+async function recounted(
+  client: Stratalog,
+  byOffsets: DeadLetterPartition,
+  signal: AbortSignal,
+): Promise<DeadLetterPartition> {
+  const { topic, partition, start, next } = byOffsets;
+  const range = { partitions: [partition], to: { offset: byOffsets.end } };
+  const found = { end: start, recordCount: 0n, waitingCount: 0n };
+  for await (const { offset } of client.replay({ topic, ...range, signal })) {
+    found.end = offset + 1n;
+    found.recordCount++;
+    if (offset >= next) found.waitingCount++;
+  }
+  return { ...byOffsets, ...found, next: next < found.end ? next : found.end };
 }
 
 /** Number of records that were not redriven. */
 export function waitingCount({ partitions }: DeadLetterTopic): bigint {
-  return partitions.reduce((sum, { next, end }) => sum + (end > next ? end - next : 0n), 0n);
+  return partitions.reduce((sum, partition) => sum + partition.waitingCount, 0n);
 }
 
 /** Progress of the redrive by partition; empty before the first one. */

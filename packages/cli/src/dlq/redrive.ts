@@ -10,7 +10,12 @@ import {
 } from "@stratalog/client";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { formatCounted } from "../output/figures.ts";
-import { describeDeadLetters, redrivenOffsets, waitingCount } from "./dead-letter-topic.ts";
+import {
+  type DeadLetterTopic,
+  describeDeadLetters,
+  redrivenOffsets,
+  waitingCount,
+} from "./dead-letter-topic.ts";
 
 /** The result of a redrive or of a dry run. */
 export interface RedriveResult {
@@ -27,6 +32,7 @@ export interface RedriveOptions {
   /** Count without sending. */
   readonly isDryRun: boolean;
   readonly signal: AbortSignal;
+  readonly onStart: (state: DeadLetterTopic) => void;
   readonly onProgress: (sentCount: number, waiting: bigint) => void;
 }
 
@@ -41,6 +47,7 @@ const POLL_MS = 500;
  */
 export async function redrive(client: Stratalog, options: RedriveOptions): Promise<RedriveResult> {
   const state = await describeDeadLetters(client, options.topic, options.signal);
+  options.onStart(state);
   const work = new Redrive(client, options, waitingCount(state));
   const ends = new Map(state.partitions.map(({ partition, end }) => [partition, end]));
   if (options.isDryRun) {

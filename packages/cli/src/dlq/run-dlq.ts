@@ -5,7 +5,8 @@ import type { DlqListOptions, DlqRedriveOptions, DlqShowOptions } from "../comma
 import { EXIT } from "../output/exit-codes.ts";
 import { formatTable } from "../output/table.ts";
 import { describeQueues, queuesIfAny } from "../queue/find-queues.ts";
-import { describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
+import { holdLines } from "../transaction/hold-text.ts";
+import { type DeadLetterTopic, describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
 import { letterAsJson, letterAsText } from "./letter-text.ts";
 import { redrive } from "./redrive.ts";
 
@@ -32,9 +33,10 @@ export async function runDlqList(
     const wanted = listed.filter(({ topic }) => topics.length === 0 || topics.includes(topic));
     return [states, await describeQueues(client, wanted, context)] as const;
   });
+  for (const state of found) noteHeldLetters(context, state);
   const facts = found.map((state) => ({
     topic: state.topic,
-    records: state.partitions.reduce((sum, { start, end }) => sum + end - start, 0n),
+    records: state.partitions.reduce((sum, { recordCount }) => sum + recordCount, 0n),
     waiting: waitingCount(state),
   }));
   const dead = queues
@@ -62,7 +64,9 @@ export async function runDlqShow(
   const { signal, output } = context;
   const format = options.json === true ? letterAsJson : letterAsText;
   await useClient(options, async (client) => {
-    const { partitions } = await describeDeadLetters(client, topic, signal);
+    const state = await describeDeadLetters(client, topic, signal);
+    const { partitions } = state;
+    noteHeldLetters(context, state);
     const from = {
       offsets: Object.fromEntries(
         partitions.map(({ partition, start, next }) => [
@@ -71,8 +75,11 @@ export async function runDlqShow(
         ]),
       ),
     };
+    const to = {
+      offsets: Object.fromEntries(partitions.map((each) => [each.partition, each.end])),
+    };
     let left = options.max ?? Number.POSITIVE_INFINITY;
-    for await (const record of client.replay({ topic, from, signal })) {
+    for await (const record of client.replay({ topic, from, to, signal })) {
       output.line(format(record, readDeadLetter(record.headers)));
       left--;
       if (left === 0) break;
@@ -94,6 +101,7 @@ export async function runDlqRedrive(
       max: options.max ?? Number.POSITIVE_INFINITY,
       isDryRun,
       signal,
+      onStart: (state) => noteHeldLetters(context, state),
       onProgress: (sent, waiting) => output.progress(`${sent} of ${waiting}`),
     }),
   );
@@ -114,4 +122,9 @@ export async function runDlqRedrive(
   if (!signal.aborted) return EXIT.ok;
   output.note("ended half-way: the same command goes on with the others");
   return EXIT.interrupted;
+}
+
+function noteHeldLetters({ output }: CliContext, { partitions }: DeadLetterTopic): void {
+  for (const line of holdLines(partitions))
+    output.note(`strata: later letters are left out: ${line}`);
 }

@@ -1,4 +1,4 @@
-import type { OffsetLookup } from "@stratalog/client";
+import type { OffsetLookup, Stratalog } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
 import type { TopicPosition } from "./topic-position.ts";
 import { offsetsAt } from "./offsets-at.ts";
@@ -7,10 +7,13 @@ const starts = [0n, 95n];
 const ends = [40n, 100n];
 const admin = {
   listOffsets: async ({ topic, at }: OffsetLookup) => {
-    const offsets = at === "earliest" ? starts : at === "latest" ? ends : [7n, 97n];
+    const offsets = at === "earliest" ? starts : [7n, 97n];
     return offsets.map((offset, partition) => ({ topic, partition, offset }));
   },
+  describeEnds: async () =>
+    ends.map((end, partition) => ({ partition, endOffset: end, stableOffset: end })),
 };
+const client = { admin: () => admin } as unknown as Stratalog;
 
 describe("offsetsAt", () => {
   it.each<[string, TopicPosition, readonly number[]]>([
@@ -22,7 +25,10 @@ describe("offsetsAt", () => {
     ["the last ten", { kind: "last", count: 10n }, [30, 95]],
     ["the last none", { kind: "last", count: 0n }, [40, 100]],
   ])("finds %s in every partition, never outside of it", async (_name, at, wanted) => {
-    const found = await offsetsAt(admin, "orders", at, new AbortController().signal);
+    const found = await offsetsAt(client, at, {
+      topic: "orders",
+      signal: new AbortController().signal,
+    });
     expect(found.map(({ offset }) => Number(offset))).toEqual(wanted);
   });
 });

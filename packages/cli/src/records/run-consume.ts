@@ -13,7 +13,7 @@ import {
   warnOfPositions,
 } from "./topic-position.ts";
 import { printRecords } from "./print-records.ts";
-import { offsetsAt } from "./offsets-at.ts";
+import { offsetsAt, type TopicReading } from "./offsets-at.ts";
 
 /** Parses `--from`; returns a message when it is invalid. */
 export function parseStart(options: ConsumeCommandOptions): TopicPosition | string {
@@ -35,6 +35,7 @@ export async function runConsume(
   context: CliContext,
 ): Promise<number> {
   const { topic, start, options } = consume;
+  const { uncommitted = false } = options;
   warnOfPositions(context.output, start);
   let text = waitText(topic, start);
   let count = 0;
@@ -43,11 +44,11 @@ export async function runConsume(
     // This lookup needs no waiting note: the client itself warns while the topic is missing.
     const wanted =
       options.group === undefined
-        ? await withoutGroup(client, topic, start, context.signal)
+        ? await withoutGroup(client, start, { topic, uncommitted, signal: context.signal })
         : inGroup(options.group, topic, start);
     const endWait = noteWait(context.output, wait, machineTimers);
     try {
-      await using consumer = client.consumer(wanted);
+      await using consumer = client.consumer({ ...wanted, uncommitted });
       // Closing the consumer ends a loop that waits for records.
       whenAborted(context.signal, () => void consumer.close());
       const onPrinted = (printed: number): void => {
@@ -80,10 +81,9 @@ function inGroup(group: string, topic: string, start: TopicPosition): ConsumerOp
 /** Options of a consumer without a group that reads every partition from `start`. */
 async function withoutGroup(
   client: Stratalog,
-  topic: string,
   start: TopicPosition,
-  signal: AbortSignal,
+  reading: TopicReading,
 ): Promise<ConsumerOptions> {
-  const found = await offsetsAt(client.admin(), topic, start, signal);
-  return { assign: found.map(({ partition, offset }) => ({ topic, partition, offset })) };
+  const found = await offsetsAt(client, start, reading);
+  return { assign: found.map(({ topic, partition, offset }) => ({ topic, partition, offset })) };
 }

@@ -17,7 +17,7 @@ import { offsetsAt } from "./offsets-at.ts";
 export interface ReplayBounds {
   readonly from: TopicPosition;
   /** Undefined: the end. */
-  readonly to: Place | undefined;
+  readonly to: Place | "stable" | undefined;
 }
 
 /** Parses `--from` and `--to`; returns a message when one is invalid. */
@@ -26,10 +26,11 @@ export function parseReplay(options: ReplayCommandOptions): ReplayBounds | strin
   const from = parsePosition(options.from, nowMs);
   if (from === undefined) return `--from ${options.from}: write ${POSITION_HELP}`;
   if (from.kind === "latest") return `--from ${options.from}: a replay has nothing after the end`;
+  if (options.to === "stable") return { from, to: "stable" };
   const to = parsePosition(options.to, nowMs);
   if (to?.kind === "latest") return { from, to: undefined };
   if (to?.kind === "offset" || to?.kind === "time") return { from, to };
-  return `--to ${options.to}: write end, an offset, or @time (@2026-01-31T12:00, @-1h)`;
+  return `--to ${options.to}: write end, stable, an offset, or @time (@2026-01-31T12:00, @-1h)`;
 }
 
 /** Runs `strata replay` and resolves to its exit code. */
@@ -42,14 +43,14 @@ export async function runReplay(
   context: CliContext,
 ): Promise<number> {
   const { topic, range, options } = replay;
-  const { partition } = options;
+  const { partition, uncommitted = false } = options;
   const { signal } = context;
-  warnOfPositions(context.output, range.from, range.to);
-  const to = range.to === undefined ? "end" : pointOf(range.to);
+  warnOfPositions(context.output, range.from, range.to === "stable" ? undefined : range.to);
+  const to = typeof range.to === "object" ? pointOf(range.to) : (range.to ?? "end");
   await useClient(options, async (client) => {
     const from = await startOf(client, replay, signal);
     const partitions = partition === undefined ? {} : { partitions: [partition] };
-    const records = client.replay({ topic, from, to, ...partitions, signal });
+    const records = client.replay({ topic, from, to, ...partitions, uncommitted, signal });
     await printRecords(records, options, context);
   });
   return signal.aborted ? EXIT.interrupted : EXIT.ok;
@@ -68,7 +69,8 @@ async function startOf(
   const isOfOne = from.kind === "offset" && replay.options.partition !== undefined;
   if (from.kind === "time" || isOfOne) return pointOf(from);
   if (from.kind !== "offset" && from.kind !== "last") return "earliest";
-  const found = await offsetsAt(client.admin(), replay.topic, from, signal);
+  const { uncommitted } = replay.options;
+  const found = await offsetsAt(client, from, { topic: replay.topic, uncommitted, signal });
   return { offsets: Object.fromEntries(found.map((each) => [each.partition, each.offset])) };
 }
 
