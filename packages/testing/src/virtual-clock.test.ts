@@ -52,6 +52,23 @@ describe("a cluster with a virtual clock", () => {
     expect((await log.admin().describeGroup("billing")).groupEpoch).toBeGreaterThan(atFirst);
   });
 
+  it("aborts a transaction that was open for its timeout", async () => {
+    await using cluster = await startTestCluster({ clock: "virtual" });
+    await using log = cluster.connect();
+    await log.admin().createTopic({ name: "orders", partitions: 1 });
+    const producer = log.producer({ transactionTimeoutMs: 10 * MINUTE_MS });
+    const sendFor = (durationMs: number, value: string) =>
+      producer.transaction(async (tx) => {
+        await tx.send({ topic: "orders", value });
+        await cluster.advance(durationMs);
+      });
+    await expect(sendFor(11 * MINUTE_MS, "late")).rejects.toMatchObject({
+      code: "TRANSACTION_ABORTED",
+    });
+    await sendFor(9 * MINUTE_MS, "in time");
+    expect(await recordsOf(log)).toMatchObject([{ value: "in time" }]);
+  });
+
   it("deletes the offsets of a group that was unused for a week", async () => {
     await using cluster = await startTestCluster({ clock: "virtual" });
     await using log = cluster.connect();
