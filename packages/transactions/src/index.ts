@@ -11,7 +11,6 @@ export {
   END_REASONS,
   type EndReason,
   emptyTransactions,
-  transactionStatusOf,
   type TransactionalProducer,
   type TransactionsState,
 } from "./core/transactions-state.ts";
@@ -22,4 +21,3 @@ export {
   Participant,
   type ParticipantHost,
 } from "./io/participant.ts";
-export type { CoordinatorMachine } from "./ports/coordinator-machine.ts";
