@@ -143,6 +143,7 @@ describe("a commit", () => {
     const { image, appliedIndex } = rig.view;
     rig.view.replace({ ...image, nextGroup: rig.groups[2]! }, appliedIndex);
     await rig.commit(writer);
+    await rig.run(300);
     expect(await rig.phase()).toBe("committing");
     rig.view.replace(image, appliedIndex);
     await rig.run(300);
