@@ -15,11 +15,13 @@ export interface Surroundings {
   readonly processes: Processes;
 }
 
-/** A program for Kafka that keeps its state in compacted topics. Each call rejects on a fault. */
+/** A program for Kafka that keeps state. Each call rejects on a fault. */
 export interface Application extends Partial<AsyncDisposable> {
-  /** The topic that must have lost records to compaction before the second start. */
-  readonly stateTopic: string;
-  /** Starts its processes. They keep nothing on their own disks from an earlier start. */
+  /** The topic that must have lost records to compaction before the last start. */
+  readonly stateTopic?: string;
+  /** It also goes through a kill of all brokers at once, and one of its own processes. */
+  readonly isExactlyOnce?: boolean;
+  /** Starts its processes. With a `stateTopic` they keep nothing on their disks from earlier. */
   start(): Promise<void>;
   /** Gives it new input for about a second, and waits until that has come through. */
   work(): Promise<void>;
@@ -54,6 +56,7 @@ export class Processes implements AsyncDisposable {
     const flags = [
       ...QUICK_START_JVM,
       "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+      "-Dorg.slf4j.simpleLogger.showDateTime=true",
       "-cp",
       join(this.#jars, "*"),
     ];

@@ -18,9 +18,26 @@ const WORKER = {
   "plugin.discovery": "service_load",
 };
 
+/** Starts a worker in distributed mode on each port, and waits until all are healthy. */
+export async function startWorkers(
+  { bootstrap, processes }: Surroundings,
+  ports: readonly number[],
+  settings: Record<string, string> = {},
+): Promise<void> {
+  for (const [at, port] of ports.entries()) {
+    await processes.java(`worker-${at}`, "org.apache.kafka.connect.cli.ConnectDistributed", {
+      ...WORKER,
+      ...settings,
+      "bootstrap.servers": bootstrap,
+      listeners: `http://127.0.0.1:${port}`,
+    });
+  }
+  await Promise.all(ports.map((port) => restCall(port, "GET /health")));
+}
+
 /** Two workers of Kafka Connect copy a file into a topic, and the topic into another file. */
 export async function kafkaConnect(around: Surroundings): Promise<Application> {
-  const { bootstrap, directory, processes } = around;
+  const { directory } = around;
   const [input, output] = [join(directory, "input.txt"), join(directory, "output.txt")];
   await Promise.all([writeFile(input, ""), writeFile(output, "")]);
   await around.client.admin().createTopic({ name: "lines", partitions: 1 });
@@ -34,14 +51,7 @@ export async function kafkaConnect(around: Surroundings): Promise<Application> {
   return {
     stateTopic: "connect-offsets",
     async start() {
-      for (const [at, port] of ports.entries()) {
-        await processes.java(`worker-${at}`, "org.apache.kafka.connect.cli.ConnectDistributed", {
-          ...WORKER,
-          "bootstrap.servers": bootstrap,
-          listeners: `http://127.0.0.1:${port}`,
-        });
-      }
-      await Promise.all(ports.map((port) => restCall(port, "GET /health")));
+      await startWorkers(around, ports);
       // The second start finds the connectors in their topic.
       if (lines.all.length > 0) return;
       for (const [name, config] of Object.entries(connectors)) {

@@ -1,9 +1,10 @@
 /**
- * Kafka Connect, MirrorMaker 2, Kafka Streams and a schema registry through a `kill -9` of each
- * broker: `npm run lab -- kafka-ecosystem [connect|mirror|streams|registry]... [--karapace PYTHON]`.
- * Then their topics are compacted, and they start again from what is left. Needs Java 17 and Maven;
- * the registry needs a Python that has Karapace 3. Logs stay in test-results/kafka-ecosystem. Exit
- * code 1 when output is missing or wrong.
+ * Programs for Kafka through a `kill -9` of each broker: `npm run lab -- kafka-ecosystem
+ * [connect|mirror|streams|registry|connect-once|streams-once|flink]... [--karapace PYTHON]`. The
+ * last three work exactly once, and also go through a kill of all brokers and of themselves. Then
+ * their topics are compacted, and they start again from what is left. Needs Java 17 and Maven; the
+ * registry needs a Python that has Karapace 3. Logs stay in test-results/kafka-ecosystem. Exit code
+ * 1 when output is missing or wrong.
  */
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,15 +16,20 @@ import { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
 import { repositoryRoot } from "../../test/skips.ts";
 import { type Application, Processes, type Surroundings } from "./application.ts";
+import { connectExactlyOnce } from "./connect-exactly-once.ts";
+import { flink } from "./flink.ts";
 import { kafkaConnect } from "./kafka-connect.ts";
 import { kafkaStreams } from "./kafka-streams.ts";
 import { mirrorMaker } from "./mirror-maker.ts";
 import { schemaRegistry } from "./schema-registry.ts";
+import { streamsExactlyOnce } from "./streams-exactly-once.ts";
 
 type Prepare = (around: Surroundings) => Promise<Application>;
 
 /** A broker dies this long after new input has begun. */
 const KILL_AFTER_MS = 200;
+/** The program dies later, so that it has begun a transaction. */
+const KILL_PROGRAM_AFTER_MS = 700;
 
 /** By default a topic is compacted after a gigabyte or a week. */
 async function hastenCompaction(client: Stratalog): Promise<void> {
@@ -56,19 +62,34 @@ async function run(name: string, prepare: Prepare, jars: string): Promise<void> 
   await using processes = new Processes(directory, jars);
   const bootstrap = cluster.kafkaAddresses.join();
   const application = await prepare({ client, bootstrap, directory, processes });
+  async function workThrough(what: string, afterMs: number, fault: () => Promise<unknown>) {
+    const startMs = performance.now();
+    await Promise.all([application.work(), delay(afterMs).then(fault)]);
+    const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
+    console.log(`${name}: ${what} killed, work done in ${seconds} s`);
+  }
   try {
     await application.start();
     await application.work();
     await hastenCompaction(client);
     for (const broker of cluster.brokers) {
-      const startMs = performance.now();
-      await Promise.all([application.work(), delay(KILL_AFTER_MS).then(() => broker.kill())]);
-      const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
-      console.log(`${name}: broker ${broker.plan.id} killed, work done in ${seconds} s`);
+      await workThrough(`broker ${broker.plan.id}`, KILL_AFTER_MS, () => broker.kill());
       await broker.start();
     }
+    if (application.isExactlyOnce === true) {
+      await workThrough("all brokers", KILL_AFTER_MS, async () => {
+        await Promise.all(cluster.brokers.map((broker) => broker.kill()));
+        await Promise.all(cluster.brokers.map((broker) => broker.start()));
+      });
+      await workThrough("the program", KILL_PROGRAM_AFTER_MS, async () => {
+        await processes.stop("SIGKILL");
+        await application.start();
+      });
+    }
     await processes.stop("SIGTERM");
-    console.log(`${name}: ${await compacted(client, application.stateTopic)}; starting again`);
+    if (application.stateTopic !== undefined) {
+      console.log(`${name}: ${await compacted(client, application.stateTopic)}; starting again`);
+    }
     await application.start();
     await application.work();
     console.log(`${name}: ${await application.verify()}`);
@@ -82,13 +103,19 @@ const applications = new Map<string, Prepare>([
   ["connect", kafkaConnect],
   ["mirror", mirrorMaker],
   ["streams", kafkaStreams],
+  ["connect-once", connectExactlyOnce],
+  ["streams-once", streamsExactlyOnce],
+  ["flink", flink],
 ]);
 if (karapace !== undefined) {
   applications.set("registry", (around) => schemaRegistry(around, karapace));
 } else if (words.length === 0) console.log("registry: skipped, since --karapace is not given");
-const jars = await kafkaJars(import.meta.dirname, "kafka-ecosystem-jars");
 for (const name of words.length > 0 ? words : applications.keys()) {
   const prepare = applications.get(name);
   if (prepare === undefined) throw new Error(`${name} cannot be run; --help tells more`);
+  const jars =
+    prepare === flink
+      ? await kafkaJars(join(import.meta.dirname, "flink"), "flink-jars")
+      : await kafkaJars(import.meta.dirname, "kafka-ecosystem-jars");
   await run(name, prepare, jars);
 }

@@ -7,10 +7,11 @@ const POLL_MS = 100;
 export async function eventually(
   what: string,
   holds: () => boolean | Promise<boolean>,
+  { waitMs = WAIT_MS_MAX, pollMs = POLL_MS } = {},
 ): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
+  const deadlineMs = performance.now() + waitMs;
   while (!(await holds())) {
-    if (performance.now() > deadlineMs) throw new Error(`not within ${WAIT_MS_MAX} ms: ${what}`);
-    await delay(POLL_MS);
+    if (performance.now() > deadlineMs) throw new Error(`not within ${waitMs} ms: ${what}`);
+    await delay(pollMs);
   }
 }
