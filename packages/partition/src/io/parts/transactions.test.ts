@@ -283,6 +283,25 @@ describe("the end of a transaction", () => {
     expect(await offsets()).toEqual([]);
   });
 
+  it("is remembered as an abort while other replicas may not have compacted it", async () => {
+    const { replica, log, store, end } = await setUp();
+    await store(from(A, 0));
+    await end(A, "aborting");
+    const compacted = {
+      baseOffset: 0,
+      nextOffset: 1,
+      sizeBytes: 0,
+      maxTimestampMs: 0,
+      generation: 1,
+    };
+    log.files = [compacted];
+    replica.maintain();
+    expect(replica.abortedRanges()).toEqual([[A, 0, 1]]);
+    Object.assign(log, { endsRemovedBelow: 1 });
+    replica.maintain();
+    expect(replica.abortedRanges()).toEqual([]);
+  });
+
   it("comes before the deletion of its records", async () => {
     const { replica, store } = await setUp();
     await store(from(A, 0));
