@@ -23,6 +23,8 @@ export interface SimulationLevel {
   readonly run: (seed: number) => string | Promise<string>;
   /** Lines about what the runs so far have covered. */
   readonly covered?: () => readonly string[];
+  /** What should happen in a long run, and has not. */
+  readonly missed?: () => readonly string[];
 }
 
 const KERNEL = ["packages/simulator/src/kernel", "packages/simulator/src/raft/violation.ts"];
@@ -80,8 +82,31 @@ const compaction: SimulationLevel = {
   },
 };
 
+/** Sums what runs have covered. */
+class CoverageSums {
+  readonly #sums = new Map<string, { count: number; seedCount: number }>();
+
+  add(covered: ReadonlyMap<string, number>): void {
+    for (const [name, count] of covered) {
+      const { count: before = 0, seedCount = 0 } = this.#sums.get(name) ?? {};
+      this.#sums.set(name, { count: before + count, seedCount: seedCount + Math.sign(count) });
+    }
+  }
+
+  lines(): readonly string[] {
+    return Array.from(this.#sums, ([name, { count, seedCount }]) => {
+      return `${String(count).padStart(8)} in ${String(seedCount).padStart(5)} seeds  ${name}`;
+    });
+  }
+
+  /** What no run has had. */
+  missed(): readonly string[] {
+    return [...this.#sums].flatMap(([name, { count }]) => (count === 0 ? name : []));
+  }
+}
+
 function queueLevel(): SimulationLevel {
-  const sums = new Map<string, { count: number; seedCount: number }>();
+  const sums = new CoverageSums();
   const { dependsOn, chunkSeeds } = partitionLevel(false);
   return {
     name: "queues",
@@ -90,19 +115,36 @@ function queueLevel(): SimulationLevel {
     dependsOn: [...dependsOn, "packages/queues/src", "packages/simulator/src/queues"],
     run: async (seed) => {
       const { covered, eventCount, simulatedMs, digest, faults } = await runQueueSimulation(seed);
-      for (const [name, count] of covered) {
-        const sum = sums.get(name) ?? { count: 0, seedCount: 0 };
-        sums.set(name, { count: sum.count + count, seedCount: sum.seedCount + Math.sign(count) });
-      }
+      sums.add(covered);
       return (
         `seed ${seed}: ${eventCount} events, ${(simulatedMs / 1000).toFixed(1)} s simulated, ` +
         `${covered.get("job")} jobs, ${covered.get("done")} done, ${digest} (${faults.join(" ")})`
       );
     },
-    covered: () =>
-      Array.from(sums, ([name, { count, seedCount }]) => {
-        return `${String(count).padStart(8)} in ${String(seedCount).padStart(5)} seeds  ${name}`;
-      }),
+    covered: () => sums.lines(),
+  };
+}
+
+function transactionLevel(): SimulationLevel {
+  const sums = new CoverageSums();
+  return {
+    name: "transactions",
+    flags: " --level transactions",
+    chunkSeeds: 50,
+    dependsOn: ["packages", "test/simulated"],
+    run: async (seed) => {
+      // Whole brokers take a second to load, which the other levels need not pay.
+      const level = await import("../../test/simulated/transactions/transaction-run.ts");
+      const { covered, eventCount, simulatedMs } = await level.runTransactions(seed);
+      sums.add(covered);
+      const outcomes = ["committed", "aborted", "unknown"].map(
+        (one) => `${covered.get(one)} ${one}`,
+      );
+      const seconds = (simulatedMs / 1000).toFixed(1);
+      return `seed ${seed}: ${eventCount} events, ${seconds} s simulated, ${outcomes.join(", ")}`;
+    },
+    covered: () => sums.lines(),
+    missed: () => sums.missed(),
   };
 }
 
@@ -120,8 +162,10 @@ export function levelOf(options: {
   if (name === "partition" && !isLogStore) return partitionLevel(changesMembers);
   if (name === "compaction" && !isLogStore) return compaction;
   if (name === "queues" && !isLogStore) return queueLevel();
+  if (name === "transactions" && !isLogStore) return transactionLevel();
   throw new RangeError(
-    "--level is core, host, partition, compaction or queues, and --log-store goes with host",
+    "--level is core, host, partition, compaction, queues or transactions, " +
+      "and --log-store goes with host",
   );
 }
 

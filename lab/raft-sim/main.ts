@@ -1,7 +1,7 @@
 /**
  * Simulates replicas on machines and networks that fail, each run from one seed:
- * `npm run lab -- raft-sim [--seeds 20] [--from 1] [--level LEVEL] [--log-store]`.
- * LEVEL is core, host, partition, compaction or queues.
+ * `npm run lab -- raft-sim [--seeds 20] [--from 1] [--level LEVEL] [--log-store] [--lines 60]`.
+ * LEVEL is core, host, partition, compaction, queues or transactions.
  * With `--members` the replicas of hosts or of a partition change all the time.
  * `--seed N` with the same level shows one run again. Ends with 0 only when nothing broke; otherwise
  * prints the rule that broke, the last events and the command that repeats them. An interrupted run
@@ -17,15 +17,26 @@ import { sourcesState } from "../run-ledger/sources-state.ts";
 import { levelOf, type SimulationLevel } from "./levels.ts";
 import { SeedLedger } from "./seed-ledger.ts";
 
-const LAST_LINES = 60;
+/** So many seeds must have covered all that their level counts. */
+const LONG_RUN_SEEDS = 200;
 const MICROSECONDS_PER_HOUR = 3_600_000_000;
+
+const flags = { "log-store": false, members: false };
+const options = toolOptions({
+  seeds: 20,
+  from: 1,
+  seed: Number,
+  level: String,
+  lines: 60,
+  ...flags,
+});
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
 function explain(failure: SimulationFailure, level: SimulationLevel): void {
-  for (const line of failure.lastLines.slice(-LAST_LINES)) print(`  ${line}`);
+  for (const line of failure.lastLines.slice(-options.lines)) print(`  ${line}`);
   print(`FAILED ${failure.message}`);
   if (failure.cause instanceof Error) print(failure.cause.stack ?? "");
   print(`again: npm run lab -- raft-sim --seed ${failure.seed}${level.flags}`);
@@ -86,9 +97,6 @@ function seedsPerHour(count: number): number {
 }
 
 async function main(): Promise<boolean> {
-  const flags = { "log-store": false, members: false };
-  const kinds = { seeds: 20, from: 1, seed: Number, level: String, ...flags };
-  const options = toolOptions(kinds);
   const level = levelOf(options);
   if (options.seed !== undefined) {
     const description = await runSeed(level, options.seed);
@@ -104,6 +112,11 @@ async function main(): Promise<boolean> {
   const startMs = machineClock.monotonicMs();
   if (!(await runSeeds({ level, commit, ledger }, seeds))) return false;
   for (const line of level.covered?.() ?? []) print(line);
+  const missed = seeds.length < LONG_RUN_SEEDS ? [] : (level.missed?.() ?? []);
+  if (missed.length > 0) {
+    print(`FAILED ${seeds.length} seeds never had: ${missed.join(", ")}`);
+    return false;
+  }
   const seconds = ((machineClock.monotonicMs() - startMs) / 1000).toFixed(1);
   const pace = seeds.length === 0 ? "" : `, ${seedsPerHour(seeds.length)} an hour of one core`;
   const earlier = count === seeds.length ? "" : `, ${count - seeds.length} before`;

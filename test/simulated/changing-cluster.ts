@@ -50,8 +50,10 @@ export class ChangingCluster extends SimulatedCluster {
     readonly founders: number;
     readonly joiners: number;
     readonly settings?: readonly string[];
+    /** As for `SimKernel`. */
+    readonly world?: "open" | "closed";
   }) {
-    super(options.seed, options.founders, options.joiners);
+    super(options.seed, options.founders, options.joiners, options.world);
     this.random = new SeededRandom(options.seed);
     for (const machine of this.machines) {
       machine.settings = [...QUICK_SETTINGS, ...(options.settings ?? [])];

@@ -35,8 +35,8 @@ export class SimulatedCluster {
   readonly promises: string[] = [];
 
   /** The first `count` machines form the cluster; the others join it when they are started. */
-  constructor(seed: number, count: number, joinerCount = 0) {
-    this.kernel = new SimKernel(seed);
+  constructor(seed: number, count: number, joinerCount = 0, world: "open" | "closed" = "open") {
+    this.kernel = new SimKernel(seed, world);
     const network = new SimNetwork(this.kernel);
     this.network = network;
     network.tap = (from, to, kind, payload) => {

@@ -4,7 +4,6 @@ import {
   type KeyValueStore,
   type Logger,
   present,
-  silentLogger,
 } from "@stratalog/base";
 import {
   type Broker,
@@ -30,19 +29,22 @@ export interface MachineDisk {
   openKeyValueStore(): Promise<KeyValueStore>;
 }
 
+/** Configurations by their flags. Loading one costs as much as a hundred events. */
+const loaded = new Map<string, BrokerConfig>();
+
 /** Small files, so that a few records fill several of them. */
 function configOf(id: number, count: number, settings: readonly string[]): BrokerConfig {
   const all = Array.from({ length: count }, (_, at) => `${at + 1}@127.0.0.1:${9_100 + at}`);
-  const config = loadBrokerConfig({
-    flags: [
-      `node.id=${id}`,
-      `data.dir=${DATA_DIRECTORY}`,
-      ...(count > 1 || id > count ? [`seeds=${all.join(",")}`] : []),
-      "segment.ms=1000",
-      "disk.reserve.bytes=0",
-      ...settings,
-    ],
-  });
+  const flags = [
+    `node.id=${id}`,
+    `data.dir=${DATA_DIRECTORY}`,
+    ...(count > 1 || id > count ? [`seeds=${all.join(",")}`] : []),
+    "segment.ms=1000",
+    "disk.reserve.bytes=0",
+    ...settings,
+  ];
+  const config = loaded.get(flags.join("\n")) ?? loadBrokerConfig({ flags });
+  loaded.set(flags.join("\n"), config);
   const storage = {
     ...config.storage,
     walFileBytes: 6 * 1024,
@@ -83,6 +85,7 @@ export class SimulatedMachine {
   pages: Parameters<Environment["openHttpPort"]>[0]["pages"] = {};
   /** Called with each line of its log above the level debug. */
   onLine: ((fields: object, message: string) => void) | undefined;
+  onDebugLine: ((message: string) => void) | undefined;
   readonly #network: SimNetwork;
   readonly #founderCount: number;
   #broker: Broker | undefined;
@@ -203,7 +206,8 @@ export class SimulatedMachine {
       this.errors.push("reason" in fields ? `${message}: ${String(fields.reason)}` : message);
       hear(fields, message);
     };
-    const logger: Logger = { ...silentLogger, info, warn: hear, error, child: () => logger };
+    const debug = (_fields: object, message: string): void => this.onDebugLine?.(message);
+    const logger: Logger = { debug, info, warn: hear, error, child: () => logger };
     return logger;
   }
 }

@@ -1,5 +1,6 @@
 export { SimKernel } from "./kernel/sim-kernel.ts";
 export { SimNode } from "./kernel/sim-node.ts";
+export { Dice } from "./queues/dice.ts";
 export { SimNetwork } from "./network/sim-network.ts";
 export { SimPeerLink } from "./network/sim-peer-link.ts";
 export { type RaftSimulationReport, runRaftSimulation } from "./raft/raft-simulation.ts";
@@ -10,7 +11,7 @@ export {
 export { type QueueSimulationReport, runQueueSimulation } from "./queues/queue-simulation.ts";
 export { type CoreSimulationReport, runCoreSimulation } from "./raft-core/core-simulation.ts";
 export { SimulationFailure } from "./raft/simulation-failure.ts";
-export { Violation } from "./raft/violation.ts";
+export { must, Violation } from "./raft/violation.ts";
 export type { Anomaly, AnomalyKind } from "./history/anomaly.ts";
 export { checkHistory, type HistoryReport } from "./history/check-history.ts";
 export type { HistoryEvent } from "./history/history-event.ts";

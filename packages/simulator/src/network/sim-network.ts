@@ -26,6 +26,17 @@ export interface SimNetworkOptions {
 /** Gets every message when it is sent, for checks. */
 export type WireTap = (from: BrokerId, to: BrokerId, kind: number, payload: Uint8Array) => void;
 
+/**
+ * May take a message off its connection, by returning true. `deliver` hands it to the process that
+ * listens then, out of order and as often as it is called.
+ */
+export type Detour = (
+  from: BrokerId,
+  to: BrokerId,
+  message: SimMessage,
+  deliver: () => void,
+) => boolean;
+
 /** A process that listens on the network. */
 export interface NetworkEndpoint {
   readonly node: SimNode;
@@ -58,6 +69,7 @@ export class SimNetwork {
   /** The cut paths, each with the time of its cut. */
   readonly #cuts = new Map<string, number>();
   tap: WireTap | undefined;
+  detour: Detour | undefined;
 
   constructor(kernel: SimKernel, options: SimNetworkOptions = {}) {
     this.kernel = kernel;
@@ -132,6 +144,8 @@ export class SimNetwork {
   send(from: NetworkEndpoint, to: BrokerId, message: SimMessage): LaneResult {
     const connection = this.#connection(from.node.id, to);
     if (connection.state === "down") return "down";
+    const deliver = (): void => this.#deliver(from.broker, to, message);
+    if (this.detour?.(from.broker, to, message, deliver) === true) return "sent";
     const lane = connection.lane(message.lane);
     const bytes = message.payload.length;
     if (lane.bytesInFlight >= this.#laneBytesMax) {
@@ -229,7 +243,8 @@ export class SimNetwork {
     });
   }
 
-  #arrive(connection: SimConnection, { lane, kind, payload }: SimMessage): void {
+  #arrive(connection: SimConnection, message: SimMessage): void {
+    const { lane, payload } = message;
     const state = connection.lane(lane);
     state.bytesInFlight -= payload.length;
     if (state.isBlocked && state.bytesInFlight <= this.#laneBytesMax / 2) {
@@ -237,10 +252,12 @@ export class SimNetwork {
       this.#links.get(connection.from)?.handleDrained(connection.to, lane);
     }
     const from = this.#links.get(connection.from)?.broker;
-    const target = this.#links.get(connection.to);
-    if (target === undefined || from === undefined) return;
+    if (from !== undefined) this.#deliver(from, connection.to, message);
+  }
+
+  #deliver(from: BrokerId, to: number, { lane, kind, payload }: SimMessage): void {
     // Only peers of this network send, so every kind is one of theirs.
-    target.handleMessage(from, lane, kind as PeerMessageKind, payload);
+    this.#links.get(to)?.handleMessage(from, lane, kind as PeerMessageKind, payload);
   }
 
   #isCut({ from, to }: SimConnection): boolean {

@@ -1,0 +1,35 @@
+/** Everything that a run counts. A sum over many seeds shows a zero for what never happened. */
+const COVERED = [
+  "committed",
+  "aborted",
+  "unknown",
+  "unknown and committed",
+  "timed out or aborted by an operator",
+  "fenced",
+  "batch outside of a transaction",
+  "sequence used again",
+  "read",
+  "position",
+  "job",
+  "output of a pipeline",
+  "late call of a client",
+  "late batch",
+  "late call of a broker",
+  "lost answer",
+  "round of compaction",
+  "copy adopted",
+  "log start moved",
+  "replicas compared",
+] as const;
+
+/** What a run counts. */
+export type Covered = (typeof COVERED)[number] | `fault ${string}`;
+
+/** How often each thing happened in one run. */
+export class Coverage {
+  readonly counts = new Map<string, number>(COVERED.map((name) => [name, 0]));
+
+  add(name: Covered, count = 1): void {
+    this.counts.set(name, (this.counts.get(name) ?? 0) + count);
+  }
+}
