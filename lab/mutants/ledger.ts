@@ -8,6 +8,8 @@ export interface LedgerEntry {
   readonly result: "found" | "survived" | "gone";
   /** Present when it was found by tests that did not end in time rather than by one that failed. */
   readonly isHung?: true;
+  /** The check that found the bug, where bugs have their own. */
+  readonly by?: string;
   readonly seconds: number;
 }
 

@@ -22,13 +22,14 @@ const CHECK_TIMEOUT_MS_MAX = 900_000;
 interface TimedCheck {
   readonly command: readonly string[];
   readonly timeoutMs: number;
+  readonly name?: string;
 }
 
 async function runJob(
   sandbox: Sandbox,
   timed: readonly TimedCheck[],
   mutant: Mutant,
-): Promise<Pick<LedgerEntry, "result" | "isHung">> {
+): Promise<Pick<LedgerEntry, "result" | "isHung" | "by">> {
   const original = sandbox.read(mutant.path);
   const changed = applyMutant(mutant, original);
   if (changed === undefined) return { result: "gone" };
@@ -37,11 +38,13 @@ async function runJob(
     // The tests of the changed package first: most bugs fall to them.
     const isOwn = ({ command }: TimedCheck): boolean =>
       mutant.path.startsWith(`${command.at(-1)?.split("/src")[0]}/`);
-    const checks = timed.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)));
-    for (const { command, timeoutMs } of checks) {
+    const checks: readonly TimedCheck[] =
+      mutant.checks?.map((check) => ({ ...check, timeoutMs: CHECK_TIMEOUT_MS_MIN })) ??
+      timed.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)));
+    for (const { command, timeoutMs, name: by } of checks) {
       const outcome = await sandbox.run(command, timeoutMs);
       if (outcome === "hung") return { result: "found", isHung: true };
-      if (outcome === "failed") return { result: "found" };
+      if (outcome === "failed") return { result: "found", ...(by && { by }) };
     }
     return { result: "survived" };
   } finally {
@@ -93,10 +96,11 @@ async function main(): Promise<void> {
   const done = new Map(resultsOf(ledger, commit, suite.name));
   const pending = jobs.filter(({ id }) => !done.has(id));
   console.log(`${suite.name} at ${commit}: ${jobs.length} bugs, ${pending.length} to do`);
+  let unchanged: Promise<readonly TimedCheck[]> | undefined;
   const work = async (): Promise<void> => {
     const sandbox = new Sandbox(repositoryRoot);
     try {
-      const timed = await checkUnchanged(sandbox, suite);
+      const timed = await (unchanged ??= checkUnchanged(sandbox, suite));
       for (let job = pending.shift(); job !== undefined; job = pending.shift()) {
         const startMs = performance.now();
         const outcome = await runJob(sandbox, timed, job);
@@ -110,7 +114,7 @@ async function main(): Promise<void> {
         };
         ledger.append(entry);
         done.set(entry.id, entry);
-        const how = outcome.isHung === true ? "  (no end)" : "";
+        const how = outcome.isHung === true ? "  (no end)" : outcome.by ? `  (${outcome.by})` : "";
         console.log(
           `${outcome.result.padEnd(9)} ${seconds.toFixed(1).padStart(5)} s  ${entry.id}${how}`,
         );

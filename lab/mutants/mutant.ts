@@ -1,3 +1,9 @@
+/** A check that is known to find a bug, and its name in the output. */
+export interface OwnCheck {
+  readonly name: string;
+  readonly command: readonly string[];
+}
+
 /** One planted bug: in `path`, the one place that reads `find` becomes `replace`. */
 export interface Mutant {
   /** Says the bug. */
@@ -5,6 +11,8 @@ export interface Mutant {
   readonly path: string;
   readonly find: string;
   readonly replace: string;
+  /** Runs in place of the suite's checks, which must include all that these do. */
+  readonly checks?: readonly OwnCheck[];
 }
 
 /** A set of bugs and the checks that must find them. */

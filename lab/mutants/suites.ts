@@ -1,4 +1,4 @@
-import type { MutantSuite } from "./mutant.ts";
+import type { Mutant, MutantSuite } from "./mutant.ts";
 import { PLANTED_IN_ACCESS } from "./planted/access.ts";
 import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
@@ -8,16 +8,37 @@ import { PLANTED_IN_RAFT } from "./planted/raft.ts";
 import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
 import { PLANTED_IN_ROLLBACK } from "./planted/rollback.ts";
 import { PLANTED_IN_STORAGE } from "./planted/storage.ts";
+import { PLANTED_IN_TRANSACTIONS, type TransactionMutant } from "./planted/transactions.ts";
 
 const COMPACTION_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/compaction-check.ts"];
 
 /** A run of one package's tests in one thread, which starts in half the time. */
-function check(folder: string): readonly string[] {
-  return ["vitest", "run", "--bail=1", "--no-isolate", "--pool=threads", "--maxWorkers=1", folder];
+function check(...folders: readonly string[]): readonly string[] {
+  return [
+    "vitest",
+    "run",
+    "--bail=1",
+    "--no-isolate",
+    "--pool=threads",
+    "--maxWorkers=1",
+    ...folders,
+  ];
 }
 
 function packages(...names: readonly string[]): readonly string[] {
   return names.map((name) => `packages/${name}`);
+}
+
+const TRANSACTIONS_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/transactions-check.ts"];
+
+function withOwnChecks({ seed, test, ...mutant }: TransactionMutant): Mutant {
+  const simulation = { name: `seed ${seed}`, command: [...TRANSACTIONS_CHECK, String(seed)] };
+  const tests = { name: test, command: check(test) };
+  return { ...mutant, checks: seed === undefined ? [tests] : [simulation, tests] };
+}
+
+function distinct(field: "seed" | "test"): readonly string[] {
+  return [...new Set(PLANTED_IN_TRANSACTIONS.flatMap((mutant) => mutant[field] ?? []))].map(String);
 }
 
 /** The suites that `npm run lab -- mutants NAME` knows; each begins with its quickest check. */
@@ -81,6 +102,12 @@ export const SUITES: readonly MutantSuite[] = [
       ["tsx", "-C", "@stratalog/source", "lab/mutants/queues-check.ts"],
       check("queues/src/io/queue-part"),
     ],
+  },
+  {
+    name: "transactions",
+    planted: PLANTED_IN_TRANSACTIONS.map(withOwnChecks),
+    dependsOn: ["packages", "test/simulated", "lab/mutants"],
+    checks: [[...TRANSACTIONS_CHECK, ...distinct("seed")], check(...distinct("test"))],
   },
   {
     name: "rollback",

@@ -1,0 +1,231 @@
+import { present } from "@stratalog/base";
+import type { Mutant } from "../mutant.ts";
+import { PLANTED_IN_COMPACTION } from "./compaction.ts";
+
+/** A bug, and where it shows. */
+export interface TransactionMutant extends Mutant {
+  /** A seed of the simulator's level. None for a bug that needs a rare coincidence, or Kafka. */
+  readonly seed?: number;
+  /** A file of tests. It also stands in when a change of the product has moved the seeds. */
+  readonly test: string;
+}
+
+const PARTICIPANT = "packages/transactions/src/io/participant.ts";
+const DRIVER = "packages/transactions/src/io/transaction-driver.ts";
+const APPENDER = "packages/partition/src/io/appender.ts";
+const PART = "packages/partition/src/io/parts/transactions.ts";
+const PART_SET = "packages/partition/src/io/parts/part-set.ts";
+const TABLE = "packages/partition/src/core/transaction-table.ts";
+
+const PART_TEST = "packages/partition/src/io/parts/transactions.test.ts";
+const CORE_TEST = "packages/transactions/src/core/handle-command.test.ts";
+const COORDINATOR_TEST = "packages/coordinators/src/transactions/transaction-coordinators.test.ts";
+const QUEUE_TEST = "packages/queues/src/io/transactions.test.ts";
+
+function ofCompaction(id: string): TransactionMutant {
+  const mutant = PLANTED_IN_COMPACTION.find((one) => one.id === id);
+  const test = "packages/log-store/src/io/compaction/transactions.test.ts";
+  return { ...present(mutant, id), test };
+}
+
+export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
+  {
+    id: "state is answered without a quorum",
+    path: DRIVER,
+    find: "transactionStatusOf(await this.#options.machine.read(),",
+    replace: "transactionStatusOf(this.#options.machine.state,",
+    test: COORDINATOR_TEST,
+  },
+  {
+    id: "settle is answered without a quorum",
+    path: PARTICIPANT,
+    find: "else if (isSettling) await host.confirmLeadership();",
+    replace: "",
+    test: PART_TEST,
+  },
+  {
+    id: "an answer is used in a later term",
+    path: PARTICIPANT,
+    find: "if (this.#producers.get(producerId) === producer) return;",
+    replace: "return;",
+    test: PART_TEST,
+  },
+  {
+    id: "two questions are asked at once",
+    path: PARTICIPANT,
+    find: "if (producer.isAsking) return;",
+    replace: "",
+    test: PART_TEST,
+  },
+  {
+    id: "settle joins an earlier question",
+    path: PARTICIPANT,
+    find: "settled?.resolve();",
+    replace:
+      "settled?.resolve(); producer.nextSettled?.resolve(); producer.nextSettled = undefined;",
+    test: PART_TEST,
+  },
+  {
+    id: "participants are settled before the decision commits",
+    path: DRIVER,
+    find: 'await this.#carryOut({ ...request, type: "end" });',
+    replace: `const { machine, settle } = this.#options;
+      const { transactionalId, producerId } = request;
+      const { participants = [], number = -1 } = machine.state.producers.get(transactionalId) ?? {};
+      await Promise.allSettled([...participants].map((group) => settle(group, producerId)));
+      const decided = this.#carryOut({ ...request, type: "end" });
+      machine.submit({ type: "finish", transactionalId, producerId, number }).catch(() => {});
+      await decided;`,
+    seed: 9,
+    test: COORDINATOR_TEST,
+  },
+  {
+    id: "add opens the next transaction before finish",
+    path: "packages/transactions/src/core/commands/add.ts",
+    find: "return done([], { mustWait: true });",
+    replace: `return done([
+      { type: "finished", transactionalId },
+      { type: "added", transactionalId, participants: [...request.participants], atMs: nowMs },
+    ]);`,
+    test: CORE_TEST,
+  },
+  {
+    id: "finish ignores its number",
+    path: "packages/transactions/src/core/commands/end.ts",
+    find: "const producer = producerIn(state, name);",
+    replace: "const producer = state.producers.get(name.transactionalId);",
+    test: CORE_TEST,
+  },
+  {
+    id: "a missing topic is taken for deleted",
+    path: "packages/coordinators/src/transactions/partition-of-group.ts",
+    find: "group < image.nextGroup && ",
+    replace: "",
+    test: COORDINATOR_TEST,
+  },
+  {
+    id: "the admission is kept after the end",
+    path: PARTICIPANT,
+    find: "this.#release(producer, coveredCount);",
+    replace: `this.#release(producer, coveredCount);
+      if (mustEnd && status) producer.status = { ...status, phase: "open", isListed: true };
+      producer.isAdmitted ||= mustEnd;`,
+    test: PART_TEST,
+  },
+  {
+    id: "the admission is checked only before the wait for room",
+    path: APPENDER,
+    find: "if (header.isTransactional) this.#transactions.checkAdmitted(",
+    replace:
+      "if (header.isTransactional && !request.waitsForRoom) this.#transactions.checkAdmitted(",
+    test: PART_TEST,
+  },
+  {
+    id: "a duplicate is acknowledged from an aborted transaction",
+    path: APPENDER,
+    find: "this.#checkSameTransaction(identity, verdict.batch);",
+    replace: ";",
+    seed: 9,
+    test: PART_TEST,
+  },
+  {
+    id: "a timeout does not raise the epoch",
+    path: "packages/transactions/src/core/replay.ts",
+    find: "epoch: epoch + 1, previous, endings",
+    replace: 'epoch: step.reason === "timeout" ? epoch : epoch + 1, previous, endings',
+    test: CORE_TEST,
+  },
+  {
+    id: "there is no periodic question",
+    path: PART,
+    find: "if (state.isLeader) this.#participant.maintain();",
+    replace: "",
+    test: PART_TEST,
+  },
+  {
+    id: "an old end closes a new transaction",
+    path: PART_SET,
+    find: "if (this.#advance(slot, frame)) slot.part.applyCommand",
+    replace:
+      "if (this.#advance(slot, frame) || slot.part === this.transactions) slot.part.applyCommand",
+    test: PART_TEST,
+  },
+  {
+    id: "a snapshot lacks the open transactions",
+    path: TABLE,
+    find: "encodeTriples(open)",
+    replace: "encodeTriples([])",
+    test: PART_TEST,
+  },
+  {
+    id: "a copy lacks the open transactions",
+    path: PART_SET,
+    find: "const index = isPast ?",
+    replace:
+      'if (end && part === this.transactions) chunks?.delete("open");\nconst index = isPast ?',
+    test: PART_TEST,
+  },
+  {
+    id: "ranges are dropped by the replica's own clean offset",
+    path: PART,
+    find: "log.endsRemovedBelow ?? 0",
+    replace: "log.segments().findLast((segment) => segment.generation)?.nextOffset ?? 0",
+    test: PART_TEST,
+  },
+  {
+    id: "a range hides another producer",
+    path: TABLE,
+    find: "this.aborted.has(producerIdOf(batch, 0), baseOffsetOf(batch, 0))",
+    replace: "this.aborted.all().some(([id]) => this.aborted.has(id, baseOffsetOf(batch, 0)))",
+    seed: 9,
+    test: PART_TEST,
+  },
+  ofCompaction("a round passes the stable offset"),
+  { ...ofCompaction("an aborted record supersedes a key"), seed: 9 },
+  ofCompaction("a pinned header keeps its transactional bit"),
+  ofCompaction("the end of a transaction goes before the agreement"),
+  {
+    id: "a read of aborted batches alone gets no filler",
+    path: "packages/gateways/src/kafka/records/fetch-handler.ts",
+    find: "holeEpoch === undefined ?",
+    replace: "holeEpoch === undefined || batches.length === 0 ?",
+    test: "packages/gateways/src/kafka/records/isolation-level.test.ts",
+  },
+  {
+    id: "a new owner does not wait for pending offsets",
+    path: "packages/coordinators/src/groups/group-coordinators.ts",
+    find: 'onPending === "ignore" ||',
+    replace: 'onPending !== "mark" ||',
+    seed: 20,
+    test: "packages/coordinators/src/groups/offset-transactions.test.ts",
+  },
+  {
+    id: "transform does not rewind after an abort",
+    path: "packages/client/src/io/transaction/transform.ts",
+    find: "this.#rewind(handlers);\n    this.#releaseFlushes();",
+    replace: "this.#releaseFlushes();",
+    test: "packages/testing/src/transform.test.ts",
+  },
+  {
+    id: "the rule about late requests of Kafka's clients is off",
+    path: "packages/gateways/src/kafka/transactions/producer-connections.ts",
+    find: "return this.#late.admits(",
+    replace: "return true || this.#late.admits(",
+    test: "packages/gateways/src/kafka/transactions/transaction-handlers.test.ts",
+  },
+  {
+    id: "a queue takes a job above the stable offset",
+    path: "packages/queues/src/io/job-records.ts",
+    find: "stableOffset: endOffset",
+    replace: "highWatermark: endOffset",
+    test: QUEUE_TEST,
+  },
+  {
+    id: "a queue hands an aborted record out",
+    path: "packages/queues/src/io/scanner.ts",
+    find: "state.transactions.isAborted(stored)",
+    replace: "false",
+    seed: 11,
+    test: QUEUE_TEST,
+  },
+];
