@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { deferred } from "@stratalog/base";
 import { type ProducerRecord, partitionOfKey, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
@@ -283,6 +284,47 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
         });
       }
     });
+  });
+
+  it("names the transaction that holds up a topic, aborts it, and passes its records", async () => {
+    await log.admin().createTopic({ name: "ledger", partitions: 1 });
+    await send("ledger", [{ key: "before", value: "" }]);
+    await log.admin().resetOffsets("audit", { topics: ["ledger"], to: "earliest" });
+    await using producer = log.producer({
+      transactionalId: "month-end",
+      transactionTimeoutMs: 600_000,
+    });
+    const [sent, aborted] = [deferred<void>(), deferred<void>()];
+    const running = producer.transaction(async (tx) => {
+      await Promise.all(numbers(2_000).map(() => tx.send({ topic: "ledger", value: "undone" })));
+      sent.resolve();
+      await aborted.promise;
+    });
+    const outcome = running.catch((error: unknown) => error);
+    await sent.promise;
+    await send("ledger", [{ key: "after", value: "" }]);
+    const held =
+      "Readers of ledger/0 wait at offset 1 for the transaction of month-end, open since";
+    await tab.go("groups/audit");
+    await tab.sees(held);
+    await tab.sees(/1\s+records behind/);
+    await tab.go("topics/ledger");
+    await tab.sees(held);
+    await tab.sees("1 of 1 record");
+    await tab.front.getByRole("link", { name: "month-end" }).click();
+    await tab.sees(/Timeout\s+10 min[^]*ledger\s+0/);
+    await tab.go("transactions");
+    await tab.sees(/month-end\s+Open\s+\d+ \w+\s+10 min\s+1/);
+    await expectAccessible(tab);
+    await tab.press("Abort");
+    await tab.press("Abort");
+    await tab.sees("Aborted the transaction of month-end");
+    await tab.sees("No transaction is open");
+    aborted.resolve();
+    expect(await outcome).toMatchObject({ code: "TRANSACTION_ABORTED" });
+    await tab.go("topics/ledger");
+    await tab.sees("2 of 2 records");
+    expect(await shownKeys(2)).toEqual(["after", "before"]);
   });
 
   it("reads 10,000 records in three codecs from any start, and finds what a replay finds", async () => {

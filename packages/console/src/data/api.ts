@@ -8,7 +8,8 @@ type Methods = Contract["AccessService"] &
   Contract["GroupService"] &
   Contract["MetadataService"] &
   Contract["ProduceService"] &
-  Contract["QueueService"];
+  Contract["QueueService"] &
+  Contract["TransactionService"];
 
 /** A message as JSON, where bytes are base64. */
 type Json<T> = T extends Uint8Array ? string : { [Field in keyof T]: Json<T[Field]> };

@@ -111,7 +111,7 @@ export async function* sendAllBack(
       const records = await inWorker("readSome", topic, span);
       if (stop.aborted) return;
       const calls = records.flatMap((record) => [...returnOf(record), commitAfter(topic, record)]);
-      // Compaction may have removed all letters of the span.
+      // All letters of the span may be aborted, or removed by compaction.
       if (calls.length === 0) calls.push(commitAfter(topic, { partition, offset: span.end - 1 }));
       await callInOrder(topic, calls);
       const sentCount = records.filter(

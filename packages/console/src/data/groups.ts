@@ -70,7 +70,7 @@ export async function progressOfGroups(
   groups: readonly DescribeGroupResponse[],
 ): Promise<readonly GroupProgress[]> {
   const places = await placesOf(groups.flatMap(topicsOf));
-  const endOf = await lookUpOffsets(places, "latest");
+  const endOf = await lookUpOffsets(places, "stable");
   if (trends.size > TRENDS_MAX) trends.clear();
   return groups.map((group) => {
     const topics = topicsOf(group);

@@ -52,17 +52,20 @@ export async function offsetAnswers(
     .filter(({ offset }) => offset >= 0);
 }
 
-/** One offset of each partition. */
+/** One offset of each partition. "stable" is the end for readers: the oldest open transaction. */
 export async function lookUpOffsets(
   places: readonly LedPlace[],
-  at: OffsetAt,
+  at: OffsetAt | "stable",
 ): Promise<FoundOffsets> {
-  const found = await offsetAnswers(places, at);
-  const offsets = new Map(found.map((answer) => [partitionLabel(answer), answer.offset]));
+  // Earlier releases refuse a query for the stable offset, and have no transactions.
+  const found = await offsetAnswers(places, at === "stable" ? "latest" : at);
+  const offsetOf = ({ offset, stableOffset }: OffsetAnswer): number =>
+    at === "stable" ? (stableOffset ?? offset) : offset;
+  const offsets = new Map(found.map((answer) => [partitionLabel(answer), offsetOf(answer)]));
   return (place) => offsets.get(partitionLabel(place));
 }
 
-/** The first offsets and the ends of partitions. */
+/** The first offsets of partitions, and their ends for readers. */
 export function lookUpBounds(places: readonly LedPlace[]): Promise<[FoundOffsets, FoundOffsets]> {
-  return Promise.all([lookUpOffsets(places, "earliest"), lookUpOffsets(places, "latest")]);
+  return Promise.all([lookUpOffsets(places, "earliest"), lookUpOffsets(places, "stable")]);
 }

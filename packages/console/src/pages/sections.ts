@@ -6,6 +6,7 @@ const SECTIONS = [
   { path: "topics", label: "Topics", icon: "topics" },
   { path: "queues", label: "Queues", icon: "queues" },
   { path: "groups", label: "Groups", icon: "groups" },
+  { path: "transactions", label: "Transactions", icon: "transactions" },
   { path: "dead-letters", label: "Dead letters", icon: "letters" },
   { path: "settings", label: "Settings", icon: "settings", needs: "describeCluster" },
 ] as const;

@@ -25,6 +25,8 @@ import { allowedSections } from "./sections.ts";
 import { SettingsPage } from "./settings-page.tsx";
 import { TopicPage } from "./topics/topic-page.tsx";
 import { TopicsPage } from "./topics/topics-page.tsx";
+import { TransactionPage } from "./transactions/transaction-page.tsx";
+import { TransactionsPage } from "./transactions/transactions-page.tsx";
 
 const ROSTER_MS = 7_500;
 
@@ -112,6 +114,8 @@ function pageAt(section: string, name: string, tab: string) {
           <GroupPage groupId={name} />
         </IfAllowed>
       );
+    case "transactions":
+      return name === "" ? <TransactionsPage /> : <TransactionPage id={name} />;
     case "dead-letters":
       return name === "" ? (
         <MailboxesPage />

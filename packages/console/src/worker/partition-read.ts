@@ -34,18 +34,22 @@ export interface RecordBlock {
   readonly problem: string | undefined;
 }
 
-/** Reads the first batches of a span, at least one. They may reach beyond both of its ends. */
+/**
+ * Reads the first batches of a span, or passes offsets that have none. The block may reach beyond
+ * both ends of the span.
+ */
 export async function readBlock(
   topic: string,
   span: OffsetSpan,
   maxBytes = BLOCK_BYTES_MAX,
 ): Promise<RecordBlock> {
   const { partition, start: offset } = span;
-  const batches = await fetchPatiently({ topic, partition, offset, maxBytes });
+  const { batches, nextOffset } = await fetchPatiently({ topic, partition, offset, maxBytes });
   const decoded: RecordView[][] = [];
   let [end, sizeBytes] = [offset, 0];
   let problem: string | undefined;
-  for (let at = 0; at < batches.length && end < span.end && sizeBytes < PLAIN_BYTES_MAX; ) {
+  let at = 0;
+  while (at < batches.length && end < span.end && sizeBytes < PLAIN_BYTES_MAX) {
     const batch = batches.subarray(at, at + totalBytesOf(batches, at));
     at += batch.length;
     end = endOffsetOf(batch, 0);
@@ -59,8 +63,9 @@ export async function readBlock(
     }
   }
   return {
-    start: Math.min(offset, baseOffsetOf(batches, 0)),
-    end,
+    start: batches.length === 0 ? offset : Math.min(offset, baseOffsetOf(batches, 0)),
+    // The broker has left out aborted batches after the last one.
+    end: at < batches.length ? end : Math.max(end, nextOffset),
     records: decoded.flat(),
     sizeBytes,
     problem,
@@ -75,11 +80,11 @@ export function recordsWithin(
   return records.filter(({ offset }) => offset >= start && offset < end);
 }
 
-async function fetchPatiently(read: Parameters<typeof fetchStoredBatches>[0]): Promise<Uint8Array> {
+async function fetchPatiently(read: Parameters<typeof fetchStoredBatches>[0]) {
   for (let attempt = 0; ; attempt++) {
     try {
-      const { batches } = await fetchStoredBatches(read);
-      if (batches.length > 0) return batches;
+      const fetched = await fetchStoredBatches(read);
+      if (fetched.batches.length > 0 || fetched.nextOffset > read.offset) return fetched;
       throw new CodedError(
         "OFFSET_NOT_AVAILABLE",
         `there is no record at offset ${read.offset} yet`,

@@ -25,6 +25,8 @@ export class PartitionWalk {
   #bytesPerRecord = Infinity;
   /** Halves after each step that was given up, so that one succeeds in the end. */
   #countMax = Infinity;
+  /** Doubles with each step that found no batch, so that a long hole takes few steps. */
+  #countMin = 1;
 
   constructor(topic: string, span: OffsetSpan) {
     this.#topic = topic;
@@ -59,7 +61,8 @@ export class PartitionWalk {
   async backward(visit: Visit): Promise<void> {
     const span = this.#span;
     const stepBytes = this.#nextStepBytes();
-    const guess = Math.min(this.#countMax, (0.8 * stepBytes) / this.#bytesPerRecord);
+    const fitting = Math.max(this.#countMin, (0.8 * stepBytes) / this.#bytesPerRecord);
+    const guess = Math.min(this.#countMax, fitting);
     let lowest = Math.max(span.start, span.end - Math.max(1, Math.floor(guess)));
     const blocks: RecordBlock[] = [];
     for (let start = lowest, readBytes = 0; start < span.end; ) {
@@ -75,6 +78,8 @@ export class PartitionWalk {
       start = block.end;
     }
     for (const block of blocks) visit(recordsWithin(block, lowest, span.end), block);
+    const isHole = blocks.every(({ sizeBytes }) => sizeBytes === 0);
+    this.#countMin = isHole ? 2 * (span.end - lowest) : 1;
     this.#countMax = Infinity;
     this.#span = { ...span, end: lowest };
   }

@@ -10,12 +10,12 @@ const log = vi.hoisted(() => ({ sizes: [] as number[], hasLeader: true, readByte
 vi.mock("../data/offsets.ts", () => {
   const lookUp = (at: string) => () => {
     if (!log.hasLeader) return undefined;
-    return at === "latest" ? log.sizes.length : log.first;
+    return at === "stable" ? log.sizes.length : log.first;
   };
   return {
     placesOf: async () => [{ topic: "orders", partition: 0 }],
     lookUpOffsets: async (_places: unknown, at: string) => lookUp(at),
-    lookUpBounds: async () => [lookUp("earliest"), lookUp("latest")],
+    lookUpBounds: async () => [lookUp("earliest"), lookUp("stable")],
   };
 });
 vi.mock("./partition-read.ts", () => ({

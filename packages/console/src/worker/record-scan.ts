@@ -146,10 +146,11 @@ export class RecordScan {
       const block = await read.catch(() => undefined);
       if (block === undefined) continue;
       const next = Math.min(end, block.end);
-      const rows = this.#rowsOf(partition, recordsWithin(block, start, next), block);
+      const records = recordsWithin(block, start, next);
+      const rows = this.#rowsOf(partition, records, block);
       merge.add(partition, { rows: rows.toReversed(), isDone: true });
       skippedCount += start - span.start;
-      this.progress.totalCount += next - span.start;
+      this.progress.totalCount += start - span.start + records.length;
       this.#tails.set(partition, next);
     }
     return { rows: merge.take(Infinity), skippedCount, progress: this.progress };
@@ -200,7 +201,7 @@ export class RecordScan {
         last ??= records.at(isBackward ? 0 : -1);
         expectedCount -= records.length;
       });
-      // The total began as a count of offsets, and compaction leaves some without a record.
+      // The total began as a count of offsets. Aborts and compaction leave some without a record.
       this.progress.totalCount -= expectedCount - walk.leftCount;
       this.#merge.add(partition, {
         rows: isBackward ? rows.toReversed() : rows,
@@ -243,7 +244,7 @@ async function spansOf(
   const offset = typeof from === "object" && "offset" in from ? Number(from.offset) : 0;
   const [startOf, endOf] = await Promise.all([
     lookUpOffsets(places, isByTime ? from : "earliest"),
-    lookUpOffsets(places, "latest"),
+    lookUpOffsets(places, "stable"),
   ]);
   return places.flatMap((place) => {
     const { partition } = place;

@@ -81,7 +81,7 @@ export async function loadRows(
   return rows;
 }
 
-/** The first records of a span, with none left out. Empty when compaction has removed all. */
+/** The first records of a span, with none left out. Empty when all are aborted or compacted. */
 export async function readSome(topic: string, span: OffsetSpan): Promise<readonly PlacedRecord[]> {
   for (let { start } = span; start < span.end; ) {
     const block = await readBlock(topic, { ...span, start });

@@ -33,6 +33,11 @@ const EFFECTS = {
     cancelJob: "change",
     reviveJobs: "change",
   },
+  TransactionService: {
+    describeTransaction: "read",
+    listTransactions: "read",
+    abortTransaction: "change",
+  },
   AccessService: {
     beginLogIn: "log-in",
     finishLogIn: "log-in",

@@ -15,6 +15,7 @@ import { DeleteDialog, openDialog } from "../../parts/dialog.tsx";
 import { Meter, PageHead, Stat, TrendLine } from "../../parts/layout.tsx";
 import { Callout, LoadNote } from "../../parts/notes.tsx";
 import { ClientText } from "../../parts/texts.tsx";
+import { HeldReaders } from "../transactions/held-readers.tsx";
 import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-facts.tsx";
 import { ResetDialog } from "./reset-dialog.tsx";
 
@@ -89,6 +90,10 @@ export function GroupPage({ groupId }: { groupId: string }) {
           {!may("describeTopic", "*") && (
             <Callout tone="plain">The lag covers only the topics that you have a right on.</Callout>
           )}
+          <HeldReaders
+            topics={progress.topics}
+            effect="Records from there on count as lag when it ends."
+          />
           <dl class="card stats">
             <Stat label="Lag">
               {lagText(progress)} <small>records behind</small>

@@ -8,6 +8,7 @@ import { openDialog } from "../../parts/dialog.tsx";
 import { PageHead, Stat } from "../../parts/layout.tsx";
 import { EmptyState, LoadNote } from "../../parts/notes.tsx";
 import { IfAllowed } from "../../parts/rights.tsx";
+import { HeldReaders } from "../transactions/held-readers.tsx";
 import { JobsTab } from "./jobs-tab.tsx";
 import { PauseDialog, ReviveDialog } from "./queue-dialogs.tsx";
 import {
@@ -83,6 +84,10 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
       {state && (
         <>
           <QueueProblems state={state} />
+          <HeldReaders
+            topics={[queue.topic]}
+            effect="Jobs from there on are counted and handed out when it ends."
+          />
           <dl class="card stats job-counts">
             {STATE_LOOKS.map(({ state: figure, label }) => (
               <Stat key={figure} label={label}>

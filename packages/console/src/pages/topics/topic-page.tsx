@@ -5,7 +5,7 @@ import { useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
 import { callApi } from "../../data/api.ts";
-import { lookUpBounds, placesOf } from "../../data/offsets.ts";
+import { lookUpOffsets, placesOf } from "../../data/offsets.ts";
 import { listVisibleQueues } from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
 import { Button } from "../../parts/controls.tsx";
@@ -18,6 +18,7 @@ import { QUEUE_LIST_MS, QueueLink } from "../queues/queue-facts.tsx";
 import { HistoryTab } from "../records/history-tab.tsx";
 import { RecordsTab } from "../records/records-tab.tsx";
 import { SendDialog } from "../records/send-dialog.tsx";
+import { HeldReaders } from "../transactions/held-readers.tsx";
 import { CompactionTab } from "./compaction-tab.tsx";
 import { DeleteTopicDialog, GrowTopicDialog, TopicSettingDialog } from "./topic-dialogs.tsx";
 
@@ -37,13 +38,13 @@ function tabsOf(topic: TopicDescription | undefined): readonly [path: string, la
   );
 }
 
+async function loadTopic(name: string): Promise<TopicDescription> {
+  const { topic } = await callApi("describeTopic", { name });
+  return present(topic ?? undefined, "an answer has the topic");
+}
+
 export function TopicPage({ name, tab }: { name: string; tab: string }) {
-  const load = async () =>
-    present(
-      (await callApi("describeTopic", { name })).topic ?? undefined,
-      "an answer has the topic",
-    );
-  const loaded = useLoaded(load, [name], POLL_MS);
+  const loaded = useLoaded(() => loadTopic(name), [name], POLL_MS);
   const topic = loaded.data;
   // A cluster that is too old for queues refuses the list, and has none.
   const queues = useLoaded(() => listVisibleQueues(name), [name], QUEUE_LIST_MS).data ?? [];
@@ -92,6 +93,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
         ))}
       </nav>
       <LoadNote of={loaded} />
+      <HeldReaders topics={[name]} effect="Records from there on can be read when it ends." />
       {topic && tab === "" && (
         <IfAllowed to={["fetch", name]}>
           <RecordsTab topic={topic} revision={sentCount} onStale={onSent} />
@@ -111,8 +113,11 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
 
 function PartitionsTab({ topic }: { topic: TopicDescription }) {
   const { name } = topic;
-  const [startOf, endOf] =
-    useLoaded(async () => lookUpBounds(await placesOf([name])), [name], POLL_MS).data ?? [];
+  const load = async () => {
+    const places = await placesOf([name]);
+    return Promise.all([lookUpOffsets(places, "earliest"), lookUpOffsets(places, "latest")]);
+  };
+  const [startOf, endOf] = useLoaded(load, [name], POLL_MS).data ?? [];
   const linkOf = (partition: number): string =>
     may("describeCluster")
       ? linkTo([], { partition: `${name}/${partition}` })

@@ -1,0 +1,66 @@
+import type { OffsetAnswer, OpenTransaction, TransactionSummary } from "@stratalog/protocol";
+import { answered, callApi } from "./api.ts";
+import { offsetAnswers, placesOf } from "./offsets.ts";
+import { session, type Wish } from "./session.ts";
+
+const LIST_TIMEOUT_MS = 3_000;
+const STATE_ORDER = ["open", "committing", "aborting", "idle"];
+const UNNAMED = /^unnamed-[0-9a-f-]{36}@(.*)$/s;
+
+export interface TransactionList {
+  /** Open ones first, and of those the oldest. */
+  readonly transactions: readonly TransactionSummary[];
+  readonly silentCount: number;
+  /** Whether a broker has more than one page. */
+  readonly isCut: boolean;
+}
+
+/** The first page of each broker. Rejects when none answers. */
+export async function listTransactions(query: {
+  readonly prefix: string;
+  readonly includeIdle: boolean;
+}): Promise<TransactionList> {
+  const { brokers } = await callApi("getMetadata", {});
+  const calls = brokers.map(({ brokerId: broker }) =>
+    callApi("listTransactions", query, { broker, timeoutMs: LIST_TIMEOUT_MS }),
+  );
+  const lists = await answered(calls);
+  if (lists.length === 0) await Promise.all(calls);
+  return {
+    transactions: lists.flatMap(({ transactions }) => transactions).toSorted(byUrgency),
+    silentCount: brokers.length - lists.length,
+    isCut: lists.some(({ nextPageToken }) => nextPageToken !== ""),
+  };
+}
+
+function byUrgency(a: TransactionSummary, b: TransactionSummary): number {
+  return (
+    STATE_ORDER.indexOf(a.state) - STATE_ORDER.indexOf(b.state) ||
+    (a.openedAtMs ?? 0) - (b.openedAtMs ?? 0) ||
+    (a.transactionalId < b.transactionalId ? -1 : 1)
+  );
+}
+
+/** The right that an operation on an id needs. The owner of an unnamed id needs none. */
+export function transactionWishes(
+  operation: "describeTransaction" | "endTransaction",
+  id: string,
+): readonly Wish[] {
+  const owner = UNNAMED.exec(id)?.[1];
+  return owner !== undefined && owner === session.value.viewer?.user ? [] : [[operation, id]];
+}
+
+/** A partition whose readers wait at `stableOffset`. */
+export interface HeldPartition extends Pick<OffsetAnswer, "topic" | "partition"> {
+  readonly stableOffset: number;
+  readonly transaction: OpenTransaction;
+}
+
+/** The partitions of topics in which a transaction is open. */
+export async function heldPartitions(topics: readonly string[]): Promise<readonly HeldPartition[]> {
+  // A leader tells its first offset without a round to its followers.
+  const answers = await offsetAnswers(await placesOf(topics), "earliest");
+  return answers.flatMap(({ topic, partition, stableOffset = 0, openTransaction: transaction }) =>
+    transaction ? [{ topic, partition, stableOffset, transaction }] : [],
+  );
+}

@@ -1,0 +1,80 @@
+import type { TransactionSummary } from "@stratalog/protocol";
+import { browserClock } from "../../browser/browser-time.ts";
+import { linkTo } from "../../browser/route.ts";
+import { visible } from "../../core/byte-text.ts";
+import { durationText } from "../../core/time-text.ts";
+import { callApi } from "../../data/api.ts";
+import { transactionWishes } from "../../data/transactions.ts";
+import { Button } from "../../parts/controls.tsx";
+import { FormDialog, openDialog } from "../../parts/dialog.tsx";
+import { Badge, showToast, type Tone } from "../../parts/notes.tsx";
+import { ClientText } from "../../parts/texts.tsx";
+
+export const TRANSACTION_POLL_MS = 3_000;
+
+const STATE_LOOKS: Readonly<Record<string, readonly [label: string, Tone]>> = {
+  open: ["Open", "warn"],
+  committing: ["Committing", "good"],
+  aborting: ["Aborting", "bad"],
+  idle: ["Idle", "plain"],
+};
+
+export function TransactionStateBadge({ state }: { state: string }) {
+  const [label, tone] = STATE_LOOKS[state] ?? [state, "plain"];
+  return <Badge tone={tone}>{label}</Badge>;
+}
+
+export function TransactionIdLink({ id }: { id: string }) {
+  return (
+    <a href={linkTo(["transactions", id])}>
+      <ClientText text={id} lengthMax={80} />
+    </a>
+  );
+}
+
+/** By the broker's clock at the opening, and the browser's now. */
+export function ageMsOf(openedAtMs: number): number {
+  return Math.max(0, browserClock.wallMs() - openedAtMs);
+}
+
+export function ageText({ openedAtMs }: TransactionSummary): string | undefined {
+  return openedAtMs === undefined ? undefined : durationText(ageMsOf(openedAtMs));
+}
+
+export function AbortButton(props: { transaction: TransactionSummary; look: "quiet" | "danger" }) {
+  const { transactionalId: id, state } = props.transaction;
+  return (
+    <Button
+      changesCluster
+      look={props.look}
+      label="Abort"
+      needs={transactionWishes("endTransaction", id)}
+      isDisabled={state !== "open"}
+      onClick={() => openDialog(<AbortDialog id={id} />)}
+    />
+  );
+}
+
+function AbortDialog({ id }: { id: string }) {
+  const submit = async (): Promise<void> => {
+    const { aborted } = await callApi("abortTransaction", { transactionalId: id });
+    showToast(
+      aborted
+        ? `Aborted the transaction of ${visible(id)}.`
+        : `The transaction of ${visible(id)} had ended already. Nothing was aborted.`,
+    );
+  };
+  return (
+    <FormDialog title="Abort the transaction" verb="Abort" isDangerous submit={submit}>
+      <p>
+        This aborts the transaction that{" "}
+        <b>
+          <ClientText text={id} />
+        </b>{" "}
+        has open when you confirm, as its timeout would. Its records and offsets never count, and
+        readers that wait for it go on.
+      </p>
+      <p>Its producer gets an error, and may do the work again.</p>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,125 @@
+import type { TransactionSummary } from "@stratalog/protocol";
+import { useLoaded } from "../../browser/loading.ts";
+import { parameter, setParameters } from "../../browser/route.ts";
+import { countText, plural } from "../../core/count-text.ts";
+import { exactDurationText } from "../../core/time-text.ts";
+import { apiSession } from "../../data/api.ts";
+import { may } from "../../data/session.ts";
+import { listTransactions } from "../../data/transactions.ts";
+import { Button, SearchBox } from "../../parts/controls.tsx";
+import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
+import { PageHead } from "../../parts/layout.tsx";
+import { Badge, Callout, EmptyState, LoadNote } from "../../parts/notes.tsx";
+import { NoneVisible } from "../../parts/rights.tsx";
+import {
+  AbortButton,
+  ageText,
+  TRANSACTION_POLL_MS,
+  TransactionIdLink,
+  TransactionStateBadge,
+} from "./transaction-facts.tsx";
+
+const COLUMNS: readonly TableColumn<TransactionSummary>[] = [
+  {
+    title: "Transactional id",
+    look: "name",
+    cell: ({ transactionalId }) => <TransactionIdLink id={transactionalId} />,
+  },
+  { title: "State", cell: ({ state }) => <TransactionStateBadge state={state} /> },
+  { title: "Age", look: "number", cell: ageText },
+  { title: "Timeout", look: "number extra", cell: ({ timeoutMs }) => exactDurationText(timeoutMs) },
+  {
+    title: "Partitions",
+    look: "number extra",
+    cell: ({ state, partitionCount }) => (state === "idle" ? undefined : partitionCount),
+  },
+];
+const ACTION_COLUMN: TableColumn<TransactionSummary> = {
+  title: "Action",
+  look: "number",
+  cell: (row) =>
+    row.state === "open" ? <AbortButton transaction={row} look="quiet" /> : undefined,
+};
+
+export function TransactionsPage() {
+  const [prefix, includeIdle] = [parameter("q"), parameter("idle") === "on"];
+  const load = () => listTransactions({ prefix, includeIdle });
+  const listed = useLoaded(load, [prefix, includeIdle], TRANSACTION_POLL_MS);
+  const { transactions = [], silentCount = 0, isCut = false } = listed.data ?? {};
+  const { rows, pager } = paged(transactions, 25);
+  const openCount = transactions.filter(({ state }) => state === "open").length;
+  const toggleIdle = (): void =>
+    setParameters({ idle: includeIdle ? undefined : "on", page: undefined });
+  if (listed.error?.code === "UNSUPPORTED_VERSION") return <TooOldForTransactions />;
+  return (
+    <>
+      <PageHead
+        title="Transactions"
+        status={listed.data && <Badge>{countText(openCount)} open</Badge>}
+      />
+      <div class="bar">
+        <SearchBox
+          label="Id begins with"
+          value={prefix}
+          onChange={(q) => setParameters({ q, page: undefined })}
+        />
+        <Button label="Show idle ids" isPressed={includeIdle} onClick={toggleIdle} />
+        {pager}
+      </div>
+      <LoadNote of={listed} />
+      {silentCount > 0 && (
+        <Callout tone="warn">
+          {plural(silentCount, "broker")} did not answer, so transactions may be missing.
+        </Callout>
+      )}
+      {isCut && (
+        <Callout tone="warn">
+          A broker has more ids than one list takes. Type the beginning of an id to find the others.
+        </Callout>
+      )}
+      {listed.data &&
+        (transactions.length > 0 || prefix !== "" ? (
+          <DataTable
+            label="Transactions"
+            rows={rows}
+            columns={apiSession.isReadOnly ? COLUMNS : [...COLUMNS, ACTION_COLUMN]}
+          />
+        ) : (
+          <NoTransactions />
+        ))}
+    </>
+  );
+}
+
+function NoTransactions() {
+  return (
+    <div class="card">
+      {may("describeTransaction", "*") ? (
+        <EmptyState title="No transaction is open">
+          <p>
+            Most last only milliseconds. One that stays open holds up the readers of its partitions,
+            and shows here.
+          </p>
+        </EmptyState>
+      ) : (
+        <NoneVisible things="transactions" />
+      )}
+    </div>
+  );
+}
+
+function TooOldForTransactions() {
+  return (
+    <>
+      <PageHead title="Transactions" />
+      <div class="card">
+        <EmptyState title="This cluster cannot have transactions yet">
+          <p>
+            Transactions begin with feature level 3, when every broker runs 0.3.0 or later.{" "}
+            <code>strata cluster upgrade</code> says what the cluster waits for.
+          </p>
+        </EmptyState>
+      </div>
+    </>
+  );
+}
