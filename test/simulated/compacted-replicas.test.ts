@@ -1,4 +1,4 @@
-import { encodeUtf8 } from "@stratalog/base";
+import { encodeUtf8, present } from "@stratalog/base";
 import { BatchBuilder, decodeBatch } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
 import { CALL, ChangingCluster } from "./changing-cluster.ts";
@@ -48,4 +48,71 @@ test("a tombstone waits for an absent replica, and later leaders know removed ba
     expect(await produce(3)).toMatchObject({ baseOffset: 3, duplicate: true });
   }
   expect(cluster.lines.filter((line) => line.includes("copied a replica's"))).toHaveLength(1);
+});
+
+test("the end of a transaction waits for an absent replica, and a copy needs none (seed 1)", async () => {
+  const settings = ["log.cleaner.backoff.ms=200", "auto.replica.rebalance.enable=false"];
+  using cluster = new ChangingCluster({ seed: 1, founders: 3, joiners: 1, settings });
+  await cluster.start(1, 2, 3);
+  await cluster.createTopic(CONFIG);
+  const transactionalId = "changelog";
+  const coordinatorId = await cluster.settled(
+    cluster.services.transactions.findCoordinator(transactionalId, CALL),
+  );
+  const { transactions } = present(cluster.machine(coordinatorId).services, "services");
+  const absentId = coordinatorId === 3 ? 2 : 3;
+  const writer = await cluster.settled(
+    transactions.init({ transactionalId, timeoutMs: 600_000 }, CALL),
+  );
+  let count = 0;
+  const write = async (
+    key: string,
+    outcome: "committed" | "aborted",
+    meanwhile = async () => {},
+  ) => {
+    const request = { ...writer, number: writer.number + count };
+    const partitions = [{ topic: "orders", partitions: [0] }];
+    await cluster.settled(transactions.add({ ...request, partitions, groupIds: [] }, CALL));
+    const { producerId, epoch: producerEpoch } = writer;
+    const builder = new BatchBuilder({
+      producerId,
+      producerEpoch,
+      baseSequence: count++,
+      isTransactional: true,
+    });
+    builder.append({ key: encodeUtf8(key), value: encodeUtf8(outcome), timestampMs: 1 });
+    const batch = builder.build();
+    await cluster.retried(0, (leader) => leader.produce({ batch, acks: "all", timeoutMs: 5_000 }));
+    await meanwhile();
+    await cluster.settled(transactions.end({ ...request, outcome }, CALL));
+  };
+  const stateLater = async () => {
+    await cluster.pass(5_000);
+    const request = { offset: 0, maxBytes: 4_000, isUncommitted: true };
+    return cluster.retried(0, async (leader) => {
+      const { batches, bounds } = await leader.read(request);
+      const stored = batches.flatMap((batch) => [...decodeBatch(batch)].map((each) => each.offset));
+      return [stored, bounds.stableOffset, leader.describe().abortedTransactionCount];
+    });
+  };
+  const lead = async (id: number): Promise<void> => {
+    const brokers = [id, ...[1, 2, 3].filter((each) => each !== absentId)];
+    const move = { topic: "orders", partition: 0, brokers, isDryRun: false };
+    await cluster.settled(cluster.services.repairs.move(move, CALL));
+    await cluster.reach(() => (cluster.leaderId(0) === id ? [] : [`broker ${id} does not lead`]));
+  };
+  await write("a", "committed");
+  await write("a", "aborted", async () => {
+    await cluster.pass(2_000);
+    cluster.crash(absentId);
+  });
+  await write("b", "committed");
+  await write("b", "committed");
+  expect(await stateLater()).toEqual([[0, 3], 4, 1]);
+  await cluster.start(absentId, 4);
+  for (const id of [absentId, 4]) {
+    await lead(id);
+    expect(await stateLater()).toEqual([[0, 3], 4, 0]);
+  }
+  expect(cluster.lines.filter((line) => line.includes("copied a replica's"))).not.toEqual([]);
 });

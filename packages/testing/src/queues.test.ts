@@ -63,6 +63,27 @@ describe("a queue", { timeout: 60_000 }, () => {
     expect(seen).toEqual([[{ to: "ada" }, 1, 9]]);
   });
 
+  it("gets a job together with its event, or neither", async () => {
+    await using queue = await newQueue({ name: "receipts" });
+    await log.admin().createTopic({ name: "sales", partitions: 1 });
+    await using producer = log.producer();
+    const jobs: string[] = [];
+    await queue.work({ handler: async (job) => jobs.push(String(job.text())) });
+    const sell = (value: string, before: () => unknown) =>
+      producer.transaction(async (tx) => {
+        await tx.send({ topic: "sales", value });
+        await Promise.all([tx.add(queue, { value }), tx.add(queue, { value })]);
+        await before();
+      });
+    const declined = sell("declined", () => Promise.reject(new Error("no money")));
+    await expect(declined).rejects.toThrow("no money");
+    await sell("paid", async () => expect(await queue.counts()).toMatchObject(NONE));
+    await untilCounts(queue, {});
+    const events: string[] = [];
+    for await (const record of log.replay({ topic: "sales" })) events.push(String(record.text()));
+    expect({ events, jobs }).toEqual({ events: ["paid"], jobs: ["paid", "paid"] });
+  });
+
   it("is created, changed, paused and deleted, and its workers are told", async () => {
     const admin = log.admin();
     await using queue = await newQueue({ name: "life", topic: "lives", orderBy: "key" });

@@ -38,6 +38,11 @@ describe("the frames of a write", () => {
     expect(() => book.append(message([data(1, 7)]))).toThrow(DivergenceError);
   });
 
+  it("may be gaps with offsets or without", () => {
+    const gaps = [data(1, 0, 2, "gap"), data(2, 2, 0, "gap"), data(3, 2)];
+    expect(emptyBook().append(message(gaps)).frames).toHaveLength(3);
+  });
+
   it("take offsets only for data", () => {
     const book = emptyBook();
     const leader: Entry = { type: "normal", index: 1, term: 1, data: undefined };
