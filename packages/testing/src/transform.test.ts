@@ -11,7 +11,7 @@ let log: Stratalog;
 let pipelineCount = 0;
 
 beforeAll(async () => {
-  cluster = await startTestCluster({ brokers: 3, clock: "virtual" });
+  cluster = await startTestCluster({ clock: "virtual" });
   log = cluster.connect({ logger: silentLogger });
 }, 60_000);
 
@@ -198,6 +198,29 @@ describe("transform", { timeout: 90_000 }, () => {
     await line.expectExact();
   });
 
+  it("commits no output of a partition that it has lost and got again", async () => {
+    const line = await newPipeline(1);
+    await using client = await watchedClient(cluster);
+    const consumer = client.log.consumer(line.reading);
+    let assignedCount = 0;
+    consumer.on("assigned", () => void assignedCount++);
+    const producer = { transactionTimeoutMs: 600_000 };
+    void consumer.transform({ handler: line.copy, producer });
+    await line.feed(1);
+    await line.untilCommitted();
+    client.intercept = async (method, pass) => {
+      if (method !== "commitTransactionOffsets") return await pass();
+      client.intercept = undefined;
+      await cluster.advance(60_000);
+      await until(() => expect(assignedCount).toBe(2));
+      // As a coordinator answers that has not noticed the loss.
+      return {};
+    };
+    await line.feed(10);
+    await line.expectExact();
+    expect(assignedCount).toBe(2);
+  });
+
   it("with names takes over at once from a predecessor that hangs in its commit", async () => {
     const line = await newPipeline(1);
     await line.feed(10);
@@ -231,16 +254,20 @@ describe("transform", { timeout: 90_000 }, () => {
     expect(() => plain.transform({ handler, commitIntervalMs: 9_000 })).toThrow("at most half");
   });
 
-  it("outlasts the death of each broker, and of all at once", async () => {
+  it("outlasts the death of its broker in the middle of a transaction", async () => {
     const line = await newPipeline();
-    await using consumer = log.consumer(line.reading);
-    const running = consumer.transform({ handler: line.copy, concurrency: 4 });
-    for (const ids of [[1], [2], [3], [1, 2, 3]]) {
-      await line.feed(200);
-      await Promise.all(ids.map((id) => cluster.killBroker(id)));
-      if (ids.length === 1) await line.feed(200);
-      await Promise.all(ids.map((id) => cluster.startBroker(id)));
-    }
+    await line.feed(200);
+    await using client = await watchedClient(cluster);
+    const deadly = new Set(["commitTransactionOffsets", "endTransaction"]);
+    client.intercept = async (method, pass) => {
+      if (deadly.delete(method)) {
+        await cluster.killBroker(1);
+        void cluster.startBroker(1);
+      }
+      return await pass();
+    };
+    const running = client.log.consumer(line.reading).transform({ handler: line.copy });
+    await until(() => expect(deadly.size).toBe(0));
     await Promise.race([line.expectExact(), running]);
   });
 });

@@ -153,7 +153,8 @@ export class PartitionTable {
   /** Whether every record that can be read is done, by the latest pushes of the brokers. */
   isCaughtUp(): boolean {
     for (const { feed, position } of this.#rows.values()) {
-      if (position.passed < feed.stableOffset) return false;
+      const end = feed.stableOffset < 0 ? feed.highWatermark : feed.stableOffset;
+      if (position.passed < end) return false;
     }
     return true;
   }

@@ -17,7 +17,7 @@ export interface Feed {
   position: number;
   /** End of the committed records at the last push; −1 before the first. */
   highWatermark: number;
-  /** End of what a reader of committed records may read; −1 before the first push. */
+  /** End of what a reader of committed records may read; −1 before the first push, and for others. */
   stableOffset: number;
   /** Since when the stable offset has been the same, with a transaction open there; monotonic. */
   stableSinceMs: number;
@@ -83,16 +83,20 @@ export function newFeed(topic: string, partition: number, offset: number): Feed 
 /** Takes the partition's facts from a push, before the feed's position passes its batches. */
 export function notePush(feed: Feed, push: ConsumePush): void {
   feed.highWatermark = push.highWatermark;
-  const stableOffset = push.stableOffset ?? push.highWatermark;
-  const isSame = stableOffset === feed.stableOffset && feed.openTransaction !== null;
-  if (!isSame) feed.stableSinceMs = feed.lastPushMs;
-  feed.stableOffset = stableOffset;
-  feed.openTransaction = push.openTransaction ?? null;
   feed.logStartOffset = push.logStartOffset;
   feed.leaderEpoch = push.leaderEpoch;
   if (push.tombstonesRemovedBelow > Math.max(feed.position, feed.missedTombstonesBelow)) {
     feed.missedTombstonesBelow = push.tombstonesRemovedBelow;
   }
+}
+
+/** Takes from a push how far a reader of committed records may read, and what holds it there. */
+export function noteHolder(feed: Feed, push: ConsumePush): void {
+  const stableOffset = push.stableOffset ?? push.highWatermark;
+  const isSame = stableOffset === feed.stableOffset && feed.openTransaction !== null;
+  if (!isSame) feed.stableSinceMs = feed.lastPushMs;
+  feed.stableOffset = stableOffset;
+  feed.openTransaction = push.openTransaction ?? null;
 }
 
 /**

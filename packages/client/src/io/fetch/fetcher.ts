@@ -10,6 +10,7 @@ import {
   type FetchedBatch,
   isCurrent,
   newFeed,
+  noteHolder,
   notePush,
   takePush,
 } from "./feed.ts";
@@ -287,6 +288,7 @@ export class Fetcher {
     feed.attempts = 0;
     feed.lastPushMs = this.#nowMs();
     notePush(feed, push);
+    if (!this.#options.isUncommitted) noteHolder(feed, push);
     if (push.abortedCount > 0) feed.abortedCount += abortedBefore(this.#options.endOf(feed), push);
     takePush(feed, push, { stream, queue: this.#queue });
     this.#options.listener.onData();
@@ -346,7 +348,7 @@ export class Fetcher {
     if (this.#scope.isClosed || this.#feeds.size === 0) return;
     this.#watchTimer = this.#cluster.environment.timers.after(SILENT_MS, () => this.#watch());
     const nowMs = this.#nowMs();
-    if (!this.#options.isUncommitted) noteHeldUp(this.#feeds, this.#cluster.waits);
+    noteHeldUp(this.#feeds, this.#cluster.waits);
     const silent = [...this.#bySubscription.values()].filter(
       ({ lastPushMs }) => nowMs - lastPushMs >= SILENT_MS,
     );

@@ -218,6 +218,7 @@ export class RunningTransaction {
   async #commitOffsets(): Promise<void> {
     await this.#adding;
     if (this.#failure !== undefined) return;
+    for (const claim of this.#claims) claim.check();
     const commits = mergeClaims(this.#claims)
       .filter(({ offsets }) => offsets.length > 0)
       .map((claim) => claim.owner.commitPending(claim, this.#session.writer, this.#limits()));
