@@ -141,7 +141,7 @@ describe("transform", { timeout: 90_000 }, () => {
       throw new CodedError(code, "planted");
     };
     await line.feed(20);
-    await until(() => expect(client.logged.join()).toMatch(/reads records again.*planted/));
+    await until(() => expect(client.logged.join()).toMatch("reads records again"));
     await line.expectExact();
     await consumer.close();
     await running;

@@ -33,6 +33,7 @@ export class CoordinatorLink {
     const cluster = this.#cluster;
     const topicLeftMs = cluster.timeLeft(UNKNOWN_TOPIC_MS);
     let silenceCount = 0;
+    let reason: CodedError | undefined;
     return await retryUntil(cluster, { backoff: LEADER_BACKOFF, leftMs, signal }, async () => {
       let asked = this.#known;
       try {
@@ -49,7 +50,9 @@ export class CoordinatorLink {
           silenceCount++;
           cluster.suspect(asked.brokerId);
         }
-        return { ok: false, error };
+        // An attempt that the deadline has cut short says less than the one before it.
+        if (reason === undefined || leftMs() > 0) reason = error;
+        return { ok: false, error: reason };
       }
     });
   }
