@@ -27,12 +27,18 @@ export class LoadClient implements Disposable {
   }
 
   /** Returns milliseconds: those of each record for `latency`, else those of the whole step. */
-  async run({ phase, bootstrap, topic, valueBytes, recordCount }: Step): Promise<number[]> {
-    this.#child.stdin.write(`${phase} ${bootstrap} ${topic} ${valueBytes} ${recordCount}\n`);
+  run({ phase, bootstrap, topic, valueBytes, recordCount }: Step): Promise<number[]> {
+    return this.ask(phase, bootstrap, topic, valueBytes, recordCount);
+  }
+
+  /** Writes one line of words, and returns the numbers of the answer. */
+  async ask(...words: readonly (string | number)[]): Promise<number[]> {
+    const step = words.join(" ");
+    this.#child.stdin.write(`${step}\n`);
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), STEP_MS_MAX);
     const line = await this.#lines.next();
     clearTimeout(timer);
-    if (line.done === true) throw new Error(`the load process ended during ${phase} of ${topic}`);
+    if (line.done === true) throw new Error(`the load process ended during: ${step}`);
     return JSON.parse(line.value) as number[];
   }
 

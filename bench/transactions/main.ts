@@ -1,0 +1,79 @@
+/**
+ * Transactions on Stratalog and on Apache Kafka in turn, their times and a pipeline's rate:
+ * `npm run bench -- transactions`. It needs Java 17, Maven and Linux. Progress goes to standard
+ * error, and the table for docs/performance.md to standard output.
+ *
+ *   --minutes 4        no run begins that would end later; the first one always does
+ *   --runs 5           at most
+ *   --warm-seconds 45  load on Kafka alone, before one run on Stratalog that does not count
+ *   --quick            one small run, to see that it works
+ */
+import { join } from "node:path";
+import process from "node:process";
+import { toolOptions } from "../../scripts/tool-options.ts";
+import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
+import { STRATALOG_SETTINGS, startKafka, targetsOf } from "../kafka/clusters.ts";
+import { comparison, type Sample } from "../kafka/comparison.ts";
+import { LoadClient } from "../kafka/load-client.ts";
+import { describeMachine, machine } from "../report/machine.ts";
+import { PAUSE_SETTINGS, type Side, whilePaused } from "../versus-kafka/sides.ts";
+import { measure, type Prepared, prepare } from "./workload.ts";
+
+const options = toolOptions({ minutes: 4, runs: 5, "warm-seconds": 45, quick: false });
+const [transactionCount, recordCount] = options.quick ? [20, 10_000] : [200, 300_000];
+
+const jars = await kafkaJars();
+await using kafka = await startKafka(jars, PAUSE_SETTINGS);
+const settings = STRATALOG_SETTINGS;
+await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
+
+const here = import.meta.dirname;
+const sdkArgs = ["--import", "tsx", join(here, "sdk-load.ts"), ...stratalog.addresses];
+using sdk = new LoadClient(process.execPath, sdkArgs);
+using java = new LoadClient("java", ["-cp", join(jars, "*"), join(here, "JavaTransactions.java")]);
+
+const prepared: Prepared[] = [];
+for (const target of targetsOf(stratalog, kafka)) {
+  prepared.push(await prepare(target, java, recordCount));
+}
+const [ours, synced, notSynced] = prepared;
+if (!ours || !synced || !notSynced) throw new Error("a cluster is missing");
+
+const side = (name: string, client: LoadClient, cluster: Prepared): Side => {
+  return { name, measure: () => measure(client, cluster, transactionCount) };
+};
+const ownSides = [side("Stratalog, SDK", sdk, ours), side("Stratalog, Java", java, ours)].map(
+  (one) => whilePaused(kafka.brokers, one),
+);
+const kafkaSide = side("Kafka, Java", java, notSynced);
+const sides = [...ownSides, side("Kafka synced, Java", java, synced), kafkaSide];
+
+/** Run 0 only compiles code. */
+async function runSides(run: number, taking: readonly Side[]): Promise<Sample[]> {
+  const samples: Sample[] = [];
+  for (const one of taking) {
+    const measured = await one.measure();
+    samples.push({ target: one.name, measured });
+    const seconds = Math.round(process.uptime());
+    console.error(JSON.stringify({ run, seconds, side: one.name, measured }));
+  }
+  return samples;
+}
+
+if (!options.quick) {
+  const warmUntilSeconds = process.uptime() + options["warm-seconds"];
+  while (process.uptime() < warmUntilSeconds) await runSides(0, [kafkaSide]);
+  await runSides(0, ownSides);
+}
+
+const samples: Sample[] = [];
+let runCount = 0;
+while (runCount < (options.quick ? 1 : options.runs)) {
+  const startSeconds = process.uptime();
+  runCount++;
+  samples.push(...(await runSides(runCount, runCount % 2 === 0 ? sides.toReversed() : sides)));
+  const runSeconds = process.uptime() - startSeconds;
+  if (process.uptime() + runSeconds > options.minutes * 60) break;
+}
+console.log(`${describeMachine(machine())}, ${runCount} runs\n\n${comparison(samples)}`);
