@@ -4,11 +4,11 @@ import { repositoryRoot } from "./skips.ts";
 /** `strata` exactly as users start it. */
 export const INSTALLED_STRATA: string = join(repositoryRoot, "packages/cli/bin/strata.js");
 
+/** The same code in one file, which starts in half the time. */
+export const QUICK_STRATA: string = join(repositoryRoot, "test/quick-strata.cjs");
+
 /** `strata` of this build. Tests take the one that starts faster; lab and benchmarks do not. */
-export const STRATA: string =
-  process.env["VITEST"] === undefined
-    ? INSTALLED_STRATA
-    : join(repositoryRoot, "test/quick-strata.cjs");
+export const STRATA: string = process.env["VITEST"] === undefined ? INSTALLED_STRATA : QUICK_STRATA;
 
 /**
  * The environment for programs that stay on this machine. With more authorities to trust, Node

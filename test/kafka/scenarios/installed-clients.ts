@@ -28,7 +28,7 @@ export async function builtGoClients(): Promise<string> {
 /** Folders with ../clients/java and the jars that it needs, by the version of Kafka's client. */
 export async function builtJavaClients(
   versions: readonly string[],
-  program: "Client" | "ShareClient" = "Client",
+  program: "Client" | "Pipeline" | "ShareClient" = "Client",
 ): Promise<ReadonlyMap<string, string>> {
   const folders = new Map<string, string>();
   for (const version of versions) {

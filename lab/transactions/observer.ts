@@ -1,0 +1,101 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { machineClock, machineTimers, silentLogger } from "@stratalog/base";
+import { type Connection, connect, type Stratalog } from "@stratalog/client";
+import type { HistoryEvent } from "@stratalog/simulator";
+import { grpcTransport } from "../../packages/client/src/grpc/grpc-connection.ts";
+import { eventually } from "../../test/integration/eventually.ts";
+
+const CALL = { timeoutMs: 2_000 };
+/** A bound and no claim: a call may have to outlast a restart of all brokers. */
+const REQUEST_MS_MAX = 90_000;
+const STATE_MS_MAX = 10_000;
+const RETRY_MS = 50;
+
+/** A client beside those under test, which finds out what the cluster holds. */
+export class Observer implements AsyncDisposable {
+  readonly client: Stratalog;
+  readonly #connections: readonly Connection[];
+  #isClosed = false;
+
+  constructor(brokers: readonly string[]) {
+    const logger = silentLogger;
+    this.client = connect({ brokers: [...brokers], logger, requestTimeoutMs: REQUEST_MS_MAX });
+    const transport = grpcTransport({ clock: machineClock, timers: machineTimers, logger });
+    this.#connections = brokers.map((address) => transport.connect(address));
+  }
+
+  /** A group's offsets as a new member gets them: once none of them is pending. -1 for none. */
+  async positions(group: string, topic: string, partitions: number[]): Promise<number[]> {
+    const request = { groupId: group, partitions: [{ topic, partitions }] };
+    const untilMs = performance.now() + REQUEST_MS_MAX;
+    for (;;) {
+      try {
+        const { offsets } = await Promise.any(
+          this.#connections.map((one) => one.call("GroupService", "fetchOffsets", request, CALL)),
+        );
+        return offsets.map(({ offset }) => Number(offset));
+      } catch (cause) {
+        if (this.#isClosed || performance.now() > untilMs) {
+          throw new Error(`group ${group} has no stable offsets`, { cause });
+        }
+        await delay(RETRY_MS);
+      }
+    }
+  }
+
+  /** Sums over a topic's partitions: records below the stable offset, and those from it on. */
+  async extent(topic: string): Promise<{ stableCount: number; openCount: number }> {
+    const ends = await this.client.admin().describeEnds(topic);
+    const sumOf = (name: "stableOffset" | "endOffset"): number =>
+      ends.reduce((sum, end) => sum + Number(end[name]), 0);
+    const stableCount = sumOf("stableOffset");
+    return { stableCount, openCount: sumOf("endOffset") - stableCount };
+  }
+
+  /** Waits until the ids are idle. The topic's stable offsets must then be its ends. */
+  async settled(topic: string, transactionalIds: readonly string[]): Promise<void> {
+    await eventually("all coordinators are idle", async () => {
+      const all = await this.client.admin().listTransactions({ includeIdle: true });
+      const listed = new Set(all.map(({ transactionalId }) => transactionalId));
+      // The list lacks the ids of a coordinator that does not answer.
+      const isWhole = transactionalIds.every((id) => listed.has(id));
+      return isWhole && all.every(({ state }) => state === "idle");
+    });
+    // An idle coordinator has heard from each participant, so this needs no wait.
+    const { openCount } = await this.extent(topic);
+    if (openCount > 0) throw new Error(`${openCount} records of ${topic} are not stable`);
+  }
+
+  /** What an operator would look at after a stall. */
+  async state(topic: string): Promise<object> {
+    const [admin, options] = [this.client.admin(), { signal: AbortSignal.timeout(STATE_MS_MAX) }];
+    const groups = async () => {
+      const listed = await admin.listGroups(options);
+      return Promise.all(listed.map(({ groupId }) => admin.describeGroup(groupId, options)));
+    };
+    const transactions = admin.listTransactions({ includeIdle: true, ...options });
+    const parts = [transactions, admin.describeEnds(topic, options), groups()];
+    return { state: await Promise.all(parts.map((part) => part.catch(String))) };
+  }
+
+  async stored(topic: string): Promise<Extract<HistoryEvent, { type: "stored" }>[]> {
+    const events = [];
+    for await (const record of this.client.replay({ topic })) {
+      const { partition, position: offset } = record;
+      events.push({
+        type: "stored" as const,
+        topic,
+        partition,
+        offset,
+        value: record.text() ?? "",
+      });
+    }
+    return events;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
+    for (const connection of this.#connections) connection.close();
+    await this.client.close({ timeoutMs: 1_000 }).catch(() => "a failed run leaves records behind");
+  }
+}
