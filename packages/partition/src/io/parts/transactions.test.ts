@@ -190,6 +190,14 @@ describe("a transactional batch", () => {
     expect([await sent, log.nextOffset]).toEqual(["INVALID_TRANSACTION_STATE", 0]);
   });
 
+  it("is refused between two transactions", async () => {
+    const { store, end, statuses } = await setUp();
+    await store(from(A, 0));
+    await end(A, "committing");
+    statuses.set(A, { ...OPEN, phase: "idle", isListed: false });
+    expect(await store(from(A, 1))).toBe("INVALID_TRANSACTION_STATE");
+  });
+
   it("is a duplicate only within its transaction", async () => {
     const { store, end } = await setUp();
     expect([await store(from(A, 0)), await store(from(A, 0))]).toEqual([0, 0]);
