@@ -1,9 +1,9 @@
+import { CodedError } from "@stratalog/base";
 import { ANONYMOUS, type Services } from "@stratalog/services";
 import { must } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
 import type { SimulatedMachine } from "../simulated-machine.ts";
 import type { ClientNetwork } from "./client-network.ts";
-import { expectedCode } from "./client-process.ts";
 import type { ClientSlot } from "./client-slot.ts";
 import { RESERVE_BYTES, type Step, type World } from "./world.ts";
 
@@ -162,7 +162,7 @@ export class Faults {
     this.#last(() => (fileSystem.capacityBytes = Number.POSITIVE_INFINITY));
   }
 
-  /** An operator's call at one broker, or at each until one takes it. It may fail. */
+  /** An operator's call at one broker, or at each until one takes it. It may be refused. */
   #operate(call: (services: Services) => unknown, only?: number): void {
     const { cluster } = this.#world;
     const serving = cluster.serving.filter(({ id }) => id === (only ?? id));
@@ -172,7 +172,8 @@ export class Faults {
         try {
           return void (await call(services));
         } catch (error) {
-          if (expectedCode(error) !== "NOT_LEADER") return;
+          if (!CodedError.is(error) || error.code === "INTERNAL") throw error;
+          if (error.code !== "NOT_LEADER") return;
         }
       }
     };
