@@ -215,9 +215,15 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   },
   {
     id: "a queue takes a job above the stable offset",
-    path: "packages/queues/src/io/job-records.ts",
-    find: "stableOffset: endOffset",
-    replace: "highWatermark: endOffset",
+    // The scanner and its reads each stop there, so both get the high watermark.
+    path: "packages/queues/src/io/queue-part.ts",
+    find: "this.#context = context;",
+    replace: `const get = (state, name) => {
+        const value = state[name === "stableOffset" ? "highWatermark" : name];
+        return typeof value === "function" ? value.bind(state) : value;
+      };
+      this.#context = { ...context, state: new Proxy(context.state, { get }) };`,
+    seed: 11,
     test: QUEUE_TEST,
   },
   {
