@@ -83,7 +83,9 @@ function descriptionLines(described: TransactionDescription): readonly string[] 
     topic === GROUPS_TOPIC ? `${topic} (offsets of groups)` : topic,
     numbers.toSorted((a, b) => a - b).join(" "),
   ]);
-  return rows.length === 0 ? lines : [...lines, "", formatTable(["topic", "partitions"], rows)];
+  return rows.length === 0
+    ? lines
+    : [...lines, "", formatTable(["topic", "partition numbers"], rows)];
 }
 
 function timeoutText({ timeoutMs }: TransactionSummary): string {
