@@ -84,24 +84,27 @@ async function valuesOf(topic: string): Promise<string[]> {
 it.each([
   ["named", "named-1", "write transaction other-*"],
   ["unnamed", `unnamed-${randomUUID()}`, "write transaction *"],
-])("a %s transaction takes no records or offsets of another user", async (name, id, right) => {
-  const owner = await userOf(name, ...(name === "named" ? ["write transaction named-*"] : []));
-  const other = await plainCalls(await rig.user(`not-${name}`, ...rightsOn(name), right), name);
-  const writer = await owner.init(id);
-  await owner.add(writer);
-  expect(await other.send(writer, "before it is admitted")).toBe("ACCESS_DENIED");
-  expect(await owner.send(writer, "own")).toBe("OK");
-  expect(await other.send(writer, "after", 1)).toBe("ACCESS_DENIED");
-  await owner.commitOffset(writer, 1);
-  expect(await codeOf(other.commitOffset(writer, 7))).toBe("ACCESS_DENIED");
-  const renamed = { ...writer, transactionalId: "other-1" };
-  expect(await codeOf(other.commitOffset(renamed, 7))).toBe("INVALID_TRANSACTION_STATE");
-  expect(await codeOf(other.commit(writer))).toBe("ACCESS_DENIED");
-  expect(await codeOf(other.init(writer.transactionalId))).toBe("ACCESS_DENIED");
-  await owner.commit(writer);
-  expect(await valuesOf(name)).toEqual(["own"]);
-  expect((await rig.root.admin().describeGroup(name)).offsets).toMatchObject([{ offset: 1n }]);
-});
+])(
+  "a transaction that is %s takes no records or offsets of another user",
+  async (name, id, right) => {
+    const owner = await userOf(name, ...(name === "named" ? ["write transaction named-*"] : []));
+    const other = await plainCalls(await rig.user(`not-${name}`, ...rightsOn(name), right), name);
+    const writer = await owner.init(id);
+    await owner.add(writer);
+    expect(await other.send(writer, "before it is admitted")).toBe("ACCESS_DENIED");
+    expect(await owner.send(writer, "own")).toBe("OK");
+    expect(await other.send(writer, "after", 1)).toBe("ACCESS_DENIED");
+    await owner.commitOffset(writer, 1);
+    expect(await codeOf(other.commitOffset(writer, 7))).toBe("ACCESS_DENIED");
+    const renamed = { ...writer, transactionalId: "other-1" };
+    expect(await codeOf(other.commitOffset(renamed, 7))).toBe("INVALID_TRANSACTION_STATE");
+    expect(await codeOf(other.commit(writer))).toBe("ACCESS_DENIED");
+    expect(await codeOf(other.init(writer.transactionalId))).toBe("ACCESS_DENIED");
+    await owner.commit(writer);
+    expect(await valuesOf(name)).toEqual(["own"]);
+    expect((await rig.root.admin().describeGroup(name)).offsets).toMatchObject([{ offset: 1n }]);
+  },
+);
 
 it("an unnamed id is seen by its user and by operators, who may abort it", async () => {
   const [ann, bob] = [await userOf("ann"), await userOf("bob")];

@@ -52,7 +52,7 @@ export class TransactionAdmin extends QueueAdmin {
       each.status === "rejected" ? [CodedError.from(each.reason)] : [],
     );
     for (const error of failures) {
-      if (!error.retriable || failures.length === outcomes.length) throw error;
+      if (!error.retriable || failures.length === outcomes.length) explainRefusal(error);
       const message = `the transactions of one broker are missing: ${error.message}`;
       cluster.environment.logger.warn({ error: error.message }, message);
     }
@@ -103,13 +103,15 @@ export class TransactionAdmin extends QueueAdmin {
     const isRead = method === "describeTransaction";
     const request = { transactionalId };
     return retryUntil(cluster, { backoff: RETRY_BACKOFF, leftMs, signal }, async (attempt) => {
-      const found = await cluster.callAny({
-        service: "TransactionService",
-        method: "findTransactionCoordinator",
-        request,
-        effect: "read",
-        signal,
-      });
+      const found = await cluster
+        .callAny({
+          service: "TransactionService",
+          method: "findTransactionCoordinator",
+          request,
+          effect: "read",
+          signal,
+        })
+        .catch(explainRefusal);
       const coordinator = cluster.brokerAt(found.brokerId, found.host, found.port);
       const limits = {
         timeoutMs: isRead ? answerTimeoutMs(attempt, leftMs()) : Math.max(1, leftMs()),
@@ -131,6 +133,15 @@ export class TransactionAdmin extends QueueAdmin {
       }
     });
   }
+}
+
+/** A broker of an earlier release only says that it lacks the method. */
+function explainRefusal(cause: unknown): never {
+  if (!CodedError.is(cause) || cause.code !== "UNSUPPORTED_VERSION") throw cause;
+  const message =
+    "transactions exist from feature level 3 on: upgrade every broker, then run " +
+    "`strata cluster upgrade finish`";
+  throw new CodedError(cause.code, message, { cause });
 }
 
 async function listAt(
