@@ -15,6 +15,46 @@ const STREAMS_SETTINGS = [
 ];
 const LATER_SHARE_SETTINGS = ["share.delivery.count.limit", "share.renew.acknowledge.enable"];
 
+/** What differs in transactions. */
+const OF_TRANSACTIONS: readonly Accepted[] = [
+  ...[
+    { api: "Fetch", path: "highWatermark" },
+    { api: "Fetch", path: "lastStableOffset" },
+    { api: "Fetch", path: "records" },
+    { api: "ListOffsets", path: "offset" },
+    { api: "DescribeProducers", path: "coordinatorEpoch" },
+  ].map((field) => ({ ...field, question: "after a commit", reason: "no marker is stored" })),
+  ...["DescribeTransactions", "ListTransactions"].map((api) => ({
+    api,
+    question: "after a commit",
+    path: "",
+    reason: "Kafka answers a commit before it has ended, and keeps the time of its start",
+  })),
+  ...[".__consumer_offsets", ".__groups"].map((path) => ({
+    api: "DescribeTransactions",
+    path,
+    reason: "the topic of groups has another name",
+  })),
+  ...["another producer id", "an unknown id", "an empty id"].map((question) => ({
+    api: "TxnOffsetCommit",
+    question,
+    path: "errorCode",
+    reason: "each request is checked against the open transaction of its id",
+  })),
+  {
+    api: "OffsetFetch",
+    question: "all stable offsets in a transaction",
+    path: "topics.compare-transactional",
+    reason: "Kafka leaves out a partition whose first offset is pending",
+  },
+  {
+    api: "AddPartitionsToTxn",
+    question: "no partition",
+    path: ".compare-transactional",
+    reason: "a topic without partitions is left out, as in the other answers",
+  },
+];
+
 /** What Kafka takes, and would promise something false here. */
 const REFUSED_HERE: readonly Accepted[] = [
   ...["14", "1048576", "2147483647"].map((value) => ({
@@ -162,6 +202,7 @@ export const ACCEPTED: readonly Accepted[] = [
   }),
   ...REFUSED_HERE,
   ...TAKEN_HERE,
+  ...OF_TRANSACTIONS,
   { api: "Produce", question: "null records", path: "", reason: "Kafka never answers" },
   {
     api: "IncrementalAlterConfigs",

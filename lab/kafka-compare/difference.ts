@@ -21,6 +21,8 @@ const MASKED = new Set([
   "leaderId",
   "leaderEpoch",
   "producerId",
+  "transactionStartTimeMs",
+  "lastTimestamp",
   "memberId",
   "leader",
   "sessionId",

@@ -19,6 +19,7 @@ import { emptyAndNullQuestions } from "./questions/empty-and-null.ts";
 import { groupQuestions } from "./questions/groups.ts";
 import { recordQuestions } from "./questions/records.ts";
 import { settingQuestions } from "./questions/settings.ts";
+import { transactionQuestions } from "./questions/transactions.ts";
 import { Side } from "./side.ts";
 
 const ANSWER_MS_MAX = 20_000;
@@ -38,6 +39,7 @@ async function answerOf(side: Side, question: Question, version: number): Promis
       late,
     ]);
     if (answer === "no answer") await side.reconnect();
+    else side.learn(question.api, request, answer);
     return answer;
   } catch (error) {
     await side.reconnect();
@@ -57,7 +59,7 @@ async function main(): Promise<void> {
     "super.users": "User:ANONYMOUS",
   };
   await using reference = await ApacheKafka.start(await kafkaJars(), {
-    settings: { ...keeping, ...authorizing },
+    settings: { ...keeping, ...authorizing, "transaction.state.log.num.partitions": 1 },
   });
   await using cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true, settings });
   using kafka = await Side.open("Apache Kafka", reference.bootstrap);
@@ -69,6 +71,7 @@ async function main(): Promise<void> {
     ...settingQuestions,
     ...emptyAndNullQuestions,
     ...aclQuestions,
+    ...transactionQuestions,
   ].filter(({ api }) => options.api === undefined || api.name === options.api);
   // One line for a difference with all the versions that have it.
   const found = new Map<string, number[]>();

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import {
+  type Api,
   createTopicsApi,
   deleteTopicsApi,
   findCoordinatorApi,
@@ -8,11 +9,20 @@ import {
   KAFKA_ERRORS,
   metadataApi,
   NO_UUID,
+  type RequestTo,
+  type ResponseOf,
 } from "@stratalog/kafka-protocol";
 import { WireClient } from "@stratalog/gateways/testing";
 
 /** Topics that every side has: two partitions each. */
-export const TOPICS = { filled: "compare-filled", empty: "compare-empty" } as const;
+export const TOPICS = {
+  filled: "compare-filled",
+  empty: "compare-empty",
+  transactional: "compare-transactional",
+} as const;
+
+/** The id of the one transactional producer. */
+export const TRANSACTIONAL_ID = "compare-producer";
 
 const LEADERS_MS_MAX = 30_000;
 const POLL_MS = 100;
@@ -24,6 +34,8 @@ export class Side implements Disposable {
   #client: WireClient;
   /** Ids of the topics by name. */
   readonly topicIds = new Map<string, string>();
+  /** What the last InitProducerId for {@link TRANSACTIONAL_ID} has answered. */
+  producer = { producerId: -1, producerEpoch: -1 };
 
   private constructor(name: string, port: number, client: WireClient) {
     this.name = name;
@@ -47,6 +59,8 @@ export class Side implements Disposable {
     }
     await side.#awaitLeaders();
     await side.#awaitCoordinators();
+    // Stratalog doubts a transaction's requests on a connection older than its coordinator.
+    await side.reconnect();
     return side;
   }
 
@@ -56,6 +70,15 @@ export class Side implements Disposable {
 
   topicId(name: string): string {
     return this.topicIds.get(name) ?? randomUUID();
+  }
+
+  /** Takes from an answer what later questions need. */
+  learn(api: Api, request: unknown, answer: unknown): void {
+    if (api !== initProducerIdApi) return;
+    const { transactionalId } = request as RequestTo<typeof initProducerIdApi>;
+    const { errorCode, producerId, producerEpoch } = answer as ResponseOf<typeof initProducerIdApi>;
+    if (transactionalId !== TRANSACTIONAL_ID || errorCode !== KAFKA_ERRORS.NONE) return;
+    this.producer = { producerId, producerEpoch };
   }
 
   /** Opens the connection again after an answer that closed it. */
@@ -68,13 +91,14 @@ export class Side implements Disposable {
     this.#client[Symbol.dispose]();
   }
 
-  /** A new cluster first creates the topics in which it keeps groups and producer ids. */
+  /** A new cluster first creates the topics in which it keeps groups and producers. */
   async #awaitCoordinators(): Promise<void> {
     const untilMs = Date.now() + LEADERS_MS_MAX;
     for (;;) {
       const group = await this.#client.call(findCoordinatorApi, 2, { key: "compare" });
+      await this.#client.call(findCoordinatorApi, 2, { key: TRANSACTIONAL_ID, keyType: 1 });
       const producer = await this.#client.call(initProducerIdApi, 1, {
-        transactionalId: null,
+        transactionalId: TRANSACTIONAL_ID,
         transactionTimeoutMs: 60_000,
       });
       if (group.errorCode === 0 && producer.errorCode === 0) return;
@@ -93,7 +117,10 @@ export class Side implements Disposable {
         includeTopicAuthorizedOperations: false,
       });
       const partitions = answer.topics.flatMap((topic) => topic.partitions);
-      if (partitions.length === 4 && partitions.every(({ leaderId }) => leaderId >= 0)) {
+      if (
+        partitions.length === 2 * topics.length &&
+        partitions.every(({ leaderId }) => leaderId >= 0)
+      ) {
         for (const { name, topicId } of answer.topics) this.topicIds.set(name ?? "", topicId);
         return;
       }

@@ -2,8 +2,14 @@ import { createAclsApi, deleteAclsApi, describeAclsApi } from "@stratalog/kafka-
 import { ask, type Question } from "../question.ts";
 
 const ANY = 1;
-const [TOPIC, GROUP] = [2, 3];
-const OPERATIONS = { All: 2, Read: 3, Describe: 8, DescribeConfigs: 10 };
+const OPERATIONS = { All: 2, Read: 3, Write: 4, Describe: 8, DescribeConfigs: 10 };
+const READING = ["All", "Read", "Describe", "DescribeConfigs"] as const;
+const TOPIC = 2;
+const RESOURCES = [
+  ["topic", TOPIC, READING],
+  ["group", 3, READING],
+  ["transactional id", 5, ["All", "Write", "Describe"]],
+] as const;
 const ACL = {
   resourceType: TOPIC,
   resourceName: "compare-acl",
@@ -25,10 +31,10 @@ const EVERY = {
 const LAST_VERSION = [3, 3] as const;
 
 /** One ACL is created, listed and deleted. Only one at a time, since Kafka's lists have no order. */
-const roundTrips = [TOPIC, GROUP].flatMap((resourceType) =>
-  Object.entries(OPERATIONS).flatMap(([operationName, operation]) => {
-    const name = `${operationName} on a ${resourceType === TOPIC ? "topic" : "group"}`;
-    const creations = [{ ...ACL, resourceType, operation }];
+const roundTrips = RESOURCES.flatMap(([resource, resourceType, operations]) =>
+  operations.flatMap((operation) => {
+    const name = `${operation} on a ${resource}`;
+    const creations = [{ ...ACL, resourceType, operation: OPERATIONS[operation] }];
     return [
       ask(createAclsApi, name, () => ({ creations }), LAST_VERSION),
       ask(describeAclsApi, name, () => EVERY),
