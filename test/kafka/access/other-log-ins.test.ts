@@ -39,7 +39,7 @@ function javaLogIn(user: string, mechanism = "SCRAM-SHA-512", password = PASSWOR
 
 async function tool(command: string, logIn = javaLogIn("admin")): Promise<string> {
   const [name, ...args] = wordsOf(command);
-  return (await runner.run(name, server.brokers.join(), [...args, "--command-config", logIn]))
+  return (await runner.run(name, server.brokers.join(), ["--command-config", logIn, ...args]))
     .output;
 }
 
@@ -51,10 +51,13 @@ async function outputOf(command: readonly string[], input: readonly string[]): P
   return program.lines.join("\n");
 }
 
-function java(main: string, args: string): Promise<string> {
+function javaTool(main: string, args: string): Promise<string> {
   const jvm = ["java", "-XX:TieredStopAtLevel=1", "-cp", join(jars, "*")];
-  const words = `org.apache.kafka.tools.${main} --bootstrap-server ${server.brokers.join()} ${args}`;
-  return outputOf([...jvm, ...words.split(" ")], []);
+  return outputOf([...jvm, `org.apache.kafka.tools.${main}`, ...args.split(" ")], []);
+}
+
+function java(main: string, args: string): Promise<string> {
+  return javaTool(main, `--bootstrap-server ${server.brokers.join()} ${args}`);
 }
 
 function produce(topic: string, logIn: string): Promise<string> {
@@ -140,5 +143,26 @@ describe.skipIf(!isPossible)("in enforce", () => {
     expect(await tool("kafka-topics --delete --topic payroll", clerk)).toContain("lacks manage");
     await tool(`${acls} --remove --producer`);
     expect(await produce("payroll", clerk)).toContain("AuthorizationException");
+  });
+
+  it("a producer runs transactions while it has an ACL on its transactional id", async () => {
+    const acls =
+      "kafka-acls --allow-principal User:shop --transactional-id shop- --resource-pattern-type prefixed --force";
+    const shop = javaLogIn("shop");
+    const transact = (): Promise<string> => {
+      const load = "--topic orders --num-records 3 --record-size 1 --throughput -1";
+      const settings = `--producer.config ${shop} --producer-props bootstrap.servers=${server.brokers.join()}`;
+      return javaTool("ProducerPerformance", `${load} --transactional-id shop-1 ${settings}`);
+    };
+    expect(await transact()).toContain("TransactionalIdAuthorizationException");
+    expect(await tool(`${acls} --add --operation Write`)).not.toContain("Exception");
+    expect(await tool("kafka-acls --list")).toMatch(
+      /TRANSACTIONAL_ID, name=shop-, patternType=PREFIXED.*\n.*User:shop.*WRITE/,
+    );
+    expect(await transact()).toContain("3 records sent");
+    expect(await tool("kafka-transactions list", shop)).toMatch(/shop-1.*CompleteCommit/);
+    await tool(`${acls} --remove --operation Write`);
+    expect(await tool("kafka-transactions list", shop)).not.toContain("shop-1");
+    expect(await transact()).toContain("TransactionalIdAuthorizationException");
   });
 });

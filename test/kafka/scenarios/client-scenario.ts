@@ -1,11 +1,14 @@
+import { randomBytes } from "node:crypto";
 import { describe, expect, it } from "vitest";
+import { eventually } from "../../integration/eventually.ts";
 import { isRequired } from "../../skips.ts";
 import { ClientProcess } from "./client-process.ts";
-import type { KafkaClient } from "./clients.ts";
+import { type KafkaClient, KAFKAJS } from "./clients.ts";
 import { GroupWork, numbersOf } from "./group-work.ts";
 import type { KafkaServer } from "./kafka-server.ts";
 import { faultsOf, KEY_COUNT, ProducerLoad } from "./producer-load.ts";
 import { asSent, inOrder, sampleRecords, type StoredRecord } from "./records.ts";
+import { TransactingClient } from "./transacting-client.ts";
 
 const PARTITIONS = 6;
 /**
@@ -13,6 +16,11 @@ const PARTITIONS = 6;
  * 5 s has ended and the last one is 3 s old, so an idle member may be silent for 8 s.
  */
 const SESSION_TIMEOUT_MS = 12_000;
+/** Aborted records that take several fetches of most clients. */
+const LARGE_HOLE = Array.from(
+  { length: 25 },
+  () => `send ${randomBytes(45_000).toString("base64")}`,
+);
 const START_MS = Date.UTC(2026, 0, 1);
 
 /** What every client of Kafka does against a server, with its own default settings. */
@@ -112,6 +120,35 @@ export function describeClient(client: KafkaClient, serverOf: () => KafkaServer)
         expect(hadPart).toHaveLength(3);
         expect(seen).toEqual(work.numbers());
       }
+    });
+
+    it.concurrent("shows records and offsets of committed transactions alone", async () => {
+      const server = serverOf();
+      const topic = `${name}-transactions`;
+      await run(["create", topic, 1]);
+      const writing = client.onlyReadsTransactions === true ? KAFKAJS : client;
+      const committedOffset = async () => (await server.describeGroup(topic, topic)).committedCount;
+      await using writer = new TransactingClient(writing, server.bootstrap, topic);
+      await writer.do("begin", "send a", "send b", "commit");
+      await using reader = new ClientProcess(command, "read", server.bootstrap, topic, 0);
+      await reader.until("two records", () => reader.lines.length >= 2);
+
+      await writer.do("begin", ...LARGE_HOLE, "offset 1", "abort");
+      expect(await committedOffset()).toBe(0);
+      await writer.do("begin", "send c", "offset 2");
+      expect(await committedOffset()).toBe(0);
+      await writer.do("commit");
+      await eventually("the offset is committed", async () => (await committedOffset()) === 2);
+
+      // A new instance aborts what the old one has open, and the old one commits nothing.
+      await writer.do("begin", "send fenced");
+      await using successor = new TransactingClient(writing, server.bootstrap, topic);
+      await successor.do("begin", "send d", "commit");
+      await expect(writer.do("commit")).rejects.toThrow(/fenced|epoch/i);
+      await reader.until("four records", () => reader.lines.length >= 4);
+      const stored = await server.read(topic);
+      expect(stored.map(({ value }) => value)).toEqual(["a", "b", "c", "d"]);
+      expect(reader.records).toEqual(stored);
     });
 
     it.runIf(isRequired("kafka-clients"))("writes and reads a compacted topic", async () => {

@@ -14,17 +14,22 @@ export interface KafkaClient {
   readonly rereadsInGroups?: boolean;
   /** Whether a consumer ends with an error when a broker that it fetches from stays away. */
   readonly failsWithItsBroker?: boolean;
+  /** Whether its program lacks the command `transact`. */
+  readonly onlyReadsTransactions?: boolean;
 }
 
 const CLIENTS = "test/kafka/clients";
 
+/** kafkajs, which also writes transactions for the programs that only read them. */
+export const KAFKAJS: KafkaClient = {
+  name: "kafkajs",
+  command: [process.execPath, `${CLIENTS}/kafkajs/client.mjs`],
+  codecs: ["none", "gzip", "snappy", "lz4", "zstd"],
+};
+
 /** Clients that need nothing but Node. */
 export const NODE_CLIENTS: readonly KafkaClient[] = [
-  {
-    name: "kafkajs",
-    command: [process.execPath, `${CLIENTS}/kafkajs/client.mjs`],
-    codecs: ["none", "gzip", "snappy", "lz4", "zstd"],
-  },
+  KAFKAJS,
   {
     name: "platformatic",
     command: [process.execPath, `${CLIENTS}/platformatic/client.mjs`],
@@ -60,6 +65,7 @@ export function goClients(directory: string): readonly KafkaClient[] {
       command: [`${directory}/kafkago`],
       codecs: ALL_CODECS,
       readsEmptyAsNull: true,
+      onlyReadsTransactions: true,
     },
   ];
 }
@@ -75,5 +81,5 @@ export function javaClients(folders: ReadonlyMap<string, string>): readonly Kafk
 
 /** The client for Rust, as a built program. */
 export function rustClient(program: string): KafkaClient {
-  return { name: "rdkafka", command: [program], codecs: ALL_CODECS };
+  return { name: "rdkafka", command: [program], codecs: ALL_CODECS, onlyReadsTransactions: true };
 }

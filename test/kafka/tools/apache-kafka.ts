@@ -53,6 +53,8 @@ export class ApacheKafka implements AsyncDisposable {
         "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
         "log.dirs": join(directory, `broker-${at + 1}`),
         "offsets.topic.replication.factor": count,
+        "transaction.state.log.replication.factor": count,
+        "transaction.state.log.min.isr": Math.min(count, 2),
         ...options.settings,
       }).map(([name, value]) => `${name}=${value}\n`);
       await writeFile(config, lines.join(""));

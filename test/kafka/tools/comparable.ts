@@ -13,6 +13,10 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
   // Defaults of the brokers, which are not the topic's.
   [/synonyms=.*/, ""],
   [/--bootstrap-server \S+/, ""],
+  // The tables of transactions: producer id, and when and for how long one is open.
+  [/ +\t/g, "\t"],
+  [/(?<=^(?:paid\t1|1\tpaid)\t)\d+/, "ID"],
+  [/\t\d{13}\t\d+\t/, "\tTIMES\t"],
 ];
 
 /** Lines of a program's log, of a stack trace, and of a producer's progress. */

@@ -18,6 +18,7 @@ const CLASSES = {
   "kafka-reassign-partitions": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
   "kafka-leader-election": "org.apache.kafka.tools.LeaderElectionCommand",
   "kafka-acls": "org.apache.kafka.tools.AclCommand",
+  "kafka-transactions": "org.apache.kafka.tools.TransactionsCommand",
   "kafka-verifiable-producer": "org.apache.kafka.tools.VerifiableProducer",
 } as const;
 

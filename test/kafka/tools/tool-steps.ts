@@ -139,6 +139,24 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   { command: "kafka-topics --list --topic o.*" },
 ];
 
+const PRODUCERS = "kafka-transactions describe-producers --topic paid --partition";
+const NO_MARKERS =
+  "there are no markers, so offsets are dense and no coordinator's epoch is stored";
+
+/** Commands while the id "paid" has committed one transaction in topic "paid", and has one open. */
+export const TRANSACTION_STEPS: readonly ToolStep[] = [
+  { command: "kafka-transactions list" },
+  { command: "kafka-transactions list --duration-filter 3600000" },
+  { command: "kafka-transactions describe --transactional-id paid" },
+  { command: "kafka-transactions describe --transactional-id nobody" },
+  { command: `${PRODUCERS} 0`, difference: NO_MARKERS },
+  { command: `${PRODUCERS} 9` },
+  { command: "kafka-transactions find-hanging --broker-id 1 --max-transaction-timeout 0" },
+  { command: "kafka-transactions find-hanging --topic paid --max-transaction-timeout 0" },
+  { command: "kafka-transactions forceTerminateTransaction --transactionalId paid" },
+  { command: "kafka-transactions list" },
+];
+
 /** The tool and the arguments of a command line. */
 export function wordsOf(command: string): readonly [ToolName, ...string[]] {
   // The steps name known tools only.

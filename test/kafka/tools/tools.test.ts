@@ -6,11 +6,13 @@ import { expect, it } from "vitest";
 import { freePorts } from "../../integration/free-ports.ts";
 import { ProcessCluster } from "../../integration/process-cluster.ts";
 import { canRun, isRequired } from "../../skips.ts";
+import { KAFKAJS } from "../scenarios/clients.ts";
+import { TransactingClient } from "../scenarios/transacting-client.ts";
 import { ApacheKafka } from "./apache-kafka.ts";
 import { comparable } from "./comparable.ts";
 import { kafkaJars } from "./kafka-jars.ts";
 import { ToolRunner } from "./tool-runner.ts";
-import { TOOL_STEPS, wordsOf } from "./tool-steps.ts";
+import { TOOL_STEPS, type ToolStep, TRANSACTION_STEPS, wordsOf } from "./tool-steps.ts";
 
 const isPossible = canRun({
   need: "kafka-clients",
@@ -26,6 +28,7 @@ it.skipIf(!isPossible)("Kafka's tools print what they print with Apache Kafka", 
   const [port = 0] = await freePorts(1);
   const settings = { "listeners.kafka.port": port };
   await using _cluster = await ProcessCluster.start({ brokers: 1, settings });
+  const bootstrap = `127.0.0.1:${port}`;
   const directory = await mkdtemp(join(tmpdir(), "kafka-tools-"));
   const offsets = join(directory, "offsets.json");
   const partitions = [{ topic: "one", partition: 0, offset: FIRST_KEPT_OFFSET }];
@@ -36,15 +39,29 @@ it.skipIf(!isPossible)("Kafka's tools print what they print with Apache Kafka", 
   using runner = new ToolRunner(jars);
 
   const unexpected: string[] = [];
-  for (const { command, difference } of TOOL_STEPS) {
-    const [tool, ...args] = wordsOf(
-      command.replace("{offsets}", offsets).replace("{moves}", moves),
-    );
-    const theirs = comparable(await runner.run(tool, kafka.bootstrap, args));
-    const ours = comparable(await runner.run(tool, `127.0.0.1:${port}`, args));
-    if ((theirs === ours) === (difference === undefined)) continue;
-    unexpected.push(`$ ${command}\n--- Apache Kafka\n${theirs}\n--- Stratalog\n${ours}`);
-  }
+  const compare = async (steps: readonly ToolStep[]): Promise<void> => {
+    for (const { command, difference } of steps) {
+      const [tool, ...args] = wordsOf(
+        command.replace("{offsets}", offsets).replace("{moves}", moves),
+      );
+      const theirs = comparable(await runner.run(tool, kafka.bootstrap, args));
+      const ours = comparable(await runner.run(tool, bootstrap, args));
+      if ((theirs === ours) === (difference === undefined)) continue;
+      unexpected.push(`$ ${command}\n--- Apache Kafka\n${theirs}\n--- Stratalog\n${ours}`);
+    }
+  };
+  await compare([...TOOL_STEPS, { command: "kafka-topics --create --topic paid --partitions 1" }]);
+  await using theirWriter = new TransactingClient(KAFKAJS, kafka.bootstrap, "paid");
+  await using ourWriter = new TransactingClient(KAFKAJS, bootstrap, "paid");
+  for (const writer of [theirWriter, ourWriter])
+    await writer.do("begin", "send a", "commit", "begin", "send b");
+  const producers = ["describe-producers", "--topic", "paid", "--partition", "0"];
+  // Epoch, coordinator's epoch, last sequence, time, and the first offset of the open transaction.
+  expect((await runner.run("kafka-transactions", bootstrap, producers)).output).toMatch(
+    /\n\d+\s+0\s+-1\s+1\s+\d{13}\s+1\s/,
+  );
+  await compare(TRANSACTION_STEPS);
+  await expect(ourWriter.do("commit")).rejects.toThrow("epoch");
   await rm(directory, { recursive: true });
   expect(unexpected.join("\n\n")).toBe("");
 });

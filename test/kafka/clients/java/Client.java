@@ -13,8 +13,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -22,7 +24,7 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Kafka's Java client as ../README.md asks: create, produce, read, consume, join and assign. */
+/** Kafka's Java client, with every command of ../README.md. */
 public final class Client {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final PrintStream OUTPUT = new PrintStream(System.out, true, StandardCharsets.UTF_8);
@@ -33,6 +35,7 @@ public final class Client {
     switch (arguments[0]) {
       case "create" -> create(settings, topic, Integer.parseInt(arguments[3]));
       case "produce" -> produce(settings, topic, arguments[3]);
+      case "transact" -> transact(settings, topic, arguments[3], arguments[4]);
       case "read" -> read(settings, topic, Long.parseLong(arguments[3]));
       case "consume" -> consume(settings, topic, arguments[3], Integer.parseInt(arguments[4]));
       case "join" -> join(settings, topic, arguments[3], arguments[4]);
@@ -85,7 +88,39 @@ public final class Client {
     return record;
   }
 
+  private static void transact(Map<String, Object> settings, String topic, String id, String group)
+      throws Exception {
+    ConsumerGroupMetadata outsider;
+    try (KafkaConsumer<String, String> consumer =
+        consumer(new HashMap<>(settings), group, "classic")) {
+      outsider = consumer.groupMetadata();
+    }
+    settings.put("transactional.id", id);
+    StringSerializer text = new StringSerializer();
+    BufferedReader lines =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    try (KafkaProducer<String, String> producer = new KafkaProducer<>(settings, text, text)) {
+      producer.initTransactions();
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        String[] words = line.split(" ");
+        switch (words[0]) {
+          case "begin" -> producer.beginTransaction();
+          case "send" -> producer.send(new ProducerRecord<>(topic, words[1])).get();
+          case "offset" -> {
+            OffsetAndMetadata offset = new OffsetAndMetadata(Long.parseLong(words[1]));
+            producer.sendOffsetsToTransaction(Map.of(new TopicPartition(topic, 0), offset), outsider);
+          }
+          case "commit" -> producer.commitTransaction();
+          case "abort" -> producer.abortTransaction();
+          default -> throw new IllegalArgumentException(line);
+        }
+        OUTPUT.println(words[0]);
+      }
+    }
+  }
+
   private static void read(Map<String, Object> settings, String topic, long sinceMs) {
+    settings.put("isolation.level", "read_committed");
     KafkaConsumer<String, String> consumer = consumer(settings);
     Map<TopicPartition, Long> times =
         consumer.partitionsFor(topic).stream()

@@ -1,4 +1,4 @@
-// kafkajs as ../README.md asks: create, produce, read and consume.
+// kafkajs as ../README.md asks: create, produce, transact, read and consume.
 import process from "node:process";
 import { createInterface } from "node:readline";
 import kafkajs from "kafkajs";
@@ -35,6 +35,29 @@ async function produce(codec) {
   for await (const line of createInterface({ input: process.stdin })) {
     await producer.send({ topic, compression: CODECS[codec], messages: [JSON.parse(line)] });
     console.log(line);
+  }
+  await producer.disconnect();
+}
+
+async function transact(transactionalId, consumerGroupId) {
+  const producer = kafka.producer({
+    transactionalId,
+    idempotent: true,
+    createPartitioner: Partitioners.DefaultPartitioner,
+  });
+  await producer.connect();
+  let transaction;
+  for await (const line of createInterface({ input: process.stdin })) {
+    const [step, value] = line.split(" ");
+    if (step === "begin") transaction = await producer.transaction();
+    if (step === "send") await transaction.send({ topic, messages: [{ value }] });
+    if (step === "offset") {
+      const topics = [{ topic, partitions: [{ partition: 0, offset: value }] }];
+      await transaction.sendOffsets({ consumerGroupId, topics });
+    }
+    if (step === "commit") await transaction.commit();
+    if (step === "abort") await transaction.abort();
+    console.log(step);
   }
   await producer.disconnect();
 }
@@ -76,4 +99,4 @@ async function show(consumer) {
   });
 }
 
-await { create, produce, read, consume }[command](...rest);
+await { create, produce, transact, read, consume }[command](...rest);

@@ -1,4 +1,4 @@
-// @platformatic/kafka as ../README.md asks: create, produce, read and consume.
+// @platformatic/kafka as ../README.md asks: create, produce, transact, read and consume.
 import process from "node:process";
 import { createInterface } from "node:readline";
 import {
@@ -37,6 +37,44 @@ async function produce(compression) {
   await producer.close();
 }
 
+async function transact(transactionalId, groupId) {
+  const options = { transactionalId, idempotent: true, serializers: stringSerializers };
+  // This is also the timeout of a transaction, by default 5 s.
+  const producer = new Producer({ ...connection, ...options, timeout: 60_000 });
+  const consumer = new Consumer({ ...connection, groupId });
+  let transaction;
+  for await (const line of createInterface({ input: process.stdin })) {
+    const [step, value] = line.split(" ");
+    if (step === "begin") transaction = await producer.beginTransaction();
+    if (step === "send") await transaction.send({ messages: [{ topic, value }] });
+    if (step === "offset") {
+      const message = await messageAt(consumer, BigInt(value) - 1n);
+      await transaction.addConsumer(consumer);
+      await transaction.addOffset(message);
+    }
+    if (step === "commit") await transaction.commit();
+    if (step === "abort") await transaction.abort();
+    console.log(step);
+  }
+  await producer.close();
+  void consumer.close(true);
+}
+
+/** A transaction takes an offset only from a message that a member has read. */
+async function messageAt(consumer, offset) {
+  const start = { mode: "manual", offsets: [{ topic, partition: 0, offset }] };
+  const messages = await consumer.consume({
+    topics: [topic],
+    autocommit: false,
+    maxWaitTime: 100,
+    ...start,
+  });
+  for await (const message of messages) {
+    if (message.offset === offset) return message;
+  }
+  throw new Error(`there is no message at offset ${offset}`);
+}
+
 async function consume(groupId, sessionTimeout) {
   const consumer = new Consumer({ ...connection, groupId, sessionTimeout: Number(sessionTimeout) });
   await show(consumer, { mode: "committed", fallbackMode: "earliest" });
@@ -70,4 +108,4 @@ async function show(consumer, start) {
   }
 }
 
-await { create, produce, read, consume }[command](...rest);
+await { create, produce, transact, read, consume }[command](...rest);

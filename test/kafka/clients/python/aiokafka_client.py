@@ -1,11 +1,11 @@
-"""aiokafka as ../README.md asks: create, produce, read and consume."""
+"""aiokafka as ../README.md asks: create, produce, transact, read and consume."""
 
 import asyncio
 import json
 import signal
 import sys
 
-from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
+from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 
 from lines import data, show
@@ -44,6 +44,27 @@ def acknowledge(done, line):
     print(line, end="", flush=True)
 
 
+async def transact(transactional_id, group):
+    async with AIOKafkaProducer(
+        bootstrap_servers=bootstrap, transactional_id=transactional_id
+    ) as producer:
+        loop = asyncio.get_running_loop()
+        while line := await loop.run_in_executor(None, sys.stdin.readline):
+            match line.split():
+                case ["begin"]:
+                    await producer.begin_transaction()
+                case ["send", value]:
+                    await producer.send_and_wait(topic, data(value))
+                case ["offset", offset]:
+                    offsets = {TopicPartition(topic, 0): int(offset)}
+                    await producer.send_offsets_to_transaction(offsets, group)
+                case ["commit"]:
+                    await producer.commit_transaction()
+                case ["abort"]:
+                    await producer.abort_transaction()
+            print(line.split()[0], flush=True)
+
+
 async def consume(group, session_timeout_ms):
     consumer = AIOKafkaConsumer(
         topic,
@@ -57,7 +78,9 @@ async def consume(group, session_timeout_ms):
 
 
 async def read(since_ms):
-    consumer = AIOKafkaConsumer(topic, bootstrap_servers=bootstrap)
+    consumer = AIOKafkaConsumer(
+        topic, bootstrap_servers=bootstrap, isolation_level="read_committed"
+    )
     await consumer.start()
     times = {partition: int(since_ms) for partition in consumer.assignment()}
     found = await consumer.offsets_for_times(times)

@@ -1,4 +1,4 @@
-"""confluent-kafka as ../README.md asks: create, produce, read, consume, join and assign."""
+"""confluent-kafka, with every command of ../README.md."""
 
 import json
 import os
@@ -55,6 +55,30 @@ def produce(codec):
 def poll_forever(producer):
     while True:
         producer.poll(0.1)
+
+
+def transact(transactional_id, group):
+    # With the default strategy, sending offsets hangs once all connections were lost at a time.
+    producer = Producer(
+        connection | {"transactional.id": transactional_id, "metadata.recovery.strategy": "none"}
+    )
+    producer.init_transactions()
+    outsider = consumer_of(group).consumer_group_metadata()
+    for line in sys.stdin:
+        match line.split():
+            case ["begin"]:
+                producer.begin_transaction()
+            case ["send", value]:
+                producer.produce(topic, value)
+                producer.flush()
+            case ["offset", offset]:
+                offsets = [TopicPartition(topic, 0, int(offset))]
+                producer.send_offsets_to_transaction(offsets, outsider)
+            case ["commit"]:
+                producer.commit_transaction()
+            case ["abort"]:
+                producer.abort_transaction()
+        print(line.split()[0], flush=True)
 
 
 def consumer_of(group, **settings):

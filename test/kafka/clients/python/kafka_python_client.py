@@ -1,10 +1,10 @@
-"""kafka-python as ../README.md asks: create, produce, read and consume."""
+"""kafka-python as ../README.md asks: create, produce, transact, read and consume."""
 
 import json
 import signal
 import sys
 
-from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
+from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, OffsetAndMetadata, TopicPartition
 
 from lines import data, show
 
@@ -33,6 +33,26 @@ def produce(codec):
     producer.close()
 
 
+def transact(transactional_id, group):
+    producer = KafkaProducer(bootstrap_servers=bootstrap, transactional_id=transactional_id)
+    producer.init_transactions()
+    for line in sys.stdin:
+        match line.split():
+            case ["begin"]:
+                producer.begin_transaction()
+            case ["send", value]:
+                producer.send(topic, data(value)).get()
+            case ["offset", offset]:
+                offsets = {TopicPartition(topic, 0): OffsetAndMetadata(int(offset), "", -1)}
+                producer.send_offsets_to_transaction(offsets, group)
+            case ["commit"]:
+                producer.commit_transaction()
+            case ["abort"]:
+                producer.abort_transaction()
+        print(line.split()[0], flush=True)
+    producer.close()
+
+
 def consume(group, session_timeout_ms):
     consumer = KafkaConsumer(
         topic,
@@ -45,7 +65,7 @@ def consume(group, session_timeout_ms):
 
 
 def read(since_ms):
-    consumer = KafkaConsumer(bootstrap_servers=bootstrap)
+    consumer = KafkaConsumer(bootstrap_servers=bootstrap, isolation_level="read_committed")
     partitions = [TopicPartition(topic, each) for each in consumer.partitions_for_topic(topic)]
     found = consumer.offsets_for_times({partition: int(since_ms) for partition in partitions})
     consumer.assign(partitions)

@@ -52,7 +52,8 @@ it.each([
 it.each([
   [{ permissionType: 2 }, "deny"],
   [{ host: "127.0.0.2" }, "every host"],
-  [{ resourceType: 5 }, "transactional"],
+  [{ resourceType: 5 }, "takes Write"],
+  [{ resourceType: 6 }, "only topics"],
   [{ resourceName: "pay*" }, "prefixed"],
   [{ resourceName: "", resourcePatternType: 4 }, "give a name"],
   [{ operation: Create }, "all four"],

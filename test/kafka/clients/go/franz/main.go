@@ -1,4 +1,4 @@
-// franz-go as ../../README.md asks: create, produce, read and consume.
+// franz-go as ../../README.md asks: create, produce, transact, read and consume.
 package main
 
 import (
@@ -26,6 +26,8 @@ var codecs = map[string]kgo.CompressionCodec{
 	"zstd":   kgo.ZstdCompression(),
 }
 
+var committedOnly = kgo.FetchIsolationLevel(kgo.ReadCommitted())
+
 func main() {
 	log.SetFlags(0)
 	command, bootstrap, topic, arguments := os.Args[1], os.Args[2], os.Args[3], os.Args[4:]
@@ -35,9 +37,11 @@ func main() {
 		create(connect(seeds), topic, number(arguments[0]))
 	case "produce":
 		produce(connect(seeds, kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(codecs[arguments[0]])))
+	case "transact":
+		transact(seeds, topic, arguments[0], arguments[1])
 	case "read":
 		since := kgo.NewOffset().AfterMilli(number(arguments[0]))
-		show(connect(seeds, kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(since)))
+		show(connect(seeds, kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(since), committedOnly))
 	case "consume":
 		timeout := time.Duration(number(arguments[1])) * time.Millisecond
 		show(connect(seeds, kgo.ConsumeTopics(topic), kgo.ConsumerGroup(arguments[0]), kgo.SessionTimeout(timeout)))
@@ -71,6 +75,33 @@ func produce(client *kgo.Client) {
 		})
 	})
 	check(client.Flush(context.Background()))
+}
+
+func transact(seeds kgo.Opt, topic string, id string, group string) {
+	session, err := kgo.NewGroupTransactSession(seeds, kgo.TransactionalID(id), kgo.DefaultProduceTopic(topic),
+		kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), committedOnly)
+	check(err)
+	always := context.Background()
+	lines.EachStep(func(step string, value string) {
+		switch step {
+		case "begin":
+			check(session.Begin())
+		case "send":
+			check(session.ProduceSync(always, kgo.StringRecord(value)).FirstErr())
+		case "offset":
+			// A session commits the offsets of what it has polled.
+			for next := int64(0); next < number(value); {
+				session.PollRecords(always, 1).EachRecord(func(record *kgo.Record) { next = record.Offset + 1 })
+			}
+		case "commit", "abort":
+			isCommitted, err := session.End(always, step == "commit")
+			check(err)
+			if step == "commit" && !isCommitted {
+				log.Fatal("the session has aborted the transaction")
+			}
+		}
+	})
+	session.Close()
 }
 
 func show(client *kgo.Client) {

@@ -87,7 +87,7 @@ func read(running context.Context, bootstrap []string, topic string, sinceMs int
 	partitions, err := connection.ReadPartitions(topic)
 	check(err)
 	for _, partition := range partitions {
-		reader := kafka.NewReader(kafka.ReaderConfig{Brokers: bootstrap, Topic: topic, Partition: partition.ID})
+		reader := kafka.NewReader(kafka.ReaderConfig{Brokers: bootstrap, Topic: topic, Partition: partition.ID, IsolationLevel: kafka.ReadCommitted})
 		check(reader.SetOffsetAt(running, time.UnixMilli(sinceMs)))
 		go show(running, reader)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 )
 
 // Record is what a producer is given.
@@ -33,6 +34,16 @@ func Each(handle func(line string, record Record)) {
 			log.Fatal(err)
 		}
 		handle(input.Text(), record)
+	}
+}
+
+// EachStep reads the steps of transactions from standard input, and prints each one when it is done.
+func EachStep(handle func(step string, value string)) {
+	input := bufio.NewScanner(os.Stdin)
+	for input.Scan() {
+		step, value, _ := strings.Cut(input.Text(), " ")
+		handle(step, value)
+		fmt.Println(step)
 	}
 }
 

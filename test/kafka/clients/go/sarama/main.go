@@ -1,4 +1,4 @@
-// sarama as ../../README.md asks: create, produce, read and consume.
+// sarama as ../../README.md asks: create, produce, transact, read and consume.
 package main
 
 import (
@@ -27,6 +27,8 @@ func main() {
 		create(bootstrap, topic, number(arguments[0]))
 	case "produce":
 		produce(bootstrap, topic, arguments[0])
+	case "transact":
+		transact(bootstrap, topic, arguments[0], arguments[1])
 	case "read":
 		read(running, bootstrap, topic, number(arguments[0]))
 	case "consume":
@@ -81,8 +83,38 @@ func produce(bootstrap []string, topic string, codec string) {
 	reports.Wait()
 }
 
+func transact(bootstrap []string, topic string, id string, group string) {
+	config := sarama.NewConfig()
+	config.Producer.Return.Successes = true
+	config.Producer.Idempotent = true
+	config.Producer.RequiredAcks = sarama.WaitForAll
+	config.Net.MaxOpenRequests = 1
+	config.Producer.Transaction.ID = id
+	producer, err := sarama.NewSyncProducer(bootstrap, config)
+	check(err)
+	lines.EachStep(func(step string, value string) {
+		switch step {
+		case "begin":
+			check(producer.BeginTxn())
+		case "send":
+			_, _, err := producer.SendMessage(&sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder(value)})
+			check(err)
+		case "offset":
+			offsets := map[string][]*sarama.PartitionOffsetMetadata{topic: {{Offset: number(value)}}}
+			check(producer.AddOffsetsToTxn(offsets, group))
+		case "commit":
+			check(producer.CommitTxn())
+		case "abort":
+			check(producer.AbortTxn())
+		}
+	})
+	check(producer.Close())
+}
+
 func read(running context.Context, bootstrap []string, topic string, sinceMs int64) {
-	client, err := sarama.NewClient(bootstrap, sarama.NewConfig())
+	config := sarama.NewConfig()
+	config.Consumer.IsolationLevel = sarama.ReadCommitted
+	client, err := sarama.NewClient(bootstrap, config)
 	check(err)
 	consumer, err := sarama.NewConsumerFromClient(client)
 	check(err)
