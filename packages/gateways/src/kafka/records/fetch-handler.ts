@@ -86,6 +86,8 @@ function partitionToWire(result: PolledResult, isCommitted: boolean, call: Kafka
   ) {
     return failedPartition(result, KAFKA_ERRORS.UNSUPPORTED_COMPRESSION_TYPE);
   }
+  // After batches a hole waits for the next fetch, which may get past it without a filler.
+  const isOnlyHole = holeEpoch !== undefined && batches.length === 0;
   return {
     partitionIndex: result.partition,
     errorCode: KAFKA_ERRORS.NONE,
@@ -94,7 +96,7 @@ function partitionToWire(result: PolledResult, isCommitted: boolean, call: Kafka
     logStartOffset,
     // Aborted batches are left out of a committed read, so the client has nothing to filter.
     abortedTransactions: isCommitted ? [] : null,
-    records: holeEpoch === undefined ? batches : [...batches, fillerAt(nextOffset - 1, holeEpoch)],
+    records: isOnlyHole ? [fillerAt(nextOffset - 1, holeEpoch)] : batches,
   };
 }
 

@@ -6,8 +6,8 @@ const COMMIT = { key: Uint8Array.of(0, 0, 0, 1), value: new Uint8Array(6), times
 
 /**
  * A batch that takes a client past a hole, such as aborted records leave. Kafka's clients advance
- * only by what they get, so an answer that ends in a hole gets a commit marker at the hole's last
- * offset. Clients skip markers. It is never stored.
+ * only by what they get, so an answer that has nothing but a hole gets a commit marker at the
+ * hole's last offset. It is never stored.
  */
 export function fillerAt(offset: number, leaderEpoch: number): Uint8Array {
   const producer = { producerId: TRANSACTIONAL_PRODUCER_ID_MIN, producerEpoch: 0 };

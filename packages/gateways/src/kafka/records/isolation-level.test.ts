@@ -50,12 +50,12 @@ it("a committed fetch ends before an open transaction, and an uncommitted one do
   expect(await port.fetch(UNCOMMITTED, 0)).toBe("batch 0, batch 1, batch 2; stable 1 of 3");
 });
 
-it("a committed fetch gets a marker in place of aborted batches at its end", async () => {
+it("a committed fetch gets a marker when it finds aborted batches alone", async () => {
   await using port = await setUp();
   const waiting = port.fetch(COMMITTED, 1, 600_000);
   await port.abort();
   expect(await waiting).toBe("marker 2; stable 3 of 3");
-  expect(await port.fetch(COMMITTED, 0)).toBe("batch 0, marker 2; stable 3 of 3");
+  expect(await port.fetch(COMMITTED, 0)).toBe("batch 0; stable 3 of 3");
   expect(await port.fetch(COMMITTED, 3)).toBe("; stable 3 of 3");
   expect(await port.fetch(UNCOMMITTED, 1)).toBe("batch 1, batch 2; stable 3 of 3");
 });

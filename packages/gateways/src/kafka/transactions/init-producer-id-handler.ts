@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import {
   initProducerIdApi,
   KAFKA_ERRORS,
@@ -58,7 +58,9 @@ async function initTransactional(
     call.logRefusal("a producer id and its epoch are given together, or not at all");
     return failed(KAFKA_ERRORS.INVALID_REQUEST);
   }
-  const previous = producerId === -1 ? undefined : { producerId, epoch: request.producerEpoch };
+  // A new instance of @platformatic/kafka sends producer id 0, which no transactional id has.
+  const isNew = producerId < TRANSACTIONAL_PRODUCER_ID_MIN;
+  const previous = isNew ? undefined : { producerId, epoch: request.producerEpoch };
   try {
     const leadingSinceMs = transactions.leadingSinceMs(transactionalId, call);
     const writer = await transactions.init({ transactionalId, timeoutMs, previous }, call);

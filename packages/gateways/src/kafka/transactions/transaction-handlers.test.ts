@@ -156,6 +156,12 @@ describe("a transactional producer", () => {
     expect(new Set(await errorsIn(3, 1))).toEqual(new Set([oldError]));
   });
 
+  it("is a new instance when it names a producer id that no transactional id can have", async () => {
+    await using port = await setUp();
+    await init(await port.connect(), 4, { producerId: 0, producerEpoch: 0 });
+    expect(port.transactions.init.mock.calls.flat()).toEqual([{ ...ID, timeoutMs: 9_000 }]);
+  });
+
   it("adds no partition when one is unknown", async () => {
     await using port = await setUp();
     const topics = [{ name: "orders", partitions: [0, 9] }];
