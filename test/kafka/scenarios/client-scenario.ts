@@ -21,6 +21,7 @@ const LARGE_HOLE = Array.from(
   { length: 25 },
   () => `send ${randomBytes(45_000).toString("base64")}`,
 );
+const MARKER_KEY = "\0\0\0\u0001";
 const START_MS = Date.UTC(2026, 0, 1);
 
 /** What every client of Kafka does against a server, with its own default settings. */
@@ -144,11 +145,13 @@ export function describeClient(client: KafkaClient, serverOf: () => KafkaServer)
       await writer.do("begin", "send fenced");
       await using successor = new TransactingClient(writing, server.bootstrap, topic);
       await successor.do("begin", "send d", "commit");
-      await expect(writer.do("commit")).rejects.toThrow(/fenced|epoch/i);
-      await reader.until("four records", () => reader.lines.length >= 4);
+      await expect(writer.do("commit")).rejects.toThrow(/fence|epoch/i);
+      const seen = () =>
+        reader.records.filter(({ key }) => client.showsMarkers !== true || key !== MARKER_KEY);
+      await reader.until("four records", () => seen().length >= 4);
       const stored = await server.read(topic);
       expect(stored.map(({ value }) => value)).toEqual(["a", "b", "c", "d"]);
-      expect(reader.records).toEqual(stored);
+      expect(seen()).toEqual(stored);
     });
 
     it.runIf(isRequired("kafka-clients"))("writes and reads a compacted topic", async () => {

@@ -14,6 +14,8 @@ export interface KafkaClient {
   readonly rereadsInGroups?: boolean;
   /** Whether a consumer ends with an error when a broker that it fetches from stays away. */
   readonly failsWithItsBroker?: boolean;
+  /** Whether it shows the markers of transactions as records. */
+  readonly showsMarkers?: boolean;
   /** Whether its program lacks the command `transact`. */
   readonly onlyReadsTransactions?: boolean;
 }
@@ -65,6 +67,7 @@ export function goClients(directory: string): readonly KafkaClient[] {
       command: [`${directory}/kafkago`],
       codecs: ALL_CODECS,
       readsEmptyAsNull: true,
+      showsMarkers: true,
       onlyReadsTransactions: true,
     },
   ];
