@@ -12,3 +12,4 @@ export { PartitionReplica } from "./io/partition-replica.ts";
 export { PartStore } from "./io/parts/part-store.ts";
 export type { CompactionStatus } from "@stratalog/log-store";
 export { Cleaner } from "./io/cleaner.ts";
+export { TransactionSurvey } from "./core/transaction-survey.ts";

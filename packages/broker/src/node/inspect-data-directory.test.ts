@@ -1,11 +1,12 @@
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { encodeUtf8, groupNumber, silentLogger } from "@stratalog/base";
+import { groupNumber, silentLogger, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { LogStore, NodeFileSystem } from "@stratalog/log-store";
+import { type Frame, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { createFrame } from "@stratalog/log-store/testing";
-import { BatchBuilder, patchLeaderEpoch } from "@stratalog/record-batch";
+import { encodeTransactionEnd, testBatch } from "@stratalog/partition/testing";
+import { patchBaseOffset, patchLeaderEpoch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { exportDataDirectory, inspectDataDirectory } from "./inspect-data-directory.ts";
 import { LevelKeyValueStore } from "./level-key-value-store.ts";
@@ -14,14 +15,22 @@ let directory = "";
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "stratalog-inspect-"));
-  await writeThreeRecords();
+  await writeLog([threeRecords()]);
 });
 
 afterEach(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-async function writeThreeRecords(): Promise<void> {
+/** A batch or a command, without its place in the log. */
+type Entry = Pick<Frame, "kind" | "span" | "payload">;
+
+function threeRecords(): Entry {
+  return { kind: "data", span: 3, payload: testBatch({ values: ["a", "b", "c"] }) };
+}
+
+/** Appends to the log of orders/2. */
+async function writeLog(entries: readonly Entry[]): Promise<void> {
   const keyValue = await LevelKeyValueStore.open(join(directory, "kv"));
   const time = new ManualTime();
   const store = await LogStore.open({
@@ -38,15 +47,19 @@ async function writeThreeRecords(): Promise<void> {
   });
   const group = groupNumber(5);
   const topic = { topic: "orders", partition: 2 };
-  await store.createGroup({ group, kind: "partition", replicaEpoch: 1, ...topic });
-  const builder = new BatchBuilder();
-  for (const value of ["a", "b", "c"]) {
-    builder.append({ key: null, value: encodeUtf8(value), timestampMs: 7 });
+  if (store.group(group) === undefined) {
+    await store.createGroup({ group, kind: "partition", replicaEpoch: 1, ...topic });
   }
-  const place = { term: 0, index: 1, baseOffset: 0, span: 3 };
-  const payload = builder.build();
-  patchLeaderEpoch(payload, 0, place.term);
-  const frames = [createFrame({ kind: "data", ...place, payload })];
+  let { lastIndex: index, nextOffset } = store.view(group);
+  const frames = entries.map((entry) => {
+    const place = { term: 0, index: ++index, baseOffset: nextOffset };
+    nextOffset += entry.span;
+    if (entry.kind === "data") {
+      patchBaseOffset(entry.payload, 0, place.baseOffset);
+      patchLeaderEpoch(entry.payload, 0, place.term);
+    }
+    return createFrame({ ...entry, ...place });
+  });
   await new Promise<void>((done) => store.write([{ group, frames }], done));
   await store.close();
   await keyValue.close();
@@ -71,6 +84,25 @@ it("finds groups, segments and records, and changes nothing", async () => {
   expect(report.problems).toEqual([]);
   expect(report.groups[0]?.segments[0]).toMatchObject({ frames: 1, nextOffset: 3 });
   expect(await allBytes()).toEqual(before);
+});
+
+it("exports no aborted record, and says where an outcome is missing", async () => {
+  const id = TRANSACTIONAL_PRODUCER_ID_MIN;
+  const batch = (value: string): Entry => {
+    const producer = { id, epoch: 0, sequence: 0, isTransactional: true };
+    return { kind: "data", span: 1, payload: testBatch({ values: [value], producer }) };
+  };
+  const end = (firstOffset: number, outcome: "committed" | "aborted"): Entry => {
+    const payload = encodeTransactionEnd({ producerId: id, firstOffset, outcome });
+    return { kind: "command", span: 0, payload };
+  };
+  await writeLog([batch("x"), end(3, "aborted"), batch("d"), end(4, "committed"), batch("e")]);
+  let values = "";
+  const report = await exportDataDirectory(directory, ({ value }) => {
+    values += Buffer.from(value ?? []).toString();
+  });
+  expect(values).toBe("abcde");
+  expect(report.undecided).toEqual([{ topic: "orders", partition: 2, offset: 5n }]);
 });
 
 it("refuses what is no data directory", async () => {

@@ -9,6 +9,7 @@ import {
   type LogReport,
   NodeFileSystem,
 } from "@stratalog/log-store";
+import { TransactionSurvey } from "@stratalog/partition";
 import { decodeBatch, loadCodec } from "@stratalog/record-batch";
 import { LevelKeyValueStore } from "./level-key-value-store.ts";
 import { hasListedLock } from "./listed-lock.ts";
@@ -38,13 +39,15 @@ export function inspectDataDirectory(
   return withDirectory(path, (parts) => inspectLogs({ ...parts, ...(onFrame && { onFrame }) }));
 }
 
+interface DirectoryParts {
+  readonly fileSystem: NodeFileSystem;
+  readonly keyValue: KeyValueStore;
+  readonly directory: string;
+}
+
 async function withDirectory<T>(
   path: string,
-  use: (parts: {
-    fileSystem: NodeFileSystem;
-    keyValue: KeyValueStore;
-    directory: string;
-  }) => Promise<T>,
+  use: (parts: DirectoryParts) => Promise<T>,
 ): Promise<T> {
   const directory = resolve(path);
   await refuseOpenDirectory(directory);
@@ -64,51 +67,84 @@ async function withDirectory<T>(
   }
 }
 
+interface ExportOptions {
+  /** Default: all. */
+  readonly topics?: readonly string[] | undefined;
+  /** Reads all files that were set aside, and no others. */
+  readonly isSetAsideOnly?: boolean | undefined;
+}
+
+type PartitionLog = Pick<GroupDescriptor, "group" | "replicaEpoch"> &
+  Pick<StoredRecord, "topic" | "partition">;
+
 /** What an export has read. */
 export interface ExportReport extends LogReport {
   readonly oldFiles: readonly OldFilesReport[];
+  /** From where on exported records may belong to a transaction whose end is not in these files. */
+  readonly undecided: readonly Pick<StoredRecord, "topic" | "partition" | "offset">[];
 }
 
 /**
  * Passes every record of the partitions' segments to `onRecord`, partition by partition in order of
- * offsets. A partition without records here is read from the latest files that were set aside.
+ * offsets, but no aborted one. A partition without records here is read from the latest files that
+ * were set aside.
  */
 export async function exportDataDirectory(
   path: string,
   onRecord: (record: StoredRecord) => void,
-  options: {
-    /** Default: all. */
-    readonly topics?: readonly string[] | undefined;
-    /** Reads all files that were set aside, and no others. */
-    readonly isSetAsideOnly?: boolean | undefined;
-  } = {},
+  options: ExportOptions = {},
 ): Promise<ExportReport> {
-  const { topics, isSetAsideOnly = false } = options;
   for (const compression of ["gzip", "zstd"] as const) await loadCodec(compression);
-  const isWanted = (topic: string): boolean => topics?.includes(topic) !== false;
-  const exported = new Set<number>();
-  const onFrame = (
-    frame: Frame,
-    { group, topic, partition }: Omit<GroupDescriptor, "kind">,
-  ): void => {
-    if (frame.kind !== "data" || topic === undefined || partition === undefined) return;
-    exported.add(group);
-    for (const record of decodeBatch(frame.payload)) {
-      onRecord({ ...record, topic, partition, offset: BigInt(record.offset) });
-    }
+  const surveys = new Map<string, { log: PartitionLog; survey: TransactionSurvey }>();
+  const surveyOf = (log: PartitionLog): TransactionSurvey => {
+    // Files that were set aside may have another history of the same partition.
+    const key = `${log.group}-${log.replicaEpoch}`;
+    const known = surveys.get(key) ?? { log, survey: new TransactionSurvey() };
+    surveys.set(key, known);
+    return known.survey;
   };
   return withDirectory(path, async (parts) => {
-    const report = await inspectLogs({
-      ...parts,
-      onFrame: (frame, log) => {
-        if (!isSetAsideOnly && isWanted(log.topic ?? "")) onFrame(frame, log);
-      },
+    // An outcome follows its records in the log, at any distance, so the files are read twice.
+    await readPartitions(parts, options, (frame, log) => surveyOf(log).take(frame));
+    const report = await readPartitions(parts, options, ({ kind, payload }, log) => {
+      if (kind !== "data" || surveyOf(log).isAborted(payload)) return;
+      const { topic, partition } = log;
+      for (const record of decodeBatch(payload)) {
+        onRecord({ ...record, topic, partition, offset: BigInt(record.offset) });
+      }
     });
-    const shouldRead = (group: number): boolean => isSetAsideOnly || !exported.has(group);
-    const oldFiles = await exportSetAside({ ...parts, isWanted, shouldRead, onFrame });
-    const problems = [...report.problems, ...oldFiles.flatMap((files) => files.problems)];
-    return { ...report, problems, oldFiles };
+    const undecided = [...surveys.values()].flatMap(({ log: { topic, partition }, survey }) => {
+      const offset = survey.undecidedOffset;
+      return offset === undefined ? [] : [{ topic, partition, offset: BigInt(offset) }];
+    });
+    return { ...report, undecided };
   });
+}
+
+/** Passes the frames of the partitions that an export wants. */
+async function readPartitions(
+  parts: DirectoryParts,
+  { topics, isSetAsideOnly = false }: ExportOptions,
+  take: (frame: Frame, log: PartitionLog) => void,
+): Promise<Omit<ExportReport, "undecided">> {
+  const isWanted = (topic: string): boolean => topics?.includes(topic) !== false;
+  const exported = new Set<number>();
+  const onFrame = (frame: Frame, log: Omit<GroupDescriptor, "kind">): void => {
+    const { group, replicaEpoch, topic, partition } = log;
+    if (topic === undefined || partition === undefined) return;
+    if (frame.kind === "data") exported.add(group);
+    take(frame, { group, replicaEpoch, topic, partition });
+  };
+  const report = await inspectLogs({
+    ...parts,
+    onFrame: (frame, log) => {
+      if (!isSetAsideOnly && isWanted(log.topic ?? "")) onFrame(frame, log);
+    },
+  });
+  const shouldRead = (group: number): boolean => isSetAsideOnly || !exported.has(group);
+  const oldFiles = await exportSetAside({ ...parts, isWanted, shouldRead, onFrame });
+  const problems = [...report.problems, ...oldFiles.flatMap((files) => files.problems)];
+  return { ...report, problems, oldFiles };
 }
 
 /**

@@ -97,6 +97,12 @@ export async function runExport(
         : `${topic}/${partition} also has old files in ${folder}, which --set-aside prints`,
     );
   }
+  for (const { topic, partition, offset } of report.undecided) {
+    context.output.note(
+      `${topic}/${partition} has transactions without an end from offset ${offset} on; ` +
+        "their records were printed, and may have been aborted",
+    );
+  }
   printProblems(report, context);
   const known = new Set(
     [...report.groups.map(({ descriptor }) => descriptor), ...report.oldFiles].map(

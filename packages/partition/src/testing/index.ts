@@ -4,3 +4,4 @@ export { openLeader, openReplica, type ReplicaHarness, testBatch } from "./repli
 export { PARTITION_CONFIG_DEFAULTS } from "../partition-config.ts";
 export { decodePartitionCommand } from "../core/partition-command.ts";
 export { decodePartitionSnapshot } from "../core/partition-snapshot.ts";
+export { encodeTransactionEnd } from "../core/transaction-end.ts";
