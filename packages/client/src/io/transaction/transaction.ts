@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
+import type { Uninferred } from "../../core/uninferred.ts";
 import type { OffsetCommit } from "../consume/consumer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
 import type { SendBatch } from "../producer/producer-requests.ts";
@@ -50,7 +51,7 @@ export class Transaction<Key = unknown, Value = unknown> {
   }
 
   /** Adds a job as `queue.add` does, with the queue's serdes. */
-  add<Job>(queue: JobQueue<Job>, job: NoInfer<Job>): Promise<SendResult> {
+  add<Job>(queue: JobQueue<Job>, job: Uninferred<Job>): Promise<SendResult> {
     return this.#open.write(async (writer) => {
       if (typeof queue?.recordFor !== "function") throw notGiven("add", "log.queue");
       const turn = Promise.all([queue.recordFor(job), this.#lastJob]);

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { numberFrom, objectWith } from "../../core/options/option-kind.ts";
+import type { Uninferred } from "../../core/uninferred.ts";
 import type { ConsumerSettings } from "../consume/consumer-options.ts";
 import { type HandlerContext, RUN_OPTIONS, type RunOptions } from "../consume/run-options.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
@@ -28,8 +29,8 @@ export interface TransformOptions<
     record: ConsumedRecord<Key, Value>,
     context: HandlerContext,
   ) =>
-    | TransformResult<NoInfer<OutKey>, NoInfer<OutValue>>
-    | PromiseLike<TransformResult<NoInfer<OutKey>, NoInfer<OutValue>>>;
+    | TransformResult<Uninferred<OutKey>, Uninferred<OutValue>>
+    | PromiseLike<TransformResult<Uninferred<OutKey>, Uninferred<OutValue>>>;
   /** Milliseconds between commits while there is more to read. Default 100. */
   readonly commitIntervalMs?: number;
   /** How results are sent: the options of a producer, such as serdes and `transactionalId`. */
