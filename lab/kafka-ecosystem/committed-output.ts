@@ -1,5 +1,6 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { CodedError } from "@stratalog/base";
 import { Kafka, logLevel } from "kafkajs";
 import { eventually } from "../../test/integration/eventually.ts";
 import type { Surroundings } from "./application.ts";
@@ -25,7 +26,7 @@ export class CommittedOutput {
     await eventually(
       `${this.#topic} has every line`,
       async () => {
-        const { texts } = await this.read();
+        const { texts } = await this.read().catch(nothingInOutage);
         return new Set(texts.map(lineOf)).size >= this.#lines.all.length;
       },
       PATIENCE,
@@ -69,6 +70,12 @@ export class CommittedOutput {
       await consumer.disconnect();
     }
   }
+}
+
+/** A replay gives up when all brokers are away for long. */
+function nothingInOutage(error: unknown): { readonly texts: readonly string[] } {
+  if (CodedError.is(error) && error.retriable) return { texts: [] };
+  throw error;
 }
 
 function lineOf(text: string): string {
