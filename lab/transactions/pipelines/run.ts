@@ -144,6 +144,7 @@ async function kill(victim: Victim, { cluster, observer, services }: Scene): Pro
     services.at(at)?.signal("SIGKILL");
     return signalAll("SIGCONT");
   }
-  signalAll("SIGKILL");
+  // The program stays stopped meanwhile: a new process would give up on a cluster that is down.
   await crash(...cluster.brokers);
+  signalAll("SIGKILL");
 }
