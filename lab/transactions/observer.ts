@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { machineClock, machineTimers, silentLogger } from "@stratalog/base";
+import { machineClock, machineTimers, present, silentLogger } from "@stratalog/base";
 import { type Connection, connect, type Stratalog } from "@stratalog/client";
 import type { HistoryEvent } from "@stratalog/simulator";
 import { grpcTransport } from "../../packages/client/src/grpc/grpc-connection.ts";
@@ -9,12 +9,14 @@ const CALL = { timeoutMs: 2_000 };
 /** A bound and no claim: a call may have to outlast a restart of all brokers. */
 const REQUEST_MS_MAX = 90_000;
 const STATE_MS_MAX = 10_000;
-const RETRY_MS = 50;
+const RETRY_MS = 20;
 
 /** A client beside those under test, which finds out what the cluster holds. */
 export class Observer implements AsyncDisposable {
   readonly client: Stratalog;
   readonly #connections: readonly Connection[];
+  /** Which connection has answered for a group last. */
+  readonly #turns = new Map<string, number>();
   #isClosed = false;
 
   constructor(brokers: readonly string[]) {
@@ -28,11 +30,11 @@ export class Observer implements AsyncDisposable {
   async positions(group: string, topic: string, partitions: number[]): Promise<number[]> {
     const request = { groupId: group, partitions: [{ topic, partitions }] };
     const untilMs = performance.now() + REQUEST_MS_MAX;
-    for (;;) {
+    for (let turn = this.#turns.get(group) ?? 0; ; turn++) {
+      const broker = present(this.#connections[turn % this.#connections.length], "a broker");
       try {
-        const { offsets } = await Promise.any(
-          this.#connections.map((one) => one.call("GroupService", "fetchOffsets", request, CALL)),
-        );
+        const { offsets } = await broker.call("GroupService", "fetchOffsets", request, CALL);
+        this.#turns.set(group, turn);
         return offsets.map(({ offset }) => Number(offset));
       } catch (cause) {
         if (this.#isClosed || performance.now() > untilMs) {
