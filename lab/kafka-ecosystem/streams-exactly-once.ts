@@ -23,7 +23,7 @@ export async function streamsExactlyOnce(around: Surroundings): Promise<Applicat
         "processing.guarantee": "exactly_once_v2",
         "state.dir": join(directory, "state"),
         "num.stream.threads": 2,
-        // A transaction is then open most of the time, so a kill leaves one behind.
+        // Longer than the default, so that a kill is more likely to find a transaction open.
         "commit.interval.ms": 300,
         // A cache would merge the outputs of a key.
         "statestore.cache.max.bytes": 0,
