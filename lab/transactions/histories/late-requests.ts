@@ -42,8 +42,14 @@ export class LateRequests {
   /** Before each transaction. */
   next(): void {
     if (typeof this.#state === "object") this.#state.transactionsLeft--;
-    if (this.#state !== "free" || this.#random.below(2) > 0) return;
-    const kinds = this.#library.requestKinds;
+    if (this.#state !== "free") return;
+    const { history, faults } = this.#stage;
+    const { name, requestKinds } = this.#library;
+    // A run ends only when each kind has been late, so those that have not come first.
+    const missing = requestKinds.filter((kind) => history.countOf(`${name} late ${kind}`) === 0);
+    const isHurried = missing.length > 0 && faults.isCalmSince(performance.now());
+    if (!isHurried && this.#random.below(2) > 0) return;
+    const kinds = isHurried ? missing : requestKinds;
     const kind = present(kinds[this.#turn++ % kinds.length], "a kind");
     this.#state = "ordered";
     this.#stage.network.held.holdNext(this.#writer, kind, (request) => this.#take(request, kind));
