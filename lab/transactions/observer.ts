@@ -40,7 +40,9 @@ export class Observer implements AsyncDisposable {
         if (this.#isClosed || performance.now() > untilMs) {
           throw new Error(`group ${group} has no stable offsets`, { cause });
         }
-        await delay(RETRY_MS);
+        // The first such call creates the groups' topic.
+        const found = broker.call("GroupService", "findCoordinator", { groupId: group }, CALL);
+        await Promise.all([found.catch(() => "the next broker is asked"), delay(RETRY_MS)]);
       }
     }
   }
