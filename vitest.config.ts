@@ -20,16 +20,13 @@ const replacing = readdirSync("packages")
 const measuring = ["test/catalogue/*.test.ts", "test/integration/client-memory.test.ts"];
 
 /** Tests of half a minute and more. */
-const LONG = [
-  ...["other-clients", "tools", "moving-groups"],
-  ...["node-clients", "own-project", "rolling-upgrade", "joining", "full-disk", "readme", "dev"],
-].map((name) => `/${name}.test.ts`);
+const LONG =
+  /\/(?:other-clients|tools|moving-groups|node-clients|own-project|rolling-upgrade|joining|full-disk|readme|dev)\.test\.ts$/;
 
 /** Starts the long tests first, so that none of them runs alone at the end. */
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number =>
-      LONG.some((name) => moduleId.endsWith(name)) ? 0 : 1;
+    const rank = ({ moduleId }: TestSpecification): number => (LONG.test(moduleId) ? 0 : 1);
     return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
   }
 }
