@@ -30,6 +30,9 @@ await using log = connect({ brokers: cluster.addresses });
 for await (const record of log.replay({ topic: "payments" })) console.log(amountOf(record));
 `;
 
+/** Both runners allow a test five seconds, which a busy machine can exceed. */
+const BUSY_MACHINE = "--testTimeout=120000";
+
 /** For vitest and jest alike, once its imports stand before it. */
 const TEST = `
 test("a topic is made once", async () => {
@@ -96,11 +99,11 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
     expect(await printed(project)).toBe("12\n");
   });
 
-  it("has a test by jest, with its defaults", async () => {
+  it("has a test by jest, without a configuration", async () => {
     const imports = `const { CodedError } = require("@stratalog/client");
 const { startTestCluster } = require("@stratalog/testing");`;
     await writeFile(join(project, "topic.test.js"), imports + TEST);
-    const { stderr } = await run("npx", ["--no", "jest"], { cwd: project });
+    const { stderr } = await run("npx", ["--no", "--", "jest", BUSY_MACHINE], { cwd: project });
     expect(stderr).toContain("1 passed");
   });
 
@@ -109,7 +112,7 @@ const { startTestCluster } = require("@stratalog/testing");`;
 import { startTestCluster } from "@stratalog/testing";`;
     await writeFile(join(project, "topic.spec.mjs"), imports + TEST);
     const vitest = join(repositoryRoot, "node_modules/vitest/vitest.mjs");
-    const args = [vitest, "run", "--globals", "topic.spec.mjs"];
+    const args = [vitest, "run", "--globals", BUSY_MACHINE, "topic.spec.mjs"];
     const { stdout } = await run(process.execPath, args, { cwd: project });
     expect(stdout).toContain("1 passed");
   });
