@@ -187,8 +187,8 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   {
     id: "a read of aborted batches alone gets no filler",
     path: "packages/gateways/src/kafka/records/fetch-handler.ts",
-    find: "holeEpoch === undefined ?",
-    replace: "holeEpoch === undefined || batches.length === 0 ?",
+    find: "records: isOnlyHole ?",
+    replace: "records: false ?",
     test: "packages/gateways/src/kafka/records/isolation-level.test.ts",
   },
   {
