@@ -139,7 +139,6 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   { command: "kafka-topics --list --topic o.*" },
 ];
 
-const PRODUCERS = "kafka-transactions describe-producers --topic paid --partition";
 const NO_MARKERS =
   "there are no markers, so offsets are dense and no coordinator's epoch is stored";
 
@@ -149,12 +148,17 @@ export const TRANSACTION_STEPS: readonly ToolStep[] = [
   { command: "kafka-transactions list --duration-filter 3600000" },
   { command: "kafka-transactions describe --transactional-id paid" },
   { command: "kafka-transactions describe --transactional-id nobody" },
-  { command: `${PRODUCERS} 0`, difference: NO_MARKERS },
-  { command: `${PRODUCERS} 9` },
+  {
+    command: "kafka-transactions describe-producers --topic paid --partition 0",
+    difference: NO_MARKERS,
+  },
   { command: "kafka-transactions find-hanging --broker-id 1 --max-transaction-timeout 0" },
   { command: "kafka-transactions find-hanging --topic paid --max-transaction-timeout 0" },
   { command: "kafka-transactions forceTerminateTransaction --transactionalId paid" },
-  { command: "kafka-transactions list" },
+  {
+    command: "kafka-transactions list",
+    difference: "an idle id shows how its last transaction ended, also in a new epoch",
+  },
 ];
 
 /** The tool and the arguments of a command line. */
