@@ -50,6 +50,29 @@ describe("a transaction", { timeout: 60_000 }, () => {
     expect(await valuesOf(log, b)).toEqual(["x".repeat(200), "y".repeat(200)]);
   });
 
+  it.each(["addToTransaction", "endTransaction"])(
+    "is aborted, and its unnamed producer goes on, when its own Init comes late before %s",
+    async (before) => {
+      const topic = await newTopic();
+      await using client = await watchedClient(cluster);
+      let late: (() => Promise<unknown>) | undefined;
+      let isDelivered = false;
+      client.intercept = async (method, pass) => {
+        if (method === "initTransactions") late ??= pass;
+        if (method === before && !isDelivered) {
+          isDelivered = true;
+          await late?.();
+        }
+        return await pass();
+      };
+      const producer = client.log.producer();
+      const store = (value: string) => producer.transaction((tx) => tx.send({ topic, value }));
+      await expect(store("a")).rejects.toMatchObject(ABORTED);
+      await store("b");
+      expect(await valuesOf(log, topic)).toEqual(["b"]);
+    },
+  );
+
   it("aborts on a throw, with that error, and calls take turns", async () => {
     const topic = await newTopic();
     await using producer = log.producer();

@@ -76,7 +76,6 @@ export class WriterSession {
         this.#fenced = new CodedError("PRODUCER_FENCED", message, { details });
         throw this.#fenced;
       }
-      // Only its own late request can fence a producer without a name.
       this.#identity = undefined;
       await this.#init(limits);
     }
@@ -96,9 +95,12 @@ export class WriterSession {
 
   async add({ partitions, groupIds }: Participants, limits: LinkLimits): Promise<void> {
     const request = { writer: this.writer, partitions: groupByTopic(partitions), groupIds };
-    await this.#link.call(limits, (connection, each) =>
+    const adding = this.#link.call(limits, (connection, each) =>
       connection.call("TransactionService", "addToTransaction", request, each),
     );
+    await adding.catch((thrown: unknown) => {
+      throw this.#meaningOf(thrown);
+    });
   }
 
   /** Rejects with one of the endings. The signal stops repeats, but no request on its way. */
@@ -113,7 +115,7 @@ export class WriterSession {
       this.#number++;
     } catch (thrown) {
       this.#isStale = true;
-      const error = CodedError.from(thrown);
+      const error = this.#meaningOf(thrown);
       // A repeat may be refused although the request before it has committed.
       const isRefusal = sentCount === 1 && !error.retriable && !error.outcomeUnknown;
       const isInterrupted = error.code === "ABORTED" || error.code === "CLOSED";
@@ -144,6 +146,14 @@ export class WriterSession {
       connection.call("TransactionService", "closeTransactions", { writer: this.writer }, each),
     );
     await Promise.allSettled([closing]);
+  }
+
+  /** Only its own late Init can fence a producer without a name, which then begins again. */
+  #meaningOf(thrown: unknown): CodedError {
+    const error = CodedError.from(thrown);
+    if (this.#isNamed || error.code !== "PRODUCER_FENCED") return error;
+    const message = "the transaction was aborted: an earlier request of its producer came late";
+    return new CodedError("TRANSACTION_ABORTED", message, { details: error.details });
   }
 
   get #instance(): { readonly producerId: number; readonly epoch: number } | undefined {
