@@ -14,8 +14,11 @@ interface Place {
 }
 type Found = Place & { readonly offset: number; readonly value: string };
 
-/** Time without faults in which everything must have ended. */
-const PATIENCE_MS = 40_000;
+/**
+ * Time without faults in which everything must have ended. A new coordinator waits a whole session
+ * of 45 s for a member that died before it came back.
+ */
+const PATIENCE_MS = 60_000;
 const LOOK_MS = 100;
 
 /** What must hold some time after the last fault, and the last lines of the history. */
