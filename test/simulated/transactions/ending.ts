@@ -99,7 +99,7 @@ export class Ending {
     const { cluster } = this.#world;
     const problems: string[] = [];
     for (const place of this.#places()) {
-      const { set } = topicByName(cluster.image, place.topic)?.partitions[place.partition] ?? {};
+      const set = topicByName(cluster.image, place.topic)?.partitions[place.partition];
       if (set?.wanted !== undefined) problems.push(`${nameOf(place)} still moves`);
       const replicas = this.#replicas(place);
       const end = Math.max(...replicas.map(({ logEndOffset }) => logEndOffset));
