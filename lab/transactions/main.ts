@@ -69,3 +69,5 @@ const PARTS = { histories, pipelines };
 for (const part of chosen(["histories", "pipelines"], options.words.slice(0, 1))) {
   await PARTS[part](options.words.slice(1));
 }
+// Producers of kafkajs that were given up go on retrying, and would keep the process busy.
+process.exit();
