@@ -75,7 +75,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
       fullDisks.leaveNoMajority(replicas) ? "full" : pressureOf(storage.logs),
     featureLevel: () => view.image.featureLevel,
     queues: queues.options,
-    askCoordinator: (group) => (producerId) => link.ask(group, producerId),
+    askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),
     cleaning: (group) => replicaCleaning({ cleaner, logs: storage.logs, brokerId }, group),
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({

@@ -139,7 +139,8 @@ export class GroupsPartition implements CoordinatorReplica {
       view.image.featureLevel < LEVEL.pollingSteps || streaming.has(memberKey(groupId, memberId));
     const definition = groupsMachine(`coordinator ${partition}`, topicsView(view), canTell);
     const machine = await opening.openMachine(definition);
-    const ask: AskCoordinator = (producerId) => context.transactions.ask(opening.group, producerId);
+    const ask: AskCoordinator = (producerId, joiner) =>
+      context.transactions.ask(opening.group, producerId, joiner);
     return new GroupsPartition({ ...context, ...settings.groups }, machine, streaming, ask);
   }
 

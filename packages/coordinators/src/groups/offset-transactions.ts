@@ -39,7 +39,11 @@ export class OffsetTransactions {
       openProducers: () => machine.state.pendingWriters.keys(),
       end: (producerId, outcome) => this.#end(producerId, outcome),
     };
-    this.#participant = new Participant(host, (id) => ask(id).catch(failUnasked), clock);
+    this.#participant = new Participant(
+      host,
+      (id, joiner) => ask(id, joiner).catch(failUnasked),
+      clock,
+    );
     machine.onChange(() => this.#scheduleMaintenance());
     machine.onRoleChange(({ role, term }) => this.#lead(role === "leader" ? term : undefined));
   }
@@ -119,6 +123,7 @@ function notLeader(): CodedError {
 
 /** Hides the error's code: a client would take NOT_COORDINATOR to be about its group. */
 function failUnasked(cause: unknown): never {
+  if (CodedError.is(cause) && cause.code === "TRANSACTION_LIMIT") throw cause;
   const message = `the transaction's coordinator did not answer: ${CodedError.from(cause).message}`;
   throw new CodedError("COORDINATOR_NOT_AVAILABLE", message, { cause });
 }

@@ -1,4 +1,4 @@
-import type { TransactionStatus } from "@stratalog/transactions";
+import type { Joiner, TransactionStatus } from "@stratalog/transactions";
 
 /**
  * A broker's way between the coordinators of transactions and their participants, which are named by
@@ -6,7 +6,11 @@ import type { TransactionStatus } from "@stratalog/transactions";
  */
 export interface TransactionLink {
   /** Asks a producer's coordinator. Undefined: a quorum confirms that it has no such producer. */
-  ask(participant: number, producerId: number): Promise<TransactionStatus | undefined>;
+  ask(
+    participant: number,
+    producerId: number,
+    joiner?: Joiner,
+  ): Promise<TransactionStatus | undefined>;
   /** Lets a participant's leader ask now. Resolves when it has done so, or its topic is deleted. */
   settle(participant: number, producerId: number): Promise<void>;
 }

@@ -1,5 +1,9 @@
 import { CodedError, type GroupNumber, present } from "@stratalog/base";
-import { coordinatorOfProducer, type TransactionStatus } from "@stratalog/transactions";
+import {
+  coordinatorOfProducer,
+  type Joiner,
+  type TransactionStatus,
+} from "@stratalog/transactions";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import type { TransactionLink } from "../host/transaction-link.ts";
 import { LeaderQuestions, type LeaderQuestionsOptions } from "./leader-questions.ts";
@@ -33,7 +37,11 @@ export class PeerTransactionLink implements TransactionLink {
     );
   }
 
-  async ask(participant: number, producerId: number): Promise<TransactionStatus | undefined> {
+  async ask(
+    participant: number,
+    producerId: number,
+    joiner?: Joiner,
+  ): Promise<TransactionStatus | undefined> {
     const host = this.#options.host();
     checkTransactionsLevel(host.context);
     // A missing topic proves nothing, since the metadata may be behind. Only a coordinator can call
@@ -41,7 +49,7 @@ export class PeerTransactionLink implements TransactionLink {
     const { partitions } = host.topic ?? (await host.ensureTopic(TOPIC_WAIT_MS));
     const coordinator = partitions[coordinatorOfProducer(producerId, partitions.length)];
     const { group } = present(coordinator, "the producer's coordinator");
-    return await this.#states.ask(group, { participant, producerId });
+    return await this.#states.ask(group, { participant, producerId, joiner });
   }
 
   async settle(participant: number, producerId: number): Promise<void> {
@@ -52,12 +60,13 @@ export class PeerTransactionLink implements TransactionLink {
     }
   }
 
-  async #stateHere({ participant, producerId }: Question): Promise<TransactionStatus | undefined> {
+  async #stateHere(question: Question): Promise<TransactionStatus | undefined> {
+    const { participant, producerId, joiner } = question;
     const host = this.#options.host();
     const count = host.topic?.partitions.length;
     const replica = count && host.replicaOf(coordinatorOfProducer(producerId, count));
     if (!replica) throw this.#notHere(`the coordinator of producer ${producerId}`);
-    return await replica.driver.status(producerId, participant);
+    return await replica.driver.status(producerId, participant, joiner);
   }
 
   async #settleHere({ participant, producerId }: Question): Promise<undefined> {

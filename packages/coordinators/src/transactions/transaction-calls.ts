@@ -1,12 +1,14 @@
 // The two calls between coordinators and participants. Each carries the questions of one turn.
 import { type ErrorCode, isErrorCode, type Shape, shape } from "@stratalog/base";
 import { declareCall, jsonBody, type PeerCall } from "@stratalog/raft-host";
-import { TRANSACTION_PHASES, type TransactionStatus } from "@stratalog/transactions";
+import { type Joiner, TRANSACTION_PHASES, type TransactionStatus } from "@stratalog/transactions";
 
 /** A producer, and the Raft group of a participant. */
 export interface Question {
   readonly participant: number;
   readonly producerId: number;
+  /** Of `transaction.state`: the participant asks to be added to this instance's transaction. */
+  readonly joiner?: Joiner | undefined;
 }
 
 /** What became of one question. A failure is named, so that it is never taken for "unknown". */
@@ -24,6 +26,14 @@ const codeShape = shape.converted(
   (code): ErrorCode => (isErrorCode(code) ? code : "INTERNAL"),
   "an error code",
 );
+const questionShape: Shape<Question> = shape.object({
+  participant: count,
+  producerId: count,
+  // The epoch is a client's word, and one bad number must not spoil the list.
+  joiner: shape.optional(
+    shape.object({ transactionalId: shape.text, epoch: shape.integer(-(2 ** 15)) }),
+  ),
+});
 
 function declareList<Answer>(method: string, answer: Shape<Answer>): ListCall<Answer> {
   const reply: Shape<Reply<Answer>> = shape.tagged({
@@ -33,7 +43,7 @@ function declareList<Answer>(method: string, answer: Shape<Answer>): ListCall<An
   return declareCall({
     method,
     callers: "members",
-    request: jsonBody(shape.list(shape.object({ participant: count, producerId: count }))),
+    request: jsonBody(shape.list(questionShape)),
     answer: jsonBody(shape.list(reply)),
   });
 }

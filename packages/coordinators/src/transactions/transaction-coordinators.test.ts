@@ -61,7 +61,7 @@ class Rig extends CoordinatorCluster {
     return writer;
   }
 
-  commit(writer: WriterRequest): Promise<void> {
+  commit(writer: WriterRequest): Promise<unknown> {
     return this.settled(this.coordinator.transactions.end({ ...writer, outcome: "committed" }));
   }
 
@@ -241,6 +241,25 @@ describe("a coordinator", () => {
 });
 
 describe("a participant's question", () => {
+  it("adds the asker for the current instance alone, and never waits", async () => {
+    const rig = await Rig.start();
+    const writer = await rig.open();
+    const join = (epoch: number, transactionalId = ID) =>
+      rig.settled(
+        rig.broker(2).link.ask(rig.groups[0]!, writer.producerId, { transactionalId, epoch }),
+      );
+    rig.failing.add(1);
+    const end = { ...writer, outcome: "committed", raisesEpoch: true } as const;
+    expect(await rig.settled(rig.coordinator.transactions.end(end))).toMatchObject({ epoch: 1 });
+    await expect(join(1)).rejects.toMatchObject({ code: "CONCURRENT_TRANSACTIONS" });
+    rig.failing.clear();
+    await rig.run(300);
+    for (const status of [await join(0), await join(-1), await join(1, "other")]) {
+      expect(status).toMatchObject({ phase: "idle", isListed: false });
+    }
+    expect(await join(1)).toMatchObject({ phase: "open", epoch: 1, isListed: true });
+  });
+
   it("fails below the level of transactions, and nothing is called or created", async () => {
     const cluster = new CoordinatorCluster(3);
     cluster.allowKafkaClients();

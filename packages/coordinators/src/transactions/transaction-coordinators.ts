@@ -64,7 +64,7 @@ export class TransactionCoordinators implements TransactionCoordinator {
     });
   }
 
-  end(request: RequestOf<"end">): Promise<void> {
+  end(request: RequestOf<"end">): ReturnType<TransactionCoordinator["end"]> {
     return this.#call(request.transactionalId, (driver) => driver.end(request));
   }
 

@@ -68,6 +68,8 @@ export interface ProduceRequest {
   readonly refusal?: CodedError;
   /** Throws to refuse a transactional batch, by the id that its coordinator names. */
   readonly checkTransaction?: (transactionalId: string) => void;
+  /** A transactional batch adds its partition to the transaction of this id by itself. */
+  readonly joinsAs?: string | undefined;
   /** The newest time of the batch's records, when they were read. It corrects the header. */
   readonly maxTimestampMs?: number;
   /** The call fails with WRONG_EXPECTED_OFFSET when the partition does not end at this offset. */

@@ -20,6 +20,13 @@ export interface WriterInit {
   readonly previous?: Pick<TransactionWriter, "producerId" | "epoch"> | undefined;
 }
 
+/** Commits or aborts a transaction. */
+export interface WriterEnd extends WriterRequest {
+  readonly outcome: TransactionOutcome;
+  /** Gives the next transaction a new epoch (KIP-890). An empty one can then be aborted. */
+  readonly raisesEpoch?: boolean;
+}
+
 /** A producer as its coordinator knows it. */
 export interface TransactionDetails {
   readonly transactionalId: string;
@@ -67,9 +74,10 @@ export interface TransactionCoordinator {
   ): Promise<void>;
   /**
    * Stores the decision. Resolves when all participants have ended, or after a second. A repeat is
-   * answered like the first call; the other outcome fails with INVALID_TRANSACTION_STATE.
+   * answered like the first call; the other outcome fails with INVALID_TRANSACTION_STATE. With
+   * `raisesEpoch` it resolves with the caller's next instance, unless that was fenced since.
    */
-  end(request: WriterRequest & { readonly outcome: TransactionOutcome }): Promise<void>;
+  end(request: WriterEnd): Promise<TransactionWriter | undefined>;
   /** Does what the timeout would, now. Resolves with whether a transaction was open. */
   abort(transactionalId: string): Promise<boolean>;
   /** Forgets an idle id whose producer has closed. */

@@ -35,6 +35,8 @@ export interface AppendOptions extends PartitionName {
 /** One batch to append. The broker owns its bytes from the call on. */
 export interface BatchRequest extends AppendOptions {
   readonly batch: Uint8Array;
+  /** A transactional batch adds its partition to the transaction of this id by itself. */
+  readonly joinsAs?: string | undefined;
 }
 
 /** Records to append as one batch. */
@@ -118,7 +120,11 @@ export class ProduceService {
     const { batch } = request;
     if (batch.length < BATCH_HEADER_BYTES || !belongsToTransaction(batch, 0)) return request;
     const rights = this.#transactionRights;
-    return { ...request, checkTransaction: (id) => rights.demandForBatch(principal, id) };
+    const joinsAs =
+      request.joinsAs === undefined
+        ? undefined
+        : rights.demandAsProducer(principal, "beginTransaction", request.joinsAs);
+    return { ...request, joinsAs, checkTransaction: (id) => rights.demandForBatch(principal, id) };
   }
 
   /** Undefined when the batch's records need not be read. */

@@ -2,7 +2,7 @@ import type { Operation } from "@stratalog/access";
 import { type BrokerId, CodedError } from "@stratalog/base";
 import type { NamedPartitions } from "@stratalog/groups";
 import { LEVEL, topicByName } from "@stratalog/metadata";
-import type { TransactionOutcome } from "@stratalog/transactions";
+import type { TransactionWriter } from "@stratalog/transactions";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
 import { checkCurrent, checkFormed } from "../cluster/metadata-wait.ts";
@@ -14,6 +14,7 @@ import type { CommitEach, OffsetOutcome } from "../ports/kafka-groups.ts";
 import type {
   TransactionCoordinator,
   TransactionDetails,
+  WriterEnd,
   WriterInit,
   WriterRequest,
 } from "../ports/transaction-coordinator.ts";
@@ -132,11 +133,8 @@ export class TransactionService {
   }
 
   /** Commits or aborts. It needs no right on topics: a producer that has lost one can still end. */
-  async end(
-    request: WriterRequest & { readonly outcome: TransactionOutcome },
-    call: Caller,
-  ): Promise<void> {
-    await this.#coordinator.end(this.#asProducer("endTransaction", request, call));
+  async end(request: WriterEnd, call: Caller): Promise<TransactionWriter | undefined> {
+    return await this.#coordinator.end(this.#asProducer("endTransaction", request, call));
   }
 
   /** Forgets an idle id whose producer has closed. */

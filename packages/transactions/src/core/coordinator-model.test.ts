@@ -18,6 +18,8 @@ const CERTAIN_ABORTS = ["TRANSACTION_ABORTED", "PRODUCER_FENCED", "INVALID_TRANS
 /** A process. `writer` is what it takes for its next or running transaction. */
 interface Process {
   writer?: InstanceRequest;
+  /** It speaks Kafka's second protocol: no numbers, and an epoch for each transaction. */
+  readonly raisesEpoch?: boolean;
 }
 
 class World {
@@ -29,12 +31,16 @@ class World {
   readonly #acknowledged = new Map<string, Set<number>>();
   readonly #outcomes = new Map<string, string>();
   readonly #calledAborted = new Set<string>();
+  /** The epochs whose requests have no number, so that the epoch names the transaction. */
+  readonly #unnumbered = new Set<string>();
 
   step(action: string, pick: number): void {
     const process = this.#processes.at(-1 - (pick % 4 === 0 ? pick % this.#processes.length : 0))!;
-    const { writer } = process;
+    const { raisesEpoch } = process;
+    const writer = raisesEpoch ? process.writer && unnumbered(process.writer) : process.writer;
+    if (writer && raisesEpoch) this.#unnumbered.add(keyOf(writer));
     const producer = this.state.producers.get(ID);
-    if (action === "start") this.#processes.push({});
+    if (action === "start") this.#processes.push({ raisesEpoch: pick % 2 === 0 });
     else if (action === "late" && this.#sent.length > 0)
       this.#deliver(this.#sent[pick % this.#sent.length]!);
     else if (action === "init" || writer === undefined) {
@@ -46,8 +52,12 @@ class World {
     } else if (action === "add")
       this.#send({ type: "add", ...writer, participants: [pick % 3] }, pick);
     else if (action === "committed" || action === "aborted") {
-      const answer = this.#send({ type: "end", ...writer, outcome: action }, pick);
-      if (answer && !answer.mustWait) process.writer = { ...writer, number: writer.number! + 1 };
+      // Kafka's clients commit only what has a write.
+      if (raisesEpoch && action === "committed" && !this.#acknowledged.has(keyOf(writer))) return;
+      const answer = this.#send({ type: "end", ...writer, outcome: action, raisesEpoch }, pick);
+      if (raisesEpoch) process.writer = { ...writer, ...answer?.writer };
+      else if (answer && !answer.mustWait)
+        process.writer = { ...writer, number: writer.number! + 1 };
     } else if (producer?.phase === "open" && action === "time-out")
       this.#send({ ...producer, type: action }, pick);
     else if (producer && isDecided(producer)) this.#send({ ...producer, type: "finish" }, pick);
@@ -97,13 +107,14 @@ class World {
     // A decision stays as it is until its own `finish`.
     if (isDecided(before)) expect(command).toMatchObject({ type: "finish", number: before.number });
     if (before.phase !== "open" || !isDecided(after)) return;
-    const key = keyOf(before);
+    const isUnnumbered = this.#unnumbered.has(keyOf(unnumbered(before)));
+    const key = keyOf(isUnnumbered ? unnumbered(before) : before);
     expect(this.#outcomes.has(key)).toBe(false);
     this.#outcomes.set(key, after.phase === "committing" ? "committed" : "aborted");
     expect(after.participants).toEqual(this.#acknowledged.get(key) ?? new Set());
-    // Only the transaction's own instance ends it and keeps its epoch.
-    if (after.epoch === before.epoch) expect(command.type === "end" && keyOf(command)).toBe(key);
-    else expect(after.phase).toBe("aborting");
+    // Only the transaction's own instance commits it, or ends it and keeps its epoch.
+    const isOwnEnd = after.phase === "committing" || after.epoch === before.epoch;
+    if (isOwnEnd) expect(command.type === "end" && keyOf(command)).toBe(key);
   }
 
   check(): void {
@@ -118,6 +129,10 @@ class World {
 
 function keyOf({ producerId, epoch, number }: InstanceRequest): string {
   return `${producerId}/${epoch}/${number}`;
+}
+
+function unnumbered(writer: InstanceRequest): InstanceRequest {
+  return { ...writer, number: undefined };
 }
 
 /** The first instance begins a few epochs before the last, so that histories pass it. */

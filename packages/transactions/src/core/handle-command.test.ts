@@ -325,3 +325,82 @@ describe("the stored forms", () => {
     expect(decoded).toMatchObject({ ok: false, isLater: true });
   });
 });
+
+describe("an end that raises the epoch", () => {
+  /** The instance that the caller goes on with, else what `run` says. */
+  function endEpoch(
+    core: Core,
+    writer: InstanceRequest,
+    outcome: TransactionOutcome = "committed",
+  ) {
+    const decision = core.decide({ type: "end", ...writer, outcome, raisesEpoch: true });
+    if (!decision.ok) return decision.code;
+    const { mustWait, writer: instance } = decision.response;
+    return mustWait ? "wait" : instance && unnumbered({ ...writer, ...instance });
+  }
+
+  function opened(epoch = 0) {
+    const core = new Core();
+    const writer = { ...unnumbered(core.init()), epoch };
+    const producer = toStored({ ...core.producer(), epoch });
+    core.state = replayTransactions(core.state, { type: "initialized", producer });
+    core.add(writer, 1);
+    return { core, writer, successor: { ...writer, epoch: epoch + 1 } };
+  }
+
+  it("commits under the old epoch, and lets no late request into the next transaction", () => {
+    const { core, writer, successor } = opened();
+    expect([endEpoch(core, writer), endEpoch(core, writer)]).toEqual([successor, successor]);
+    const status = transactionStatusOf(core.state, writer.producerId, 1);
+    expect(status).toMatchObject({ phase: "committing", epoch: 0 });
+    expect(core.add(successor, 1)).toBe("wait");
+    core.finish();
+    expect([core.add(writer, 1), core.add(successor, 1)]).toEqual([
+      "TRANSACTION_ABORTED",
+      "stored",
+    ]);
+    expect(endEpoch(core, writer)).toEqual(successor);
+    expect(endEpoch(core, writer, "aborted")).toBe("INVALID_TRANSACTION_STATE");
+    expect([core.end(writer), core.producer().phase]).toEqual(["nothing", "open"]);
+  });
+
+  it("aborts an empty transaction, and commits none", () => {
+    const { core, writer, successor } = opened();
+    endEpoch(core, writer);
+    expect(endEpoch(core, successor, "aborted")).toBe("wait");
+    core.finish();
+    expect(endEpoch(core, successor)).toBe("INVALID_TRANSACTION_STATE");
+    expect(endEpoch(core, successor, "aborted")).toEqual({ ...writer, epoch: 2 });
+  });
+
+  it("tells a fenced instance its outcome, but not the epoch of the new one", () => {
+    const { core, writer, successor } = opened();
+    endEpoch(core, writer);
+    core.init();
+    expect(endEpoch(core, writer)).toBeUndefined();
+    expect(endEpoch(core, successor, "aborted")).toBe("PRODUCER_FENCED");
+  });
+
+  it("gives the epoch to an abort after a timeout, and to an init after a lost answer", () => {
+    const { core, writer, successor } = opened();
+    core.run({ ...core.producer(), type: "time-out" });
+    expect(endEpoch(core, writer)).toBe("TRANSACTION_ABORTED");
+    expect(endEpoch(core, writer, "aborted")).toEqual(successor);
+    core.finish();
+    core.add(successor, 1);
+    endEpoch(core, successor);
+    expect(core.init("billing", successor).epoch).toBe(2);
+  });
+
+  it("hands out a new producer id after the last epoch, once the participants have ended", () => {
+    const { core, writer } = opened(EPOCH_MAX);
+    expect([endEpoch(core, writer), endEpoch(core, writer)]).toEqual(["wait", "wait"]);
+    const status = transactionStatusOf(core.state, writer.producerId, 1);
+    expect(status).toMatchObject({ phase: "committing", epoch: EPOCH_MAX });
+    core.finish();
+    const answers = [endEpoch(core, writer), endEpoch(core, writer)];
+    const successor = { ...writer, producerId: core.producer().producerId, epoch: 0 };
+    expect(answers).toEqual([successor, successor]);
+    expect(successor.producerId).toBeGreaterThan(writer.producerId);
+  });
+});

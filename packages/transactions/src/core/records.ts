@@ -28,7 +28,11 @@ export const recordShape = shape.tagged({
   /** Opens the transaction if it is not open. */
   added: shape.exact({ transactionalId, participants: shape.list(count), atMs: count }),
   /** The producer's own decision, and the commit point. */
-  decided: shape.exact({ transactionalId, outcome: shape.oneOf(["committed", "aborted"]) }),
+  decided: shape.exact({
+    transactionalId,
+    outcome: shape.oneOf(["committed", "aborted"]),
+    raisesEpoch: shape.optional(shape.flag),
+  }),
   /** An abort that raises the epoch. With `mayResume` the instance can ask for the new one. */
   interrupted: shape.exact({
     transactionalId,

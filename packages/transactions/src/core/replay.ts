@@ -57,7 +57,9 @@ function after(producer: TransactionalProducer, step: Step): TransactionalProduc
     }
     case "decided": {
       const phase = step.outcome === "committed" ? "committing" : "aborting";
-      return { ...producer, phase, endings: endingsWith(producer, step.outcome) };
+      const { producerId, epoch } = producer;
+      const raised = step.raisesEpoch && { epoch: epoch + 1, previous: { producerId, epoch } };
+      return { ...producer, ...raised, phase, endings: endingsWith(producer, step.outcome) };
     }
     case "interrupted": {
       const { producerId, epoch } = producer;

@@ -23,6 +23,8 @@ export interface AddRequest extends InstanceRequest {
 
 export interface EndRequest extends InstanceRequest {
   readonly outcome: TransactionOutcome;
+  /** The transaction uses its epoch up, so that no late request fits the next one (KIP-890). */
+  readonly raisesEpoch?: boolean | undefined;
 }
 
 /** One transaction. The coordinator's own commands name it, since they may be handled late. */
@@ -49,7 +51,7 @@ export interface TransactionResponse {
   readonly isStored: boolean;
   /** The command is to be repeated once the producer's last transaction has finished. */
   readonly mustWait?: true;
-  /** What `init` hands out. */
+  /** What `init` hands out, and an `end` that raises the epoch. */
   readonly writer?: Instance & { readonly number: number };
 }
 

@@ -13,6 +13,14 @@ export interface TransactionWriter {
   readonly number?: number | undefined;
   /** The id that the caller has a right on. The write is refused if the producer has another. */
   readonly transactionalId?: string | undefined;
+  /** The write itself adds its participant to the transaction (KIP-890). Needs `transactionalId`. */
+  readonly joins?: boolean | undefined;
+}
+
+/** The instance whose transaction a participant asks to be added to. */
+export interface Joiner {
+  readonly transactionalId: string;
+  readonly epoch: number;
 }
 
 /** What a coordinator tells a participant about a producer. */

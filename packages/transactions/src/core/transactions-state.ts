@@ -88,10 +88,12 @@ export function transactionStatusOf(
   const transactionalId = state.ids.get(producerId);
   const producer = transactionalId === undefined ? undefined : state.producers.get(transactionalId);
   if (producer === undefined) return undefined;
+  // A commit may have raised the epoch, and participants know the transaction by the old one.
+  const committed = producer.phase === "committing" ? producer.endings.at(-1) : undefined;
   return {
     transactionalId: producer.transactionalId,
     phase: producer.phase,
-    epoch: producer.epoch,
+    epoch: (committed ?? producer).epoch,
     number: producer.number,
     isListed: producer.participants.has(participant),
     openedAtMs: producer.sinceMs,

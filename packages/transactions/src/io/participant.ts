@@ -1,5 +1,14 @@
-import { type Clock, CodedError, type Deferred, deferred } from "@stratalog/base";
+import {
+  type Clock,
+  CodedError,
+  type Deferred,
+  deferred,
+  present,
+  refusalError,
+} from "@stratalog/base";
+import { unknownId } from "../core/commands/refusals.ts";
 import type {
+  Joiner,
   TransactionOutcome,
   TransactionStatus,
   TransactionWriter,
@@ -7,9 +16,13 @@ import type {
 
 /**
  * Asks a producer's coordinator, whose answer a quorum confirms. Undefined: the coordinator does not
- * know the producer. Rejects within a few seconds when there is no such answer.
+ * know the producer. Rejects within a few seconds when there is no such answer. With a `joiner` the
+ * coordinator first adds the asker to that instance's transaction, or refuses with TRANSACTION_LIMIT.
  */
-export type AskCoordinator = (producerId: number) => Promise<TransactionStatus | undefined>;
+export type AskCoordinator = (
+  producerId: number,
+  joiner?: Joiner,
+) => Promise<TransactionStatus | undefined>;
 
 /** The leader of a Raft group that takes part in transactions. */
 export interface ParticipantHost {
@@ -157,9 +170,13 @@ export class Participant {
   async #askOnce(producerId: number, producer: Producer, isSettling: boolean): Promise<void> {
     const host = this.#host;
     host.checkReady();
-    const coveredCount = producer.held.length;
+    const writers = producer.held.map(({ writer }) => writer);
+    // A join fails until the last transaction has finished, which waits for this `settle`.
+    const joiner = isSettling ? undefined : joinerOf(writers);
+    const firstUncovered = writers.findIndex((one) => one.joins === true && !isOf(one, joiner));
+    const coveredCount = firstUncovered === -1 ? writers.length : firstUncovered;
     producer.askedAtMs = this.#clock.monotonicMs();
-    const status = await this.#ask(producerId);
+    const status = await this.#ask(producerId, joiner);
     this.#checkSameLeadership(producerId, producer);
     producer.status = status;
     const listed = status?.isListed === true ? status : undefined;
@@ -175,7 +192,7 @@ export class Participant {
     this.#release(producer, coveredCount);
   }
 
-  /** Lets held writes pass in order. A refusal holds only for those that came before the question. */
+  /** Lets held writes pass in order. A refusal holds only for those that the question was for. */
   #release(producer: Producer, coveredCount: number): void {
     const refusals = producer.held.map(({ writer }) => refusalOf(writer, producer.status));
     const firstToAsk = refusals.findIndex((one, at) => at >= coveredCount && one !== undefined);
@@ -193,12 +210,23 @@ function refuseHeld(producer: Producer, error: CodedError): void {
   for (const { proceed } of producer.held.splice(0)) proceed(error);
 }
 
+/** The instance of the first write that joins by itself. */
+function joinerOf(writers: readonly TransactionWriter[]): Joiner | undefined {
+  const first = writers.find(({ joins }) => joins === true);
+  if (first === undefined) return undefined;
+  return { transactionalId: present(first.transactionalId, "a joiner's id"), epoch: first.epoch };
+}
+
+function isOf({ transactionalId, epoch }: TransactionWriter, joiner: Joiner | undefined): boolean {
+  return epoch === joiner?.epoch && transactionalId === joiner.transactionalId;
+}
+
 function refusalOf(
-  { producerId, epoch, number, transactionalId }: TransactionWriter,
+  { producerId, epoch, number, transactionalId, joins }: TransactionWriter,
   status: TransactionStatus | undefined,
 ): CodedError | undefined {
   if (transactionalId !== undefined && transactionalId !== status?.transactionalId) {
-    return outsideTransaction(producerId);
+    return joins ? refusalError(unknownId(transactionalId)) : outsideTransaction(producerId);
   }
   if (status !== undefined && epoch < status.epoch) {
     return new CodedError(

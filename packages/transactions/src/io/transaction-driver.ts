@@ -7,7 +7,7 @@ import type {
   TransactionCommand,
   TransactionResponse,
 } from "../core/transaction-command.ts";
-import type { TransactionStatus } from "../core/transaction-status.ts";
+import type { Joiner, TransactionStatus, TransactionWriter } from "../core/transaction-status.ts";
 import { transactionStatusOf, type TransactionalProducer } from "../core/transactions-state.ts";
 import { TransactionWatch, type TransactionWatchOptions } from "./transaction-watch.ts";
 
@@ -20,6 +20,12 @@ const END_WAIT_MS = 1_000;
 
 /** Failures of the machine itself, which claim nothing about a transaction. */
 const NO_REFUSALS: ReadonlySet<string> = new Set(["NOT_LEADER", "THROTTLED", "OUTCOME_UNKNOWN"]);
+/** Refusals of an instance that is not the current one. */
+const OUTDATED: ReadonlySet<string> = new Set([
+  "TRANSACTION_NOT_FOUND",
+  "TRANSACTION_ABORTED",
+  "PRODUCER_FENCED",
+]);
 
 /**
  * Drives one replica of a coordinator. Calls reject with NOT_LEADER unless it leads.
@@ -53,10 +59,14 @@ export class TransactionDriver {
     await this.#carryOut({ ...request, type: "add" });
   }
 
-  /** Resolves once the decision is stored, and its participants have ended or had their time. */
-  async end(request: EndRequest): Promise<void> {
-    await this.#carryOut({ ...request, type: "end" });
+  /**
+   * Resolves once the decision is stored, and its participants have ended or had their time. With
+   * `raisesEpoch` the result is the caller's next instance, unless it was fenced since.
+   */
+  async end(request: EndRequest): Promise<TransactionWriter | undefined> {
+    const { writer } = await this.#carryOut({ ...request, type: "end" });
     await this.#awaitParticipants(request.transactionalId);
+    return writer;
   }
 
   /** Does what the timeout would, now. Resolves with whether a transaction was open. */
@@ -70,9 +80,16 @@ export class TransactionDriver {
     await this.#carryOut({ ...request, type: "forget" });
   }
 
-  /** Answers a participant's question. */
-  async status(producerId: number, participant: number): Promise<TransactionStatus | undefined> {
-    return transactionStatusOf(await this.#options.machine.read(), producerId, participant);
+  /** Answers a participant's question. With a `joiner` it first adds the participant, if it can. */
+  async status(
+    producerId: number,
+    participant: number,
+    joiner?: Joiner,
+  ): Promise<TransactionStatus | undefined> {
+    const { machine } = this.#options;
+    if (joiner === undefined) await machine.read();
+    else await this.#join({ ...joiner, producerId, participants: [participant] });
+    return transactionStatusOf(machine.state, producerId, participant);
   }
 
   /** Ends its timers. */
@@ -99,9 +116,19 @@ export class TransactionDriver {
       const leftMs = deadlineMs - clock.monotonicMs();
       const settlement = this.#leading?.watch.settlementOf(transactionalId);
       if (leftMs > 0 && (await isInTime(timers, settlement?.stopped, leftMs))) continue;
-      const message = `the last transaction of ${transactionalId} has not ended in all of its partitions yet; try again`;
-      throw new CodedError("CONCURRENT_TRANSACTIONS", message, { details: { transactionalId } });
+      throw stillEnding(transactionalId);
     }
+  }
+
+  /**
+   * Does not wait for the last transaction: that may need the asker to settle, which it does only
+   * after this question. An outdated joiner is no failure, which would refuse all held writes.
+   */
+  async #join(request: AddRequest): Promise<void> {
+    const response = await this.#submit({ ...request, type: "add" }).catch((error: unknown) => {
+      if (!OUTDATED.has(CodedError.from(error).code)) throw error;
+    });
+    if (response?.mustWait === true) throw stillEnding(request.transactionalId);
   }
 
   async #submit(command: Request): Promise<TransactionResponse> {
@@ -128,6 +155,11 @@ export class TransactionDriver {
     const settlement = this.#leading?.watch.settlementOf(transactionalId);
     await isInTime(this.#options.timers, settlement?.ended, END_WAIT_MS);
   }
+}
+
+function stillEnding(transactionalId: string): CodedError {
+  const message = `the last transaction of ${transactionalId} has not ended in all of its partitions yet; try again`;
+  return new CodedError("CONCURRENT_TRANSACTIONS", message, { details: { transactionalId } });
 }
 
 /** Resolves with whether an event has come within the time. */

@@ -1,6 +1,6 @@
 import { CodedError, deferred, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { baseOffsetOf } from "@stratalog/record-batch";
-import type { TransactionOutcome, TransactionStatus } from "@stratalog/transactions";
+import type { Joiner, TransactionOutcome, TransactionStatus } from "@stratalog/transactions";
 import { describe, expect, it } from "vitest";
 import { encodeTransactionEnd } from "../../core/transaction-end.ts";
 import {
@@ -29,11 +29,12 @@ const from = (id: number, sequence: number, epoch = 0) => ({
 /** A leader, and a coordinator that answers what `statuses` has when it is asked. */
 async function setUp(options: HarnessOptions = {}) {
   const statuses = new Map([A, B].map((id) => [id, OPEN]));
-  const coordinator = { askedCount: 0, gate: Promise.resolve() };
+  const coordinator = { askedCount: 0, gate: Promise.resolve(), onJoin: (_joiner: Joiner) => {} };
   const harness = await openLeader({
     ...options,
-    askCoordinator: async (producerId) => {
+    askCoordinator: async (producerId, joiner) => {
       coordinator.askedCount++;
+      if (joiner !== undefined) coordinator.onJoin(joiner);
       const status = statuses.get(producerId);
       await coordinator.gate;
       return status;
@@ -346,4 +347,50 @@ describe("the transactions as a part", () => {
   // Its proposals wait for a coordinator; the tests above end a leadership.
   const claims = Object.entries(PART_CONTRACT).filter(([claim]) => !claim.startsWith("drops"));
   it.each(claims)("%s", (_claim, check) => check(subject));
+});
+
+describe("a batch that joins by itself", () => {
+  /** The coordinator has no transaction, and opens one for epoch 1 of "billing". */
+  async function setUpIdle() {
+    const rig = await setUp();
+    const joined: number[] = [];
+    rig.statuses.set(A, { ...OPEN, phase: "idle", epoch: 1, isListed: false });
+    rig.coordinator.onJoin = ({ transactionalId, epoch }) => {
+      joined.push(epoch);
+      if (transactionalId === "billing" && epoch === 1) rig.statuses.set(A, { ...OPEN, epoch });
+    };
+    const join = (sequence: number, epoch: number, joinsAs = "billing") => {
+      const batch = testBatch(from(A, sequence, epoch));
+      return rig.replica.produce({ batch, acks: "all", timeoutMs: 1_000, joinsAs }).then(
+        ({ baseOffset }) => baseOffset,
+        (error: CodedError) => error.code,
+      );
+    };
+    return { ...rig, joined, join };
+  }
+
+  it("is not refused for a late one before it, and joins once for all that follow", async () => {
+    const { join, joined, commit } = await setUpIdle();
+    const sent = [join(0, 1, "other"), join(5, 0), join(0, 1), join(1, 1)];
+    await commit();
+    expect(await Promise.all(sent)).toEqual([
+      "TRANSACTION_NOT_FOUND",
+      "INVALID_PRODUCER_EPOCH",
+      0,
+      1,
+    ]);
+    expect(joined).toEqual([1, 0, 1]);
+  });
+
+  it("does not make a settle join, and is not refused by its answer", async () => {
+    const { replica, join, joined, commit, delayAnswers, coordinator } = await setUpIdle();
+    const gate = delayAnswers();
+    const settles = [replica.settle(A), replica.settle(A)];
+    const sent = join(0, 1);
+    gate.resolve();
+    await commit();
+    await Promise.all(settles);
+    await commit();
+    expect([await sent, joined, coordinator.askedCount]).toEqual([0, [1], 3]);
+  });
 });

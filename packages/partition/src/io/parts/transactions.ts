@@ -49,7 +49,7 @@ export class Transactions implements KeyedPart {
       openProducers: () => this.#table.open.keys(),
       end: (producerId, outcome) => this.#end(producerId, outcome),
     };
-    const askOrRefuse = (producerId: number) => ask(producerId).catch(throwUnasked);
+    const askOrRefuse: AskCoordinator = (...question) => ask(...question).catch(throwUnasked);
     this.#participant = new Participant(host, askOrRefuse, clock);
   }
 
@@ -73,7 +73,10 @@ export class Transactions implements KeyedPart {
    * Calls `proceed` once, when the producer of a transactional batch is admitted or refused, or the
    * request's time is over.
    */
-  hold({ batch, timeoutMs }: ProduceRequest, proceed: (refusal?: CodedError) => void): void {
+  hold(
+    { batch, timeoutMs, joinsAs }: ProduceRequest,
+    proceed: (refusal?: CodedError) => void,
+  ): void {
     const { deadlines, state } = this.#context;
     let isHeld = true;
     const release = (refusal?: CodedError): void => {
@@ -86,7 +89,12 @@ export class Transactions implements KeyedPart {
       const message = `${state.name} could not join the transaction within ${timeoutMs} ms; retry`;
       release(new CodedError("NOT_ENOUGH_REPLICAS", message));
     });
-    const writer = { producerId: producerIdOf(batch, 0), epoch: producerEpochOf(batch, 0) };
+    const writer = {
+      producerId: producerIdOf(batch, 0),
+      epoch: producerEpochOf(batch, 0),
+      transactionalId: joinsAs,
+      joins: joinsAs !== undefined,
+    };
     this.#participant.enter(writer, release);
   }
 
@@ -196,7 +204,7 @@ function refuseTransactions(): Promise<never> {
 /** Producers retry NOT_ENOUGH_REPLICAS at the same leader, and know that nothing was stored. */
 function throwUnasked(error: unknown): never {
   const cause = CodedError.from(error);
-  if (cause.code === "UNSUPPORTED_VERSION") throw cause;
+  if (cause.code === "UNSUPPORTED_VERSION" || cause.code === "TRANSACTION_LIMIT") throw cause;
   const message = `the transaction's coordinator does not answer (${cause.message}); retry`;
   throw new CodedError("NOT_ENOUGH_REPLICAS", message, { cause });
 }

@@ -1,4 +1,6 @@
 import { refuse } from "@stratalog/base";
+import { EPOCH_MAX } from "../producer-id.ts";
+import type { TransactionRecord } from "../records.ts";
 import {
   done,
   type EndRequest,
@@ -13,36 +15,63 @@ import {
   type TransactionalProducer,
   type TransactionsState,
 } from "../transactions-state.ts";
+import { init } from "./init.ts";
 import { invalidState, refuseInstance, unknownId } from "./refusals.ts";
 
 /** Stores the producer's decision, or answers a repeat of it. */
 export function end(
   state: TransactionsState,
   request: EndRequest,
-  { nowMs }: TransactionContext,
+  context: TransactionContext,
 ): TransactionDecision {
-  const { transactionalId, outcome, number } = request;
+  const { transactionalId, outcome, number, raisesEpoch } = request;
   const producer = state.producers.get(transactionalId);
   if (producer === undefined) return unknownId(transactionalId);
   const outdated = refuseInstance(producer, request);
+  const current = isDecided(producer) ? producer.number + 1 : producer.number;
   if (outdated === undefined) {
-    const decided = { type: "decided", transactionalId, outcome } as const;
     const { phase } = producer;
-    if (phase === "open" && (number ?? producer.number) === producer.number) return done([decided]);
-    // An empty transaction uses its number up, so that a late `add` cannot open it.
-    if (phase === "idle" && number === producer.number) {
-      return done([{ type: "added", transactionalId, participants: [], atMs: nowMs }, decided]);
+    if (phase === "open" && (number ?? current) === current) return decide([], producer, request);
+    // An empty transaction uses its number or epoch up, so that a late `add` cannot open it.
+    if (raisesEpoch ? outcome === "aborted" : number === current) {
+      if (isDecided(producer)) return done([], { mustWait: true });
+      const atMs = context.nowMs;
+      return decide(
+        [{ type: "added", transactionalId, participants: [], atMs }],
+        producer,
+        request,
+      );
     }
-    if (isDecided(producer) && number === producer.number + 1) return done([], { mustWait: true });
+  }
+  const repeat = answerRepeat(producer, request);
+  if (repeat?.ok && raisesEpoch && isSameInstance(producer.previous, request)) {
+    // No other instance has begun, so the current epoch is the caller's.
+    const { producerId, epoch, timeoutMs } = producer;
+    if (epoch <= EPOCH_MAX) return done([], { writer: { producerId, epoch, number: current } });
+    return init(state, { transactionalId, timeoutMs, previous: request }, context);
   }
   return (
-    answerRepeat(producer, request) ??
+    repeat ??
     outdated ??
     invalidState(
       producer,
       `there is no open transaction${number === undefined ? "" : ` ${number}`}`,
     )
   );
+}
+
+function decide(
+  before: readonly TransactionRecord[],
+  producer: TransactionalProducer,
+  { transactionalId, outcome, raisesEpoch }: EndRequest,
+): TransactionDecision {
+  const decided = { type: "decided", transactionalId, outcome } as const;
+  if (!raisesEpoch) return done([...before, decided]);
+  const records = [...before, { ...decided, raisesEpoch }];
+  // Participants ask by the producer id, so the repeat hands a new one out once they have ended.
+  if (producer.epoch === EPOCH_MAX) return done(records, { mustWait: true });
+  const { producerId, epoch, number } = producer;
+  return done(records, { writer: { producerId, epoch: epoch + 1, number: number + 1 } });
 }
 
 /** The answer if the instance may have ended this transaction before. */
