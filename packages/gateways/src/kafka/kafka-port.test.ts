@@ -61,7 +61,7 @@ describe("ApiVersions", () => {
     await using port = await startKafkaPort();
     const { errorCode, apiKeys } = await (await port.connect()).call(apiVersionsApi, 4, software);
     expect(errorCode).toBe(KAFKA_ERRORS.NONE);
-    expect(apiKeys).toContainEqual({ apiKey: produceApi.key, minVersion: 0, maxVersion: 9 });
+    expect(apiKeys).toContainEqual({ apiKey: produceApi.key, minVersion: 0, maxVersion: 12 });
     expect(apiKeys).toContainEqual({ apiKey: metadataApi.key, minVersion: 0, maxVersion: 12 });
   });
 });

@@ -5,8 +5,13 @@ import { boolean, int16, int32, int64, string } from "../schema/kinds.ts";
 export const endTxnApi = api({
   name: "EndTxn",
   key: 26,
-  versions: [0, 3],
+  versions: [0, 5],
   flexibleSince: 3,
   request: { transactionalId: string, producerId: int64, producerEpoch: int16, committed: boolean },
-  response: { throttleTimeMs: int32.default(0), errorCode: int16 },
+  response: {
+    throttleTimeMs: int32.default(0),
+    errorCode: int16,
+    producerId: int64.since(5).default(-1),
+    producerEpoch: int16.since(5).default(-1),
+  },
 });

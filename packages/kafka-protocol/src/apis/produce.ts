@@ -1,16 +1,22 @@
 import { api } from "../api.ts";
-import { array, int16, int32, int64, records, string } from "../schema/kinds.ts";
+import { array, int16, int32, int64, records, string, struct } from "../schema/kinds.ts";
 
 const recordError = {
   batchIndex: int32,
   batchIndexErrorMessage: string.nullable().default(null),
+};
+const nodeEndpoint = {
+  nodeId: int32,
+  host: string,
+  port: int32,
+  rack: string.nullable().default(null),
 };
 
 /** Appends one record batch to each of several partitions. */
 export const produceApi = api({
   name: "Produce",
   key: 0,
-  versions: [3, 9],
+  versions: [3, 12],
   flexibleSince: 9,
   request: {
     transactionalId: string.nullable().default(null),
@@ -32,8 +38,12 @@ export const produceApi = api({
         logStartOffset: int64.since(5).default(-1),
         recordErrors: array(recordError).since(8).default([]),
         errorMessage: string.since(8).nullable().default(null),
+        currentLeader: struct({ leaderId: int32.default(-1), leaderEpoch: int32.default(-1) })
+          .since(10)
+          .tagged(0),
       }),
     }),
     throttleTimeMs: int32.default(0),
+    nodeEndpoints: array(nodeEndpoint).since(10).tagged(0),
   },
 });

@@ -12,7 +12,7 @@ const committedPartition = {
 export const txnOffsetCommitApi = api({
   name: "TxnOffsetCommit",
   key: 28,
-  versions: [0, 3],
+  versions: [0, 5],
   flexibleSince: 3,
   request: {
     transactionalId: string,

@@ -4,6 +4,11 @@ import type { KafkaHandler } from "../handler.ts";
 
 /** Software names and versions as Kafka allows them. */
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
+/** Kafka's features, each with the feature level from which the cluster has it. */
+const FEATURES = [
+  { name: "share.version", version: 1, since: LEVEL.queues },
+  { name: "transaction.version", version: 2, since: LEVEL.transactions },
+];
 
 /** Lists the served APIs. */
 export function apiVersionsHandler(others: readonly KafkaHandler[]): KafkaHandler {
@@ -38,16 +43,17 @@ export function apiVersionsHandler(others: readonly KafkaHandler[]): KafkaHandle
   return self;
 }
 
-/**
- * Kafka's feature for share groups, once the cluster has queues. Their APIs are always listed, as in
- * Kafka: a client that finds one missing gives up, also at a broker that is only behind.
- */
+/** The APIs of a feature are always listed, as in Kafka: a client that finds one missing gives up. */
 function featuresAt(featureLevel: number) {
-  if (featureLevel < LEVEL.queues) return {};
-  const name = "share.version";
+  const features = FEATURES.filter(({ since }) => featureLevel >= since);
+  if (features.length === 0) return {};
   return {
-    supportedFeatures: [{ name, minVersion: 1, maxVersion: 1 }],
+    supportedFeatures: features.map(({ name, version }) => {
+      return { name, minVersion: version, maxVersion: version };
+    }),
     finalizedFeaturesEpoch: featureLevel,
-    finalizedFeatures: [{ name, minVersionLevel: 1, maxVersionLevel: 1 }],
+    finalizedFeatures: features.map(({ name, version }) => {
+      return { name, minVersionLevel: version, maxVersionLevel: version };
+    }),
   };
 }

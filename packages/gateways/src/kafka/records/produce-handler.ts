@@ -22,6 +22,8 @@ type Partition = ResponseTo<typeof produceApi>["responses"][number]["partitionRe
 const ACKS: Readonly<Record<number, Acks>> = { [-1]: "all", 0: "none", 1: "leader" };
 /** First version whose clients may send zstd. */
 const ZSTD_SINCE = 7;
+/** First version whose batches add their partition to their transaction (KIP-890). */
+const JOINS_SINCE = 12;
 /** Short, because an answer may have one for each record of a batch. */
 const FAULT_MESSAGES = {
   "no-key": "a compacted topic needs a key",
@@ -88,10 +90,11 @@ async function append(
   }
   try {
     const timeoutMs = Math.min(Math.max(0, request.timeoutMs), call.timeoutMs);
+    const joinsAs = call.version < JOINS_SINCE ? undefined : (request.transactionalId ?? undefined);
     const result = await call.services.produce.append(
       // Waits instead of refusing: without idempotence, later batches in flight would overtake a
       // refused one.
-      { topic, partition, batch: records, acks, timeoutMs, waitsForRoom: true },
+      { topic, partition, batch: records, acks, timeoutMs, waitsForRoom: true, joinsAs },
       call.principal,
     );
     const { baseOffset, logStartOffset, logAppendTimeMs = -1 } = result;

@@ -155,7 +155,7 @@ describe("a member of a share group", () => {
     expect((await ann.heartbeat()).errorCode).toBe(denied);
   });
 
-  it("is refused, and finds no share.version, until the cluster has queues", async () => {
+  it("is refused, and finds no features, until the cluster has queues", async () => {
     await using port = await startKafkaPort();
     const ann = new WireShareMember(port, await port.connect());
     const software = { clientSoftwareName: "wire", clientSoftwareVersion: "1" };
@@ -164,7 +164,10 @@ describe("a member of a share group", () => {
     expect(await features()).toEqual([]);
     expect((await ann.join()).errorCode).toBe(KAFKA_ERRORS.UNSUPPORTED_VERSION);
     withQueues(port);
-    expect(await features()).toMatchObject([{ name: "share.version", maxVersionLevel: 1 }]);
+    expect(await features()).toMatchObject([
+      { name: "share.version", maxVersionLevel: 1 },
+      { name: "transaction.version", maxVersionLevel: 2 },
+    ]);
   });
 });
 

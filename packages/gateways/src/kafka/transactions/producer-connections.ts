@@ -35,7 +35,10 @@ export class ProducerConnections {
 /** The key has the name on which the caller's right was checked, which keeps users apart. */
 function arrivalOf(writer: WriterRequest, { groupId, leadingSinceMs }: Addressee) {
   const name = groupId === undefined ? `id ${writer.transactionalId}` : `group ${groupId}`;
-  return { producer: `${writer.producerId} ${writer.epoch} ${name}`, leadingSinceMs };
+  // In the second protocol every transaction has a new epoch, and each would be doubted. The rule
+  // still keeps late offsets from replacing newer ones of the same transaction.
+  const epoch = writer.joins === true ? "any" : writer.epoch;
+  return { producer: `${writer.producerId} ${epoch} ${name}`, leadingSinceMs };
 }
 
 /** The producer that a request names. */

@@ -1,12 +1,13 @@
 // The requests of a transactional producer to its coordinator.
-import type { CodedError } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import {
   addOffsetsToTxnApi,
   addPartitionsToTxnApi,
   endTxnApi,
   KAFKA_ERRORS,
+  type ResponseTo,
 } from "@stratalog/kafka-protocol";
-import type { WriterRequest } from "@stratalog/services";
+import type { WriterEnd, WriterRequest } from "@stratalog/services";
 import { lookupErrorOf } from "../error-codes.ts";
 import { type KafkaCall, type KafkaHandler, kafkaHandler } from "../handler.ts";
 import { type ProducerConnections, writerOf } from "./producer-connections.ts";
@@ -14,6 +15,8 @@ import { transactionErrorOf } from "./transaction-errors.ts";
 
 /** First version of these three APIs that knows PRODUCER_FENCED. */
 const FENCED_SINCE = 2;
+/** First version of EndTxn in the second protocol (KIP-890). */
+const RAISES_EPOCH_SINCE = 5;
 
 /** Adds partitions to a transaction: all of them, or none. */
 export function addPartitionsToTxnHandler(connections: ProducerConnections): KafkaHandler {
@@ -68,11 +71,29 @@ export function endTxnHandler(connections: ProducerConnections): KafkaHandler {
   return kafkaHandler(endTxnApi, "endTransaction", async (request, call) => {
     const writer = writerOf(request);
     const outcome = request.committed ? "committed" : "aborted";
+    if (call.version >= RAISES_EPOCH_SINCE) return await endEpoch({ ...writer, outcome }, call);
     const errorCode = await atCoordinator({ writer, connections, call }, () =>
       call.services.transactions.end({ ...writer, outcome }, call),
     );
     return { errorCode };
   });
+}
+
+/** An epoch has one transaction, so a late request is harmless on any connection. */
+async function endEpoch(end: WriterEnd, call: KafkaCall): Promise<ResponseTo<typeof endTxnApi>> {
+  try {
+    const next = await call.services.transactions.end({ ...end, raisesEpoch: true }, call);
+    // A fenced instance learns its outcome, and keeps the epoch that is refused from now on.
+    const { producerId, epoch: producerEpoch } = next ?? end;
+    return { errorCode: KAFKA_ERRORS.NONE, producerId, producerEpoch };
+  } catch (error) {
+    // After a timeout the client aborts, which gets it the new epoch.
+    const isAborted = CodedError.from(error).code === "TRANSACTION_ABORTED";
+    if (isAborted && end.outcome === "committed") {
+      return { errorCode: KAFKA_ERRORS.TRANSACTION_ABORTABLE };
+    }
+    return { errorCode: transactionErrorOf(error, call, FENCED_SINCE) };
+  }
 }
 
 /** Carries a request out unless it may be late, and resolves with Kafka's error code. */
@@ -82,7 +103,7 @@ async function atCoordinator(
     readonly connections: ProducerConnections;
     readonly call: KafkaCall;
   },
-  carryOut: () => Promise<void>,
+  carryOut: () => Promise<unknown>,
 ): Promise<number> {
   const { writer, connections, call } = request;
   try {

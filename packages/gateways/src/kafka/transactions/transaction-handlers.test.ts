@@ -10,8 +10,10 @@ import {
   KAFKA_ERRORS,
   listTransactionsApi,
   offsetFetchApi,
+  produceApi,
   txnOffsetCommitApi,
 } from "@stratalog/kafka-protocol";
+import { testBatch } from "@stratalog/partition/testing";
 import type { KafkaGroups, TransactionCoordinator, TransactionDetails } from "@stratalog/services";
 import { fakeKafkaGroups } from "@stratalog/services/testing";
 import { describe, expect, it, vi } from "vitest";
@@ -39,7 +41,7 @@ function scriptedCoordinator() {
     leadingSinceMs: vi.fn(() => 0),
     init: vi.fn<TransactionCoordinator["init"]>(async () => ({ ...WRITER, number: 1 })),
     add: vi.fn<TransactionCoordinator["add"]>(none),
-    end: vi.fn<TransactionCoordinator["end"]>(none),
+    end: vi.fn<TransactionCoordinator["end"]>(async () => undefined),
     abort: async () => false,
     forget: none,
     describe: vi.fn<TransactionCoordinator["describe"]>(async () => IDLE),
@@ -207,6 +209,101 @@ describe("a transactional producer", () => {
       "GROUP_AUTHORIZATION_FAILED",
       "GROUP_AUTHORIZATION_FAILED",
       "NONE",
+      "NONE",
+    ]);
+  });
+});
+
+describe("the second protocol", () => {
+  async function produce(client: WireClient, version: number) {
+    const producer = { id: PRODUCER.producerId, epoch: 3, sequence: 0, isTransactional: true };
+    const partitionData = [{ index: 0, records: testBatch({ producer }) }];
+    const request = {
+      ...ID,
+      acks: -1,
+      timeoutMs: 5_000,
+      topicData: [{ name: "orders", partitionData }],
+    };
+    const { responses } = await client.call(produceApi, version, request);
+    return nameOf(responses[0]?.partitionResponses[0]?.errorCode);
+  }
+
+  it("begins with Produce 12, TxnOffsetCommit 5 and EndTxn 5", async () => {
+    await using port = await setUp();
+    const client = await port.connect();
+    const produced = vi.spyOn(port.cluster.harness("orders", 0).replica, "produce");
+    expect([await produce(client, 11), await produce(client, 12)]).toEqual([
+      "INVALID_TXN_STATE",
+      "INVALID_PRODUCER_ID_MAPPING",
+    ]);
+    expect(produced.mock.calls.map(([{ joinsAs }]) => joinsAs)).toEqual([undefined, "billing"]);
+    for (const version of [4, 5]) {
+      await commitOffset(client, version);
+      await end(client, version);
+    }
+    const joins = port.commitEach.mock.calls.map(([{ transaction }]) => transaction?.joins);
+    const raises = port.transactions.end.mock.calls.map(([{ raisesEpoch }]) => raisesEpoch);
+    expect([joins, raises]).toEqual([
+      [false, true],
+      [undefined, true],
+    ]);
+  });
+
+  it("answers an end with the next instance, and a fenced one with its own", async () => {
+    await using port = await setUp();
+    const client = await port.connect();
+    const commit = () => client.call(endTxnApi, 5, { ...PRODUCER, committed: true });
+    port.transactions.end.mockResolvedValueOnce({ producerId: 2 ** 52 + 9, epoch: 0 });
+    expect([await commit(), await commit()]).toMatchObject([
+      { errorCode: 0, producerId: 2 ** 52 + 9, producerEpoch: 0 },
+      { errorCode: 0, producerId: PRODUCER.producerId, producerEpoch: 3 },
+    ]);
+  });
+
+  it("tells a commit, and nothing else, to abort after a timeout", async () => {
+    await using port = await setUp();
+    const client = await port.connect();
+    port.transactions.end.mockRejectedValue(new CodedError("TRANSACTION_ABORTED", "too late"));
+    expect([
+      await end(client, 5),
+      await end(client, 5, { committed: false }),
+      await end(client, 4),
+    ]).toEqual(["TRANSACTION_ABORTABLE", "INVALID_PRODUCER_EPOCH", "INVALID_PRODUCER_EPOCH"]);
+  });
+
+  it("is doubted by a new coordinator of its group once, not in every transaction", async () => {
+    await using port = await setUp();
+    const client = await port.connect();
+    await client.call(apiVersionsApi, 0, {});
+    const movedAtMs = machineClock.monotonicMs();
+    port.transactions.leadingSinceMs.mockReturnValue(movedAtMs);
+    const { commitEach } = port;
+    port.coordinator.kafkaGroups = fakeKafkaGroups({ commitEach, leadingSinceMs: () => movedAtMs });
+    expect([
+      await commitOffset(client, 5),
+      await commitOffset(client, 5),
+      await end(client, 5),
+      await commitOffset(client, 5, { producerEpoch: 4 }),
+    ]).toEqual(["COORDINATOR_LOAD_IN_PROGRESS", "NONE", "NONE", "NONE"]);
+  });
+
+  it("needs the rights that adding a partition or group does", async () => {
+    await using port = await startSecuredKafkaPort({
+      transactionCoordinator: scriptedCoordinator(),
+    });
+    port.coordinator.kafkaGroups = fakeKafkaGroups({});
+    const errorsOf = async (client: WireClient) => [
+      await produce(client, 12),
+      await commitOffset(client, 5),
+      await end(client, 5),
+    ];
+    const stranger = await port.connectAs("stranger", "write topic *", "read group *");
+    expect(new Set(await errorsOf(stranger))).toEqual(
+      new Set(["TRANSACTIONAL_ID_AUTHORIZATION_FAILED"]),
+    );
+    expect(await errorsOf(await port.connectAs("owner", "write transaction bill*"))).toEqual([
+      "TOPIC_AUTHORIZATION_FAILED",
+      "GROUP_AUTHORIZATION_FAILED",
       "NONE",
     ]);
   });

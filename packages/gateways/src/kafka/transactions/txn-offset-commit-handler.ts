@@ -7,13 +7,15 @@ import { transactionErrorOf } from "./transaction-errors.ts";
 
 /** First version whose clients all repeat the request after COORDINATOR_LOAD_IN_PROGRESS. */
 const LOADING_SINCE = 2;
+/** First version that adds the group to the transaction (KIP-890). */
+const JOINS_SINCE = 5;
 
 /** Stores offsets that count once their transaction commits. It goes to the group's coordinator. */
 export function txnOffsetCommitHandler(connections: ProducerConnections): KafkaHandler {
   return kafkaHandler(txnOffsetCommitApi, "endTransaction", async (request, call) => {
     const { groupId, topics } = request;
     const { transactions, kafkaGroups } = call.services;
-    const transaction = writerOf(request);
+    const transaction = { ...writerOf(request), joins: call.version >= JOINS_SINCE };
     try {
       const leadingSinceMs = kafkaGroups.leadingSinceMs(groupId, call);
       if (!connections.admits(transaction, { groupId, leadingSinceMs }, call)) {
