@@ -4,6 +4,7 @@ import {
   type Api,
   createTopicsApi,
   deleteTopicsApi,
+  endTxnApi,
   findCoordinatorApi,
   initProducerIdApi,
   KAFKA_ERRORS,
@@ -34,7 +35,7 @@ export class Side implements Disposable {
   #client: WireClient;
   /** Ids of the topics by name. */
   readonly topicIds = new Map<string, string>();
-  /** What the last InitProducerId for {@link TRANSACTIONAL_ID} has answered. */
+  /** What the last InitProducerId or EndTxn for {@link TRANSACTIONAL_ID} has answered. */
   producer = { producerId: -1, producerEpoch: -1 };
 
   private constructor(name: string, port: number, client: WireClient) {
@@ -74,11 +75,11 @@ export class Side implements Disposable {
 
   /** Takes from an answer what later questions need. */
   learn(api: Api, request: unknown, answer: unknown): void {
-    if (api !== initProducerIdApi) return;
+    if (api !== initProducerIdApi && api !== endTxnApi) return;
     const { transactionalId } = request as RequestTo<typeof initProducerIdApi>;
     const { errorCode, producerId, producerEpoch } = answer as ResponseOf<typeof initProducerIdApi>;
     if (transactionalId !== TRANSACTIONAL_ID || errorCode !== KAFKA_ERRORS.NONE) return;
-    this.producer = { producerId, producerEpoch };
+    if (producerId !== -1) this.producer = { producerId, producerEpoch };
   }
 
   /** Opens the connection again after an answer that closed it. */

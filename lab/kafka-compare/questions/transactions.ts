@@ -1,4 +1,5 @@
 import {
+  type Api,
   addOffsetsToTxnApi,
   addPartitionsToTxnApi,
   describeProducersApi,
@@ -21,6 +22,12 @@ const TOPIC = TOPICS.transactional;
 const GROUP = "compare-transactional";
 const TIMESTAMP_MS = 1_700_000_000_000;
 const ONCE = { produce: [9, 9], end: [3, 3] } as const;
+/** The versions with which the second protocol (KIP-890) begins. */
+const SECOND_SINCE = new Map<Api, number>([
+  [produceApi, 12],
+  [txnOffsetCommitApi, 5],
+  [endTxnApi, 5],
+]);
 
 /** How a request differs from one of the side's present producer. */
 interface Twist {
@@ -155,7 +162,7 @@ const writing: readonly Question[] = [
     txnOffsetCommitApi,
     "an unknown member",
     offsetOf({ memberId: "m", generationIdOrMemberEpoch: 3 }),
-    [3, 3],
+    [3, 4],
   ),
   ...WRONG_PRODUCERS.flatMap(([name, twist]) => [
     ask(addPartitionsToTxnApi, name, addOf([0], twist)),
@@ -191,5 +198,35 @@ const ending: readonly Question[] = [
   ask(produceApi, "a batch after its transaction", produceOf(0, 1)),
 ];
 
+const second: readonly Question[] = [
+  ask(initProducerIdApi, "an instance of the second protocol", initOf(600_000), [4, 4]),
+  ask(endTxnApi, "a commit of no writes", endOf(true)),
+  ask(endTxnApi, "an abort of no writes", endOf(false)),
+  ask(produceApi, "a batch that joins", produceOf(1, 0)),
+  ask(txnOffsetCommitApi, "an offset that joins", offsetOf()),
+  ...WRONG_PRODUCERS.flatMap(([name, twist]) => [
+    ask(produceApi, `${name} joins`, produceOf(1, 1, twist)),
+    ask(txnOffsetCommitApi, `${name} joins`, offsetOf({}, twist)),
+    ask(endTxnApi, `${name} raises the epoch`, endOf(true, twist)),
+  ]),
+  ask(endTxnApi, "a commit that raises the epoch", endOf(true)),
+  // Kafka has ended the transaction by the time of a description.
+  ask(describeTransactionsApi, "after a commit", () => ({ transactionalIds: [TRANSACTIONAL_ID] })),
+  ask(endTxnApi, "the commit with its old epoch", endOf(true, { isFenced: true })),
+  ask(endTxnApi, "an abort with the commit's epoch", endOf(false, { isFenced: true })),
+  ask(produceApi, "a batch with the commit's epoch", produceOf(1, 1, { isFenced: true })),
+];
+
+/** Limits a question that names no versions to those of one protocol. */
+function within(protocol: "first" | "second", question: Question): Question {
+  const since = SECOND_SINCE.get(question.api);
+  if (since === undefined || question.versions !== undefined) return question;
+  const [first, last] = question.api.versions;
+  return { ...question, versions: protocol === "first" ? [first, since - 1] : [since, last] };
+}
+
 /** One producer's way through a transaction, with the mistakes that it could make at each step. */
-export const transactionQuestions: readonly Question[] = [...beginning, ...writing, ...ending];
+export const transactionQuestions: readonly Question[] = [
+  ...[...beginning, ...writing, ...ending].map((question) => within("first", question)),
+  ...second.map((question) => within("second", question)),
+];

@@ -32,8 +32,8 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   {
     id: "state is answered without a quorum",
     path: DRIVER,
-    find: "transactionStatusOf(await this.#options.machine.read(),",
-    replace: "transactionStatusOf(this.#options.machine.state,",
+    find: "if (joiner === undefined) await machine.read();",
+    replace: "if (joiner === undefined);",
     test: COORDINATOR_TEST,
   },
   {
@@ -68,14 +68,14 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   {
     id: "participants are settled before the decision commits",
     path: DRIVER,
-    find: 'await this.#carryOut({ ...request, type: "end" });',
+    find: 'const { writer } = await this.#carryOut({ ...request, type: "end" });',
     replace: `const { machine, settle } = this.#options;
       const { transactionalId, producerId } = request;
       const { participants = [], number = -1 } = machine.state.producers.get(transactionalId) ?? {};
       await Promise.allSettled([...participants].map((group) => settle(group, producerId)));
       const decided = this.#carryOut({ ...request, type: "end" });
       machine.submit({ type: "finish", transactionalId, producerId, number }).catch(() => {});
-      await decided;`,
+      const { writer } = await decided;`,
     seed: 9,
     test: COORDINATOR_TEST,
   },
@@ -133,6 +133,28 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/transactions/src/core/replay.ts",
     find: "epoch: epoch + 1, previous, endings",
     replace: 'epoch: step.reason === "timeout" ? epoch : epoch + 1, previous, endings',
+    test: CORE_TEST,
+  },
+  {
+    id: "a write joins whatever epoch its producer has",
+    path: DRIVER,
+    find: "this.#join({ ...joiner, producerId,",
+    replace:
+      "this.#join({ ...joiner, epoch: machine.state.producers.get(joiner.transactionalId)?.epoch, producerId,",
+    test: COORDINATOR_TEST,
+  },
+  {
+    id: "a commit is reported with the epoch that it has raised",
+    path: "packages/transactions/src/core/transactions-state.ts",
+    find: "(committed ?? producer).epoch",
+    replace: "producer.epoch",
+    test: CORE_TEST,
+  },
+  {
+    id: "a repeated end tells a fenced instance the current epoch",
+    path: "packages/transactions/src/core/commands/end.ts",
+    find: "raisesEpoch && isSameInstance(producer.previous, request)",
+    replace: "raisesEpoch",
     test: CORE_TEST,
   },
   {

@@ -97,7 +97,8 @@ export function javaLibrary(agent: JavaAgent, brokers: readonly string[]): Clien
   let reader: number | undefined;
   return {
     name: "java",
-    requestKinds: ["end", "produce", "add", "offsets", "add group"],
+    // It speaks the second protocol, in which writes add their partition or group.
+    requestKinds: ["end", "produce", "offsets"],
     outlivesFailedSend: true,
     outlivesUnknown: false,
     exemptKinds: [],

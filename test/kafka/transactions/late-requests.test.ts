@@ -2,7 +2,7 @@
 // transaction (KAFKA-17754), and no client fails by it when its connection or coordinator changes.
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
-import { type Api, endTxnApi, txnOffsetCommitApi } from "@stratalog/kafka-protocol";
+import { type Api, endTxnApi, produceApi, txnOffsetCommitApi } from "@stratalog/kafka-protocol";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../../integration/eventually.ts";
 import { ProcessCluster } from "../../integration/process-cluster.ts";
@@ -34,7 +34,7 @@ const clients = isPossible
       ...NODE_CLIENTS,
       ...pythonClients(await pythonWithClients()),
       ...goClients(await builtGoClients()),
-      ...javaClients(await builtJavaClients(["4.4.0"])),
+      ...javaClients(await builtJavaClients(["3.9.2", "4.4.0"])),
     ].filter(({ onlyReadsTransactions }) => onlyReadsTransactions !== true)
   : [];
 const BROKER_IDS = [1, 2, 3];
@@ -52,6 +52,10 @@ const SETTINGS = {
 const NEVER_REPEAT = ["kafkajs"];
 /** It looks its coordinator up once. */
 const NEVER_LOOK_AGAIN = ["platformatic"];
+const SECOND_PROTOCOL = ["java-4.4.0", "franz"];
+const FIRST_PROTOCOL = clients
+  .map(({ name }) => name)
+  .filter((name) => !SECOND_PROTOCOL.includes(name));
 
 let cluster: ProcessCluster;
 let sdk: Stratalog;
@@ -98,7 +102,7 @@ class Run extends TransactingClient {
   }
 }
 
-function topicOf({ name }: KafkaClient): string {
+function topicOf({ name }: Pick<KafkaClient, "name">): string {
   return `${name}-late`;
 }
 
@@ -189,6 +193,27 @@ describe.skipIf(!isPossible)("behind a proxy", { timeout: TIMEOUT_MS }, () => {
       await deliver();
       await run.do("commit");
       await run.expectCommitted("de");
+    });
+  });
+
+  it("in the second protocol each transaction has an epoch, which keeps a late batch out", async () => {
+    await withAllBut(FIRST_PROTOCOL, async (run) => {
+      const epoch = async () => (await sdk.admin().describeTransaction(topicOf(run))).epoch;
+      const first = await epoch();
+      const deliver = await run.losing(produceApi, "begin", "send x", "abort");
+      await deliver();
+      await run.do("begin", "send j", "commit");
+      await run.expectCommitted("j");
+      expect(await epoch(), run.name).toBe(first + 2);
+    });
+  });
+
+  it("in the second protocol a producer goes on after its coordinator has aborted", async () => {
+    await withAllBut(FIRST_PROTOCOL, async (run) => {
+      await run.do("begin", "send x");
+      await sdk.admin().abortTransaction(topicOf(run));
+      await run.do("abort", "begin", "send k", run.nextOffset(), "commit");
+      await run.expectCommitted("k");
     });
   });
 

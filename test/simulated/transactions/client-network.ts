@@ -5,6 +5,7 @@ import type { Services } from "@stratalog/services";
 import type { SimNode } from "@stratalog/simulator";
 import type { LocalConnection } from "../../../packages/gateways/src/local/local-connection.ts";
 import { LocalPort } from "../../../packages/gateways/src/local/local-port.ts";
+import type { Covered } from "./coverage.ts";
 import { LateDeliveries } from "./late-deliveries.ts";
 import type { World } from "./world.ts";
 
@@ -15,11 +16,27 @@ export interface Caller {
   readonly node: SimNode;
 }
 
+/** A request that goes straight to a broker's services, as those of Kafka's port do. */
+export interface ServicesCall<T> {
+  /** The step of the protocol that it is. */
+  readonly step: string;
+  readonly work: (services: Services) => Promise<T>;
+}
+
 interface Call {
-  readonly service: ServiceName;
-  readonly method: string;
-  readonly request: unknown;
+  /** Undefined for a call that is no step of a transaction. */
+  readonly step: string | undefined;
+  readonly countsLateAs: Covered;
+  readonly send: (line: Line) => Promise<unknown>;
   readonly timeoutMs: number;
+}
+
+/** The way to one run of a broker. */
+interface Line {
+  readonly services: Services;
+  readonly connection: LocalConnection;
+  /** Stands for one trip over the network. */
+  readonly carry: (task: () => void) => void;
 }
 
 /** An open call or stream. */
@@ -38,6 +55,8 @@ const IGNORED = { onMessage: () => {}, onEnd: () => {} };
 const broken = (): CodedError =>
   new CodedError("REQUEST_TIMED_OUT", "the connection broke").withOutcomeUnknown();
 const refused = (): CodedError => new CodedError("BROKER_NOT_AVAILABLE", "nobody listens");
+/** A simulated broker's port is its id. */
+const brokerAt = (address: string): number => Number(address.split(":").at(-1));
 
 /**
  * Carries the gRPC contract between clients and simulated brokers. It may break a connection and
@@ -46,7 +65,7 @@ const refused = (): CodedError => new CodedError("BROKER_NOT_AVAILABLE", "nobody
 export class ClientNetwork {
   readonly late: LateDeliveries;
   readonly #world: World;
-  readonly #lines = new WeakMap<Services, LocalConnection>();
+  readonly #lines = new WeakMap<Services, Line>();
   readonly #open = new Set<Exchange>();
 
   constructor(world: World) {
@@ -54,13 +73,18 @@ export class ClientNetwork {
     this.late = new LateDeliveries(world);
   }
 
-  /** A simulated broker's port is its id. */
   connect(caller: Caller, address: string): Connection {
-    const broker = Number(address.split(":").at(-1));
+    const broker = brokerAt(address);
     const connection: Connection = {
       address,
       call: (service, method, request, { timeoutMs, signal }) => {
-        const call = { service, method: String(method), request, timeoutMs };
+        const name = String(method);
+        const call: Call = {
+          step: service === "TransactionService" && !name.startsWith("find") ? name : undefined,
+          countsLateAs: "late call of a client",
+          send: (line) => line.connection.call(service, name, request, { timeoutMs }),
+          timeoutMs,
+        };
         return this.#call({ caller, broker }, call, signal) as never;
       },
       open: (service, method, listener) =>
@@ -68,6 +92,24 @@ export class ClientNetwork {
       close: () => {},
     };
     return connection;
+  }
+
+  callServices<T>(
+    caller: Caller,
+    address: string,
+    { step, work, timeoutMs }: ServicesCall<T> & { readonly timeoutMs: number },
+  ): Promise<T> {
+    const send = async ({ services, carry }: Line): Promise<T> => {
+      const trip = () => new Promise<void>(carry);
+      await trip();
+      try {
+        return await work(services);
+      } finally {
+        await trip();
+      }
+    };
+    const call: Call = { step, countsLateAs: "second protocol: late request", send, timeoutMs };
+    return this.#call({ caller, broker: brokerAt(address) }, call) as Promise<T>;
   }
 
   /** A broker's process has ended. None of its code may run, so only the clients hear of it. */
@@ -79,7 +121,7 @@ export class ClientNetwork {
     for (const { caller, hangUp } of this.#open) if (caller.node === node) hangUp?.();
   }
 
-  #lineTo(broker: number): LocalConnection | undefined {
+  #lineTo(broker: number): Line | undefined {
     const { services, node, isReady } = this.#world.cluster.machine(broker);
     if (!isReady || services === undefined) return undefined;
     const known = this.#lines.get(services);
@@ -93,14 +135,14 @@ export class ClientNetwork {
     };
     const port = new LocalPort({ listener: "client", clock, timers, services, port: 0, carry });
     void port.start();
-    const line = port.connect("client");
+    const line = { services, connection: port.connect("client"), carry };
     this.#lines.set(services, line);
     return line;
   }
 
   #call(ends: Omit<Exchange, "cut">, call: Call, signal?: AbortSignal): Promise<unknown> {
     const { caller, broker } = ends;
-    const { service, method, request, timeoutMs } = call;
+    const { step, timeoutMs } = call;
     const outcome = deferred<unknown>();
     const finish = (task: () => void): void => {
       signal?.removeEventListener("abort", abort);
@@ -112,18 +154,21 @@ export class ClientNetwork {
     this.#open.add(exchange);
     signal?.addEventListener("abort", abort);
     caller.node.timers.after(timeoutMs, exchange.cut);
-    const send = () => this.#lineTo(broker)?.call(service, method, request, { timeoutMs });
-    const isStep = service === "TransactionService" && !method.startsWith("find");
-    if (isStep) this.#step(ends, method);
+    const send = () => {
+      const line = this.#lineTo(broker);
+      return line && call.send(line);
+    };
+    const isStep = step !== undefined;
+    if (isStep) this.#step(ends, step);
     if (isStep && this.late.isDue()) {
       const deliver = (): void => void send()?.catch(() => {});
-      this.late.hold("late call of a client", `${method} of ${caller.name}`, deliver, caller.name);
+      this.late.hold(call.countsLateAs, `${step} of ${caller.name}`, deliver, caller.name);
       exchange.cut();
       return outcome.promise;
     }
     (send() ?? Promise.reject(refused())).then(
       (response) => {
-        if (isStep) this.#step(ends, `${method} answered`);
+        if (isStep) this.#step(ends, `${step} answered`);
         if (isStep && this.#losesAnswer()) exchange.cut();
         else finish(() => outcome.resolve(response));
       },
@@ -150,7 +195,7 @@ export class ClientNetwork {
     };
     const exchange: Exchange = { ...ends, cut: () => end(broken()), hangUp };
     this.#open.add(exchange);
-    const stream = this.#lineTo(broker)?.open(service, method, {
+    const stream = this.#lineTo(broker)?.connection.open(service, method, {
       onMessage: (message) => {
         if (!this.#open.has(exchange)) return;
         if (isProduce) this.#step(ends, "batch answered");
@@ -166,7 +211,8 @@ export class ClientNetwork {
       const copy = isProduce ? structuredClone(message) : message;
       if (isProduce) this.#step(ends, "batch");
       if (!isProduce || !this.late.isDue()) return stream?.write(copy) ?? true;
-      const deliver = () => this.#lineTo(broker)?.open(service, method, IGNORED).write(copy);
+      const deliver = () =>
+        this.#lineTo(broker)?.connection.open(service, method, IGNORED).write(copy);
       this.late.hold("late batch", `batch of ${caller.name}`, deliver, caller.name);
       hangUp();
       return true;

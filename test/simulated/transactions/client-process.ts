@@ -1,7 +1,7 @@
 import { CodedError, silentLogger } from "@stratalog/base";
 import { type Connection, Stratalog } from "@stratalog/client";
 import { SimNode } from "@stratalog/simulator";
-import type { ClientNetwork } from "./client-network.ts";
+import type { ClientNetwork, ServicesCall } from "./client-network.ts";
 import type { World } from "./world.ts";
 
 /** Short, so that an outage leaves some outcomes unknown. */
@@ -64,6 +64,15 @@ export class ClientProcess {
         if (leaderId === undefined || attempt > 1) await this.sleep(dice.below(BACKOFF_MS * 2));
       }
     }
+  }
+
+  /** Like `ask`, for what only Kafka's port offers. */
+  askServices<T>(subject: string, call: ServicesCall<T>, attemptsMax?: number): Promise<T> {
+    return this.ask(
+      subject,
+      ({ address }, limits) => this.#network.callServices(this, address, { ...call, ...limits }),
+      attemptsMax,
+    );
   }
 
   sleep(delayMs: number): Promise<void> {

@@ -3,6 +3,7 @@ import type { Connection } from "@stratalog/client";
 import { type BatchAppend, fromWireError, type TransactionWriter } from "@stratalog/protocol";
 import { BatchBuilder } from "@stratalog/record-batch";
 import { type ClientProcess, expectedCode } from "./client-process.ts";
+import { SecondProtocol } from "./second-protocol.ts";
 import {
   type PlannedRecord,
   planTransaction,
@@ -14,15 +15,21 @@ import {
 export const CONSUMED = { topic: "events", partition: 0 } as const;
 
 const SERVICE = "TransactionService";
+const OUTCOMES = {
+  committed: "TRANSACTION_OUTCOME_COMMITTED",
+  aborted: "TRANSACTION_OUTCOME_ABORTED",
+} as const;
 /** The refusals of a commit that the coordinator promises to be final. */
 const CERTAIN = new Set(["TRANSACTION_ABORTED", "PRODUCER_FENCED", "INVALID_TRANSACTION_STATE"]);
 
 /**
  * A writer on the bare protocol, which takes the liberties of Kafka's clients: it keeps its epoch
- * after an abort, may use a sequence again, and may send a batch outside of any transaction.
+ * after an abort, may use a sequence again, and may send a batch outside of any transaction. Every
+ * other instance speaks Kafka's second protocol instead, and takes none.
  */
 export class WireWriter {
   readonly #process: ClientProcess;
+  readonly #second: SecondProtocol | undefined;
   #writer: TransactionWriter | undefined;
   #needsEpoch = true;
   /** The next sequence of each partition. */
@@ -30,6 +37,7 @@ export class WireWriter {
 
   constructor(process: ClientProcess) {
     this.#process = process;
+    this.#second = process.world.dice.oneIn(2) ? new SecondProtocol(process) : undefined;
   }
 
   /** Runs transactions until the faults end or it is fenced. */
@@ -55,6 +63,12 @@ export class WireWriter {
   async #init(fromMs: number): Promise<void> {
     const { world, name: transactionalId, instance } = this.#process;
     const previous = this.#writer;
+    // After a failure Java's producer gets its new epoch by an abort, and franz-go's by this call.
+    if (this.#second !== undefined && previous !== undefined && world.dice.oneIn(2)) {
+      await this.#end("aborted");
+      this.#needsEpoch = false;
+      return world.coverage.add("second protocol: abort after a failure");
+    }
     const request = { transactionalId, timeoutMs: TIMEOUT_MS, ...(previous && { previous }) };
     const { writer } = await this.#process.ask("coordinator", (to, limits) =>
       to.call(SERVICE, "initTransactions", request, limits),
@@ -77,8 +91,9 @@ export class WireWriter {
     }
     if (dice.oneIn(2)) await this.#commitOffset(txn);
     if (commits) return await this.#commit(txn);
-    await this.#end("TRANSACTION_OUTCOME_ABORTED");
+    await this.#end("aborted");
     world.record({ type: "end", txn, outcome: "aborted", atMs: world.nowMs });
+    if (this.#second !== undefined) return;
     const liberty = dice.pick(["stray", "same sequence", "none"]);
     if (liberty === "stray") {
       await this.#sendStray(txn, dice.pick(records));
@@ -89,6 +104,7 @@ export class WireWriter {
   }
 
   async #add(participants: object): Promise<void> {
+    if (this.#second !== undefined) return;
     const request = { writer: present(this.#writer, "a writer"), ...participants };
     await this.#process.ask("coordinator", (to, limits) =>
       to.call(SERVICE, "addToTransaction", request, limits),
@@ -107,7 +123,8 @@ export class WireWriter {
     builder.append({ key: encodeUtf8(key), value: encodeUtf8(value), timestampMs });
     const append = { topic, partition, batch: builder.build() };
     world.record({ type: "send", instance, txn, topic, key, value });
-    const offset = await this.#process.ask(place, (to) => this.#append(to, append), attemptsMax);
+    const offset = await (this.#second?.append(append) ??
+      this.#process.ask(place, (to) => this.#append(to, append), attemptsMax));
     world.record({ type: "ack", topic, partition, offset, value });
     this.#sequences.set(place, baseSequence + 1);
   }
@@ -143,6 +160,7 @@ export class WireWriter {
     const offset = { ...CONSUMED, offset: world.next() };
     world.record({ type: "offsets", txn, group: groupId, ...offset });
     const writer = present(this.#writer, "a writer");
+    if (this.#second !== undefined) return await this.#second.commitOffset(writer, offset);
     const request = { writer, commit: { groupId, offsets: [offset] } };
     await this.#process.ask("group", (to, limits) =>
       to.call(SERVICE, "commitTransactionOffsets", request, limits),
@@ -155,7 +173,7 @@ export class WireWriter {
       world.record({ type: "end", txn, outcome, atMs: world.nowMs });
     world.record({ type: "commit", txn, atMs: world.nowMs });
     try {
-      await this.#end("TRANSACTION_OUTCOME_COMMITTED", world.dice.oneIn(3) ? 1 : undefined);
+      await this.#end("committed", world.dice.oneIn(3) ? 1 : undefined);
       end("committed");
     } catch (error) {
       end(CodedError.is(error) && CERTAIN.has(error.code) ? "aborted" : "unknown");
@@ -163,11 +181,14 @@ export class WireWriter {
     }
   }
 
-  async #end(
-    outcome: `TRANSACTION_OUTCOME_${"COMMITTED" | "ABORTED"}`,
-    attemptsMax?: number,
-  ): Promise<void> {
+  async #end(ending: keyof typeof OUTCOMES, attemptsMax?: number): Promise<void> {
     const writer = present(this.#writer, "a writer");
+    if (this.#second !== undefined) {
+      this.#writer = { ...writer, ...(await this.#second.end(writer, ending, attemptsMax)) };
+      this.#sequences = new Map();
+      return;
+    }
+    const outcome = OUTCOMES[ending];
     await this.#process.ask(
       "coordinator",
       (to, limits) => to.call(SERVICE, "endTransaction", { writer, outcome }, limits),
