@@ -44,6 +44,13 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     test: PART_TEST,
   },
   {
+    id: "the decision of a late settle ends the next transaction",
+    path: PARTICIPANT,
+    find: "isAdmitted && told?.number === status?.number",
+    replace: "isAdmitted",
+    test: PART_TEST,
+  },
+  {
     id: "an answer is used in a later term",
     path: PARTICIPANT,
     find: "if (this.#producers.get(producerId) === producer) return;",

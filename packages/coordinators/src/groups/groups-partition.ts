@@ -16,7 +16,7 @@ import type {
   TopicsView,
 } from "@stratalog/groups";
 import { LEVEL, type MetadataImage } from "@stratalog/metadata";
-import type { AskCoordinator } from "@stratalog/transactions";
+import type { AskCoordinator, TransactionStatus } from "@stratalog/transactions";
 import { leaderKnownTo } from "../host/coordinator-host.ts";
 import type {
   CoordinatorContext,
@@ -164,8 +164,8 @@ export class GroupsPartition implements CoordinatorReplica {
   }
 
   /** Ends what the producer's decided transaction has here. Rejects unless this replica leads. */
-  settle(producerId: number): Promise<void> {
-    return this.transactions.settle(producerId);
+  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
+    return this.transactions.settle(producerId, decided);
   }
 
   /** Connects a member's stream and ends an earlier one of the same member. */

@@ -6,6 +6,7 @@ import {
   type ParticipantHost,
   type TransactionOutcome,
   type TransactionWriter,
+  type TransactionStatus,
 } from "@stratalog/transactions";
 import type { GroupsReplica } from "./groups-machine.ts";
 
@@ -62,8 +63,8 @@ export class OffsetTransactions {
   }
 
   /** Resolves once no offset of the producer's decided transaction is pending, or can become so. */
-  settle(producerId: number): Promise<void> {
-    return this.#participant.settle(producerId);
+  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
+    return this.#participant.settle(producerId, decided);
   }
 
   stop(): void {

@@ -2,6 +2,7 @@ import { type BrokerId, replicaIdentity, sleep, withTimeout } from "@stratalog/b
 import type { TopicImage } from "@stratalog/metadata";
 import type { GroupListener, RaftGroup } from "@stratalog/raft-host";
 import { ReplicatedStateMachine, type StateLog } from "@stratalog/state-machine";
+import type { TransactionStatus } from "@stratalog/transactions";
 import { coordinatedElsewhere, errorAbout } from "./coordinator-errors.ts";
 import type {
   CoordinatorContext,
@@ -24,7 +25,7 @@ export interface HostedCoordinator {
   /** The group delivers committed frames after this index. */
   readonly appliedIndex: number;
   attach(group: RaftGroup): void;
-  settle?(producerId: number): Promise<void>;
+  settle?(producerId: number, decided?: TransactionStatus): Promise<void>;
   /** Saves a snapshot, unless the replica's files are about to be deleted. */
   close(reason: "stop" | "deleted"): Promise<void>;
 }

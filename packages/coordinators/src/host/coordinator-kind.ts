@@ -11,6 +11,7 @@ import type { ClusterView } from "@stratalog/metadata";
 import type { GroupListener } from "@stratalog/raft-host";
 import type { Controller, Leaders } from "@stratalog/services";
 import type { ReplicatedStateMachine, StateMachineDefinition } from "@stratalog/state-machine";
+import type { TransactionStatus } from "@stratalog/transactions";
 import type { StoredCoordinator } from "./stored-coordinator.ts";
 import type { TransactionLink } from "./transaction-link.ts";
 
@@ -52,7 +53,7 @@ export interface CoordinatorReplica {
   /** Ends its timers and streams. The host then saves and closes `machine`. */
   stop(): void;
   /** For a kind that takes part in transactions: ends what a producer's coordinator has decided. */
-  settle?(producerId: number): Promise<void>;
+  settle?(producerId: number, decided?: TransactionStatus): Promise<void>;
 }
 
 /** What a kind builds one replica from. */

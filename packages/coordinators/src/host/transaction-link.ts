@@ -11,6 +11,6 @@ export interface TransactionLink {
     producerId: number,
     joiner?: Joiner,
   ): Promise<TransactionStatus | undefined>;
-  /** Lets a participant's leader ask now. Resolves when it has done so, or its topic is deleted. */
-  settle(participant: number, producerId: number): Promise<void>;
+  /** Tells a participant's leader of a decision. Resolves when it has ended, or its topic is deleted. */
+  settle(participant: number, producerId: number, decided: TransactionStatus): Promise<void>;
 }

@@ -25,6 +25,7 @@ import {
 import type { Calls } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
 import { FakeRaftCluster, type FakeRaftGroup } from "@stratalog/state-machine/testing";
+import type { TransactionStatus } from "@stratalog/transactions";
 import { type BrokerCoordinators, brokerCoordinators } from "../broker-coordinators.ts";
 import { type CoordinatorSettings, COORDINATORS } from "../coordinator-kinds.ts";
 import type { GroupCoordinators } from "../groups/group-coordinators.ts";
@@ -55,7 +56,7 @@ export interface CoordinatorBroker extends Omit<BrokerCoordinators, "groups"> {
 /** A partition as a coordinator of transactions sees it. */
 interface StandInPartition {
   readonly leader: BrokerId;
-  settle(producerId: number): Promise<void>;
+  settle(producerId: number, decided?: TransactionStatus): Promise<void>;
 }
 
 /**

@@ -16,7 +16,9 @@ import type { TransactionsPartition, TransactionsSettings } from "./transactions
 export interface PeerTransactionLinkOptions extends LeaderQuestionsOptions {
   host(): CoordinatorHost<TransactionsSettings, TransactionsPartition>;
   /** The replica of a partition or of groups that runs on this broker. */
-  replicaOf(group: GroupNumber): { settle?(producerId: number): Promise<void> } | undefined;
+  replicaOf(
+    group: GroupNumber,
+  ): { settle?(producerId: number, decided?: TransactionStatus): Promise<void> } | undefined;
 }
 
 const TOPIC_WAIT_MS = 2_000;
@@ -52,9 +54,9 @@ export class PeerTransactionLink implements TransactionLink {
     return await this.#states.ask(group, { participant, producerId, joiner });
   }
 
-  async settle(participant: number, producerId: number): Promise<void> {
+  async settle(participant: number, producerId: number, decided: TransactionStatus): Promise<void> {
     try {
-      await this.#settles.ask(participant as GroupNumber, { participant, producerId });
+      await this.#settles.ask(participant as GroupNumber, { participant, producerId, decided });
     } catch (error) {
       if (!isDeleted(this.#options.host().context.view.image, participant)) throw error;
     }
@@ -69,10 +71,10 @@ export class PeerTransactionLink implements TransactionLink {
     return await replica.driver.status(producerId, participant, joiner);
   }
 
-  async #settleHere({ participant, producerId }: Question): Promise<undefined> {
+  async #settleHere({ participant, producerId, decided }: Question): Promise<undefined> {
     const replica = this.#options.replicaOf(participant as GroupNumber);
     if (replica?.settle === undefined) throw this.#notHere(`Raft group ${participant}`);
-    await replica.settle(producerId);
+    await replica.settle(producerId, decided);
     return undefined;
   }
 

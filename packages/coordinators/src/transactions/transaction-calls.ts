@@ -9,6 +9,8 @@ export interface Question {
   readonly producerId: number;
   /** Of `transaction.state`: the participant asks to be added to this instance's transaction. */
   readonly joiner?: Joiner | undefined;
+  /** Of `transaction.settle`: the transaction that was decided. */
+  readonly decided?: TransactionStatus | undefined;
 }
 
 /** What became of one question. A failure is named, so that it is never taken for "unknown". */
@@ -26,9 +28,18 @@ const codeShape = shape.converted(
   (code): ErrorCode => (isErrorCode(code) ? code : "INTERNAL"),
   "an error code",
 );
+const statusShape: Shape<TransactionStatus> = shape.object({
+  transactionalId: shape.text,
+  phase: shape.oneOf(TRANSACTION_PHASES),
+  epoch: count,
+  number: count,
+  isListed: shape.flag,
+  openedAtMs: count,
+});
 const questionShape: Shape<Question> = shape.object({
   participant: count,
   producerId: count,
+  decided: shape.optional(statusShape),
   // The epoch is a client's word, and one bad number must not spoil the list.
   joiner: shape.optional(
     shape.object({ transactionalId: shape.text, epoch: shape.integer(-(2 ** 15)) }),
@@ -49,17 +60,7 @@ function declareList<Answer>(method: string, answer: Shape<Answer>): ListCall<An
 }
 
 /** From a participant to the producer's coordinator. No answer: it has no such producer. */
-export const STATE_CALL = declareList<TransactionStatus>(
-  "transaction.state",
-  shape.object({
-    transactionalId: shape.text,
-    phase: shape.oneOf(TRANSACTION_PHASES),
-    epoch: count,
-    number: count,
-    isListed: shape.flag,
-    openedAtMs: count,
-  }),
-);
+export const STATE_CALL = declareList("transaction.state", statusShape);
 
-/** From a coordinator to a participant's leader: "ask now". It carries no outcome. */
+/** From a coordinator to a participant's leader, once a decision is stored. */
 export const SETTLE_CALL = declareList("transaction.settle", shape.object({}));

@@ -1,7 +1,7 @@
 import { type BrokerId, brokerId, CodedError, type GroupNumber } from "@stratalog/base";
 import { LEVEL, topicByName } from "@stratalog/metadata";
 import type { WriterRequest } from "@stratalog/services";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { CoordinatorCluster } from "../testing/coordinator-cluster.ts";
 import { TRANSACTIONS_KIND } from "./transactions-kind.ts";
 
@@ -93,6 +93,17 @@ describe("a commit", () => {
     expect(rig.calls).toEqual([
       { to: 2, method: "transaction.settle" },
       { to: 1, method: "transaction.state" },
+    ]);
+  });
+
+  it("tells its participants which transaction it is", async () => {
+    const rig = await Rig.start();
+    const settle = vi.fn(async () => {});
+    rig.partitions.set(rig.groups[0]!, { leader: brokerId(2), settle });
+    const writer = await rig.open();
+    await rig.commit(writer);
+    expect(settle.mock.calls).toMatchObject([
+      [writer.producerId, { phase: "committing", number: writer.number, isListed: true }],
     ]);
   });
 

@@ -58,7 +58,7 @@ export async function openTransactionsPartition(
     handle: (state, command, { nowMs }) =>
       handleTransactionCommand(state, command, { nowMs, limits, partition, partitionCount }),
   });
-  const settle = (participant: number, producerId: number) => link.settle(participant, producerId);
+  const settle = link.settle.bind(link);
   const driver = new TransactionDriver({ machine, settle, clock, timers, logger, onDecided });
   return { machine, driver, stop: () => driver.stop() };
 }

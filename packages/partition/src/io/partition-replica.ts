@@ -7,6 +7,7 @@ import type {
   Replication,
 } from "@stratalog/raft-host";
 import { BATCH_HEADER_BYTES, belongsToTransaction } from "@stratalog/record-batch";
+import type { TransactionStatus } from "@stratalog/transactions";
 import type { AbortedRange } from "../core/aborted-ranges.ts";
 import {
   type PartitionSnapshot,
@@ -158,11 +159,11 @@ export class PartitionReplica implements PartitionService, GroupListener {
   }
 
   /**
-   * Asks a producer's coordinator, and ends its transaction here if that is decided. Rejects unless
+   * Ends a producer's transaction here if its coordinator has decided it. Rejects unless
    * this replica leads.
    */
-  settle(producerId: number): Promise<void> {
-    return this.#parts.transactions.settle(producerId);
+  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
+    return this.#parts.transactions.settle(producerId, decided);
   }
 
   fetch(request: FetchRequest): Promise<FetchResult> {

@@ -4,6 +4,7 @@ import type { PartitionImage, TopicImage } from "@stratalog/metadata";
 import type { PartitionService, ReplicaLog } from "@stratalog/partition";
 import type { PartitionQueues } from "@stratalog/queues";
 import type { GroupListener, RaftGroup } from "@stratalog/raft-host";
+import type { TransactionStatus } from "@stratalog/transactions";
 import type { WantedReplica } from "./replica-plan.ts";
 
 // Ports for hosting a replica, implemented by LogStore of log-store and RaftHost of raft-host.
@@ -43,7 +44,7 @@ export interface HostedReplica {
   /** Applies a changed configuration of the topic. */
   updateTopic?(topic: TopicImage): void;
   /** Ends what the coordinator of a transactional producer has decided. Only a leader can. */
-  settle?(producerId: number): Promise<void>;
+  settle?(producerId: number, decided?: TransactionStatus): Promise<void>;
   /** Does periodic work, such as retention. Called about once a second. */
   maintain?(): void;
   /**

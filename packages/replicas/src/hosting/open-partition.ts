@@ -92,7 +92,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         queues.maintain();
         replica.maintain();
       },
-      settle: (producerId) => replica.settle(producerId),
+      settle: (producerId, decided) => replica.settle(producerId, decided),
       forgetBelow: (offset) => replica.forgetBelow(offset),
       snapshotAt: (end) => replica.snapshotAt(end),
       close: (reason) => {

@@ -87,7 +87,11 @@ export function transactionStatusOf(
 ): TransactionStatus | undefined {
   const transactionalId = state.ids.get(producerId);
   const producer = transactionalId === undefined ? undefined : state.producers.get(transactionalId);
-  if (producer === undefined) return undefined;
+  return producer && statusFor(producer, participant);
+}
+
+/** A producer as a participant learns of it. */
+export function statusFor(producer: TransactionalProducer, participant: number): TransactionStatus {
   // A commit may have raised the epoch, and participants know the transaction by the old one.
   const committed = producer.phase === "committing" ? producer.endings.at(-1) : undefined;
   return {

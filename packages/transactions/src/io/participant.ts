@@ -50,14 +50,17 @@ interface Producer {
   readonly held: { readonly writer: TransactionWriter; readonly proceed: Proceed }[];
   /** Callers of `settle` that the question in flight is too old for. */
   nextSettled: Deferred<void> | undefined;
+  /** The decision that the last `settle` brought. It may be that of an earlier transaction. */
+  told: TransactionStatus | undefined;
 }
 
 /** Interval of the questions about a transaction that nothing has ended. */
 const ASK_EVERY_MS = 10_000;
 
 /**
- * A participant's side of transactions. It takes no orders: it asks the coordinator before it opens
- * a transaction and before it ends one, so a late or doubled message only causes another question.
+ * A participant's side of transactions. It asks the coordinator before it opens a transaction. It
+ * believes the decision in a `settle` only for the very transaction that it has admitted, and asks
+ * otherwise. So a late or doubled message only causes another question.
  *
  * The coordinator keeps a decision, and begins no next transaction, until every listed participant
  * has answered `settle`. So its answer is about the transaction that is open here. If another leader
@@ -104,9 +107,10 @@ export class Participant {
     void this.#askWhileNeeded(writer.producerId, producer);
   }
 
-  /** Asks now. Resolves once nothing of a decided transaction is open here, or can be opened. */
-  settle(producerId: number): Promise<void> {
+  /** Resolves once nothing of a decided transaction is open here, or can be opened. */
+  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
     const producer = this.#track(producerId);
+    producer.told = decided;
     const { promise } = (producer.nextSettled ??= deferred());
     void this.#askWhileNeeded(producerId, producer);
     return promise;
@@ -140,6 +144,7 @@ export class Participant {
       askedAtMs: -Infinity,
       held: [],
       nextSettled: undefined,
+      told: undefined,
     };
     this.#producers.set(producerId, producer);
     return producer;
@@ -170,13 +175,14 @@ export class Participant {
   async #askOnce(producerId: number, producer: Producer, isSettling: boolean): Promise<void> {
     const host = this.#host;
     host.checkReady();
-    const writers = producer.held.map(({ writer }) => writer);
+    const decided = isSettling ? decisionOfAdmitted(producer) : undefined;
+    const writers = decided === undefined ? producer.held.map(({ writer }) => writer) : [];
     // A join fails until the last transaction has finished, which waits for this `settle`.
     const joiner = isSettling ? undefined : joinerOf(writers);
     const firstUncovered = writers.findIndex((one) => one.joins === true && !isOf(one, joiner));
     const coveredCount = firstUncovered === -1 ? writers.length : firstUncovered;
     producer.askedAtMs = this.#clock.monotonicMs();
-    const status = await this.#ask(producerId, joiner);
+    const status = await (decided ?? this.#ask(producerId, joiner));
     this.#checkSameLeadership(producerId, producer);
     producer.status = status;
     const listed = status?.isListed === true ? status : undefined;
@@ -208,6 +214,14 @@ export class Participant {
 
 function refuseHeld(producer: Producer, error: CodedError): void {
   for (const { proceed } of producer.held.splice(0)) proceed(error);
+}
+
+/**
+ * What is open here belongs to the admitted transaction, and a stored decision never changes. So
+ * one with that number needs neither a question nor a quorum, however late it comes.
+ */
+function decisionOfAdmitted({ isAdmitted, status, told }: Producer): TransactionStatus | undefined {
+  return isAdmitted && told?.number === status?.number ? told : undefined;
 }
 
 /** The instance of the first write that joins by itself. */

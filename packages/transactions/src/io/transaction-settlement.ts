@@ -1,12 +1,17 @@
 import { CodedError, deferred, type Logger, type Timer, type Timers } from "@stratalog/base";
-import type { TransactionalProducer } from "../core/transactions-state.ts";
+import type { TransactionStatus } from "../core/transaction-status.ts";
+import { statusFor, type TransactionalProducer } from "../core/transactions-state.ts";
 import type { CoordinatorMachine } from "../ports/coordinator-machine.ts";
 
 /**
- * Tells a participant's leader to ask about a producer now. Resolves once the participant has ended
+ * Tells a participant's leader of a decision that is stored. Resolves once the participant has ended
  * the transaction, or no longer exists; otherwise it rejects within a few seconds.
  */
-export type SettleParticipant = (participant: number, producerId: number) => Promise<void>;
+export type SettleParticipant = (
+  participant: number,
+  producerId: number,
+  decided: TransactionStatus,
+) => Promise<void>;
 
 export interface SettlementOptions {
   readonly machine: CoordinatorMachine;
@@ -61,7 +66,10 @@ export class TransactionSettlement {
     const { machine, settle } = this.#options;
     const { transactionalId, producerId, number, participants } = this.producer;
     await Promise.all(
-      Array.from(participants, (group) => this.#repeat(() => settle(group, producerId), { group })),
+      Array.from(participants, (group) => {
+        const decided = statusFor(this.producer, group);
+        return this.#repeat(() => settle(group, producerId, decided), { group });
+      }),
     );
     if (this.#isStopped) return;
     // The producer need not wait for this entry: its next `add` is handled behind it.

@@ -394,3 +394,31 @@ describe("a batch that joins by itself", () => {
     expect([await sent, joined, coordinator.askedCount]).toEqual([0, [1], 3]);
   });
 });
+
+describe("the decision that a settle brings", () => {
+  const COMMITTED = { ...OPEN, phase: "committing" } as const;
+
+  it("ends the admitted transaction without a question", async () => {
+    const { replica, store, commit, offsets, coordinator } = await setUp();
+    await store(from(A, 0));
+    await Promise.all([replica.settle(A, COMMITTED), commit()]);
+    expect([await offsets(), coordinator.askedCount]).toEqual([[0], 1]);
+  });
+
+  it("does not end the next transaction when it comes late", async () => {
+    const { replica, store, commit, statuses, coordinator } = await setUp();
+    statuses.set(A, { ...OPEN, number: 2 });
+    await store(from(A, 0));
+    await Promise.all([replica.settle(A, COMMITTED), commit()]);
+    expect([replica.stableOffset, coordinator.askedCount]).toEqual([0, 2]);
+  });
+
+  it("is not believed by a leader that has admitted nothing", async () => {
+    const { replica, raft, commit, statuses } = await setUp();
+    statuses.set(A, { ...OPEN, number: 2 });
+    raft.propose(batchEntry(from(A, 0)));
+    await commit();
+    await Promise.all([replica.settle(A, COMMITTED), commit()]);
+    expect(replica.stableOffset).toBe(0);
+  });
+});

@@ -12,6 +12,7 @@ import {
   Participant,
   type ParticipantHost,
   type TransactionOutcome,
+  type TransactionStatus,
 } from "@stratalog/transactions";
 import type { Chunks } from "../../core/partition-snapshot.ts";
 import {
@@ -131,8 +132,8 @@ export class Transactions implements KeyedPart {
   }
 
   /** Ends what the producer's coordinator has decided. */
-  settle(producerId: number): Promise<void> {
-    return this.#participant.settle(producerId);
+  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
+    return this.#participant.settle(producerId, decided);
   }
 
   /** For every replica, every second. */
