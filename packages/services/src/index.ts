@@ -65,3 +65,4 @@ export {
   type TopicDetails,
 } from "./topics/topic-view.ts";
 export type * from "./ports/transaction-coordinator.ts";
+export { checkTransactionsLevel } from "./transactions/transactions-level.ts";

@@ -15,7 +15,6 @@ import type {
   OffsetRefusalCode,
 } from "@stratalog/services";
 import type { TransactionWriter } from "@stratalog/transactions";
-import { levelTooLow } from "./group-errors.ts";
 import type { GroupsPartition } from "./groups-partition.ts";
 
 type CommitCommand = Extract<GroupCommand, { readonly type: "commit-offsets" }>;
@@ -42,7 +41,6 @@ export async function commitAll(replica: GroupsPartition, request: CommitRequest
     await replica.machine.submit(command);
     return;
   }
-  checkTransactionsLevel(replica);
   await replica.classic.whenReady(groupId);
   await replica.transactions.whenAdmitted(transaction, () =>
     replica.machine.submit({ ...command, transaction }),
@@ -100,7 +98,6 @@ function pendingStore(
   { groupId: id, committer }: CommitEach,
   transaction: TransactionWriter,
 ): Store {
-  checkTransactionsLevel(replica);
   const groupId = id as GroupId;
   const { memberId, instanceId, generation } = committer;
   const isAnonymous = generation < 0 && memberId === "" && instanceId === undefined;
@@ -119,11 +116,6 @@ function pendingStore(
       await replica.machine.submit({ type: "commit-offsets", ...command });
       return undefined;
     });
-}
-
-/** A writer exists only from that level on, so this broker's metadata is behind. */
-function checkTransactionsLevel({ featureLevel }: GroupsPartition): void {
-  if (featureLevel < LEVEL.transactions) throw levelTooLow("transactions", LEVEL.transactions);
 }
 
 function placeOf({ topic, partition }: Pick<GroupOffset, "topic" | "partition">): string {

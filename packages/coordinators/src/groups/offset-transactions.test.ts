@@ -84,7 +84,7 @@ describe("offsets in a transaction", () => {
     expect(replica().machine.state.pendingWriters.size).toBe(0);
   });
 
-  it("are refused outside their transaction, after its end, and below the feature level", async () => {
+  it("are refused outside their transaction, and after its end", async () => {
     const codeOf = (changes: object) =>
       soon(send(5, { transaction: { ...WRITER, ...changes } })).catch(
         ({ code }: CodedError) => code,
@@ -94,9 +94,6 @@ describe("offsets in a transaction", () => {
     decide("committing");
     await settle();
     expect(await codeOf({})).toBe("INVALID_TRANSACTION_STATE");
-    decide("open");
-    cluster.allowKafkaClients(LEVEL.transactions - 1);
-    expect(await codeOf({})).toBe("COORDINATOR_NOT_AVAILABLE");
     expect(replica().machine.state.groups.size).toBe(0);
   });
 

@@ -1,4 +1,5 @@
 import { CodedError, type GroupNumber, present } from "@stratalog/base";
+import { checkTransactionsLevel } from "@stratalog/services";
 import {
   coordinatorOfProducer,
   type Joiner,
@@ -9,7 +10,6 @@ import type { TransactionLink } from "../host/transaction-link.ts";
 import { LeaderQuestions, type LeaderQuestionsOptions } from "./leader-questions.ts";
 import { isDeleted } from "./partition-of-group.ts";
 import { type Question, SETTLE_CALL, STATE_CALL } from "./transaction-calls.ts";
-import { checkTransactionsLevel } from "./transactions-level.ts";
 import type { TransactionsPartition, TransactionsSettings } from "./transactions-partition.ts";
 
 /** Both lookups are made on use, because the host and the replicas are built with the link. */
@@ -45,7 +45,8 @@ export class PeerTransactionLink implements TransactionLink {
     joiner?: Joiner,
   ): Promise<TransactionStatus | undefined> {
     const host = this.#options.host();
-    checkTransactionsLevel(host.context);
+    // Every write of a transaction passes here, and a batch passes no other check of the level.
+    checkTransactionsLevel({ image: host.context.view.image, isCurrent: host.context.isCurrent() });
     // A missing topic proves nothing, since the metadata may be behind. Only a coordinator can call
     // a producer unknown, so there must be one: also for a made-up id, or after a recovery.
     const { partitions } = host.topic ?? (await host.ensureTopic(TOPIC_WAIT_MS));

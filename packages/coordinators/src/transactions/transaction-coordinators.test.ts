@@ -274,14 +274,8 @@ describe("a participant's question", () => {
   it("fails below the level of transactions, and nothing is called or created", async () => {
     const cluster = new CoordinatorCluster(3);
     cluster.allowKafkaClients();
-    const { link, transactions } = cluster.broker(1);
-    for (const call of [
-      link.ask(1, 2 ** 52),
-      transactions.findCoordinator(ID, { timeoutMs: 1 }),
-      transactions.init({ transactionalId: ID, timeoutMs: 1 }),
-    ]) {
-      await expect(call).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
-    }
+    const asked = cluster.broker(1).link.ask(1, 2 ** 52);
+    await expect(asked).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
     expect([cluster.calls, cluster.view.image.topics.size]).toEqual([[], 0]);
   });
 

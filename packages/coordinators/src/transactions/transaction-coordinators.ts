@@ -13,7 +13,6 @@ import {
 } from "@stratalog/transactions";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import { partitionOfGroup } from "./partition-of-group.ts";
-import { checkTransactionsLevel } from "./transactions-level.ts";
 import type { TransactionsPartition, TransactionsSettings } from "./transactions-partition.ts";
 
 type Host = CoordinatorHost<TransactionsSettings, TransactionsPartition>;
@@ -38,12 +37,11 @@ export class TransactionCoordinators implements TransactionCoordinator {
   }
 
   async findCoordinator(id: string, options: { readonly timeoutMs: number }): Promise<BrokerId> {
-    checkTransactionsLevel(this.#host.context);
     return await this.#host.awaitLeader(id, options.timeoutMs);
   }
 
   leadingSinceMs(transactionalId: string): number {
-    return this.#find(transactionalId).machine.leadingSinceMs;
+    return this.#host.find(transactionalId).machine.leadingSinceMs;
   }
 
   init(request: RequestOf<"init">): ReturnType<TransactionCoordinator["init"]> {
@@ -77,7 +75,7 @@ export class TransactionCoordinators implements TransactionCoordinator {
   }
 
   async describe(transactionalId: string): Promise<TransactionDetails> {
-    const replica = this.#find(transactionalId);
+    const replica = this.#host.find(transactionalId);
     const state = await this.#host.call(transactionalId, replica, replica.machine.read());
     const producer = state.producers.get(transactionalId);
     if (producer === undefined) throw refusalError(unknownId(transactionalId));
@@ -96,13 +94,8 @@ export class TransactionCoordinators implements TransactionCoordinator {
       .toSorted((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));
   }
 
-  #find(transactionalId: string): TransactionsPartition {
-    checkTransactionsLevel(this.#host.context);
-    return this.#host.find(transactionalId);
-  }
-
   async #call<T>(id: string, call: (driver: TransactionDriver) => Promise<T>): Promise<T> {
-    const replica = this.#find(id);
+    const replica = this.#host.find(id);
     return await this.#host.call(id, replica, call(replica.driver));
   }
 }

@@ -50,7 +50,7 @@ export interface TransactionDetails {
  * `previous` goes on). Every refusal is confirmed by a quorum.
  */
 export interface TransactionCoordinator {
-  /** Creates the transactions' topic on first use. UNSUPPORTED_VERSION below feature level 3. */
+  /** Creates the transactions' topic on first use, so the caller must check the feature level. */
   findCoordinator(
     transactionalId: string,
     options: { readonly timeoutMs: number },

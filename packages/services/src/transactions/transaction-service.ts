@@ -1,11 +1,10 @@
 import type { Operation } from "@stratalog/access";
 import { type BrokerId, CodedError } from "@stratalog/base";
 import type { NamedPartitions } from "@stratalog/groups";
-import { LEVEL, topicByName } from "@stratalog/metadata";
+import { topicByName } from "@stratalog/metadata";
 import type { TransactionWriter } from "@stratalog/transactions";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
-import { checkCurrent, checkFormed } from "../cluster/metadata-wait.ts";
 import { checkGroupId, type GroupService } from "../groups/group-service.ts";
 import type { KafkaGroupService } from "../groups/kafka-group-service.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
@@ -25,6 +24,7 @@ import {
 } from "../topics/partition-finder.ts";
 import { isInternal } from "../topics/topic-view.ts";
 import { userOfUnnamed, type TransactionRights } from "./transaction-rights.ts";
+import { checkTransactionsLevel } from "./transactions-level.ts";
 
 type Caller = Pick<Call, "principal">;
 
@@ -161,7 +161,7 @@ export class TransactionService {
 
   /** Throws below the feature level of transactions. */
   get #coordinator(): TransactionCoordinator {
-    checkLevel(this.#options.metadata);
+    checkTransactionsLevel(this.#options.metadata);
     return this.#options.coordinator;
   }
 
@@ -176,7 +176,7 @@ export class TransactionService {
     { principal }: Caller,
   ): Request {
     const { metadata, rights } = this.#options;
-    checkLevel(metadata);
+    checkTransactionsLevel(metadata);
     const transactionalId = rights.demandAsProducer(principal, operation, request.transactionalId);
     return { ...request, transactionalId };
   }
@@ -191,16 +191,4 @@ export class TransactionService {
     });
     return { ...details, partitions };
   }
-}
-
-function checkLevel(metadata: ClusterMetadata): void {
-  const { featureLevel } = metadata.image;
-  if (featureLevel >= LEVEL.transactions) return;
-  checkFormed(metadata);
-  checkCurrent(metadata);
-  throw new CodedError(
-    "UNSUPPORTED_VERSION",
-    `transactions exist from feature level ${LEVEL.transactions} on, and the cluster is at ` +
-      `${featureLevel}: run \`strata cluster upgrade finish\` first`,
-  );
 }
