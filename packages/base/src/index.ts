@@ -52,4 +52,5 @@ export { type Startable } from "./startable.ts";
 export { decodeUtf8, decodeUtf8Strict, encodeBase64, encodeUtf8 } from "./text.ts";
 export { decodeTextFile, textStart, utf8OfFile } from "./text-file.ts";
 export { holdsToken, withoutTokens } from "./token-text.ts";
+export { boundUnnamedId, newUnnamedId, userOfUnnamed } from "./unnamed-id.ts";
 export { withTimeout } from "./with-timeout.ts";

@@ -1,3 +1,4 @@
+import { userOfUnnamed } from "@stratalog/base";
 import type { OffsetAnswer, OpenTransaction, TransactionSummary } from "@stratalog/protocol";
 import { answered, callApi } from "./api.ts";
 import { offsetAnswers, placesOf } from "./offsets.ts";
@@ -5,7 +6,6 @@ import { session, type Wish } from "./session.ts";
 
 const LIST_TIMEOUT_MS = 3_000;
 const STATE_ORDER = ["open", "committing", "aborting", "idle"];
-const UNNAMED = /^unnamed-[0-9a-f-]{36}@(.*)$/s;
 
 export interface TransactionList {
   /** Open ones first, and of those the oldest. */
@@ -46,7 +46,7 @@ export function transactionWishes(
   operation: "describeTransaction" | "endTransaction",
   id: string,
 ): readonly Wish[] {
-  const owner = UNNAMED.exec(id)?.[1];
+  const owner = userOfUnnamed(id);
   return owner !== undefined && owner === session.value.viewer?.user ? [] : [[operation, id]];
 }
 

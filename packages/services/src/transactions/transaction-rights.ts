@@ -1,12 +1,10 @@
 import type { Operation } from "@stratalog/access";
-import { CodedError } from "@stratalog/base";
+import { boundUnnamedId, CodedError, userOfUnnamed } from "@stratalog/base";
 import type { PartitionBounds } from "@stratalog/partition";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 
 const NAMED_ID = /^\P{Cc}{1,249}$/u;
-/** What a producer without a name calls itself, then "@" and its user once the id is bound. */
-const UNNAMED_ID = /^unnamed-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}(?:@(\P{Cc}{1,255}))?$/u;
 
 /**
  * Decides who may use a transactional id. A named id needs a right. An unnamed one belongs to the
@@ -68,15 +66,10 @@ export class TransactionRights {
   }
 }
 
-/** The user of an unnamed id as it is stored; undefined for a named one. */
-export function userOfUnnamed(id: string): string | undefined {
-  return UNNAMED_ID.exec(id)?.[1];
-}
-
 /** The id as it is stored. Throws INVALID_REQUEST for a text that is no id. */
 function boundId(id: string, { user }: Principal): string {
-  const unnamed = UNNAMED_ID.exec(id);
-  if (unnamed !== null) return unnamed[1] === undefined ? `${id}@${user}` : id;
+  const unnamed = boundUnnamedId(id, user);
+  if (unnamed !== undefined) return unnamed;
   if (NAMED_ID.test(id)) return id;
   const shown = JSON.stringify(id.slice(0, 60));
   throw new CodedError(

@@ -1,5 +1,5 @@
 import type { Operation } from "@stratalog/access";
-import { type BrokerId, CodedError } from "@stratalog/base";
+import { type BrokerId, CodedError, userOfUnnamed } from "@stratalog/base";
 import type { NamedPartitions } from "@stratalog/groups";
 import { topicByName } from "@stratalog/metadata";
 import type { TransactionWriter } from "@stratalog/transactions";
@@ -23,7 +23,7 @@ import {
   type PartitionName,
 } from "../topics/partition-finder.ts";
 import { isInternal } from "../topics/topic-view.ts";
-import { userOfUnnamed, type TransactionRights } from "./transaction-rights.ts";
+import type { TransactionRights } from "./transaction-rights.ts";
 import { checkTransactionsLevel } from "./transactions-level.ts";
 
 type Caller = Pick<Call, "principal">;

@@ -1,4 +1,4 @@
-import { CodedError, type ErrorCode, randomUuid } from "@stratalog/base";
+import { CodedError, type ErrorCode, newUnnamedId } from "@stratalog/base";
 import { isUnknownMethod } from "../../core/access-errors.ts";
 import type { ProducerIdentity } from "../../core/produce-batch.ts";
 import { groupByTopic, type TopicPartition } from "../../core/topic-partition.ts";
@@ -42,7 +42,7 @@ export class WriterSession {
   constructor(cluster: Cluster, transactionalId: string | undefined, timeoutMs: number) {
     this.#cluster = cluster;
     this.#isNamed = transactionalId !== undefined;
-    this.#transactionalId = transactionalId ?? `unnamed-${randomUuid(cluster.environment.random)}`;
+    this.#transactionalId = transactionalId ?? newUnnamedId(cluster.environment.random);
     this.#timeoutMs = timeoutMs;
     this.#link = new CoordinatorLink(cluster, (limits) => this.#find(limits));
   }

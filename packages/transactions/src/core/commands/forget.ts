@@ -1,4 +1,4 @@
-import { PersistentMap } from "@stratalog/base";
+import { PersistentMap, userOfUnnamed } from "@stratalog/base";
 import type { TransactionRecord } from "../records.ts";
 import {
   done,
@@ -11,7 +11,6 @@ import {
   type TransactionalProducer,
   type TransactionsState,
 } from "../transactions-state.ts";
-import { isUnnamed } from "../unnamed-id.ts";
 
 /** Ids that one command forgets, so that its replay does not hold up the event loop. */
 const EXPIRED_MAX = 100;
@@ -39,6 +38,10 @@ export function expire(
     if (records.push({ type: "forgotten", transactionalId }) === EXPIRED_MAX) break;
   }
   return done(records);
+}
+
+function isUnnamed(transactionalId: string): boolean {
+  return userOfUnnamed(transactionalId) !== undefined;
 }
 
 const longestIdleByBucket = PersistentMap.summarizer(
