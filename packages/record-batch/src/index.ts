@@ -46,6 +46,7 @@ export {
   PRIORITY_HEADER,
   PRIORITY_MAX,
 } from "./job-headers.ts";
+export { type AbortedRange, isInRanges } from "./core/aborted-range.ts";
 export { lz4Decoder, snappyDecoder } from "./core/lz-decoders.ts";
 export type { RecordHeader, RecordInput, RecordView } from "./core/record.ts";
 export { RecordCursor } from "./core/record-cursor.ts";

@@ -1,6 +1,10 @@
 import { present, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
-import { baseOffsetOf, belongsToTransaction, producerIdOf } from "@stratalog/record-batch";
-import type { AbortedOffsets } from "../core/compaction/settlement.ts";
+import {
+  type AbortedRange,
+  baseOffsetOf,
+  belongsToTransaction,
+  producerIdOf,
+} from "@stratalog/record-batch";
 import type { Frame } from "../core/frame.ts";
 import type { LogTransactions } from "../io/compaction/log-cleaner.ts";
 import { type FramePlace, plainFrame } from "./frames.ts";
@@ -10,7 +14,7 @@ export class TestTransactions implements LogTransactions {
   readonly endTag = 0x01;
   /** First offsets by writer. */
   readonly open = new Map<number, number>();
-  readonly #aborted: AbortedOffsets[] = [];
+  readonly #aborted: AbortedRange[] = [];
 
   stableOffset(highWatermark: number): number {
     return Math.min(highWatermark, ...this.open.values());
@@ -41,7 +45,7 @@ export class TestTransactions implements LogTransactions {
     );
   }
 
-  abortedRanges(): readonly AbortedOffsets[] {
+  abortedRanges(): readonly AbortedRange[] {
     return this.#aborted;
   }
 

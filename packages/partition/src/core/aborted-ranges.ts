@@ -1,7 +1,5 @@
+import { type AbortedRange, isInRanges } from "@stratalog/record-batch";
 import { decodeTriples, encodeTriples } from "./triples.ts";
-
-/** A producer's transactional batches from `firstOffset` to before `endOffset` are aborted. */
-export type AbortedRange = readonly [producerId: number, firstOffset: number, endOffset: number];
 
 /** Ranges are stored and forgotten in pages, so that a snapshot writes only the newest again. */
 const PAGE_RANGES = 1_024;
@@ -45,15 +43,7 @@ export class AbortedRanges {
   }
 
   has(producerId: number, offset: number): boolean {
-    const ranges = this.#byProducer.get(producerId) ?? [];
-    let low = 0;
-    let high = ranges.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((ranges[middle] as AbortedRange)[2] <= offset) low = middle + 1;
-      else high = middle;
-    }
-    return (ranges[low]?.[1] ?? Infinity) <= offset;
+    return isInRanges(this.#byProducer.get(producerId) ?? [], offset);
   }
 
   /** The lowest offset from `from` on that lies in any range; Infinity when there is none. */

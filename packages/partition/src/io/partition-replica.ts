@@ -6,9 +6,12 @@ import type {
   InstalledSnapshot,
   Replication,
 } from "@stratalog/raft-host";
-import { BATCH_HEADER_BYTES, belongsToTransaction } from "@stratalog/record-batch";
+import {
+  type AbortedRange,
+  BATCH_HEADER_BYTES,
+  belongsToTransaction,
+} from "@stratalog/record-batch";
 import type { TransactionStatus } from "@stratalog/transactions";
-import type { AbortedRange } from "../core/aborted-ranges.ts";
 import {
   type PartitionSnapshot,
   reachesLog,

@@ -1,6 +1,8 @@
 import {
+  type AbortedRange,
   baseOffsetOf,
   belongsToTransaction,
+  isInRanges,
   producerIdOf,
   withoutTransaction,
 } from "@stratalog/record-batch";
@@ -24,13 +26,10 @@ export function settleBatch(
   return outcomes.isAborted(batch) ? undefined : withoutTransaction(batch, allocate);
 }
 
-/** A producer's transactional batches from `firstOffset` to before `endOffset` are aborted. */
-export type AbortedOffsets = readonly [producerId: number, firstOffset: number, endOffset: number];
-
 const RANGE_NUMBERS = 3;
 
 /** Ranges as one array of numbers, which reaches a thread in a single copy. */
-export function packRanges(ranges: readonly AbortedOffsets[]): Float64Array {
+export function packRanges(ranges: readonly AbortedRange[]): Float64Array {
   const packed = new Float64Array(RANGE_NUMBERS * ranges.length);
   for (const [at, range] of ranges.entries()) packed.set(range, RANGE_NUMBERS * at);
   return packed;
@@ -38,27 +37,15 @@ export function packRanges(ranges: readonly AbortedOffsets[]): Float64Array {
 
 /** The outcomes that packed ranges tell. Those of one producer must be ascending. */
 export function unpackOutcomes(packed: Float64Array): Outcomes {
-  // By producer: first offset, end offset, first offset, and so on.
-  const edges = new Map<number, number[]>();
+  const byProducer = new Map<number, AbortedRange[]>();
   for (let at = 0; at < packed.length; at += RANGE_NUMBERS) {
-    const own = edges.get(packed[at] as number) ?? [];
-    edges.set(packed[at] as number, own);
-    own.push(packed[at + 1] as number, packed[at + 2] as number);
+    const producerId = packed[at] as number;
+    const own = byProducer.get(producerId) ?? [];
+    byProducer.set(producerId, own);
+    own.push([producerId, packed[at + 1] as number, packed[at + 2] as number]);
   }
   return {
-    isAborted: (batch) => {
-      const own = edges.get(producerIdOf(batch, 0)) ?? [];
-      return countUpTo(own, baseOffsetOf(batch, 0)) % 2 === 1;
-    },
+    isAborted: (batch) =>
+      isInRanges(byProducer.get(producerIdOf(batch, 0)) ?? [], baseOffsetOf(batch, 0)),
   };
-}
-
-function countUpTo(ascending: readonly number[], bound: number): number {
-  let [low, high] = [0, ascending.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((ascending[middle] as number) <= bound) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import type { AbortedRange } from "@stratalog/record-batch";
 import {
   type CleaningState,
   lastAgreedOffset,
@@ -16,11 +17,7 @@ import {
   type RoundOutcome,
   type RoundPlan,
 } from "../../core/compaction/round-plan.ts";
-import {
-  type AbortedOffsets,
-  type Outcomes,
-  packRanges,
-} from "../../core/compaction/settlement.ts";
+import { type Outcomes, packRanges } from "../../core/compaction/settlement.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import type { Sieve } from "../../ports/sieve.ts";
 import type { Checkpointer } from "../checkpointer.ts";
@@ -48,7 +45,7 @@ export interface LogTransactions extends Outcomes {
   /** First byte of the commands that end them. */
   readonly endTag: number;
   /** Those of one producer are ascending. */
-  abortedRanges(): readonly AbortedOffsets[];
+  abortedRanges(): readonly AbortedRange[];
   /** Makes durable which of them have ended. Resolves with false if that failed. */
   save(): Promise<boolean>;
 }
