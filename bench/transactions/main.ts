@@ -14,10 +14,9 @@ import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
 import { STRATALOG_SETTINGS, startKafka, targetsOf } from "../kafka/clusters.ts";
-import { comparison, type Sample } from "../kafka/comparison.ts";
 import { LoadClient } from "../kafka/load-client.ts";
-import { describeMachine, machine } from "../report/machine.ts";
 import { PAUSE_SETTINGS, type Side, whilePaused } from "../versus-kafka/sides.ts";
+import { compareInTurns, warmUp } from "../versus-kafka/turns.ts";
 import { measure, type Prepared, prepare } from "./workload.ts";
 
 const options = toolOptions({ minutes: 4, runs: 5, "warm-seconds": 45, quick: false });
@@ -49,31 +48,5 @@ const ownSides = [side("Stratalog, SDK", sdk, ours), side("Stratalog, Java", jav
 const kafkaSide = side("Kafka, Java", java, notSynced);
 const sides = [...ownSides, side("Kafka synced, Java", java, synced), kafkaSide];
 
-/** Run 0 only compiles code. */
-async function runSides(run: number, taking: readonly Side[]): Promise<Sample[]> {
-  const samples: Sample[] = [];
-  for (const one of taking) {
-    const measured = await one.measure();
-    samples.push({ target: one.name, measured });
-    const seconds = Math.round(process.uptime());
-    console.error(JSON.stringify({ run, seconds, side: one.name, measured }));
-  }
-  return samples;
-}
-
-if (!options.quick) {
-  const warmUntilSeconds = process.uptime() + options["warm-seconds"];
-  while (process.uptime() < warmUntilSeconds) await runSides(0, [kafkaSide]);
-  await runSides(0, ownSides);
-}
-
-const samples: Sample[] = [];
-let runCount = 0;
-while (runCount < (options.quick ? 1 : options.runs)) {
-  const startSeconds = process.uptime();
-  runCount++;
-  samples.push(...(await runSides(runCount, runCount % 2 === 0 ? sides.toReversed() : sides)));
-  const runSeconds = process.uptime() - startSeconds;
-  if (process.uptime() + runSeconds > options.minutes * 60) break;
-}
-console.log(`${describeMachine(machine())}, ${runCount} runs\n\n${comparison(samples)}`);
+if (!options.quick) await warmUp(kafkaSide, options["warm-seconds"], ownSides);
+console.log(await compareInTurns(sides, { ...options, runs: options.quick ? 1 : options.runs }));

@@ -14,10 +14,9 @@ import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
 import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "../kafka/clusters.ts";
-import { comparison, type Sample } from "../kafka/comparison.ts";
 import { LoadClient } from "../kafka/load-client.ts";
-import { describeMachine, machine } from "../report/machine.ts";
-import { type Counts, PAUSE_SETTINGS, type Side, side, whilePaused } from "./sides.ts";
+import { type Counts, PAUSE_SETTINGS, side, whilePaused } from "./sides.ts";
+import { compareInTurns, warmUp } from "./turns.ts";
 
 /** The canonical volumes, and smaller ones that take the libraries for Node about as long. */
 const FULL: Counts = { large: 390_000, small: 1_500_000, paced: 8_000 };
@@ -53,30 +52,5 @@ const sides = [
   side("Kafka, @platformatic/kafka", platformatic, notSynced, scaled(LIBRARY)),
 ];
 
-/** Run 0 only compiles code. */
-async function runSides(run: number, taking: readonly Side[]): Promise<Sample[]> {
-  const samples: Sample[] = [];
-  for (const { name, measure } of taking) {
-    const measured = await measure();
-    samples.push({ target: name, measured });
-    const seconds = Math.round(process.uptime());
-    console.error(JSON.stringify({ run, seconds, side: name, measured }));
-  }
-  return samples;
-}
-
-// Three JVMs on two cores compile for minutes, and reach a third of their rate meanwhile.
-const warmUntilSeconds = process.uptime() + options["warm-seconds"];
-while (process.uptime() < warmUntilSeconds) await runSides(0, [javaSide]);
-await runSides(0, [sdkSide, ...sides]);
-
-const samples: Sample[] = [];
-let runCount = 0;
-while (runCount < options.runs) {
-  const startSeconds = process.uptime();
-  runCount++;
-  samples.push(...(await runSides(runCount, runCount % 2 === 0 ? sides.toReversed() : sides)));
-  const runSeconds = process.uptime() - startSeconds;
-  if (process.uptime() + runSeconds > options.minutes * 60) break;
-}
-console.log(`${describeMachine(machine())}, ${runCount} runs\n\n${comparison(samples)}`);
+await warmUp(javaSide, options["warm-seconds"], [sdkSide, ...sides]);
+console.log(await compareInTurns(sides, options));
