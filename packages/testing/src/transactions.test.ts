@@ -152,6 +152,14 @@ describe("a transaction", { timeout: 60_000 }, () => {
     expect(await valuesOf(log, topic)).toEqual([]);
   });
 
+  it("that awaits another of its producer is told so at its timeout", async () => {
+    await using producer = log.producer({ transactionTimeoutMs: 200 });
+    await expect(producer.transaction(() => producer.transaction(() => {}))).rejects.toMatchObject({
+      ...ABORTED,
+      message: expect.stringContaining("must not await one"),
+    });
+  });
+
   it("is aborted when the cluster's time passes its timeout, and an idle hour harms none", async () => {
     const topic = await newTopic();
     await using producer = log.producer({ transactionTimeoutMs: 600_000 });

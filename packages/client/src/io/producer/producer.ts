@@ -167,7 +167,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   /**
    * Runs `work` in a transaction: what it sends through `tx` becomes visible all or none. Commits
    * when `work` returns, and resolves with its value; aborts when it throws or a send fails. Only
-   * after OUTCOME_UNKNOWN may a rejected transaction have committed. Calls run one after the other.
+   * after OUTCOME_UNKNOWN may a rejected transaction have committed. Calls run one after the other,
+   * so `work` must not await another transaction of this producer: it would time out.
    */
   async transaction<Result>(
     work: (tx: Transaction<Key, Value>) => Result | PromiseLike<Result>,

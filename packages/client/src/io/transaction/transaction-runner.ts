@@ -22,6 +22,9 @@ const ABORT_MS = 2_000;
 /** Share of the close timeout for running transactions; their abort gets the rest. */
 const FINISH_SHARE = 0.8;
 const WAITING_MAX = 100_000;
+/** A nested call looks like any that queues, short of hooks that slow every promise of the process. */
+const NESTING_HINT =
+  "other transactions of this producer wait for it, so its function must not await one: pass tx on instead";
 
 /** Runs the transactions of one producer, one after the other, and decides how each has ended. */
 export class TransactionRunner {
@@ -126,7 +129,8 @@ export class TransactionRunner {
       if (!open.isPrepared) interrupted.reject(open.fail(cause));
     };
     const timer = this.#cluster.environment.timers.after(this.#timeoutMs, () => {
-      const message = `it took longer than transactionTimeoutMs, ${this.#timeoutMs} ms`;
+      const hint = this.#waitingCount > 1 ? `; ${NESTING_HINT}` : "";
+      const message = `it took longer than transactionTimeoutMs, ${this.#timeoutMs} ms${hint}`;
       interrupt(new CodedError("REQUEST_TIMED_OUT", message, { outcomeUnknown: false }));
     });
     const unlink = onAbort(signal, () => interrupt(signal.reason));
