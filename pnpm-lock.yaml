@@ -624,6 +624,21 @@ importers:
         specifier: 'catalog:'
         version: 2.2.4
 
+  packages/key-index:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/log-store':
+        specifier: workspace:*
+        version: link:../log-store
+      '@stratalog/partition':
+        specifier: workspace:*
+        version: link:../partition
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+
   packages/log-store:
     dependencies:
       '@stratalog/base':

@@ -94,6 +94,11 @@ export const ERROR_CODES = {
   INVALID_TRANSACTION_TIMEOUT: no("The timeout is above transaction.max.timeout.ms."),
   TRANSACTION_LIMIT: no("A transaction has too many partitions, or there are too many of them."),
   CONCURRENT_TRANSACTIONS: again("The producer's last transaction has not ended everywhere yet."),
+  // Streams and message ids
+  WRONG_EXPECTED_REVISION: no("The key's newest record is not the expected one."),
+  WRONG_PARTITION: no("The topic has a key index, and the key belongs to another partition."),
+  INDEX_NOT_READY: again("The partition's index has not caught up with its log."),
+  MESSAGE_ID_CONFLICT: no("Some message ids of an append are stored already, or one is repeated."),
   // Queues
   QUEUE_NOT_FOUND: no("The queue does not exist."),
   QUEUE_ALREADY_EXISTS: no("A queue of that name exists."),

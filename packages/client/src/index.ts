@@ -10,9 +10,8 @@ export {
   readDeadLetter,
   redriveGroupOf,
 } from "./core/dead-letter.ts";
-export { murmur2 } from "./core/murmur2.ts";
 export { type ResetRule, resetTarget } from "./core/offset-reset.ts";
-export { partitionOfKey } from "./core/partitioner.ts";
+export { murmur2, partitionOfKey } from "@stratalog/record-batch";
 export type { TopicPartition } from "./core/topic-partition.ts";
 export {
   bytes,

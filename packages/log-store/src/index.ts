@@ -19,7 +19,13 @@ export {
   type SetAsideLog,
 } from "./io/set-aside-logs.ts";
 export { NodeFileSystem } from "./io/node-file-system.ts";
-export { type FileSystem, FileSystemError, isDiskFull } from "./ports/file-system.ts";
+export {
+  type FileHandle,
+  type FileSystem,
+  FileSystemError,
+  isDiskFull,
+  isUnreadable,
+} from "./ports/file-system.ts";
 export type { CompactionPolicy, RoundOutcome } from "./core/compaction/round-plan.ts";
 export { BlockingReader } from "./io/node-file-system/blocking-reader.ts";
 export { sieveOn } from "./io/compaction/file-system-sieve.ts";

@@ -1,7 +1,7 @@
 import { encodeUtf8, SeededRandom } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
-import { murmur2 } from "./murmur2.ts";
-import { partitionOfKey, StickyPartitioner } from "./partitioner.ts";
+import { murmur2, partitionOfKey } from "@stratalog/record-batch";
+import { StickyPartitioner } from "./partitioner.ts";
 
 describe("murmur2", () => {
   // Known answers of Kafka's Java client.

@@ -1,11 +1,4 @@
 import { assert, type Random } from "@stratalog/base";
-import { murmur2 } from "./murmur2.ts";
-
-/** The partition of a keyed record: the same one that Kafka's Java client chooses. */
-export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
-  assert(partitionCount > 0, "a topic has partitions");
-  return (murmur2(key) & 0x7fff_ffff) % partitionCount;
-}
 
 /**
  * Chooses the partition of records without a key: one at random until a batch for it is closed,

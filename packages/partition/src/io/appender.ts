@@ -35,7 +35,12 @@ import type { ReplicaProgress } from "./replica-progress.ts";
 export type StoragePressure = "none" | "busy" | "full";
 
 /** Refusals that follow from the end of the log, which only the current leader knows. */
-const LOG_VERDICTS: readonly ErrorCode[] = ["OUT_OF_ORDER_SEQUENCE", "WRONG_EXPECTED_OFFSET"];
+const LOG_VERDICTS: readonly ErrorCode[] = [
+  "OUT_OF_ORDER_SEQUENCE",
+  "WRONG_EXPECTED_OFFSET",
+  "WRONG_EXPECTED_REVISION",
+  "MESSAGE_ID_CONFLICT",
+];
 
 /** Settles one produce call. */
 interface Reply {
@@ -167,6 +172,7 @@ export class Appender {
     }
     if (request.refusal !== undefined) throw request.refusal;
     this.#checkExpectedOffset(request.expectedOffset);
+    request.guard?.check();
     this.#checkPressure();
     this.#propose(request, header, reply);
   }
@@ -338,6 +344,7 @@ export class Appender {
       waiters: new Set(),
     };
     this.#queue.push(pending);
+    request.guard?.onProposed(baseOffset);
     if (request.acks === "none") reply.resolve(this.#result(pending, term, false));
     else this.#wait(pending, request, { reply, duplicate: false });
   }

@@ -20,6 +20,8 @@ export interface CleanedReplica {
   placed(): readonly number[];
   readonly policy: CompactionPolicy;
   readonly log: LogCleaner;
+  /** Records from this offset on are left alone, as those above the stable offset are. */
+  readonly compactableOffset?: () => number;
   readonly replica: Pick<
     PartitionReplica,
     "stableOffset" | "producerOffsets" | "isAborted" | "abortedRanges" | "saveSnapshot"
@@ -167,7 +169,7 @@ export class Cleaner {
           if (!this.#has(group, cleaned)) throw new Error("the round is outdated");
         },
       },
-      stableOffset: replica.stableOffset,
+      stableOffset: Math.min(replica.stableOffset, cleaned.compactableOffset?.() ?? Infinity),
       transactions: {
         endTag: TRANSACTION_END_TAG,
         isAborted: (batch) => replica.isAborted(batch),

@@ -77,6 +77,14 @@ export interface ProduceRequest {
   /** The client's leader epoch. */
   readonly leaderEpoch?: number | undefined;
   readonly timeoutMs: number;
+  readonly guard?: ProposalGuard;
+}
+
+/** Calls in the turn of a batch's proposal. Neither is made for a retry of a known batch. */
+export interface ProposalGuard {
+  /** Throws to refuse the batch. Called again when the batch had to wait for room. */
+  check(): void;
+  onProposed(baseOffset: number): void;
 }
 
 export interface ProduceResult {

@@ -1,6 +1,12 @@
 export { FakeReplication } from "./fake-replication.ts";
 export { batchEntry, PART_CONTRACT, type PartSubject } from "./part-contract.ts";
-export { openLeader, openReplica, type ReplicaHarness, testBatch } from "./replica-harness.ts";
+export {
+  type HarnessOptions,
+  openLeader,
+  openReplica,
+  type ReplicaHarness,
+  testBatch,
+} from "./replica-harness.ts";
 export { PARTITION_CONFIG_DEFAULTS } from "../partition-config.ts";
 export { decodePartitionCommand } from "../core/partition-command.ts";
 export { decodePartitionSnapshot } from "../core/partition-snapshot.ts";

@@ -1,7 +1,8 @@
 import { assert } from "@stratalog/base";
 import { hasPartition, type KnownTopic, unknownPartition } from "../../core/metadata-cache.ts";
 import { PartitionQueue } from "../../core/partition-queue.ts";
-import { partitionOfKey, StickyPartitioner } from "../../core/partitioner.ts";
+import { partitionOfKey } from "@stratalog/record-batch";
+import { StickyPartitioner } from "../../core/partitioner.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ProducerSettings } from "./producer-options.ts";
 

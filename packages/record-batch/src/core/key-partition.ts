@@ -1,3 +1,5 @@
+import { assert } from "@stratalog/base";
+
 const SEED = 0x9747b28c;
 const MULTIPLIER = 0x5bd1e995;
 const SHIFT = 24;
@@ -28,4 +30,10 @@ export function murmur2(bytes: Uint8Array): number {
   hash ^= hash >>> 13;
   hash = Math.imul(hash, MULTIPLIER);
   return hash ^ (hash >>> 15);
+}
+
+/** The partition of a keyed record: the same one that Kafka's Java client chooses. */
+export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
+  assert(partitionCount > 0, "a topic has partitions");
+  return (murmur2(key) & 0x7fff_ffff) % partitionCount;
 }

@@ -1,0 +1,97 @@
+// After a run's blocks come its fences, its filter, its facts as JSON, and a trailer of four 32-bit
+// numbers: the number of blocks, the bytes of the filter and of the facts, and the footer's checksum.
+import { decodeJson, encodeJson, shape } from "@stratalog/base";
+import { crc32c } from "@stratalog/record-batch";
+import type { RunContent } from "./index-settings.ts";
+import type { HashSeed } from "./key-hash.ts";
+import type { IndexSpan } from "./posting.ts";
+import { IndexDamage, RUN_BLOCK_BYTES } from "./run-blocks.ts";
+import type { TimeMark } from "./time-marks.ts";
+
+/** What a run was made of. It has the postings of all records in its span. */
+export interface RunOrigin extends IndexSpan, RunContent {
+  readonly seed: HashSeed;
+  /** Leader epoch of the span's last offset. With another one the log is not the indexed one. */
+  readonly lastEpoch: number;
+  readonly marks: readonly TimeMark[];
+}
+
+export interface RunFacts extends RunOrigin {
+  readonly hashCount: number;
+  readonly postingCount: number;
+}
+
+/** The part of a run that stays in memory. */
+export interface RunFooter {
+  readonly facts: RunFacts;
+  readonly fences: Uint32Array;
+  readonly filter: Uint8Array;
+}
+
+export const RUN_TRAILER_BYTES = 16;
+
+const count = shape.integer(0);
+const factsShape = shape.object({
+  version: shape.version(1),
+  fromOffset: count,
+  endOffset: count,
+  seed: shape.list(count),
+  lastEpoch: count,
+  keyBuild: shape.integer(-1),
+  hasIds: shape.flag,
+  marks: shape.list(shape.object({ endOffset: count, wallMs: count })),
+  hashCount: count,
+  postingCount: count,
+});
+
+export function encodeRunFooter({ facts, fences, filter }: RunFooter): Uint8Array {
+  const json = encodeJson({ version: 1, ...facts });
+  const trailerAt = fences.byteLength + filter.length + json.length;
+  const bytes = new Uint8Array(trailerAt + RUN_TRAILER_BYTES);
+  const view = new DataView(bytes.buffer);
+  for (const [at, fence] of fences.entries()) view.setUint32(4 * at, fence);
+  bytes.set(filter, fences.byteLength);
+  bytes.set(json, trailerAt - json.length);
+  view.setUint32(trailerAt, fences.length);
+  view.setUint32(trailerAt + 4, filter.length);
+  view.setUint32(trailerAt + 8, json.length);
+  view.setUint32(trailerAt + 12, crc32c(bytes, 0, trailerAt + 12));
+  return bytes;
+}
+
+/** Where the footer begins in a file of this size that ends with this trailer. */
+export function runFooterPosition(trailer: Uint8Array, fileBytes: number): number {
+  const { blockCount, filterBytes, factsBytes } = readTrailer(trailer);
+  const position = blockCount * RUN_BLOCK_BYTES;
+  const expected = position + 4 * blockCount + filterBytes + factsBytes + RUN_TRAILER_BYTES;
+  if (expected !== fileBytes) throw new IndexDamage(`${fileBytes} bytes in place of ${expected}`);
+  return position;
+}
+
+/** A later release's run counts as damaged too: nothing is lost by making it again. */
+export function decodeRunFooter(bytes: Uint8Array): RunFooter {
+  const { blockCount, filterBytes, checksum } = readTrailer(bytes);
+  if (checksum !== crc32c(bytes, 0, bytes.length - 4)) {
+    throw new IndexDamage("the footer fails its checksum");
+  }
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const factsAt = 4 * blockCount + filterBytes;
+  const decoding = decodeJson(bytes.subarray(factsAt, -RUN_TRAILER_BYTES), factsShape);
+  if (!decoding.ok) throw new IndexDamage("the footer has a form that this release does not know");
+  const { version: _, seed, ...facts } = decoding.value;
+  return {
+    facts: { ...facts, seed: [seed[0] ?? 0, seed[1] ?? 0] },
+    fences: Uint32Array.from({ length: blockCount }, (_none, at) => view.getUint32(4 * at)),
+    filter: bytes.slice(4 * blockCount, factsAt),
+  };
+}
+
+function readTrailer(bytes: Uint8Array) {
+  const view = new DataView(bytes.buffer, bytes.byteOffset + bytes.length - RUN_TRAILER_BYTES);
+  return {
+    blockCount: view.getUint32(0),
+    filterBytes: view.getUint32(4),
+    factsBytes: view.getUint32(8),
+    checksum: view.getUint32(12),
+  };
+}

@@ -1,0 +1,136 @@
+import { CodedError } from "@stratalog/base";
+import type { PartContext } from "@stratalog/partition";
+import { baseOffsetOf, producerIdOf, recordCountOf } from "@stratalog/record-batch";
+import type { BatchPostings } from "../core/batch-postings.ts";
+import { compareHashes, isMessageId, type KeyHash } from "../core/key-hash.ts";
+import { isFlagged, offsetOfPosting, type Posting } from "../core/posting.ts";
+import type { KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
+import { KnownMessageIds, wrongRevision } from "./index-errors.ts";
+import type { Lookup } from "./posting-store.ts";
+import type { ReplicaIndex } from "./replica-index.ts";
+
+/** An id has several postings only after aborts, or when a producer of Kafka has repeated it. */
+const ID_POSTINGS_MAX = 64;
+
+/** The revision of a key whose newest posting this is. */
+export function revisionOf(newest: Posting | undefined): KeyRevision {
+  return newest === undefined || isFlagged(newest) ? "none" : offsetOfPosting(newest);
+}
+
+/**
+ * Decides whether a batch meets its condition and has only new message ids. The disk is read first.
+ * `check` then looks at memory again, in the turn of the proposal, so nothing comes between.
+ */
+export class BatchVerdict {
+  /** The newest record that the refusal rests on. It may not be committed yet. */
+  seenOffset = -1;
+  readonly #state: PartContext["state"];
+  readonly #index: ReplicaIndex;
+  readonly #request: KeyedRequest;
+  readonly #head: Lookup | undefined;
+  /** By the record's place in the batch. */
+  readonly #ids = new Map<number, Lookup>();
+  /** The batches of ids that were sent in transactions; undefined when compaction has removed it. */
+  readonly #batches = new Map<Posting, Uint8Array | undefined>();
+
+  /** Throws for a batch that can have no condition, or that repeats an id. */
+  constructor(
+    { state }: PartContext,
+    index: ReplicaIndex,
+    request: KeyedRequest,
+    all: BatchPostings,
+  ) {
+    this.#state = state;
+    this.#index = index;
+    this.#request = request;
+    const keys: KeyHash[] = [];
+    const seen = new Set<string>();
+    const ids = new Map<number, KeyHash>();
+    for (const [row, posting] of all.postings.entries()) {
+      const hash = all.hashAt(row);
+      if (!isMessageId(hash)) keys.push(hash);
+      else if (request.checksIds === true) {
+        ids.set(offsetOfPosting(posting), hash);
+        seen.add(hash.join());
+      }
+    }
+    if (seen.size < ids.size) {
+      throw new CodedError("MESSAGE_ID_CONFLICT", "two records of a batch have one message id");
+    }
+    const key = request.expected === undefined ? undefined : onlyKey(keys, request.batch);
+    this.#head = key && index.store.lookUp(key, this.#keySpan, 1);
+    for (const [at, hash] of ids) {
+      this.#ids.set(at, index.store.lookUp(hash, index.idSpan, ID_POSTINGS_MAX));
+    }
+  }
+
+  /** Reads what `check` needs of the disk. Undefined when that is nothing. */
+  prepare(): Promise<void> | undefined {
+    const searches = [this.#head, ...this.#ids.values()].flatMap((one) => one?.ready ?? []);
+    if (searches.length === 0 && this.#transactionalIds().length === 0) return undefined;
+    return Promise.all(searches).then(() => this.#readBatches());
+  }
+
+  /** Throws the refusal. Ids come first: the retry of a stored append no longer meets its condition. */
+  check(): void {
+    const known = new Map<number, number>();
+    for (const [at, lookup] of this.#ids) {
+      const first = lookup.postings(this.#index.idSpan).findLast((one) => this.#counts(one));
+      if (first === undefined) continue;
+      known.set(at, offsetOfPosting(first));
+      this.seenOffset = Math.max(this.seenOffset, offsetOfPosting(first));
+    }
+    if (known.size > 0) throw new KnownMessageIds(this.#state.name, known);
+    if (this.#head === undefined) return;
+    const [newest] = this.#head.postings(this.#keySpan);
+    const actual = revisionOf(newest);
+    const { expected } = this.#request;
+    if (expected === "some" ? actual !== "none" : actual === expected) return;
+    if (newest !== undefined) this.seenOffset = offsetOfPosting(newest);
+    throw wrongRevision(expected, actual);
+  }
+
+  get #keySpan() {
+    return { fromOffset: this.#state.log.logStartOffset, endOffset: Infinity };
+  }
+
+  #transactionalIds(): readonly Posting[] {
+    const { idSpan } = this.#index;
+    return [...this.#ids.values()].flatMap((one) => one.postings(idSpan).filter(isFlagged));
+  }
+
+  async #readBatches(): Promise<void> {
+    const { log, highWatermark: endOffset } = this.#state;
+    for (const posting of this.#transactionalIds()) {
+      const fromOffset = offsetOfPosting(posting);
+      if (fromOffset >= endOffset) continue;
+      const read = await log.readBatches({ fromOffset, endOffset, maxBytes: 1 });
+      const [batch] = read.kind === "batches" ? read.batches : [];
+      this.#batches.set(posting, batch && baseOffsetOf(batch, 0) <= fromOffset ? batch : undefined);
+    }
+  }
+
+  /** Whether the record of an id is stored for good, or falls together with this batch. */
+  #counts(posting: Posting): boolean {
+    if (!isFlagged(posting)) return true;
+    const { transactions, name } = this.#state;
+    if (this.#batches.has(posting)) {
+      const batch = this.#batches.get(posting);
+      if (batch === undefined || transactions.isAborted(batch)) return false;
+      const producerId = producerIdOf(batch, 0);
+      const openOffset = transactions.find(producerId)?.firstOffset ?? Infinity;
+      if (openOffset > offsetOfPosting(posting)) return true;
+      if (producerId === producerIdOf(this.#request.batch, 0)) return true;
+    }
+    const message = `an open transaction in ${name} has a message id of this batch; retry`;
+    throw new CodedError("CONCURRENT_TRANSACTIONS", message);
+  }
+}
+
+function onlyKey(keys: readonly KeyHash[], batch: Uint8Array): KeyHash {
+  const [first] = keys;
+  const isOne = first !== undefined && keys.every((hash) => compareHashes(hash, first) === 0);
+  if (isOne && keys.length === recordCountOf(batch, 0)) return first;
+  const message = "an expected revision needs a topic with a key index, and records of one key";
+  throw new CodedError("INVALID_REQUEST", message);
+}

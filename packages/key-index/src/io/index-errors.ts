@@ -1,0 +1,52 @@
+import { CodedError, decodeUtf8 } from "@stratalog/base";
+import type { MisplacedKey } from "../core/index-settings.ts";
+import type { KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
+
+const SHOWN_BYTES_MAX = 100;
+
+/** A batch was not stored because the window has some of its message ids. */
+export class KnownMessageIds extends CodedError {
+  /** The stored offset by the record's place in the batch. */
+  readonly offsets: ReadonlyMap<number, number>;
+
+  constructor(name: string, offsets: ReadonlyMap<number, number>) {
+    super("MESSAGE_ID_CONFLICT", `${name} has ${offsets.size} of these message ids already`);
+    this.offsets = offsets;
+  }
+
+  /** `CodedError` matches by fields, which every other error with a code has too. */
+  static override [Symbol.hasInstance](value: unknown): value is KnownMessageIds {
+    return CodedError.is(value) && "offsets" in value;
+  }
+}
+
+export function indexNotReady(name: string, cause?: unknown): CodedError {
+  return new CodedError("INDEX_NOT_READY", `the index of ${name} is catching up; retry`, { cause });
+}
+
+export function wrongRevision(expected: KeyedRequest["expected"], actual: KeyRevision): CodedError {
+  const words = (revision: typeof expected): string =>
+    typeof revision === "number"
+      ? `revision ${revision}`
+      : `${revision === "none" ? "no" : "some"} events`;
+  const message = `the key has ${words(actual)}, not ${words(expected)}; nothing was stored`;
+  return new CodedError("WRONG_EXPECTED_REVISION", message, {
+    details: { expectedRevision: expected ?? "any", actualRevision: actual },
+  });
+}
+
+/** The beginning of a key, as text for people. */
+export function shownKey(key: Uint8Array): string {
+  return decodeUtf8(key.subarray(0, SHOWN_BYTES_MAX));
+}
+
+export function wrongPartition(
+  name: string,
+  { key, rightPartition }: MisplacedKey,
+  batch: Readonly<Record<"partition" | "partitionCount" | "misplacedCount", number>>,
+): CodedError {
+  const message =
+    `${name} has a key index, and the key ${JSON.stringify(shownKey(key))} belongs to partition ` +
+    `${rightPartition}: place keys by murmur2, as the SDK and Kafka's Java client do`;
+  return new CodedError("WRONG_PARTITION", message, { details: { ...batch, rightPartition } });
+}

@@ -1,0 +1,293 @@
+import { SeededRandom, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
+import { FileSystemError } from "@stratalog/log-store";
+import { compressBatch } from "@stratalog/record-batch";
+import { describe, expect, it } from "vitest";
+import { eventBatch, INDEX_DIRECTORY, IndexHarness } from "../testing/index-harness.ts";
+
+const a = { key: "a" };
+const others = (count: number) => Array.from({ length: count }, (_, at) => ({ key: `k${at}` }));
+const conflict = (actualRevision: unknown) => ({
+  code: "WRONG_EXPECTED_REVISION",
+  details: { actualRevision },
+});
+const reopen = ({ partition: { log, time }, fileSystem }: IndexHarness, options = {}) =>
+  IndexHarness.open({ log, time, fileSystem: fileSystem.afterKill(), ...options });
+
+describe("reading a key", () => {
+  it("gives what a list of all records has, through merges, deletions and restarts", async () => {
+    const seed = Date.now() % 1e6;
+    const random = new SeededRandom(seed);
+    const model: { key: string; isTombstone: boolean }[] = [];
+    let index = await IndexHarness.open();
+    for (let step = 0; step < 150; step++) {
+      const events = Array.from({ length: 1 + random.below(9) }, () => ({
+        key: `k${random.below(12)}`,
+        value: random.below(10) === 0 ? null : "v",
+      }));
+      await index.append(events);
+      model.push(...events.map(({ key, value }) => ({ key, isTombstone: value === null })));
+      const { replica, log } = index.partition;
+      if (random.below(30) === 0) replica.proposeLogStart(random.below(model.length));
+      await index.commit();
+      index.keys.maintain();
+      if (random.below(20) === 0) index = await reopen(index);
+
+      const key = `k${random.below(12)}`;
+      const all = [...model.keys()].filter(
+        (at) => model[at].key === key && at >= log.logStartOffset,
+      );
+      const [fromOffset, maxRecords] = [random.below(model.length), 1 + random.below(20)];
+      const direction = random.below(2) === 0 ? "forwards" : "backwards";
+      const wanted =
+        direction === "forwards"
+          ? all.filter((at) => at >= fromOffset)
+          : all.filter((at) => at <= fromOffset).toReversed();
+      expect(
+        await index.read(key, { direction, fromOffset, maxRecords }),
+        `seed ${seed}`,
+      ).toMatchObject({
+        offsets: wanted.slice(0, maxRecords),
+        nextOffset: wanted[maxRecords],
+        revision: (model[all.at(-1)]?.isTombstone ?? true) ? "none" : all.at(-1),
+      });
+    }
+    expect(index.fileSystem.files().size).toBeLessThan(10);
+  });
+
+  it("follows one key over many blocks, among many others", async () => {
+    const index = await IndexHarness.open({ tableRows: 4_000 });
+    for (let round = 0; round < 9; round++) {
+      await index.append(others(2_000).flatMap((other) => [other, a]));
+    }
+    expect((await index.read("a")).offsets).toEqual(
+      Array.from({ length: 18_000 }, (_, at) => 2 * at + 1),
+    );
+    for (let at = 0; at < 2_000; at += 97) {
+      const read = await index.read(`k${at}`, { direction: "backwards", maxRecords: 9 });
+      expect([read.keys, read.offsets.at(-1)]).toEqual([[`k${at}`], 2 * at]);
+    }
+    expect(await index.read("unknown")).toMatchObject({ offsets: [], revision: "none" });
+  });
+
+  it("opens compressed batches, and ends at its size", async () => {
+    const index = await IndexHarness.open();
+    const batch = await compressBatch(
+      eventBatch([{ key: "b", value: "x".repeat(999) }, a]),
+      "gzip",
+    );
+    const sent = [index.send(batch), index.send([a])];
+    await expect.poll(() => index.partition.log.nextOffset).toBe(3);
+    await index.commit();
+    expect(await Promise.all(sent)).toEqual([0, 2]);
+    expect(await index.read("a", { maxBytes: 1 })).toMatchObject({ offsets: [1], nextOffset: 2 });
+  });
+
+  it("has nothing that is only proposed, nor what was lost with a leadership", async () => {
+    const index = await IndexHarness.open();
+    const { raft } = index.partition;
+    await index.append([a]);
+    void index.send([a, ...others(20)]);
+    await index.settle();
+    expect(await index.read("a")).toMatchObject({ offsets: [0], revision: 0 });
+    raft.becomeFollower({ leader: 2, truncate: true });
+    raft.receive({ kind: "data", payload: placed([{ key: "b" }], 1), span: 1 });
+    raft.becomeLeader();
+    await index.commit();
+    expect([(await index.read("a")).offsets, (await index.read("b")).offsets]).toEqual([[0], [1]]);
+    expect(await index.append([a], { expected: 0 })).toBe(2);
+  });
+});
+
+describe("a conditional append", () => {
+  it("is stored only at the expected revision", async () => {
+    const index = await IndexHarness.open();
+    expect(await index.append([a], { expected: "some" })).toMatchObject(conflict("none"));
+    expect(await index.append([a, a], { expected: "none" })).toBe(0);
+    expect(await index.append([a], { expected: 0 })).toMatchObject(conflict(1));
+    expect(await index.append([{ ...a, value: null }], { expected: "some" })).toBe(2);
+    expect(await index.append([a], { expected: 2 })).toMatchObject(conflict("none"));
+    expect(await index.append([a], { expected: "none" })).toBe(3);
+    index.partition.replica.proposeLogStart(4);
+    await index.commit();
+    expect(await index.append([a], { expected: 3 })).toMatchObject(conflict("none"));
+    expect(await index.append([a, {}], { expected: "none" })).toMatchObject({
+      code: "INVALID_REQUEST",
+    });
+  });
+
+  it("wins once among those that read the head from the disk together", async () => {
+    const index = await IndexHarness.open();
+    await index.append([a, ...others(20)]);
+    expect(index.keys.status?.rowCount).toBe(0);
+    const sent = [1, 2, 3].map(() => index.send([a], { expected: 0 }));
+    await index.commit();
+    expect(await Promise.all(sent)).toMatchObject([21, conflict(21), conflict(21)]);
+  });
+
+  it("is not refused for a record that is lost afterwards, or without a quorum", async () => {
+    const index = await IndexHarness.open();
+    const { raft } = index.partition;
+    const [, second] = [1, 2].map(() => index.send([a], { expected: "none" }));
+    await index.settle();
+    raft.becomeFollower({ leader: 2, truncate: true });
+    expect(await second).toMatchObject({ code: "NOT_LEADER" });
+    raft.becomeLeader();
+    raft.commit();
+    raft.quorum = "denies";
+    expect(await index.append([a], { expected: 5 })).toMatchObject({
+      code: "LEADER_NOT_AVAILABLE",
+    });
+  });
+
+  it("is recognised by its sequence before its condition", async () => {
+    const index = await IndexHarness.open();
+    const batch = () => eventBatch([a], { producerId: 1, producerEpoch: 0, baseSequence: 0 });
+    for (const _ of [1, 2]) expect(await index.append(batch(), { expected: "none" })).toBe(0);
+  });
+});
+
+describe("message ids", () => {
+  const settings = { keys: "off", idWindowMs: 60_000 } as const;
+  const checksIds = true;
+  const known = (...offsets: [number, number][]) => ({ offsets: new Map(offsets) });
+
+  it("are known through restarts, keep their records, and end with their window", async () => {
+    let index = await IndexHarness.open({ settings });
+    await index.append(
+      others(20).map(({ key }) => ({ id: key })),
+      { checksIds },
+    );
+    await index.append([{ id: "last" }], { checksIds });
+    index = await reopen(index, { settings });
+    const again = [{ id: "new" }, { id: "k3" }, {}, { id: "last" }];
+    const { time, replica } = index.partition;
+    await time.advanceAsync(59_000);
+    index.keys.maintain();
+    expect(await index.append(again, { checksIds })).toMatchObject(known([1, 3], [3, 20]));
+    expect(replica.proposeLogStart(1)).toBe(false);
+    await time.advanceAsync(2_000);
+    index.keys.maintain();
+    expect(await index.append(again, { checksIds })).toBe(21);
+    expect(replica.proposeLogStart(21)).toBe(true);
+  });
+
+  it("of a batch that is not checked count, with their first offset", async () => {
+    const index = await IndexHarness.open({ settings });
+    expect([await index.append([{ id: "x" }]), await index.append([{ id: "x" }])]).toEqual([0, 1]);
+    expect(await index.append([{ id: "x" }], { checksIds })).toMatchObject(known([0, 0]));
+    expect(await index.append([{ id: "y" }, { id: "y" }], { checksIds })).toMatchObject({
+      code: "MESSAGE_ID_CONFLICT",
+    });
+  });
+
+  it.each([
+    ["aborting", 1],
+    ["committing", known([0, 0])],
+  ])("of a transaction wait for its end: %s", async (phase, result) => {
+    const status = { transactionalId: "t", phase: "open", epoch: 0, number: 1, isListed: true };
+    const index = await IndexHarness.open({
+      settings,
+      askCoordinator: async () => ({ ...status }),
+    });
+    const producerId = TRANSACTIONAL_PRODUCER_ID_MIN;
+    const producer = { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true };
+    expect(await index.append(eventBatch([{ id: "x" }], producer), { checksIds })).toBe(0);
+    expect(await index.append([{ id: "x" }], { checksIds })).toMatchObject({
+      code: "CONCURRENT_TRANSACTIONS",
+    });
+    status.phase = phase;
+    void index.partition.replica.settle(producerId);
+    await index.commit();
+    expect({ result: await index.append([{ id: "x" }], { checksIds }) }).toMatchObject({ result });
+  });
+});
+
+describe("an index", () => {
+  it("stops at a misplaced key while it is built, and refuses new ones", async () => {
+    const index = await IndexHarness.open({ settings: { keys: "off" } });
+    await index.append(others(10));
+    index.keys.update({ keys: "building", build: 1, partitionCount: 1_000, idWindowMs: 0 });
+    await index.settle();
+    expect(index.keys.buildOutcome).toMatchObject({ offset: 0 });
+    expect(await index.append([a])).toMatchObject({ code: "WRONG_PARTITION" });
+    await expect(index.read("a")).rejects.toMatchObject({ code: "INDEX_NOT_READY" });
+  });
+
+  it("is the same after a power cut before any call of the file system", async () => {
+    const index = await IndexHarness.open();
+    const random = new SeededRandom(1);
+    const disks = [];
+    index.fileSystem.observer = ({ operation }) => {
+      if (operation !== "read") disks.push(index.fileSystem.afterPowerCut({ random, keep: 0.5 }));
+    };
+    for (let round = 0; round < 5; round++) await index.append([a, ...others(8)]);
+    index.fileSystem.observer = undefined;
+    expect(disks.length).toBeGreaterThan(50);
+    for (const fileSystem of disks) {
+      const reopened = await reopen(index, { fileSystem });
+      expect((await reopened.read("a")).offsets).toEqual([0, 9, 18, 27, 36]);
+    }
+  });
+
+  it("gives no wrong answer with any bit flipped, and is made again", async () => {
+    const index = await IndexHarness.open();
+    for (let round = 0; round < 2; round++) await index.append([a, ...others(8)]);
+    for (const [path, bytes] of index.fileSystem.files()) {
+      for (let at = 0; at < bytes.length; at += at < 200 || at > 4_090 ? 7 : 900) {
+        const fileSystem = index.fileSystem.afterKill();
+        fileSystem.damage(path, at, Uint8Array.of(bytes[at] ^ (1 << (at % 8))));
+        const reopened = await reopen(index, { fileSystem });
+        const first = await reopened.read("a").then(
+          ({ offsets }) => offsets,
+          ({ code }) => code,
+        );
+        expect([[0, 9], "INDEX_NOT_READY"]).toContainEqual(first);
+        reopened.keys.maintain();
+        await reopened.settle();
+        expect((await reopened.read("a")).offsets).toEqual([0, 9]);
+      }
+    }
+  });
+
+  it("is not taken for that of another log", async () => {
+    const index = await IndexHarness.open();
+    await index.append([a, ...others(8)]);
+    const other = await IndexHarness.open({ settings: { keys: "off" } });
+    other.partition.raft.becomeLeader();
+    await other.commit();
+    await other.append([...others(8), a]);
+    const mixed = await reopen(other, { fileSystem: index.fileSystem });
+    expect((await mixed.read("a")).offsets).toEqual([8]);
+  });
+
+  it("stays within its memory on a full disk, and catches up afterwards", async () => {
+    const index = await IndexHarness.open();
+    index.fileSystem.observer = ({ operation, path }) => {
+      if (operation === "write") throw new FileSystemError("ENOSPC", operation, path);
+    };
+    for (let round = 0; round < 20; round++) expect(await index.append(others(8))).toBe(8 * round);
+    expect(index.keys.status?.rowCount).toBeLessThanOrEqual(32);
+    expect(await index.append([a], { expected: "none" })).toMatchObject({
+      code: "INDEX_NOT_READY",
+    });
+    index.fileSystem.observer = undefined;
+    await index.partition.time.advanceAsync(1_000);
+    await index.settle();
+    expect((await index.read("k0")).offsets).toHaveLength(20);
+  });
+
+  it("leaves no file when it is turned off", async () => {
+    const index = await IndexHarness.open();
+    await index.append(others(20));
+    expect(await index.fileSystem.exists(INDEX_DIRECTORY)).toBe(true);
+    index.keys.update({ keys: "off", build: 0, partitionCount: 1, idWindowMs: 0 });
+    await index.settle();
+    expect(await index.fileSystem.exists(INDEX_DIRECTORY)).toBe(false);
+  });
+});
+
+function placed(events, baseOffset: number): Uint8Array {
+  const batch = eventBatch(events);
+  new DataView(batch.buffer, batch.byteOffset).setUint32(4, baseOffset);
+  return batch;
+}

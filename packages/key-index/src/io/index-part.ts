@@ -1,0 +1,198 @@
+import { CodedError, present } from "@stratalog/base";
+import type { KeyedPart, PartContext, PartitionService, ProduceResult } from "@stratalog/partition";
+import {
+  hasSameContent,
+  type IndexSettings,
+  type MisplacedKey,
+  NO_INDEX,
+} from "../core/index-settings.ts";
+import type {
+  IndexStatus,
+  KeyedRequest,
+  KeyReadRequest,
+  KeyReadResult,
+  PartitionKeys,
+} from "../ports/partition-keys.ts";
+import { indexNotReady } from "./index-errors.ts";
+import type { IndexOptions } from "./index-options.ts";
+import { KeyReader } from "./key-reader.ts";
+import { KeyedAppends } from "./keyed-appends.ts";
+import { ReplicaIndex } from "./replica-index.ts";
+
+type Replica = Pick<PartitionService, "produce" | "onAvailable" | "listOffset">;
+
+const ROW_BYTES = 32;
+
+/**
+ * The key index of one replica, which its topic's settings turn on and off. It is in no snapshot and
+ * no copy: each replica derives its own from its log. A partition without one has no file, timer or
+ * listener here.
+ */
+export class IndexPart implements KeyedPart, PartitionKeys {
+  readonly name = "key-index";
+  readonly #context: PartContext;
+  readonly #options: IndexOptions;
+  #replica: Replica | undefined;
+  #appends: KeyedAppends | undefined;
+  #settings = NO_INDEX;
+  #index: ReplicaIndex | undefined;
+  /** Closes the old index and opens the new one. It never rejects. */
+  #reopening: Promise<ReplicaIndex | undefined> | undefined;
+  #stopListening: (() => void) | undefined;
+
+  constructor(context: PartContext, options: IndexOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  /** Nothing removes a record while its message id counts. */
+  get firstNeededOffset(): number | undefined {
+    if (this.#settings.idWindowMs === 0) return undefined;
+    return this.#index?.idSpan.fromOffset ?? 0;
+  }
+
+  /** Compaction stops here: the index must see each tombstone, and ids must keep their records. */
+  get compactableOffset(): number {
+    if (!isIndexed(this.#settings)) return Infinity;
+    return Math.min(this.#index?.store.durableOffset ?? 0, this.firstNeededOffset ?? Infinity);
+  }
+
+  get status(): IndexStatus | undefined {
+    if (this.#index === undefined) return undefined;
+    const { highWatermark } = this.#context.state;
+    const { store, follower } = this.#index;
+    const { runs, rowCount } = store;
+    return {
+      indexedOffset: follower.committedOffset,
+      highWatermark,
+      diskBytes: runs.reduce((sum, run) => sum + run.sizeBytes, 0),
+      memoryBytes: runs.reduce((sum, run) => sum + run.memoryBytes, ROW_BYTES * rowCount),
+      rowCount,
+    };
+  }
+
+  get isCatchingUp(): boolean {
+    return isIndexed(this.#settings) && this.#index?.follower.hasBacklog !== false;
+  }
+
+  /** How a build has ended in this partition; undefined before that, and except on the leader. */
+  get buildOutcome(): "complete" | MisplacedKey | undefined {
+    const { replication } = this.#context.state;
+    const index = this.#reopening === undefined ? this.#index : undefined;
+    if (index?.rules.settings.keys !== "building" || !replication.isLeaderReady) return undefined;
+    if (index.store.endOffset === replication.nextOffset) return "complete";
+    return index.follower.hasBacklog ? undefined : index.follower.misplaced;
+  }
+
+  attach(replica: Replica): void {
+    this.#replica = replica;
+  }
+
+  /** Takes the topic's settings. Call it after the replica has its Raft group. */
+  update(settings: IndexSettings): void {
+    const before = this.#settings;
+    this.#settings = settings;
+    if (!hasSameContent(before, settings)) this.#reopen();
+    else if (this.#index !== undefined) this.#index.rules = { ...this.#index.rules, settings };
+  }
+
+  /** Call it every second. */
+  maintain(): void {
+    if (!isIndexed(this.#settings) || this.#reopening !== undefined) return;
+    if (this.#index === undefined || this.#index.store.broken !== undefined) this.#reopen();
+    else this.#index.maintain();
+  }
+
+  produce(request: KeyedRequest): Promise<ProduceResult> {
+    const replica = present(this.#replica, "the replica of an index");
+    if (isIndexed(this.#settings)) {
+      this.#appends ??= new KeyedAppends(this.#context, this.#options, replica, () => this.#index);
+    }
+    if (this.#appends !== undefined) {
+      return this.#appends.produce(request, this.#reopening ?? this.#index);
+    }
+    if (request.expected === undefined && request.checksIds !== true)
+      return replica.produce(request);
+    // Services refuse this by the metadata, which they may have seen a moment earlier.
+    return replica.produce({ ...request, refusal: indexNotReady(this.#context.state.name) });
+  }
+
+  async read(request: KeyReadRequest): Promise<KeyReadResult> {
+    const replica = present(this.#replica, "the replica of an index");
+    const { offset: endOffset } = await replica.listOffset("latest");
+    const index = await (this.#reopening ?? this.#index);
+    // The index hears of a commit at the end of the turn.
+    index?.wake();
+    const hasKeys = this.#settings.keys !== "off";
+    if (!hasKeys || index === undefined || index.follower.committedOffset < endOffset) {
+      throw indexNotReady(this.#context.state.name);
+    }
+    const reader = new KeyReader(this.#context, this.#options, index, { ...request, endOffset });
+    return await reader.read();
+  }
+
+  /** "deleted" also removes the files. */
+  async close(reason: "stop" | "deleted"): Promise<void> {
+    const wasIndexed = isIndexed(this.#settings);
+    if (reason === "deleted") this.#settings = NO_INDEX;
+    if (reason === "deleted" && wasIndexed) this.#reopen();
+    await this.#reopening;
+    await this.#closeIndex("flush");
+    this.#settings = NO_INDEX;
+  }
+
+  save(): undefined {
+    return undefined;
+  }
+
+  /** The log is replaced, and begins later. The index skips what it no longer has. */
+  restore(): void {}
+
+  dropProposed(): void {
+    this.#index?.follower.dropProposed();
+  }
+
+  #reopen(): void {
+    const { state, logger } = this.#context;
+    const reopening: Promise<ReplicaIndex | undefined> = Promise.resolve(this.#reopening)
+      .then(() => this.#closeIndex("drop"))
+      .then(() => this.#open())
+      .catch((error: unknown) => {
+        const fields = { partition: state.name, reason: CodedError.from(error).message };
+        logger.warn(fields, "the key index could not be opened; it is tried again");
+      })
+      .then(() => {
+        if (this.#reopening === reopening) this.#reopening = undefined;
+        return this.#index;
+      });
+    this.#reopening = reopening;
+  }
+
+  async #open(): Promise<void> {
+    const { fileSystem, directory } = this.#options;
+    const settings = this.#settings;
+    if (!isIndexed(settings)) {
+      if (await fileSystem.exists(directory)) await fileSystem.removeDirectory(directory);
+      return;
+    }
+    const index = await ReplicaIndex.open(this.#context, this.#options, settings);
+    // The settings may have changed meanwhile. If so much that it matters, another opening follows.
+    if (hasSameContent(settings, this.#settings)) {
+      index.rules = { ...index.rules, settings: this.#settings };
+    }
+    this.#index = index;
+    this.#stopListening = this.#replica?.onAvailable(() => index.wake());
+    index.wake();
+  }
+
+  async #closeIndex(what: "flush" | "drop"): Promise<void> {
+    const index = this.#index;
+    this.#index = undefined;
+    this.#stopListening?.();
+    await index?.close(what);
+  }
+}
+
+function isIndexed({ keys, idWindowMs }: IndexSettings): boolean {
+  return keys !== "off" || idWindowMs > 0;
+}

@@ -1,0 +1,131 @@
+import type { PartContext } from "@stratalog/partition";
+import {
+  BatchCutter,
+  baseOffsetOf,
+  compressionTypeOf,
+  endOffsetOf,
+  recordCountOf,
+} from "@stratalog/record-batch";
+import { offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
+import type { KeyReadRequest, KeyReadResult } from "../ports/partition-keys.ts";
+import { revisionOf } from "./batch-verdict.ts";
+import { indexNotReady } from "./index-errors.ts";
+import type { IndexOptions } from "./index-options.ts";
+import type { ReplicaIndex } from "./replica-index.ts";
+
+/** Reads of the log that are in flight together. A cold read waits for the disk once for all. */
+const PARALLEL_READS = 16;
+
+/** One read of a key's records below a committed offset that the index has reached. */
+export class KeyReader {
+  readonly #state: PartContext["state"];
+  readonly #options: IndexOptions;
+  readonly #index: ReplicaIndex;
+  readonly #request: KeyReadRequest;
+  readonly #whole: IndexSpan;
+
+  constructor(
+    { state }: PartContext,
+    options: IndexOptions,
+    index: ReplicaIndex,
+    request: KeyReadRequest & { readonly endOffset: number },
+  ) {
+    this.#state = state;
+    this.#options = options;
+    this.#index = index;
+    this.#request = request;
+    this.#whole = { fromOffset: state.log.logStartOffset, endOffset: request.endOffset };
+  }
+
+  async read(): Promise<KeyReadResult> {
+    const { direction, maxRecords } = this.#request;
+    const [[newest], postings] = await Promise.all([
+      this.#find(this.#whole, 1),
+      direction === "forwards" ? this.#forwards() : this.#backwards(),
+    ]);
+    const offsets = postings.map(offsetOfPosting);
+    const { batches, count } = await this.#records(offsets.slice(0, maxRecords));
+    const { endOffset } = this.#whole;
+    return { batches, revision: revisionOf(newest), endOffset, nextOffset: offsets[count] };
+  }
+
+  #backwards(): Promise<readonly Posting[]> {
+    const { fromOffset = Infinity, maxRecords } = this.#request;
+    const endOffset = Math.min(this.#whole.endOffset, fromOffset + 1);
+    return this.#find({ ...this.#whole, endOffset }, maxRecords + 1);
+  }
+
+  /** A run has a key's postings newest first, so this takes whole runs, oldest first. */
+  async #forwards(): Promise<readonly Posting[]> {
+    const { fromOffset: wanted = 0, maxRecords } = this.#request;
+    const { endOffset: wholeEnd } = this.#whole;
+    const ends = this.#index.store.runs.map(({ facts }) => Math.min(facts.endOffset, wholeEnd));
+    let found: readonly Posting[] = [];
+    let fromOffset = Math.max(wanted, this.#whole.fromOffset);
+    for (const endOffset of [...ends, wholeEnd]) {
+      if (endOffset <= fromOffset || found.length > maxRecords) continue;
+      found = found.concat((await this.#find({ fromOffset, endOffset }, Infinity)).toReversed());
+      fromOffset = endOffset;
+    }
+    return found.slice(0, maxRecords + 1);
+  }
+
+  async #find(span: IndexSpan, countMax: number): Promise<readonly Posting[]> {
+    const { store, rules } = this.#index;
+    const lookup = store.lookUp(
+      rules.hasher.hash("key", this.#request.key).slice(),
+      span,
+      countMax,
+    );
+    await lookup.ready?.catch((error: unknown) => {
+      throw indexNotReady(this.#state.name, error);
+    });
+    return lookup.postings(span);
+  }
+
+  /** The records at offsets, and how many of the offsets that covers. Some may be compacted away. */
+  async #records(offsets: readonly number[]) {
+    const batches: Uint8Array[] = [];
+    let [count, bytes] = [0, 0];
+    const stored: Uint8Array[] = [];
+    const storedAt = (offset: number) => stored.find((batch) => covers(batch, offset));
+    while (count < offsets.length && bytes < this.#request.maxBytes) {
+      const offset = offsets[count] as number;
+      if (storedAt(offset) === undefined) {
+        // Neighbouring offsets are mostly one append, and so one batch.
+        const firsts = offsets
+          .slice(count, count + 4 * PARALLEL_READS)
+          .filter((one, at, all) => Math.abs(one - (all[at - 1] ?? Infinity)) > 1);
+        const reads = firsts.slice(0, PARALLEL_READS).map((one) => this.#batchAt(one));
+        stored.splice(0, Infinity, ...(await Promise.all(reads)).flat());
+      }
+      const batch = storedAt(offset);
+      const first = count++;
+      if (batch === undefined) continue;
+      while (covers(batch, offsets[count] ?? -1)) count++;
+      const cut = await this.#cut(batch, offsets.slice(first, count));
+      if (cut === undefined || recordCountOf(cut, 0) === 0) continue;
+      batches.push(cut);
+      bytes += cut.length;
+    }
+    return { batches, count };
+  }
+
+  async #batchAt(fromOffset: number): Promise<readonly Uint8Array[]> {
+    const { endOffset } = this.#whole;
+    const read = await this.#state.log.readBatches({ fromOffset, endOffset, maxBytes: 1 });
+    return read.kind === "batches" ? read.batches : [];
+  }
+
+  async #cut(batch: Uint8Array, offsets: readonly number[]): Promise<Uint8Array | undefined> {
+    const isPlain = compressionTypeOf(batch, 0) === "none";
+    if (isPlain && offsets.length === endOffsetOf(batch, 0) - baseOffsetOf(batch, 0)) return batch;
+    const ranges = offsets.toSorted((a, b) => a - b).map((offset) => ({ offset, count: 1 }));
+    const plain = isPlain ? batch : await this.#options.inflate(batch);
+    return BatchCutter.of(plain)?.cut(ranges, Infinity).batch;
+  }
+}
+
+function covers(batch: Uint8Array, offset: number): boolean {
+  return baseOffsetOf(batch, 0) <= offset && offset < endOffsetOf(batch, 0);
+}

@@ -1,0 +1,176 @@
+import { CodedError } from "@stratalog/base";
+import {
+  checkLeader,
+  type PartContext,
+  type PartitionService,
+  type ProduceRequest,
+  type ProduceResult,
+} from "@stratalog/partition";
+import { BATCH_HEADER_BYTES, belongsToTransaction, recordCountOf } from "@stratalog/record-batch";
+import type { BatchPostings } from "../core/batch-postings.ts";
+import type { KeyedRequest } from "../ports/partition-keys.ts";
+import { BatchVerdict } from "./batch-verdict.ts";
+import { indexNotReady, wrongPartition } from "./index-errors.ts";
+import type { IndexOptions } from "./index-options.ts";
+import { postingsOf } from "./open-postings.ts";
+import type { ReplicaIndex } from "./replica-index.ts";
+
+/** A batch that is ready for its partition. */
+interface Prepared {
+  readonly request: ProduceRequest;
+  readonly verdict?: BatchVerdict | undefined;
+}
+
+type Replica = Pick<PartitionService, "produce" | "onAvailable">;
+
+/**
+ * The way of batches into a partition that has an index. Each is opened once, for its keys' places,
+ * its condition, its message ids and the index. Batches wait for a thread or the disk side by side,
+ * and reach the partition in order. A refused one goes there too: the partition tracks its
+ * sequence, and answers it if it is a retry.
+ */
+export class KeyedAppends {
+  readonly #context: PartContext;
+  readonly #options: IndexOptions;
+  readonly #replica: Replica;
+  readonly #current: () => ReplicaIndex | undefined;
+  /** Resolves when the last waiting batch has reached the partition. */
+  #lastTurn: Promise<void> | undefined;
+
+  constructor(
+    context: PartContext,
+    options: IndexOptions,
+    replica: Replica,
+    current: () => ReplicaIndex | undefined,
+  ) {
+    this.#context = context;
+    this.#options = options;
+    this.#replica = replica;
+    this.#current = current;
+  }
+
+  /** `index` is undefined when the topic has none, or it could not be opened. */
+  produce(
+    request: KeyedRequest,
+    index: ReplicaIndex | undefined | Promise<ReplicaIndex | undefined>,
+  ): Promise<ProduceResult> {
+    const refuse = (error: unknown): Prepared => ({
+      // Waiting in the partition cures no failure of a thread or the disk.
+      request: { ...request, waitsForRoom: false, refusal: CodedError.from(error) },
+    });
+    let prepared: Prepared | Promise<Prepared>;
+    try {
+      prepared = andThen(index, (opened) => this.#prepare(request, opened));
+    } catch (error) {
+      prepared = refuse(error);
+    }
+    if (prepared instanceof Promise) prepared = prepared.catch(refuse);
+    else if (this.#lastTurn === undefined) return this.#send(prepared);
+    return new Promise((resolve) => {
+      const turn = Promise.all([prepared, this.#lastTurn]).then(([ready]) => {
+        if (this.#lastTurn === turn) this.#lastTurn = undefined;
+        resolve(this.#send(ready));
+      });
+      this.#lastTurn = turn;
+    });
+  }
+
+  #prepare(request: KeyedRequest, index: ReplicaIndex | undefined): Prepared | Promise<Prepared> {
+    const { name, partition } = this.#context.state;
+    const { batch } = request;
+    if (batch.length < BATCH_HEADER_BYTES) return { request };
+    if (index === undefined) {
+      if (needsVerdict(request)) throw indexNotReady(name);
+      return { request };
+    }
+    if (index.rules.settings.keys !== "off" && belongsToTransaction(batch, 0)) {
+      throw new CodedError("INVALID_REQUEST", `${name} has a key index, and takes no transactions`);
+    }
+    return andThen(postingsOf(batch, index.rules, this.#options.inflate), (postings) => {
+      if (postings === undefined) {
+        throw new CodedError("CORRUPT_BATCH", `${name}: the records of the batch are malformed`);
+      }
+      const { misplaced, misplacedCount } = postings;
+      if (misplaced === undefined) return this.#guarded(request, index, postings);
+      const { partitionCount } = index.rules.settings;
+      throw wrongPartition(name, misplaced, { partition, partitionCount, misplacedCount });
+    });
+  }
+
+  #guarded(request: KeyedRequest, index: ReplicaIndex, postings: BatchPostings) {
+    const { state } = this.#context;
+    const { batch } = request;
+    const { term } = state.replication;
+    const checkReady = (): void => {
+      const isAtEnd = index.store.endOffset === state.replication.nextOffset;
+      const isSame = this.#current() === index && state.replication.term === term;
+      if (!isAtEnd || !isSame) throw indexNotReady(state.name);
+    };
+    if (needsVerdict(request)) checkReady();
+    const verdict = needsVerdict(request)
+      ? new BatchVerdict(this.#context, index, request, postings)
+      : undefined;
+    const guard = {
+      check: (): void => {
+        if (verdict === undefined) return;
+        checkReady();
+        verdict.check();
+      },
+      onProposed: (fromOffset: number): void => {
+        const span = { fromOffset, endOffset: fromOffset + recordCountOf(batch, 0) };
+        if (this.#current() === index) index.follower.onProposed(postings, span, batch.length);
+      },
+    };
+    const reading = verdict?.prepare()?.catch((error: unknown) => {
+      throw indexNotReady(state.name, error);
+    });
+    return andThen(reading, (): Prepared => ({ request: { ...request, guard }, verdict }));
+  }
+
+  #send({ request, verdict }: Prepared): Promise<ProduceResult> {
+    const { term } = this.#context.state.replication;
+    const result = this.#replica.produce(request);
+    if (verdict === undefined) return result;
+    return result.catch(async (error: unknown) => {
+      if (verdict.seenOffset >= 0) await this.#committed(verdict.seenOffset, term, request);
+      throw error;
+    });
+  }
+
+  /** A refusal must not tell of a record that may still be lost. */
+  #committed(offset: number, term: number, { timeoutMs }: ProduceRequest): Promise<void> {
+    const { state, deadlines } = this.#context;
+    return new Promise((resolve, reject) => {
+      const end = (error?: unknown): void => {
+        stopListening();
+        deadlines.remove(deadline);
+        if (error === undefined) resolve();
+        else reject(CodedError.from(error));
+      };
+      const look = (): void => {
+        try {
+          checkLeader(state, undefined);
+          if (state.replication.term !== term) throw indexNotReady(state.name);
+          if (state.highWatermark > offset) end();
+        } catch (error) {
+          end(error);
+        }
+      };
+      const stopListening = this.#replica.onAvailable(look);
+      const deadline = deadlines.add(timeoutMs, () => {
+        const message = `no majority of ${state.name} has answered for ${timeoutMs} ms`;
+        end(new CodedError("NOT_ENOUGH_REPLICAS", message));
+      });
+      look();
+    });
+  }
+}
+
+function needsVerdict({ expected, checksIds }: KeyedRequest): boolean {
+  return expected !== undefined || checksIds === true;
+}
+
+/** Goes on at once when there is nothing to wait for. */
+function andThen<T, U>(value: T | Promise<T>, next: (value: T) => U | Promise<U>): U | Promise<U> {
+  return value instanceof Promise ? value.then(next) : next(value);
+}

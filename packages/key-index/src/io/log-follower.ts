@@ -1,0 +1,138 @@
+import type { PartContext } from "@stratalog/partition";
+import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
+import type { BatchPostings, ScanRules } from "../core/batch-postings.ts";
+import type { MisplacedKey } from "../core/index-settings.ts";
+import type { IndexSpan } from "../core/posting.ts";
+import type { IndexOptions } from "./index-options.ts";
+import { postingsOf } from "./open-postings.ts";
+import type { PostingStore } from "./posting-store.ts";
+
+/** What is indexed in one turn of the event loop. */
+const READ_BYTES = 256 * 1024;
+
+/** What a follower takes from its index. */
+export interface FollowerHost {
+  readonly rules: ScanRules;
+  /** Records below it need no postings. */
+  readonly firstOffset: number;
+  /** Whether the store takes no more until its table is written. */
+  readonly isFull: boolean;
+}
+
+/**
+ * Feeds a store with the records of a replica's log. It reads committed ones. A leader also passes
+ * in what it proposes, so that a condition sees the batches before it, and none is walked twice.
+ */
+export class LogFollower {
+  /** Where a building index has stopped. */
+  misplaced: MisplacedKey | undefined;
+  /** Bytes of the batches that were indexed. */
+  indexedBytes = 0;
+  readonly #state: PartContext["state"];
+  readonly #options: IndexOptions;
+  readonly #store: PostingStore;
+  readonly #host: FollowerHost;
+  /** Proposals that the store has not reached yet. */
+  #ahead: { postings: BatchPostings; span: IndexSpan; sizeBytes: number }[] = [];
+  #term: number;
+  #committedOffset: number;
+
+  constructor(
+    context: PartContext,
+    options: IndexOptions,
+    store: PostingStore,
+    host: FollowerHost,
+  ) {
+    this.#state = context.state;
+    this.#options = options;
+    this.#store = store;
+    this.#host = host;
+    this.#term = context.state.replication.term;
+    this.#committedOffset = context.state.highWatermark;
+  }
+
+  /** The store's postings below it are those of committed records. */
+  get committedOffset(): number {
+    return Math.min(this.#committedOffset, this.#store.endOffset);
+  }
+
+  /** Call it whenever the high watermark or the role may have changed. */
+  observe(): void {
+    const { replication, highWatermark } = this.#state;
+    // Another leader's records may be committed at the offsets of this one's proposals.
+    if (replication.term !== this.#term) this.dropProposed();
+    this.#term = replication.term;
+    this.#committedOffset = highWatermark;
+    this.#takeProposed();
+  }
+
+  onProposed(postings: BatchPostings, span: IndexSpan, sizeBytes: number): void {
+    this.observe();
+    this.#ahead.push({ postings, span, sizeBytes });
+    this.#takeProposed();
+  }
+
+  dropProposed(): void {
+    this.#ahead = [];
+    this.#store.truncate(this.#committedOffset);
+  }
+
+  /** Whether records wait to be read. None do behind a misplaced key. */
+  get hasBacklog(): boolean {
+    const isStopped =
+      this.misplaced !== undefined && this.misplaced.offset >= this.#host.firstOffset;
+    return this.#store.endOffset < this.#readEndOffset && !isStopped;
+  }
+
+  /** Indexes one read of the log. */
+  async readMore(): Promise<void> {
+    const { log, transactions } = this.#state;
+    const store = this.#store;
+    this.misplaced = undefined;
+    store.skipTo(Math.min(this.#host.firstOffset, this.#readEndOffset));
+    const range = { fromOffset: store.endOffset, endOffset: this.#readEndOffset };
+    if (range.fromOffset >= range.endOffset) return;
+    const read = await log.readBatches({ ...range, maxBytes: READ_BYTES });
+    if (read.kind !== "batches") return;
+    for (const batch of read.batches) {
+      if (transactions.isAborted(batch)) continue;
+      const scanned = postingsOf(batch, this.#host.rules, this.#options.inflate);
+      const postings = scanned instanceof Promise ? await scanned : scanned;
+      const span = { fromOffset: baseOffsetOf(batch, 0), endOffset: endOffsetOf(batch, 0) };
+      // No reader can get at the records of a malformed batch.
+      if (postings === undefined) continue;
+      if (this.#stopsAt(postings, span)) return;
+      store.add(postings, span);
+      this.indexedBytes += batch.length;
+    }
+    store.skipTo(read.nextOffset);
+    read.release?.();
+    this.#takeProposed();
+  }
+
+  /** The head of a key must not be undecided. A message id is flagged instead. */
+  get #readEndOffset(): number {
+    const state = this.#state;
+    const endOffset = this.#host.rules.settings.keys === "off" ? Infinity : state.stableOffset;
+    return Math.min(endOffset, this.#committedOffset);
+  }
+
+  #stopsAt({ misplaced }: BatchPostings, span: IndexSpan): boolean {
+    if (misplaced === undefined || this.#host.rules.settings.keys !== "building") return false;
+    const offset = span.fromOffset + misplaced.offset;
+    if (offset < this.#host.firstOffset) return false;
+    this.misplaced = { ...misplaced, offset };
+    return true;
+  }
+
+  #takeProposed(): void {
+    const store = this.#store;
+    for (let next; (next = this.#ahead[0]) !== undefined; this.#ahead.shift()) {
+      const { postings, span, sizeBytes } = next;
+      if (span.fromOffset === store.endOffset && !this.#host.isFull) {
+        store.add(postings, span);
+        this.indexedBytes += sizeBytes;
+      } else if (span.endOffset > this.#committedOffset) return;
+    }
+  }
+}

@@ -1,0 +1,132 @@
+import { join } from "node:path";
+import type { FileHandle, FileSystem } from "@stratalog/log-store";
+import { addToFilter, emptyFilter, shrunkFilter } from "../core/bloom-filter.ts";
+import { compareHashes, HASH_WORDS } from "../core/key-hash.ts";
+import type { IndexSpan, PostingCursor } from "../core/posting.ts";
+import type { PostingRows } from "../core/posting-table.ts";
+import { BlockPacker, RUN_BLOCK_BYTES } from "../core/run-blocks.ts";
+import { encodeRunFooter, type RunOrigin } from "../core/run-footer.ts";
+import { type Obsolete, postingSieve, runName } from "../core/run-plan.ts";
+import { SortedRows } from "../core/sorted-rows.ts";
+import { asDamage, RunFile } from "./run-file.ts";
+
+/** A run to write. It is plain data, so that a thread can do the work. */
+export interface RunJob {
+  readonly directory: string;
+  readonly origin: RunOrigin;
+  readonly obsolete: Obsolete;
+  /** The rows of a table, or the runs to merge. */
+  readonly source: PostingRows | readonly IndexSpan[];
+}
+
+/** Resolves once the run is durable under its name. Rejects with `IndexDamage` for a bad input. */
+export type MakeRun = (job: RunJob) => Promise<void>;
+
+/** What writes the runs of a broker. */
+export interface RunMaker {
+  readonly makeRun: MakeRun;
+  stop?(): Promise<void>;
+}
+
+/** One input of a run, at the posting that comes next. */
+interface Input {
+  cursor: PostingCursor;
+  readonly later?: AsyncIterator<PostingCursor, undefined>;
+}
+
+const WRITE_BLOCKS = 64;
+
+/** Writes a run in the caller's thread. */
+export async function makeRun(fileSystem: FileSystem, job: RunJob): Promise<void> {
+  const { directory, origin, source } = job;
+  const runs: RunFile[] = [];
+  const path = join(directory, runName(origin));
+  const unfinished = `${path}.tmp`;
+  const handle = await fileSystem.open(unfinished, "create");
+  try {
+    await handle.truncate(0);
+    if ("postings" in source) {
+      await write(handle, job, [{ cursor: new SortedRows(source) }], source.postings.length);
+    } else {
+      for (const span of source) runs.push(await openInput(fileSystem, directory, span));
+      const inputs = runs.map((run) => ({ cursor: NO_POSTINGS, later: run.cursors() }));
+      const hashCountMax = runs.reduce((sum, { facts }) => sum + facts.hashCount, 0);
+      await write(handle, job, inputs, hashCountMax);
+    }
+    await handle.dataSync();
+  } catch (error) {
+    // On a full disk the log needs this space. The caller needs the first failure.
+    await fileSystem.remove(unfinished).catch(() => {});
+    throw error;
+  } finally {
+    await Promise.all([handle.close(), ...runs.map((run) => run.close())]);
+  }
+  await fileSystem.rename(unfinished, path);
+  await fileSystem.syncDirectory(directory);
+}
+
+/** Only the class of `IndexDamage` passes between threads. */
+function openInput(fileSystem: FileSystem, directory: string, span: IndexSpan): Promise<RunFile> {
+  return RunFile.open(fileSystem, directory, span).catch((error: unknown) => {
+    throw asDamage(error);
+  });
+}
+
+const NO_POSTINGS: PostingCursor = { hash: new Uint32Array(0), posting: 0, next: () => false };
+
+async function write(
+  handle: FileHandle,
+  { origin, obsolete }: RunJob,
+  all: readonly Input[],
+  hashCountMax: number,
+): Promise<void> {
+  const packer = new BlockPacker();
+  const filter = emptyFilter(hashCountMax);
+  const stays = postingSieve(obsolete);
+  const lastHash = new Uint32Array(HASH_WORDS);
+  let [hashCount, postingCount, position] = [0, 0, 0];
+  const inputs: Input[] = [];
+  for (const input of all) if (input.cursor.next() || (await refill(input))) inputs.push(input);
+  for (let input; (input = firstOf(inputs)) !== undefined; ) {
+    const { hash, posting } = input.cursor;
+    if (stays(hash, posting)) {
+      packer.add(hash, posting);
+      if (postingCount++ === 0 || compareHashes(hash, lastHash) !== 0) {
+        hashCount++;
+        lastHash.set(hash);
+        addToFilter(filter, hash);
+      }
+    }
+    if (!input.cursor.next() && !(await refill(input))) inputs.splice(inputs.indexOf(input), 1);
+    if (packer.fullCount < WRITE_BLOCKS) continue;
+    await handle.write(packer.takeFull(), position);
+    position += WRITE_BLOCKS * RUN_BLOCK_BYTES;
+  }
+  packer.seal();
+  const footer = encodeRunFooter({
+    facts: { ...origin, hashCount, postingCount },
+    fences: Uint32Array.from(packer.fences),
+    filter: shrunkFilter(filter, hashCount),
+  });
+  await handle.write([...packer.takeFull(), footer], position);
+}
+
+/** Moves an input to the first posting of its next blocks. False at its end. */
+async function refill(input: Input): Promise<boolean> {
+  const cursor = (await input.later?.next())?.value;
+  if (cursor === undefined) return false;
+  input.cursor = cursor;
+  return cursor.next();
+}
+
+function firstOf(inputs: readonly Input[]): Input | undefined {
+  let first: Input | undefined;
+  for (const input of inputs) {
+    if (first === undefined || comesBefore(input.cursor, first.cursor)) first = input;
+  }
+  return first;
+}
+
+function comesBefore(a: PostingCursor, b: PostingCursor): boolean {
+  return (compareHashes(a.hash, b.hash) || b.posting - a.posting) < 0;
+}

@@ -1,0 +1,238 @@
+import { join } from "node:path";
+import type { FileSystem } from "@stratalog/log-store";
+import type { BatchPostings } from "../core/batch-postings.ts";
+import type { RunContent } from "../core/index-settings.ts";
+import { HASH_WORDS, type HashSeed, type KeyHash } from "../core/key-hash.ts";
+import { offsetOfPosting, type IndexSpan, type Posting, postingOf } from "../core/posting.ts";
+import { PostingTable } from "../core/posting-table.ts";
+import { IndexDamage } from "../core/run-blocks.ts";
+import type { RunOrigin } from "../core/run-footer.ts";
+import { nextMerge, type Obsolete, runChain, runName } from "../core/run-plan.ts";
+import type { MakeRun } from "./make-run.ts";
+import { asDamage, RunFile } from "./run-file.ts";
+
+/** Where the runs of one replica are. */
+export interface RunPlace {
+  readonly fileSystem: FileSystem;
+  readonly directory: string;
+  readonly makeRun: MakeRun;
+}
+
+/** Which stored runs can be used. */
+export interface WantedRuns {
+  /** Records below it need no postings. */
+  readonly firstOffset: number;
+  /** Whether a run belongs to the log and the settings of today. */
+  fits(origin: RunOrigin): boolean;
+  onDamage(path: string, damage: IndexDamage): void;
+}
+
+/** A search that goes on to cover the postings which are added after it began. */
+export interface Lookup {
+  /** Resolves when the runs have been read. Undefined when none had to be. */
+  readonly ready: Promise<void> | undefined;
+  /** Newest first, as of now. */
+  postings(span: IndexSpan): readonly Posting[];
+}
+
+/**
+ * The postings of one replica: runs on the disk, then a table that is being written, then the table
+ * that takes new ones. A damaged run makes the store `broken`. It is then opened again, which drops
+ * that run and the later ones.
+ *
+ * Invariants: the spans of runs and tables follow each other up to `endOffset`; runs have committed
+ * records only.
+ */
+export class PostingStore {
+  /** The run that has failed its checksum. */
+  broken: { readonly path: string; readonly damage: IndexDamage } | undefined;
+  readonly #place: RunPlace;
+  #runs: readonly RunFile[];
+  /** The oldest table that no run has yet. The others are its successors. */
+  #oldest: PostingTable;
+  #newest: PostingTable;
+  #endOffset: number;
+  /** A run's file stays until the searches that may read it have ended. */
+  readonly #searches = new Set<Promise<void>>();
+
+  private constructor(place: RunPlace, runs: readonly RunFile[], firstOffset: number) {
+    this.#place = place;
+    this.#runs = runs;
+    this.#endOffset = runs.at(-1)?.facts.endOffset ?? firstOffset;
+    this.#newest = new PostingTable(this.#endOffset);
+    this.#oldest = this.#newest;
+  }
+
+  /** Takes the runs that follow each other from the first offset on, and removes all other files. */
+  static async open(place: RunPlace, wanted: WantedRuns): Promise<PostingStore> {
+    const { fileSystem, directory } = place;
+    const names = (await fileSystem.exists(directory)) ? await fileSystem.list(directory) : [];
+    const runs: RunFile[] = [];
+    for (const span of runChain(names, wanted.firstOffset)) {
+      const run = await RunFile.open(fileSystem, directory, span).catch((error: unknown) => {
+        if (!(error instanceof IndexDamage)) throw error;
+        wanted.onDamage(join(directory, runName(span)), error);
+      });
+      if (run === undefined || !wanted.fits(run.facts)) break;
+      if (String(run.facts.seed) !== String((runs[0] ?? run).facts.seed)) break;
+      runs.push(run);
+    }
+    const kept = new Set(runs.map(({ facts }) => runName(facts)));
+    for (const name of names) if (!kept.has(name)) await fileSystem.remove(join(directory, name));
+    // A run of another log must not come back after a power cut, when this one has grown past it.
+    if (names.length > kept.size) await fileSystem.syncDirectory(directory);
+    return new PostingStore(place, runs, wanted.firstOffset);
+  }
+
+  /** Every record below it has its postings here. */
+  get endOffset(): number {
+    return this.#endOffset;
+  }
+
+  /** A restart reads the log from here. */
+  get durableOffset(): number {
+    return this.#oldest.fromOffset;
+  }
+
+  /** Postings in the table that takes new ones. */
+  get rowCount(): number {
+    return this.#newest.count;
+  }
+
+  get runs(): readonly RunFile[] {
+    return this.#runs;
+  }
+
+  get seed(): HashSeed | undefined {
+    return this.#runs[0]?.facts.seed;
+  }
+
+  /** Adds a batch, but for its records below `endOffset`. */
+  add(batch: BatchPostings, span: IndexSpan): void {
+    const base = postingOf(span.fromOffset, false);
+    const hash = new Uint32Array(HASH_WORDS);
+    for (const [row, relative] of batch.postings.entries()) {
+      const posting = base + relative;
+      if (offsetOfPosting(posting) < this.#endOffset) continue;
+      this.#newest.add(batch.hashAt(row, hash), posting);
+    }
+    this.skipTo(span.endOffset);
+  }
+
+  /** The records below an offset need no postings. */
+  skipTo(offset: number): void {
+    this.#endOffset = Math.max(this.#endOffset, offset);
+  }
+
+  /** Removes the postings of records that may not be committed. */
+  truncate(offset: number): void {
+    this.#endOffset = Math.min(this.#endOffset, Math.max(offset, this.#newest.fromOffset));
+    this.#newest.truncate(this.#endOffset);
+  }
+
+  /** Searches for the newest `countMax` postings of a hash within a span. */
+  lookUp(hash: KeyHash, span: IndexSpan, countMax: number): Lookup {
+    const first = this.#oldest;
+    const inTables = (within: IndexSpan): Posting[] => {
+      const tables: PostingTable[] = [];
+      for (let table: PostingTable | undefined = first; table; table = table.successor) {
+        tables.unshift(table);
+      }
+      const found: Posting[] = [];
+      for (const table of tables) table.find(hash, within, found, countMax);
+      return found;
+    };
+    // A posting that is only proposed may be dropped, but that ends every search of its leadership.
+    const missingCount = countMax - inTables(span).length;
+    const runs = missingCount > 0 ? this.#runs.filter((run) => run.mayHave(hash, span)) : [];
+    const inRuns: Posting[] = [];
+    const search = async (): Promise<void> => {
+      for (const run of runs.toReversed()) {
+        if (inRuns.length >= missingCount) return;
+        await this.#watch(run, run.find(hash, span, inRuns, missingCount));
+      }
+    };
+    return {
+      ready: runs.length === 0 ? undefined : this.#track(search()),
+      postings: (within) => {
+        const older = inRuns.filter((posting) => offsetOfPosting(posting) >= within.fromOffset);
+        return [...inTables(within), ...older].slice(0, countMax);
+      },
+    };
+  }
+
+  /**
+   * Writes the postings below a committed offset as a run. One call at a time. After a failure the
+   * next call writes the same table again.
+   */
+  async flush(
+    offset: number,
+    describe: (span: IndexSpan) => { readonly origin: RunOrigin; readonly obsolete: Obsolete },
+  ): Promise<void> {
+    const table = this.#oldest;
+    if (table.successor === undefined) {
+      if (offset <= table.fromOffset) return;
+      this.#newest = table.split(offset);
+    }
+    const { fileSystem, directory, makeRun } = this.#place;
+    const job = describe({ fromOffset: table.fromOffset, endOffset: this.#newest.fromOffset });
+    await fileSystem.makeDirectory(directory);
+    await makeRun({ ...job, directory, source: table.rows });
+    const run = await RunFile.open(fileSystem, directory, job.origin);
+    this.#runs = [...this.#runs, run];
+    this.#oldest = this.#newest;
+  }
+
+  /** Removes runs that have nothing left, or merges some. False when neither was due. */
+  async tidy(firstOffset: number, obsolete: Obsolete, content: RunContent): Promise<boolean> {
+    const empty = this.#runs.filter(({ facts }) => facts.endOffset <= firstOffset);
+    if (empty.length > 0) return await this.#replace(empty, []);
+    const merged = nextMerge(this.#runs, ({ facts }) => facts.postingCount) ?? [];
+    const [first, last] = [merged[0], merged.at(-1)];
+    if (first === undefined || last === undefined) return false;
+    const { fileSystem, directory, makeRun } = this.#place;
+    const { hashCount: _hashes, postingCount: _postings, ...newest } = last.facts;
+    const origin = { ...newest, ...content, fromOffset: first.facts.fromOffset };
+    const making = makeRun({
+      directory,
+      origin,
+      // An older run may have the key that a tombstone hides.
+      obsolete: first === this.#runs[0] ? obsolete : { ...obsolete, tombstonesRemovedBelow: 0 },
+      source: merged.map(({ facts }) => facts),
+    });
+    await this.#watch(first, making);
+    return await this.#replace(merged, [await RunFile.open(fileSystem, directory, origin)]);
+  }
+
+  /** Waits for the searches, and closes the files. */
+  async close(): Promise<void> {
+    await Promise.allSettled(this.#searches);
+    await Promise.all(this.#runs.map((run) => run.close()));
+  }
+
+  async #replace(old: readonly RunFile[], made: readonly RunFile[]): Promise<true> {
+    this.#runs = this.#runs.toSpliced(this.#runs.indexOf(old[0] as RunFile), old.length, ...made);
+    await Promise.allSettled(this.#searches);
+    for (const run of old) {
+      await run.close();
+      await this.#place.fileSystem.remove(run.path);
+    }
+    return true;
+  }
+
+  async #watch(run: RunFile, work: Promise<void>): Promise<void> {
+    try {
+      await work;
+    } catch (error) {
+      const damage = asDamage(error);
+      if (damage instanceof IndexDamage) this.broken ??= { path: run.path, damage };
+      throw damage;
+    }
+  }
+
+  #track(search: Promise<void>): Promise<void> {
+    const tracked = search.finally(() => this.#searches.delete(tracked));
+    this.#searches.add(tracked);
+    return tracked;
+  }
+}

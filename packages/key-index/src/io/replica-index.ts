@@ -1,0 +1,233 @@
+import { CodedError, sleep } from "@stratalog/base";
+import type { PartContext } from "@stratalog/partition";
+import type { ScanRules } from "../core/batch-postings.ts";
+import { runContentOf, type IndexSettings } from "../core/index-settings.ts";
+import { type HashSeed, KeyHasher } from "../core/key-hash.ts";
+import type { IndexSpan } from "../core/posting.ts";
+import type { IndexDamage } from "../core/run-blocks.ts";
+import type { Obsolete } from "../core/run-plan.ts";
+import { type TimeMark, windowStart, withMark } from "../core/time-marks.ts";
+import { INDEX_LIMITS, type IndexLimits, type IndexOptions } from "./index-options.ts";
+import { type FollowerHost, LogFollower } from "./log-follower.ts";
+import { PostingStore } from "./posting-store.ts";
+
+const FAILED_PAUSE_MS = 1_000;
+/** A broker that is short of memory gains nothing from writing a smaller table. */
+const SPARED_ROWS = 1_024;
+
+type Chore = "read" | "flush" | "tidy";
+
+/**
+ * The open index of one replica, and its background work: reading the log, writing tables, merging
+ * runs. It lasts until its settings change what is indexed, or a run is found damaged.
+ */
+export class ReplicaIndex implements FollowerHost {
+  readonly store: PostingStore;
+  readonly follower: LogFollower;
+  rules: ScanRules;
+  readonly #context: PartContext;
+  readonly #options: IndexOptions;
+  readonly #limits: IndexLimits;
+  readonly #seed: HashSeed;
+  /** Wall clock minus monotonic clock. A jump of the wall clock must not end a window. */
+  readonly #steadyStartMs: number;
+  readonly #chores = new Map<Chore, Promise<void>>();
+  readonly #closing = new AbortController();
+  #marks: readonly TimeMark[];
+  #windowStartOffset = 0;
+  #flushedBytes = 0;
+
+  private constructor(
+    context: PartContext,
+    options: IndexOptions,
+    settings: IndexSettings,
+    store: PostingStore,
+  ) {
+    const { clock, state } = context;
+    this.#context = context;
+    this.#options = options;
+    this.#limits = { ...INDEX_LIMITS, ...options.limits };
+    this.store = store;
+    this.#seed = store.seed ?? [options.random.below(2 ** 32), options.random.below(2 ** 32)];
+    this.rules = { settings, partition: state.partition, hasher: new KeyHasher(this.#seed) };
+    this.#steadyStartMs = clock.wallMs() - clock.monotonicMs();
+    this.#marks = store.runs.at(-1)?.facts.marks ?? [];
+    this.follower = new LogFollower(context, options, store, this);
+  }
+
+  static async open(context: PartContext, options: IndexOptions, settings: IndexSettings) {
+    const { state, clock } = context;
+    const { log } = state;
+    const { keyBuild, hasIds } = runContentOf(settings);
+    const windowOffset = firstInWindow(context, settings, clock.wallMs());
+    const store = await PostingStore.open(options, {
+      firstOffset: settings.keys === "off" ? windowOffset : log.logStartOffset,
+      fits: (run) =>
+        run.keyBuild === keyBuild &&
+        // A replica may have heard of the window only after the first records with ids.
+        (run.hasIds || !hasIds || run.endOffset <= windowOffset) &&
+        run.endOffset <= log.nextOffset &&
+        run.lastEpoch === log.epochOf(run.endOffset - 1),
+      onDamage: (path, damage) => logDamage(context, path, damage),
+    });
+    const index = new ReplicaIndex(context, options, settings, store);
+    index.maintain();
+    return index;
+  }
+
+  get firstOffset(): number {
+    const { logStartOffset } = this.#context.state.log;
+    return this.rules.settings.keys === "off" ? this.idSpan.fromOffset : logStartOffset;
+  }
+
+  /** The offsets in which message ids count. */
+  get idSpan(): IndexSpan {
+    const { logStartOffset } = this.#context.state.log;
+    return { fromOffset: Math.max(logStartOffset, this.#windowStartOffset), endOffset: Infinity };
+  }
+
+  get isFull(): boolean {
+    return this.store.rowCount >= 4 * this.#limits.tableRows;
+  }
+
+  /** Follows the log. Call it whenever the high watermark or the role may have changed. */
+  wake(): void {
+    const { follower, store } = this;
+    follower.observe();
+    if (follower.hasBacklog && !this.isFull) {
+      this.#start("read", async () => {
+        await follower.readMore();
+        await new Promise<void>((resolve) => this.#options.timers.endOfTurn(resolve));
+      });
+    }
+    const isLarge =
+      store.rowCount >= this.#limits.tableRows ||
+      follower.indexedBytes - this.#flushedBytes >= this.#limits.tableLogBytes;
+    if (isLarge) this.#startFlush();
+  }
+
+  /** For every second. */
+  maintain(): void {
+    const { state, clock } = this.#context;
+    const { settings } = this.rules;
+    const wallMs = Math.ceil(this.#steadyStartMs + clock.monotonicMs());
+    if (settings.idWindowMs > 0) {
+      const now = { endOffset: state.highWatermark, wallMs };
+      this.#marks = withMark(this.#marks, now, settings.idWindowMs);
+    }
+    const bySegments = firstInWindow(this.#context, settings, wallMs);
+    const byMarks = windowStart(this.#marks, wallMs, settings.idWindowMs);
+    this.#windowStartOffset = Math.max(this.#windowStartOffset, bySegments, byMarks);
+    this.wake();
+    // Compaction takes a segment only when its postings are durable.
+    const sealedOffset = state.log.segments().at(-1)?.baseOffset ?? 0;
+    const { durableOffset, rowCount, runs } = this.store;
+    const isSealed = durableOffset < sealedOffset && sealedOffset <= this.follower.committedOffset;
+    const isSpared = rowCount < SPARED_ROWS || this.#options.isShortOfMemory?.() !== true;
+    if (isSealed || !isSpared) this.#startFlush();
+    this.#startTidy();
+    for (const run of runs) void run.closeIfIdle();
+  }
+
+  /** With "flush" the next start need not read the log. */
+  async close(what: "flush" | "drop"): Promise<void> {
+    this.#closing.abort();
+    await Promise.all(this.#chores.values());
+    const { broken } = this.store;
+    if (what === "flush" && broken === undefined) await this.#attempt(() => this.#flush());
+    await this.store.close();
+    if (broken === undefined) return;
+    logDamage(this.#context, broken.path, broken.damage);
+    const { fileSystem } = this.#options;
+    if (await fileSystem.exists(broken.path)) await fileSystem.remove(broken.path);
+  }
+
+  #startFlush(): void {
+    if (this.follower.committedOffset <= this.store.durableOffset) return;
+    this.#start("flush", async () => {
+      await this.#flush();
+      this.#startTidy();
+    });
+  }
+
+  #startTidy(): void {
+    this.#start("tidy", async () => {
+      for (let hasMore = true; hasMore && !this.#closing.signal.aborted; ) {
+        const content = runContentOf(this.rules.settings);
+        hasMore = await this.store.tidy(this.#firstKeptOffset, this.#obsolete, content);
+      }
+    });
+  }
+
+  async #flush(): Promise<void> {
+    const { log } = this.#context.state;
+    const { indexedBytes, committedOffset } = this.follower;
+    await this.store.flush(committedOffset, (span) => ({
+      origin: {
+        ...span,
+        seed: this.#seed,
+        lastEpoch: log.epochOf(span.endOffset - 1),
+        ...runContentOf(this.rules.settings),
+        marks: this.#marks.filter(({ endOffset }) => endOffset <= span.endOffset),
+      },
+      obsolete: { ...this.#obsolete, tombstonesRemovedBelow: 0 },
+    }));
+    this.#flushedBytes = indexedBytes;
+  }
+
+  /** The next start looks for runs from here on. It has no marks before it has found them. */
+  get #firstKeptOffset(): number {
+    const { state, clock } = this.#context;
+    const { settings } = this.rules;
+    if (settings.keys !== "off") return state.log.logStartOffset;
+    return Math.min(this.firstOffset, firstInWindow(this.#context, settings, clock.wallMs()));
+  }
+
+  get #obsolete(): Obsolete {
+    const { logStartOffset, agreedCleanOffset, tombstonesRemovedBelow } = this.#context.state.log;
+    return {
+      logStartOffset,
+      windowStartOffset: this.#windowStartOffset,
+      cleanOffset: agreedCleanOffset ?? 0,
+      tombstonesRemovedBelow: tombstonesRemovedBelow ?? 0,
+    };
+  }
+
+  /** Runs a chore unless it is running. After a failure it pauses, and `maintain` begins it again. */
+  #start(chore: Chore, work: () => Promise<void>): void {
+    const { signal } = this.#closing;
+    if (this.#chores.has(chore) || signal.aborted || this.store.broken !== undefined) return;
+    const run = async (): Promise<void> => {
+      if (!(await this.#attempt(work))) {
+        await sleep(this.#options.timers, FAILED_PAUSE_MS, signal).catch(() => {});
+      }
+      this.#chores.delete(chore);
+      if (!signal.aborted && chore !== "tidy") this.wake();
+    };
+    this.#chores.set(chore, run());
+  }
+
+  async #attempt(work: () => Promise<void>): Promise<boolean> {
+    try {
+      await work();
+      return true;
+    } catch (error) {
+      const { state, logger } = this.#context;
+      const fields = { partition: state.name, reason: CodedError.from(error).message };
+      if (this.store.broken === undefined) logger.warn(fields, "the key index could not go on");
+      return false;
+    }
+  }
+}
+
+/** Where the window of message ids begins at the earliest, by the times at which segments began. */
+function firstInWindow({ state }: PartContext, settings: IndexSettings, nowMs: number): number {
+  const { log } = state;
+  const marks = log.segments().map((one) => ({ endOffset: one.baseOffset, wallMs: one.createdMs }));
+  return Math.max(log.logStartOffset, windowStart(marks, nowMs, settings.idWindowMs));
+}
+
+function logDamage({ state, logger }: PartContext, path: string, { message }: IndexDamage): void {
+  const fields = { partition: state.name, path, reason: message };
+  logger.warn(fields, "a file of the key index is damaged, and is made again from the log");
+}

@@ -1,0 +1,145 @@
+import { join } from "node:path";
+import {
+  type FileHandle,
+  type FileSystem,
+  FileSystemError,
+  isUnreadable,
+} from "@stratalog/log-store";
+import { filterMayHave } from "../core/bloom-filter.ts";
+import { compareHashes, type KeyHash } from "../core/key-hash.ts";
+import { offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
+import { BlockCursor, blocksOf, IndexDamage, RUN_BLOCK_BYTES } from "../core/run-blocks.ts";
+import {
+  decodeRunFooter,
+  RUN_TRAILER_BYTES,
+  type RunFacts,
+  type RunFooter,
+  runFooterPosition,
+} from "../core/run-footer.ts";
+import { runName } from "../core/run-plan.ts";
+
+/** Most hashes lie in one block or two. Further reads for one hash are larger. */
+const FIRST_READ_BLOCKS = 2;
+const READ_BLOCKS = 64;
+
+/**
+ * One run on the disk, with its footer in memory. Its file is open only while it is read often,
+ * because a broker may have thousands. Every call may reject with `IndexDamage`.
+ */
+export class RunFile {
+  readonly path: string;
+  readonly facts: RunFacts;
+  readonly sizeBytes: number;
+  readonly #fileSystem: FileSystem;
+  readonly #footer: RunFooter;
+  #handle: Promise<FileHandle> | undefined;
+  #readCount = 0;
+  #wasRead = false;
+
+  private constructor(fileSystem: FileSystem, path: string, footer: RunFooter, sizeBytes: number) {
+    this.#fileSystem = fileSystem;
+    this.path = path;
+    this.#footer = footer;
+    this.facts = footer.facts;
+    this.sizeBytes = sizeBytes;
+  }
+
+  static async open(fileSystem: FileSystem, directory: string, span: IndexSpan): Promise<RunFile> {
+    const path = join(directory, runName(span));
+    const handle = await fileSystem.open(path, "read");
+    try {
+      const sizeBytes = await handle.sizeBytes();
+      if (sizeBytes < RUN_TRAILER_BYTES) throw new IndexDamage("the file has no trailer");
+      const trailer = await readWhole(handle, sizeBytes - RUN_TRAILER_BYTES, RUN_TRAILER_BYTES);
+      const position = runFooterPosition(trailer, sizeBytes);
+      const footer = decodeRunFooter(await readWhole(handle, position, sizeBytes - position));
+      if (runName(footer.facts) !== runName(span)) throw new IndexDamage("the file is misnamed");
+      return new RunFile(fileSystem, path, footer, sizeBytes);
+    } finally {
+      await handle.close();
+    }
+  }
+
+  get memoryBytes(): number {
+    return this.#footer.filter.length + this.#footer.fences.byteLength;
+  }
+
+  /** Answered from memory. False is certain. */
+  mayHave(hash: KeyHash, { fromOffset, endOffset }: IndexSpan): boolean {
+    const overlaps = fromOffset < this.facts.endOffset && endOffset > this.facts.fromOffset;
+    return overlaps && filterMayHave(this.#footer.filter, hash);
+  }
+
+  /** Appends a hash's postings within a span to `found`, newest first, until it has `countMax`. */
+  async find(hash: KeyHash, span: IndexSpan, found: Posting[], countMax: number): Promise<void> {
+    const { first, end } = blocksOf(this.#footer.fences, hash);
+    for (let block = first; block < end; ) {
+      const count = Math.min(end - block, block === first ? FIRST_READ_BLOCKS : READ_BLOCKS);
+      const cursor = await this.#read(block, count);
+      block += count;
+      while (cursor.next()) {
+        const order = compareHashes(cursor.hash, hash);
+        if (order < 0) continue;
+        const offset = offsetOfPosting(cursor.posting);
+        if (order > 0 || offset < span.fromOffset) return;
+        if (offset < span.endOffset && found.push(cursor.posting) >= countMax) return;
+      }
+    }
+  }
+
+  /** All postings, some blocks at a time. */
+  async *cursors(): AsyncGenerator<BlockCursor, undefined> {
+    const blockCount = this.#footer.fences.length;
+    for (let block = 0; block < blockCount; block += READ_BLOCKS) {
+      yield await this.#read(block, Math.min(READ_BLOCKS, blockCount - block));
+    }
+  }
+
+  /** Closes the file unless it was read since the last call. */
+  async closeIfIdle(): Promise<void> {
+    const wasRead = this.#wasRead;
+    this.#wasRead = false;
+    if (!wasRead && this.#readCount === 0) await this.close();
+  }
+
+  /** A later read opens the file again. */
+  async close(): Promise<void> {
+    const opened = this.#handle;
+    this.#handle = undefined;
+    // Nothing was written, so a failure loses nothing.
+    await opened?.then((handle) => handle.close()).catch(() => {});
+  }
+
+  async #read(block: number, count: number): Promise<BlockCursor> {
+    this.#readCount++;
+    this.#wasRead = true;
+    const opened = (this.#handle ??= this.#fileSystem.open(this.path, "read"));
+    try {
+      const handle = await opened.catch((error: unknown) => {
+        if (this.#handle === opened) this.#handle = undefined;
+        throw error;
+      });
+      const bytes = await readWhole(handle, block * RUN_BLOCK_BYTES, count * RUN_BLOCK_BYTES);
+      return new BlockCursor(bytes, block);
+    } finally {
+      this.#readCount--;
+    }
+  }
+}
+
+async function readWhole(handle: FileHandle, position: number, size: number): Promise<Uint8Array> {
+  const bytes = new Uint8Array(size);
+  const readBytes = await handle.read(bytes, position).catch((error: unknown) => {
+    throw isUnreadable(error)
+      ? new IndexDamage("the disk cannot read it", { cause: error })
+      : error;
+  });
+  if (readBytes < size) throw new IndexDamage("the file ends too early");
+  return bytes;
+}
+
+/** A run whose file is missing is damaged. Other failures stay as they are. */
+export function asDamage(error: unknown): unknown {
+  const isMissing = error instanceof FileSystemError && error.code === "ENOENT";
+  return isMissing ? new IndexDamage("the file is missing") : error;
+}
