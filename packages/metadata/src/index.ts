@@ -60,3 +60,8 @@ export {
   QUEUE_RANGES,
   type QueueSettings,
 } from "./core/queue-image.ts";
+export {
+  keyIndexState,
+  type KeyIndexState,
+  type MisplacedKeyImage,
+} from "./core/key-index-build.ts";

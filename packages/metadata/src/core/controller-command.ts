@@ -23,6 +23,7 @@ import {
 } from "./commands/alter-replication-factor.ts";
 import { alterSettingsShape, handleAlterSettings } from "./commands/alter-settings.ts";
 import { alterTopicConfigShape, handleAlterTopicConfig } from "./commands/alter-topic-config.ts";
+import { handleReportKeyIndex, reportKeyIndexShape } from "./commands/build-key-index.ts";
 import { handleChangeAccess } from "./commands/change-access.ts";
 import {
   decommissionBrokersShape,
@@ -90,6 +91,7 @@ export const controllerCommandShape = shape.tagged({
   "create-queue": createQueueShape,
   "alter-queue": alterQueueShape,
   "delete-queue": deleteQueueShape,
+  "report-key-index": reportKeyIndexShape,
 });
 
 /** One request to the controller. */
@@ -119,6 +121,7 @@ export interface ControllerResponses {
   readonly "create-queue": QueueCreated;
   readonly "alter-queue": { readonly queue: QueueImage };
   readonly "delete-queue": Done;
+  readonly "report-key-index": Done;
 }
 
 /** The response to one command. */
@@ -166,6 +169,7 @@ export const CONTROLLER_RESPONSE_SHAPES: {
   "create-queue": shape.object({ topicId: topicIdShape, queue: queueImageShape }),
   "alter-queue": shape.object({ queue: queueImageShape }),
   "delete-queue": doneShape,
+  "report-key-index": doneShape,
 };
 
 /** Returns the records that a command adds to this image, or a refusal. Changes nothing. */
@@ -221,6 +225,8 @@ export function handleControllerCommand(
       return handleAlterQueue(image, command);
     case "delete-queue":
       return handleDeleteQueue(image, command);
+    case "report-key-index":
+      return handleReportKeyIndex(image, command);
     default:
       return unreachable(command, "controller command");
   }

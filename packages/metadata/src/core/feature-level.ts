@@ -34,7 +34,7 @@ export const LEVEL = {
   negativeOffsets: 3,
   /** Logs that were set aside, in the surveys of a recovery. */
   setAsideSurveys: 3,
-  /** Settings of topics that the second release refused. */
+  /** Settings of topics that the second release refused, and so key indexes and message ids. */
   kafkaTopicSettings: 3,
   /** The mark in a segment's checkpoint that all its batches have their largest timestamp. */
   segmentTimes: 3,

@@ -9,6 +9,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import { LEVEL } from "./feature-level.ts";
+import type { KeyIndexBuild } from "./key-index-build.ts";
 import type { QueueImage } from "./queue-image.ts";
 import type { ReplicaSet } from "./replica-set.ts";
 import type { SettingOwner, StoredSettings } from "./stored-settings.ts";
@@ -89,6 +90,7 @@ export interface TopicImage {
   /** This and the next are absent until the topic's first queue, or a recovery. */
   readonly queues?: readonly QueueImage[];
   readonly nextQueueNumber?: number;
+  readonly keyIndexBuild?: KeyIndexBuild;
 }
 
 /**

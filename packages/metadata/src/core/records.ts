@@ -14,6 +14,7 @@ import {
   topicIdShape,
   uuidShape,
 } from "./fields.ts";
+import { keyIndexBuildShape } from "./key-index-build.ts";
 import { queueImageShape } from "./queue-image.ts";
 import { SETTING_OWNERS } from "./stored-settings.ts";
 
@@ -101,6 +102,7 @@ export const metadataRecordShape = shape.tagged({
     queues: shape.list(queueImageShape),
     nextNumber: shape.integer(1),
   }),
+  "key-index-build-changed": shape.exact({ topicId: topicIdShape, build: keyIndexBuildShape }),
 });
 
 /** One change of the cluster's metadata. */

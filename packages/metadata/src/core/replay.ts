@@ -51,11 +51,8 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
     }
     case "partitions-added":
       return withPartitions(image, record);
-    case "topic-config-changed": {
-      const topic = topicOf(image.topics, record.topicId);
-      const changed = { ...topic, config: record.config };
-      return { ...image, topics: image.topics.with(topic.topicId, changed) };
-    }
+    case "topic-config-changed":
+      return withTopic(image, record.topicId, { config: record.config });
     case "topic-deleted": {
       const topic = topicOf(image.topics, record.topicId);
       return {
@@ -89,8 +86,12 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       return withSettings(image, record);
     case "access-changed":
       return { ...image, access: replayAccess(image.access, record.record) };
-    case "queues-changed":
-      return withQueues(image, record);
+    case "queues-changed": {
+      const { topicId, queues, nextNumber: nextQueueNumber } = record;
+      return withTopic(image, topicId, { queues, nextQueueNumber });
+    }
+    case "key-index-build-changed":
+      return withTopic(image, record.topicId, { keyIndexBuild: record.build });
     default:
       return unreachable(record, "metadata record");
   }
@@ -145,10 +146,8 @@ function withFactor(
   return { ...image, topics };
 }
 
-function withQueues(image: MetadataImage, record: RecordOf<"queues-changed">): MetadataImage {
-  const { topicId, queues, nextNumber: nextQueueNumber } = record;
-  const changed = { ...topicOf(image.topics, topicId), queues, nextQueueNumber };
-  return { ...image, topics: image.topics.with(topicId, changed) };
+function withTopic(image: MetadataImage, id: TopicId, change: Partial<TopicImage>): MetadataImage {
+  return { ...image, topics: image.topics.with(id, { ...topicOf(image.topics, id), ...change }) };
 }
 
 function withSettings(

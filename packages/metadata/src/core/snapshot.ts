@@ -1,7 +1,7 @@
 import { accessRecordsOf } from "@stratalog/access";
 import { stateFormat } from "@stratalog/base";
 import { LEVEL } from "./feature-level.ts";
-import { emptyImage, type MetadataImage, topicsByName } from "./image.ts";
+import { emptyImage, type MetadataImage, type TopicImage, topicsByName } from "./image.ts";
 import { METADATA_RECORD_VERSION, type MetadataRecord, metadataRecordShape } from "./records.ts";
 import { replayMetadata } from "./replay.ts";
 import { brokersOf, foundersOf } from "./replica-set.ts";
@@ -26,11 +26,7 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
   for (const state of image.brokerStates.values()) {
     records.push({ type: "broker-state-changed", ...state });
   }
-  for (const { queues = [], nextQueueNumber: nextNumber, ...topic } of topicsByName(image)) {
-    records.push({ type: "topic-created", ...topic });
-    if (nextNumber === undefined) continue;
-    records.push({ type: "queues-changed", topicId: topic.topicId, queues, nextNumber });
-  }
+  for (const topic of topicsByName(image)) records.push(...topicRecordsOf(topic));
   for (const owner of SETTING_OWNERS) {
     const owned = [...image.settings[owner].entries()].toSorted(([a], [b]) => (a < b ? -1 : 1));
     for (const [name, settings] of owned) {
@@ -43,6 +39,14 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
   const { nextGroup, nextEpoch, nextProducerId } = image;
   records.push({ type: "counters-raised", nextGroup, nextEpoch, nextProducerId });
   return records;
+}
+
+function* topicRecordsOf(image: TopicImage): Iterable<MetadataRecord> {
+  const { queues = [], nextQueueNumber: nextNumber, keyIndexBuild: build, ...topic } = image;
+  const { topicId } = topic;
+  yield { type: "topic-created", ...topic };
+  if (nextNumber !== undefined) yield { type: "queues-changed", topicId, queues, nextNumber };
+  if (build !== undefined) yield { type: "key-index-build-changed", topicId, build };
 }
 
 /** The stored forms of metadata records and images. */

@@ -197,6 +197,27 @@ export const TOPIC_CONFIG = {
       "Bytes per partition that may stay only because a queue still needs them. Beyond it " +
       "producers get QUEUE_FULL; -1: no limit.",
   },
+  "index.keys": {
+    kind: "choice",
+    type: "boolean",
+    default: "false",
+    choices: ["true", "false"],
+    isUnlisted: true,
+    meaning:
+      "Keeps an index for reads by key and conditional appends. The topic then refuses " +
+      "transactions, more partitions, and keys in another partition than murmur2 gives.",
+  },
+  "message.id.window.ms": {
+    kind: "number",
+    type: "long",
+    default: 0,
+    min: 0,
+    max: YEARS_100_MS,
+    isUnlisted: true,
+    meaning:
+      "Milliseconds for which a message id is not stored again, and its record is not removed. " +
+      "0: records with an id are refused.",
+  },
 } as const satisfies Record<string, TopicSettingRule>;
 
 function timestampBound(meaning: string) {
@@ -281,9 +302,19 @@ export function queueRetention(overrides: TopicConfigOverrides): {
   readonly holdMaxBytes: number;
 } {
   return {
-    removesDone: topicSetting(overrides, "remove.done").trim().toLowerCase() === "true",
+    removesDone: flagSetting(overrides, "remove.done"),
     holdMaxBytes: numberSetting(overrides, "hold.max.bytes"),
   };
+}
+
+/** Whether `index.keys` is set. The index may still be building. */
+export function wantsKeyIndex(overrides: TopicConfigOverrides): boolean {
+  return flagSetting(overrides, "index.keys");
+}
+
+/** For how long a topic knows a message id; 0 when it takes none. */
+export function idWindowMsOf(overrides: TopicConfigOverrides): number {
+  return numberSetting(overrides, "message.id.window.ms");
 }
 
 /** Number of replicas that have every acknowledged record. */
@@ -294,6 +325,10 @@ export function majorityOf(replicationFactor: number): number {
 /** A setting's value or default, as text. */
 export function topicSetting(overrides: TopicConfigOverrides, name: TopicConfigName): string {
   return overrides[name] ?? String(TOPIC_CONFIG[name].default);
+}
+
+function flagSetting(overrides: TopicConfigOverrides, name: TopicConfigName): boolean {
+  return topicSetting(overrides, name).trim().toLowerCase() === "true";
 }
 
 function numberSetting(overrides: TopicConfigOverrides, name: TopicConfigName): number {

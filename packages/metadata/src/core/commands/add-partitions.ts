@@ -2,6 +2,7 @@ import { accept, refuse, shape, type Shaped } from "@stratalog/base";
 import { stayingBrokers } from "../broker-state.ts";
 import type { MetadataImage } from "../image.ts";
 import { placePartitions } from "../placement.ts";
+import { wantsKeyIndex } from "../topic-config.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { ControllerContext, CommandResult } from "./command-result.ts";
 import { PARTITIONS_PER_TOPIC_MAX, refuseNoLeader, refusePartitionTotal } from "./create-topic.ts";
@@ -42,6 +43,13 @@ export function handleAddPartitions(
       "INVALID_PARTITIONS",
       `topic ${name} has ${previousPartitionCount} partitions and can only grow, ` +
         `to at most ${PARTITIONS_PER_TOPIC_MAX}; ${partitionCount} is not possible`,
+      { partitionCount: previousPartitionCount },
+    );
+  }
+  if (wantsKeyIndex(topic.config)) {
+    return refuse(
+      "INVALID_PARTITIONS",
+      `topic ${name} has a key index, and more partitions would move its keys away from their records`,
       { partitionCount: previousPartitionCount },
     );
   }

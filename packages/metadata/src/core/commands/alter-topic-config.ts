@@ -2,6 +2,7 @@ import { accept, refuse, shape, type Shaped } from "@stratalog/base";
 import { textMapShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
 import { hasCleanupPolicy, type TopicConfigOverrides } from "../topic-config.ts";
+import { beginKeyIndex } from "./build-key-index.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 import { refuseConfig } from "./create-topic.ts";
@@ -34,5 +35,6 @@ export function handleAlterTopicConfig(
       { name: "cleanup.policy" },
     );
   }
-  return accept([{ type: "topic-config-changed", topicId: topic.topicId, config }], { config });
+  const changed = { type: "topic-config-changed", topicId: topic.topicId, config } as const;
+  return accept([...beginKeyIndex(topic, config), changed], { config });
 }
