@@ -158,7 +158,9 @@ async function runProgram(text: string): Promise<string> {
   await writeFile(path, text.replace(/\["127.*?\]/, JSON.stringify(addresses.split(","))));
   const { code, stdout, stderr } = await new RunningProgram(process.execPath, [path]).finished;
   await rm(home, { recursive: true });
-  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  // The SDK says what it waits for when a busy machine makes a call slow.
+  const warnings = stderr.replaceAll(/^stratalog: waiting: .*\n/gm, "");
+  expect({ code, warnings }).toEqual({ code: 0, warnings: "" });
   return stdout;
 }
 
