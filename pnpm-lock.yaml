@@ -300,6 +300,9 @@ importers:
       '@stratalog/kafka-protocol':
         specifier: workspace:*
         version: link:../packages/kafka-protocol
+      '@stratalog/key-index':
+        specifier: workspace:*
+        version: link:../packages/key-index
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../packages/log-store
@@ -371,6 +374,9 @@ importers:
       '@stratalog/groups':
         specifier: workspace:*
         version: link:../groups
+      '@stratalog/key-index':
+        specifier: workspace:*
+        version: link:../key-index
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../log-store
@@ -583,6 +589,9 @@ importers:
       '@stratalog/kafka-protocol':
         specifier: workspace:*
         version: link:../kafka-protocol
+      '@stratalog/key-index':
+        specifier: workspace:*
+        version: link:../key-index
       '@stratalog/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -745,6 +754,9 @@ importers:
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
+      '@stratalog/key-index':
+        specifier: workspace:*
+        version: link:../key-index
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../log-store
@@ -781,6 +793,9 @@ importers:
       '@stratalog/groups':
         specifier: workspace:*
         version: link:../groups
+      '@stratalog/key-index':
+        specifier: workspace:*
+        version: link:../key-index
       '@stratalog/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -953,6 +968,9 @@ importers:
       '@stratalog/kafka-protocol':
         specifier: workspace:*
         version: link:../packages/kafka-protocol
+      '@stratalog/key-index':
+        specifier: workspace:*
+        version: link:../packages/key-index
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../packages/log-store

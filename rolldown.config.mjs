@@ -29,6 +29,7 @@ function dependenciesOf(folder) {
 /** The threads that brokers start, beside the module that starts them. */
 const THREADS = {
   "recoder-thread": "../../broker/dist/node/recoder-thread",
+  "run-thread": "../../broker/dist/node/run-thread",
   "sieve-thread": "../../broker/dist/node/sieve-thread",
 };
 

@@ -10,6 +10,7 @@ const SERVICES: readonly ServiceName[] = [
   "GroupService",
   "TransactionService",
   "QueueService",
+  "StreamService",
 ];
 
 /** A method and requests of it that are as they should be. */
@@ -61,6 +62,16 @@ const REQUESTS: Readonly<Record<string, readonly (readonly [string, object])[]>>
         ],
       },
     ],
+  ],
+  Read: [
+    ["ReadStreamRequest", { topic: "noise", key: encodeUtf8("k"), fromOffset: 1, maxRecords: 5 }],
+  ],
+  Append: [
+    [
+      "AppendStreamRequest",
+      { topic: "noise", key: encodeUtf8("k"), events: [{ value: encodeUtf8("v") }] },
+    ],
+    ["AppendStreamRequest", { topic: "noise", events: [{ id: "x" }], expected: { revision: 3 } }],
   ],
   GetMetadata: [["GetMetadataRequest", { topics: ["noise", "nowhere"], allTopics: false }]],
   CreateTopic: [

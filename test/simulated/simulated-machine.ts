@@ -13,6 +13,7 @@ import {
   startBroker,
 } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
+import { makeRun } from "@stratalog/key-index";
 import { sieveOn } from "@stratalog/log-store";
 import type { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { batchTasks } from "@stratalog/record-batch";
@@ -179,6 +180,7 @@ export class SimulatedMachine {
         return { start: () => Promise.resolve(0), stop: () => Promise.resolve() };
       },
       readConsoleFile: () => Promise.reject(new Error("a simulation has no browser")),
+      openRunMaker: (fileSystem) => ({ makeRun: (job) => makeRun(fileSystem, job) }),
       openSieve: (fileSystem, keyBytes) => sieveOn(fileSystem, { keyBytes, seed: 0 }),
       openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
       readTextFile: (path) => present(this.textFiles.get(path), path),

@@ -23,4 +23,8 @@ export const SUBCODE = {
   handlerTimedOut: "handler-timed-out",
   /** QUEUE_FULL on a produce stream, where SDKs before 0.3.0 would take that code for INTERNAL. */
   queueFull: "queue-full",
+  /** WRONG_PARTITION on a produce stream, for the same reason. */
+  wrongPartition: "wrong-partition",
+  /** The topic lacks the setting that an expected revision or a message id needs. */
+  settingMissing: "setting-missing",
 } as const;

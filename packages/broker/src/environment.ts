@@ -21,6 +21,7 @@ import {
   KafkaPort,
   type KafkaPortOptions,
 } from "@stratalog/gateways";
+import { makeRun, type RunMaker } from "@stratalog/key-index";
 import { type FileSystem, NodeFileSystem, sieveOn, type Sieve } from "@stratalog/log-store";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
@@ -34,6 +35,7 @@ import { OAuthIssuer } from "./node/oauth-issuer.ts";
 import { createPinoLogger } from "./node/pino-logger.ts";
 import { readTextFile } from "./node/text-file.ts";
 import { ThreadedRecoder } from "./node/threaded-recoder.ts";
+import { threadedRunMaker } from "./node/threaded-run-maker.ts";
 import { ThreadedSieve } from "./node/threaded-sieve.ts";
 import { TlsFiles } from "./node/tls-files.ts";
 import type { BrokerMetrics } from "./telemetry/broker-metrics.ts";
@@ -89,6 +91,8 @@ export interface Environment {
   openBatchRecoder(): BatchRecoder & { stop(): Promise<void> };
   /** Creates what computes for compaction, with so much memory for keys. */
   openSieve(fileSystem: FileSystem, keyBytes: number): Sieve & { stop?(): Promise<void> };
+  /** Creates what writes the files of key indexes. */
+  openRunMaker(fileSystem: FileSystem): RunMaker;
   /** Reads a small file that a setting names. Throws INVALID_CONFIG, which calls the file `what`. */
   readTextFile(path: string, what: string): string;
   /** Creates what checks OAuth tokens. Throws INVALID_CONFIG for an unusable file of keys. */
@@ -155,14 +159,6 @@ export function nodeEnvironment(
     config === undefined
       ? undefined
       : new TlsFiles({ config, purposes, ...machineTime, logger: logger.child({ part: "tls" }) });
-  const endProcess = (reason: string, error: unknown): void => {
-    if (CodedError.is(error) && REFUSALS.has(error.code)) {
-      logger.error({ code: error.code, reason }, `the broker ends: ${error.message}`);
-      process.exit(EXIT_REFUSED);
-    }
-    logger.error({ error, reason }, "fatal error: the broker ends its process");
-    process.exit(EXIT_FATAL);
-  };
   return {
     ...machineTime,
     steadyTime: machineTime,
@@ -199,12 +195,25 @@ export function nodeEnvironment(
       if (!(fileSystem instanceof NodeFileSystem)) return sieveOn(fileSystem, sieving);
       return new ThreadedSieve(sieving, logger.child({ part: "cleaner" }));
     },
+    openRunMaker: (fileSystem) =>
+      fileSystem instanceof NodeFileSystem
+        ? threadedRunMaker(logger.child({ part: "indexes" }))
+        : { makeRun: (job) => makeRun(fileSystem, job) },
     readTextFile,
     openTokenIssuer: (oauth) =>
       new OAuthIssuer(oauth, machineTime.clock, logger.child({ part: "access" })),
     measureProcess: (metrics) => addProcessMetrics(metrics, () => output?.droppedLineCount ?? 0),
-    onFatal: options.onFatal ?? endProcess,
+    onFatal: options.onFatal ?? ((reason, error) => endProcess(logger, reason, error)),
   };
+}
+
+function endProcess(logger: Logger, reason: string, error: unknown): void {
+  if (CodedError.is(error) && REFUSALS.has(error.code)) {
+    logger.error({ code: error.code, reason }, `the broker ends: ${error.message}`);
+    process.exit(EXIT_REFUSED);
+  }
+  logger.error({ error, reason }, "fatal error: the broker ends its process");
+  process.exit(EXIT_FATAL);
 }
 
 /** Exit code after an error that the broker must not continue from (EX_SOFTWARE). */

@@ -10,6 +10,7 @@ import type { GroupService } from "./gen/groups.ts";
 import type { MetadataService } from "./gen/metadata.ts";
 import type { ProduceService } from "./gen/produce.ts";
 import type { QueueService } from "./gen/queues.ts";
+import type { StreamService } from "./gen/streams.ts";
 import type { TransactionService } from "./gen/transactions.ts";
 import { Malformed } from "./malformed.ts";
 import type { Input } from "./method.ts";
@@ -26,6 +27,7 @@ export interface Contract {
   readonly GroupService: GroupService;
   readonly TransactionService: TransactionService;
   readonly QueueService: QueueService;
+  readonly StreamService: StreamService;
   readonly AccessService: AccessService;
 }
 

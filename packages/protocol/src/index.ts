@@ -18,6 +18,8 @@ export type * from "./gen/metadata.ts";
 export type {
   AppendResult,
   BatchAppend,
+  ExpectedRevision,
+  KnownId,
   ProduceRequest,
   ProduceStreamRequest,
   ProduceStreamResponse,
@@ -25,6 +27,7 @@ export type {
 export type * from "./gen/queues.ts";
 export type * from "./gen/record.ts";
 export type * from "./gen/repairs.ts";
+export type * from "./gen/streams.ts";
 export type * from "./gen/transactions.ts";
 export { keepAlive } from "./keepalive.ts";
 export { Malformed } from "./malformed.ts";
@@ -59,3 +62,4 @@ export {
   recordFromWire,
   recordToWire,
 } from "./wire-record.ts";
+export { expectedFromWire, expectedToWire } from "./wire-revision.ts";

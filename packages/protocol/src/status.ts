@@ -132,13 +132,21 @@ export function toWireError(error: unknown): Input<WireError> {
   return { code: error.code, message, details, leader };
 }
 
+/** Refusals of appends that released SDKs can get and do not know, each with its subcode. */
+const DISGUISED: readonly (readonly [ErrorCode, string])[] = [
+  ["QUEUE_FULL", SUBCODE.queueFull],
+  ["WRONG_PARTITION", SUBCODE.wrongPartition],
+];
+
 /**
- * Encodes the error of an append on a produce stream. Released SDKs do not know QUEUE_FULL, so it
- * travels under a code that they do not retry, and `fromWireError` restores it.
+ * Encodes the error of an append on a produce stream. A code that released SDKs do not know travels
+ * under one that they do not retry, and `fromWireError` restores it.
  */
 export function toWireAppendError(error: unknown): Input<WireError> {
-  if (!CodedError.is(error) || error.code !== "QUEUE_FULL") return toWireError(error);
-  const details = { subcode: SUBCODE.queueFull, ...error.details };
+  if (!CodedError.is(error)) return toWireError(error);
+  const subcode = DISGUISED.find(([code]) => code === error.code)?.[1];
+  if (subcode === undefined) return toWireError(error);
+  const details = { subcode, ...error.details };
   return toWireError(new CodedError("INVALID_REQUEST", error.message, { details }));
 }
 
@@ -153,7 +161,7 @@ export function fromWireError(wire: WireError): CodedError {
   if (!isErrorCode(wire.code)) {
     return new CodedError("INTERNAL", `unknown error ${wire.code}: ${wire.message}`, { details });
   }
-  const code = details["subcode"] === SUBCODE.queueFull ? "QUEUE_FULL" : wire.code;
+  const code = DISGUISED.find(([, subcode]) => subcode === details["subcode"])?.[0] ?? wire.code;
   return new CodedError(code, wire.message, { details });
 }
 

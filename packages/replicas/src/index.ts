@@ -14,6 +14,7 @@ export type { LedGroup } from "./hosting/led-groups.ts";
 export { LogStartGossip } from "./hosting/log-start-gossip.ts";
 export { forgetPartition, partitionOpener } from "./hosting/open-partition.ts";
 export { ReplicaRegistry } from "./hosting/replica-registry.ts";
+export { forgetIndex, ReplicaIndexes } from "./indexes/replica-indexes.ts";
 export { BrokerDrain } from "./leaders/broker-drain.ts";
 export { DiskWatch } from "./leaders/disk-watch.ts";
 export { LeadershipMoves, type LeadershipParts } from "./leaders/leadership-moves.ts";

@@ -33,7 +33,7 @@ export type * from "./ports/queue-leaders.ts";
 export type * from "./ports/repairs.ts";
 export type * from "./ports/replica-lookup.ts";
 export type { ServiceMetrics } from "./ports/service-metrics.ts";
-export type { AppendOptions } from "./produce/produce-service.ts";
+export type { ProduceOptions } from "./produce/produce-service.ts";
 export { type AppendOutcome, ProduceSession } from "./produce/produce-session.ts";
 export type {
   JobAddress,
@@ -66,3 +66,4 @@ export {
 } from "./topics/topic-view.ts";
 export type * from "./ports/transaction-coordinator.ts";
 export { checkTransactionsLevel } from "./transactions/transactions-level.ts";
+export { recordsOfRead } from "./streams/stream-service.ts";

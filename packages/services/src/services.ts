@@ -39,6 +39,7 @@ import { QueueFinder } from "./queues/queue-finder.ts";
 import { QueueService } from "./queues/queue-service.ts";
 import { WorkService } from "./queues/work-service.ts";
 import { ShareGroupService } from "./share/share-group-service.ts";
+import { StreamService } from "./streams/stream-service.ts";
 import { PartitionFinder } from "./topics/partition-finder.ts";
 import { TopicConfigService } from "./topics/topic-config-service.ts";
 import { TopicRefusals } from "./topics/topic-refusals.ts";
@@ -84,6 +85,7 @@ export interface Services extends AccessControl {
   readonly finder: PartitionFinder;
   readonly produce: ProduceService;
   readonly fetch: FetchService;
+  readonly streams: StreamService;
   readonly recodedReads: RecodedReads;
   readonly offsets: OffsetsService;
   readonly groups: GroupService;
@@ -127,13 +129,15 @@ export function createServices(options: ServicesOptions): Services {
   const groups = new GroupService({ access, metadata, coordinator: options.coordinator });
   const kafkaGroups = new KafkaGroupService({ access, coordinator: options.coordinator });
   const transactionRights = new TransactionRights(access);
+  const produce = new ProduceService({ ...options, finder, transactionRights, quotas, budget });
   return {
     ...accessControl,
     brokerId,
     metadata,
     leaders,
     finder,
-    produce: new ProduceService({ ...options, finder, transactionRights, quotas, budget }),
+    produce,
+    streams: new StreamService({ finder, access, quotas, produce, metrics }),
     fetch: new FetchService({ ...options, finder, access, quotas, recodedReads }),
     recodedReads,
     offsets: new OffsetsService(finder, transactionRights),

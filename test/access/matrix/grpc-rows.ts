@@ -37,6 +37,17 @@ export function grpcRows(subject: Subject): GrpcRows {
     GroupService: groupRows(subject),
     TransactionService: transactionRows(subject),
     QueueService: queueRows(subject),
+    StreamService: {
+      read: [["read", { topic }, { meets: "INVALID_REQUEST" }]],
+      append: [
+        ["write", { topic, events: [{}] }],
+        [
+          "readAndWrite",
+          { topic, events: [{}], expected: { none: true } },
+          { meets: "INVALID_REQUEST" },
+        ],
+      ],
+    },
     AccessService: accessRows(subject),
   };
 }

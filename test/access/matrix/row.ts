@@ -12,6 +12,7 @@ export const RULES = {
   /** The right on any one topic is enough. */
   writeAny: ["write topic"],
   read: ["read topic"],
+  readAndWrite: ["write topic", "read topic"],
   seeTopic: ["describe topic"],
   manageTopic: ["manage topic"],
   consume: ["read group", "read topic"],

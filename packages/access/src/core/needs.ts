@@ -28,6 +28,7 @@ const TABLE = {
   /** One's own user, password and tokens. */
   ownAccess: ANY_USER,
 
+  /** An expected revision needs `fetch` besides, because its refusal tells the actual one. */
   produce: need("write", "topic", ["requests", "produce"]),
   initProducer: { ...need("write", "topic"), isOnAnyName: true },
   fetch: need("read", "topic", ["requests", "fetch"]),

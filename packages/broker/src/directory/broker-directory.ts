@@ -48,14 +48,14 @@ export interface BrokerDirectoryOptions {
  * The data directory of one broker, locked while it is open. Its identity is created with the
  * directory and never changes. It records the highest feature level that it was used at, so that an
  * older release refuses it instead of reporting damage.
- * Layout: meta.json (identity), kv/ (LevelDB), wal/ and groups/ (log store).
+ * Layout: meta.json (identity), kv/ (LevelDB), wal/ and groups/ (log store), indexes/.
  */
 export class BrokerDirectory implements IdentityStore {
   readonly path: string;
   readonly keyValue: KeyValueStore;
   /** Identifies this start. `countStart` must have counted it before the broker registers. */
   readonly incarnation: string;
-  readonly #fileSystem: FileSystem;
+  readonly fileSystem: FileSystem;
   #identity: BrokerIdentity;
   #featureLevel: number;
 
@@ -67,7 +67,7 @@ export class BrokerDirectory implements IdentityStore {
     readonly incarnation: string;
   }) {
     this.path = options.path;
-    this.#fileSystem = options.fileSystem;
+    this.fileSystem = options.fileSystem;
     this.keyValue = options.keyValue;
     this.#identity = options.meta.identity;
     this.#featureLevel = options.meta.featureLevel;
@@ -136,7 +136,7 @@ export class BrokerDirectory implements IdentityStore {
    */
   async raiseFeatureLevel(level: number): Promise<void> {
     if (level <= this.#featureLevel) return;
-    await writeMeta(this.#fileSystem, this.path, { identity: this.#identity, featureLevel: level });
+    await writeMeta(this.fileSystem, this.path, { identity: this.#identity, featureLevel: level });
     this.#featureLevel = level;
   }
 
@@ -159,7 +159,7 @@ export class BrokerDirectory implements IdentityStore {
   async changeCluster(clusterId: string): Promise<void> {
     const adopted = { ...this.#identity, clusterId };
     const { featureLevel } = this;
-    await writeMeta(this.#fileSystem, this.path, { identity: adopted, featureLevel });
+    await writeMeta(this.fileSystem, this.path, { identity: adopted, featureLevel });
     this.#identity = adopted;
   }
 

@@ -1,13 +1,14 @@
-import type { KeyValueStore } from "@stratalog/base";
 import { COORDINATORS } from "@stratalog/coordinators";
 import type { GroupDescriptor } from "@stratalog/log-store";
-import { forgetPartition } from "@stratalog/replicas";
+import { forgetIndex, forgetPartition } from "@stratalog/replicas";
+import type { BrokerDirectory } from "./broker-directory.ts";
 
 /** Removes what a replica that does not run has stored outside its log. */
 export async function forgetState(
-  store: KeyValueStore,
+  { keyValue, fileSystem, path }: BrokerDirectory,
   { group, kind, topic }: GroupDescriptor,
 ): Promise<void> {
-  if (kind === "coordinator") await COORDINATORS.kindOf(topic).forget(store, group);
-  else await forgetPartition(store, group);
+  if (kind === "coordinator") return await COORDINATORS.kindOf(topic).forget(keyValue, group);
+  await forgetPartition(keyValue, group);
+  await forgetIndex(fileSystem, path, group);
 }

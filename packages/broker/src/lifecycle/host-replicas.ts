@@ -25,6 +25,7 @@ import { forgetState } from "../directory/forget-state.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 import { hostCoordinators } from "./host-coordinators.ts";
+import { hostIndexes } from "./host-indexes.ts";
 import { hostQueues } from "./host-queues.ts";
 import { moveLeaderships } from "./move-leaderships.ts";
 import { openCleaner } from "./open-cleaner.ts";
@@ -76,6 +77,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     featureLevel: () => view.image.featureLevel,
     queues: queues.options,
     askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),
+    indexes: hostIndexes(parts),
     cleaning: (group) => replicaCleaning({ cleaner, logs: storage.logs, brokerId }, group),
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({
@@ -88,7 +90,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     host: peers.raftHost,
     openers: { clients, coordinator: (place) => hosts.open(place) },
     copier: openCopies(parts, (group) => replicas.runningReplica(group)),
-    forgetState: (replica) => forgetState(keyValue, replica),
+    forgetState: (replica) => forgetState(storage.directory, replica),
     leaders,
     isUp: (broker) => peers.isUp(broker),
     onLedGroupsChange: (gained) => announceLeaders(gained),

@@ -26,6 +26,7 @@ export const STOP_ORDER = [
   "copies",
   "replicas",
   "queue recoder",
+  "index threads",
   "controller",
   "stored metadata",
   "peers",

@@ -60,7 +60,7 @@ async function setOthersAside(
   await new StateSnapshotStore(keyValue, CONTROLLER_PREFIX).clear();
   for (const { group, descriptor } of logs.groups()) {
     if (goesOn(descriptor)) continue;
-    await forgetState(keyValue, descriptor);
+    await forgetState(directory, descriptor);
     await logs.dropGroup(group, { setAside: true });
   }
   // Logs that were set aside are normally deleted later. Those of a partition that may have lost

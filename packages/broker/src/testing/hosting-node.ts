@@ -14,6 +14,7 @@ import {
   sleep,
   type TopicId,
 } from "@stratalog/base";
+import { makeRun } from "@stratalog/key-index";
 import { frameCodec, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { emptyImage, type MetadataImage, type TopicImage } from "@stratalog/metadata";
 import { Deadlines, type PartitionService } from "@stratalog/partition";
@@ -25,6 +26,7 @@ import {
   LeaderTable,
   LogStartGossip,
   partitionOpener,
+  ReplicaIndexes,
   ReplicaRegistry,
 } from "@stratalog/replicas";
 import { sequencedBatch } from "@stratalog/replicas/testing";
@@ -129,6 +131,8 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
   host.start();
   const deadlines = new Deadlines(clock, timers);
   const { topicDefaults } = loadBrokerConfig({ flags: ["node.id=1", `data.dir=${directory}`] });
+  const inflate = (batch: Uint8Array) => batchTasks.recode(batch, Infinity);
+  const shared = { timers, random: machineRandom, inflate };
   const opener = partitionOpener({
     clock,
     deadlines,
@@ -137,11 +141,15 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
     defaults: topicDefaults,
     pressure: () => "none",
     featureLevel: () => options.image.featureLevel,
-    queues: {
-      timers,
-      random: machineRandom,
-      inflate: (batch) => batchTasks.recode(batch, Infinity),
-    },
+    queues: shared,
+    indexes: new ReplicaIndexes({
+      ...shared,
+      fileSystem,
+      dataDirectory: directory,
+      makeRun: (job) => makeRun(fileSystem, job),
+      controller: { submit: () => Promise.reject(new Error("this node has no controller")) },
+      logger,
+    }),
   });
   const registration = {
     brokerId: id,

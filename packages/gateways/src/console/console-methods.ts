@@ -33,6 +33,7 @@ const EFFECTS = {
     cancelJob: "change",
     reviveJobs: "change",
   },
+  StreamService: { read: "read" },
   TransactionService: {
     describeTransaction: "read",
     listTransactions: "read",

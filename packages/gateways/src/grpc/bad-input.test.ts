@@ -14,6 +14,7 @@ const SERVICES: readonly ServiceName[] = [
   "GroupService",
   "TransactionService",
   "QueueService",
+  "StreamService",
 ];
 const PATHS = SERVICES.flatMap((name) =>
   Object.values(serviceDefinition(name)).map((method) => method.path),

@@ -61,6 +61,7 @@ const ERRORS: Readonly<Partial<Record<ErrorCode, KafkaError>>> = {
   QUEUE_NOT_FOUND: "UNKNOWN_TOPIC_OR_PARTITION",
   // Producers do not retry this error, and show its message, which names the job that holds.
   QUEUE_FULL: "POLICY_VIOLATION",
+  WRONG_PARTITION: "INVALID_RECORD",
   LOCK_LOST: "INVALID_RECORD_STATE",
   USER_NOT_FOUND: "RESOURCE_NOT_FOUND",
   LAST_ADMINISTRATOR: "POLICY_VIOLATION",

@@ -2,6 +2,7 @@
 // Do not edit; a test compares.
 import type { UnaryMethod } from "../method.ts";
 import type { Latest, OffsetAnswer } from "./fetch.ts";
+import type { KeyIndexState } from "./metadata.ts";
 import type { AlterReplicationFactorRequest, AlterReplicationFactorResponse, CancelMoveRequest, CancelMoveResponse, DecommissionBrokersRequest, DecommissionBrokersResponse, DescribeRepairsRequest, DescribeRepairsResponse, MovePartitionRequest, MovePartitionResponse, RebalanceRequest, RebalanceResponse, RepairNowRequest, RepairNowResponse, ReplaceBrokerRequest, ReplaceBrokerResponse } from "./repairs.ts";
 
 /**
@@ -213,6 +214,24 @@ export interface TopicDescription {
   readonly partitions: readonly PartitionDescription[];
   /** All effective configuration, by name. */
   readonly config: readonly ConfigEntry[];
+  /** Whether it has a key index. */
+  readonly keyIndex: KeyIndexState;
+  /** Present when the key index has failed. */
+  readonly misplacedKey: MisplacedKey | null;
+}
+
+/**
+ * A record whose key belongs to another partition, by (murmur2(key) & 0x7fffffff) % partition count.
+ */
+export interface MisplacedKey {
+  /** The first 100 bytes of the key, as UTF-8. */
+  readonly key: string;
+  /** Number of the partition that has the record. */
+  readonly partition: number;
+  /** Offset of the record. */
+  readonly offset: number;
+  /** Number of the partition that the key belongs to. */
+  readonly rightPartition: number;
 }
 
 /** One partition of a described topic. */

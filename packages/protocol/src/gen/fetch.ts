@@ -379,6 +379,20 @@ export interface OffsetAnswer {
    * leaves offsets without a record.
    */
   readonly abortedTransactionCount: number;
+  /** Present when the topic has a key index or a window of message ids. */
+  readonly index: IndexStatus | null;
+}
+
+/** The index of keys and message ids at the leader of a partition. */
+export interface IndexStatus {
+  /** Records below this offset are indexed. */
+  readonly indexedOffset: number;
+  /** End of the committed records. */
+  readonly highWatermark: number;
+  /** Size of its files, in bytes. */
+  readonly diskBytes: number;
+  /** Bytes of memory that it takes. */
+  readonly memoryBytes: number;
 }
 
 /** How far the leader's replica of a partition is compacted. */

@@ -73,7 +73,18 @@ export interface TopicMetadata {
   readonly partitions: readonly PartitionMetadata[];
   /** Present when the topic is unknown or its name is not allowed. */
   readonly error: WireError | null;
+  /** Whether it has a key index. This field and the next are empty before 0.3.0. */
+  readonly keyIndex: KeyIndexState;
+  /** True when message.id.window.ms is above 0. */
+  readonly hasIdWindow: boolean;
 }
+
+/** The state of a topic's key index. */
+export type KeyIndexState =
+  | "KEY_INDEX_STATE_UNSPECIFIED"
+  | "KEY_INDEX_STATE_BUILDING"
+  | "KEY_INDEX_STATE_READY"
+  | "KEY_INDEX_STATE_FAILED";
 
 /** One partition. */
 export interface PartitionMetadata {

@@ -86,6 +86,35 @@ export interface BatchAppend {
    * another one, and the append fails with UNKNOWN_TOPIC_OR_PARTITION. Empty: not checked.
    */
   readonly topicId: string;
+  /**
+   * For records of one key in a topic with a key index. Brokers before 0.3.0 ignore this field and
+   * the next, so send them only where TopicMetadata shows the feature.
+   */
+  readonly expectedRevision: ExpectedRevision | null;
+  /**
+   * Refuses the batch with MESSAGE_ID_CONFLICT when the header `message.id` of one of its records
+   * is in the topic's window, or in the batch twice. Without it the ids only count for later batches.
+   */
+  readonly checkMessageIds: boolean;
+}
+
+/**
+ * The condition of an append. A key's revision is the offset of its newest record. An append whose
+ * condition is false fails with WRONG_EXPECTED_REVISION, and the detail actualRevision has a number
+ * or "none".
+ */
+export interface ExpectedRevision {
+  /** Which of the fields of this choice is set; absent: none. */
+  readonly condition?:
+    | "revision"
+    | "none"
+    | "some";
+  /** The key is at this revision. */
+  readonly revision?: number;
+  /** True: the key has no record, or its newest is a tombstone. */
+  readonly none?: boolean;
+  /** True: the key has a revision. */
+  readonly some?: boolean;
 }
 
 /** Results that became available at the same time. */
@@ -117,6 +146,16 @@ export interface AppendResult {
   readonly duplicate: boolean;
   /** Present when the append failed. */
   readonly error: WireError | null;
+  /** With MESSAGE_ID_CONFLICT: the records whose ids are stored already. */
+  readonly knownIds: readonly KnownId[];
+}
+
+/** A record of a refused batch whose message id is stored. */
+export interface KnownId {
+  /** Its place in the batch, from 0. */
+  readonly recordIndex: number;
+  /** Offset of the first record with that id. */
+  readonly offset: number;
 }
 
 /** Records for one partition. */

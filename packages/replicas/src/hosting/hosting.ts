@@ -1,4 +1,5 @@
 import type { GroupNumber } from "@stratalog/base";
+import type { PartitionKeys } from "@stratalog/key-index";
 import type { GroupDescriptor, RecoveredGroup } from "@stratalog/log-store";
 import type { PartitionImage, TopicImage } from "@stratalog/metadata";
 import type { PartitionService, ReplicaLog } from "@stratalog/partition";
@@ -40,6 +41,7 @@ export interface HostedReplica {
   /** Operations for clients; absent for replicas of a state machine. */
   readonly service?: PartitionService;
   readonly queues?: PartitionQueues;
+  readonly keys?: PartitionKeys;
   attach(group: RaftGroup): void;
   /** Applies a changed configuration of the topic. */
   updateTopic?(topic: TopicImage): void;

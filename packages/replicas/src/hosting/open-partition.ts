@@ -1,6 +1,20 @@
-import type { Clock, GroupNumber, KeyValueStore, Logger, ReplicaIdentity } from "@stratalog/base";
+import {
+  type Clock,
+  type GroupNumber,
+  type KeyValueStore,
+  type Logger,
+  present,
+  type ReplicaIdentity,
+} from "@stratalog/base";
+import type { IndexPart } from "@stratalog/key-index";
 import { LEVEL, resolveTopicConfig, type TopicConfig, type TopicImage } from "@stratalog/metadata";
-import { type Deadlines, PartStore, type StoragePressure } from "@stratalog/partition";
+import {
+  type Deadlines,
+  type PartContext,
+  type PartitionReplicaOptions,
+  PartStore,
+  type StoragePressure,
+} from "@stratalog/partition";
 import { openWithQueues, type QueueOptions } from "@stratalog/queues";
 import {
   BATCH_RECORDS_MAX,
@@ -10,6 +24,7 @@ import {
 } from "@stratalog/record-batch";
 import type { AskCoordinator } from "@stratalog/transactions";
 import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
+import { indexSettingsOf, type ReplicaIndexes } from "../indexes/replica-indexes.ts";
 import { topicQueuesOf } from "../queues/topic-queues.ts";
 import type { HostedLog, ReplicaOpener } from "./hosting.ts";
 
@@ -38,6 +53,7 @@ export interface PartitionOpenerOptions {
   /** The cluster's feature level now. */
   readonly featureLevel: () => number;
   readonly queues: QueueOptions;
+  readonly indexes: ReplicaIndexes;
   /** How a partition asks about a transactional producer. Without it their batches are refused. */
   readonly askCoordinator?: (group: GroupNumber) => AskCoordinator;
   /** Without it no replica is compacted. */
@@ -46,61 +62,84 @@ export interface PartitionOpenerOptions {
 
 /** Opens replicas of topics with client records. */
 export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener {
-  const { clock, deadlines, keyValue, logger, defaults, pressure, featureLevel } = options;
-  return async ({ topic, partition, log }) => {
-    const config = effectiveConfig(topic, defaults);
-    let current = partition;
-    const cleaning = options.cleaning?.(partition.group);
-    configureLog(log, config);
-    const replicaOptions = {
-      topic: topic.name,
-      partition: partition.partition,
-      log,
-      clock,
-      deadlines,
-      logger,
+  const { defaults, indexes } = options;
+  return async (place) => {
+    const { group, partition: number } = place.partition;
+    let { topic, partition } = place;
+    let config = effectiveConfig(topic, defaults);
+    const cleaning = options.cleaning?.(group);
+    configureLog(place.log, config);
+    const { replica, queues, keys } = await openParts(options, place, {
       config,
-      pressure: () => pressure(current.replicas),
+      pressure: () => options.pressure(partition.replicas),
       compaction: () => cleaning?.status(),
-      compressions: () =>
-        featureLevel() >= LEVEL.kafkaClients ? COMPRESSIONS : FIRST_COMPRESSIONS,
-      recordsMax: () =>
-        featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
-      askCoordinator: options.askCoordinator?.(partition.group),
-      snapshots: { store: keyValue, key: snapshotKey(partition.group) },
+    });
+    const updateParts = (): void => {
+      queues.update(topicQueuesOf(topic, number), config);
+      keys.update(indexSettingsOf(topic));
+      cleaning?.update({ replica, keys }, config, partition);
     };
-    const { replica, queues } = await openWithQueues(replicaOptions, options.queues);
     return {
       listener: replica,
       appliedIndex: replica.appliedIndex,
       service: replica,
       queues,
-      attach: (group) => {
-        replica.attach(group);
-        queues.update(topicQueuesOf(topic, partition.partition), config);
-        cleaning?.update(replica, config, current);
+      keys,
+      attach: (raftGroup) => {
+        replica.attach(raftGroup);
+        updateParts();
       },
       updateTopic: (changed) => {
-        current = changed.partitions[partition.partition] ?? current;
-        const next = effectiveConfig(changed, defaults);
-        configureLog(log, next);
-        replica.updateConfig(next);
-        queues.update(topicQueuesOf(changed, partition.partition), next);
-        cleaning?.update(replica, next, current);
+        topic = changed;
+        partition = changed.partitions[number] ?? partition;
+        config = effectiveConfig(changed, defaults);
+        configureLog(place.log, config);
+        replica.updateConfig(config);
+        updateParts();
       },
       maintain: () => {
         queues.maintain();
+        indexes.maintain(keys, topic, number);
         replica.maintain();
       },
       settle: (producerId, decided) => replica.settle(producerId, decided),
       forgetBelow: (offset) => replica.forgetBelow(offset),
       snapshotAt: (end) => replica.snapshotAt(end),
-      close: (reason) => {
+      close: async (reason) => {
         cleaning?.close();
-        return replica.close(reason);
+        // Both begin in this turn, so that the replica refuses calls at once.
+        await Promise.all([indexes.close(keys, reason), replica.close(reason)]);
       },
     };
   };
+}
+
+async function openParts(
+  options: PartitionOpenerOptions,
+  { topic, partition: { group, partition }, log }: Parameters<ReplicaOpener>[0],
+  changing: Pick<PartitionReplicaOptions, "config" | "pressure" | "compaction">,
+) {
+  const { clock, deadlines, keyValue, logger, featureLevel } = options;
+  let part: IndexPart | undefined;
+  const replicaOptions = {
+    ...changing,
+    topic: topic.name,
+    partition,
+    log,
+    clock,
+    deadlines,
+    logger,
+    compressions: () => (featureLevel() >= LEVEL.kafkaClients ? COMPRESSIONS : FIRST_COMPRESSIONS),
+    recordsMax: () =>
+      featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
+    askCoordinator: options.askCoordinator?.(group),
+    snapshots: { store: keyValue, key: snapshotKey(group) },
+    parts: [(context: PartContext) => (part = options.indexes.newPart(group, context))],
+  };
+  const { replica, queues } = await openWithQueues(replicaOptions, options.queues);
+  const keys = present(part, "the index of an opened replica");
+  keys.attach(replica);
+  return { replica, queues, keys };
 }
 
 /** Key of a partition's snapshot in the key-value store. */

@@ -181,6 +181,7 @@ export class ReplicaReconciler {
         const isAffected =
           topic.config !== wanted.topic.config ||
           topic.queues !== wanted.topic.queues ||
+          topic.keyIndexBuild !== wanted.topic.keyIndexBuild ||
           partition !== wanted.partition;
         if (isAffected) running.replica.updateTopic?.(wanted.topic);
       }

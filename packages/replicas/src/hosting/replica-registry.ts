@@ -105,7 +105,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     if (image === undefined) return { kind: "unknown" };
     const hosted = this.#running.get(image.group)?.replica;
     if (hosted?.service !== undefined) {
-      return { kind: "local", replica: hosted.service, queues: hosted.queues };
+      return { kind: "local", replica: hosted.service, queues: hosted.queues, keys: hosted.keys };
     }
     const known = this.#options.leaders.leaderOf(image.group);
     return { kind: "elsewhere", leader: known?.leader, leaderEpoch: known?.term };

@@ -29,6 +29,8 @@ interface MemberChangesOptions {
   readonly client: Controller;
   /** The replica of a group that runs here, the controller's included. */
   raftGroupOf(group: GroupNumber): RaftGroup | undefined;
+  /** Whether a new replica still builds its key index. As a member it could be asked to lead. */
+  isPreparing(group: GroupNumber): boolean;
   readonly channel: GossipChannel;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -97,7 +99,7 @@ export class MemberChanges {
     for (const placed of groups) {
       const raftGroup = placed.set.wanted && this.#options.raftGroupOf(placed.group);
       if (raftGroup === undefined) continue;
-      running.push(raftGroup);
+      if (!this.#options.isPreparing(placed.group)) running.push(raftGroup);
       if (raftGroup.role === "leader") steps.set(placed.group, this.#step(placed, raftGroup));
     }
     this.#steps = steps;

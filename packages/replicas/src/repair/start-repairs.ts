@@ -56,6 +56,7 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
   const members = new MemberChanges({
     ...shared,
     channel: local.gossip,
+    isPreparing: (group) => replicas.runningReplica(group)?.replica.keys?.isCatchingUp === true,
     raftGroupOf: (group) =>
       group === CONTROLLER_GROUP ? controller.group : replicas.runningReplica(group)?.group,
   });

@@ -1,19 +1,20 @@
 import type { Operation } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
+import type { IndexStatus } from "@stratalog/key-index";
+import { idWindowMsOf } from "@stratalog/metadata";
 import type {
   EpochEnd,
   EpochQuery,
   ListedOffset,
   OffsetTarget,
   OpenTransaction,
-  PartitionService,
   PartitionStatus,
   ProducerStatus,
   RecordDeletion,
 } from "@stratalog/partition";
 import type { Principal } from "../access/principal.ts";
 import type { Call } from "../call.ts";
-import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
+import type { LocalReplica, PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 
 /** A query for one offset of one partition. */
@@ -30,6 +31,7 @@ export type OffsetAnswer =
       readonly listed: ListedOffset;
       readonly status: PartitionStatus;
       readonly oldestOpen: OpenTransaction | undefined;
+      readonly index: IndexStatus | undefined;
     }
   | { readonly ok: false; readonly error: unknown };
 
@@ -60,10 +62,10 @@ export class OffsetsService {
     principal: Principal,
   ): Promise<readonly OffsetAnswer[]> {
     const access = { operation: "describeTopic", principal } as const;
-    const answers = await this.#each(queries, access, async (replica, { at, leaderEpoch }) => {
-      const listed = await replica.listOffset(at, leaderEpoch);
+    const answers = await this.#each(queries, access, async ({ replica, keys }, query) => {
+      const listed = await replica.listOffset(query.at, query.leaderEpoch);
       const { oldestOpen } = this.#transactionRights.boundsFor(principal, replica.bounds);
-      return { listed, status: replica.describe(), oldestOpen };
+      return { listed, status: replica.describe(), oldestOpen, index: keys?.status };
     });
     return answers.map((answer) => {
       return answer.ok ? { ok: true, ...answer.result } : answer;
@@ -76,7 +78,7 @@ export class OffsetsService {
     principal: Principal,
   ): Promise<readonly PartitionAnswer<EpochEnd | undefined>[]> {
     const access = { operation: "describeTopic", principal } as const;
-    return this.#each(queries, access, async (replica, query) => replica.endOfEpoch(query));
+    return this.#each(queries, access, async ({ replica }, query) => replica.endOfEpoch(query));
   }
 
   /** The producers that partitions remember, each with its open transaction. */
@@ -85,7 +87,7 @@ export class OffsetsService {
     principal: Principal,
   ): Promise<readonly PartitionAnswer<readonly ProducerStatus[]>[]> {
     const access = { operation: "fetch", principal } as const;
-    return this.#each(partitions, access, async (replica) => replica.describeProducers());
+    return this.#each(partitions, access, async ({ replica }) => replica.describeProducers());
   }
 
   /** Deletes the records below an offset of each partition, and returns its new start offset. */
@@ -94,7 +96,7 @@ export class OffsetsService {
     { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
   ): Promise<readonly PartitionAnswer<number>[]> {
     const access = { operation: "deleteRecords", principal } as const;
-    return this.#each(deletions, access, (replica, { topic, before }) => {
+    return this.#each(deletions, access, ({ replica }, { topic, before }) => {
       // The oldest record of a compacted topic is as current as the newest.
       if (!this.#finder.hasPolicy(topic, "delete")) {
         throw new CodedError(
@@ -104,19 +106,33 @@ export class OffsetsService {
           { details: { topic, cleanupPolicy: "compact" } },
         );
       }
-      return replica.deleteRecords({ before, timeoutMs });
+      return replica.deleteRecords({ before, timeoutMs }).catch((error: unknown) => {
+        throw this.#inIdWindow(topic, CodedError.from(error)) ?? error;
+      });
     });
+  }
+
+  /** A client would retry the partition's own refusal, and a window may last for days. */
+  #inIdWindow(topic: string, { details }: CodedError): CodedError | undefined {
+    const { firstNeededOffset } = details;
+    if (firstNeededOffset === undefined || idWindowMsOf(this.#finder.settingsOf(topic)) === 0) {
+      return undefined;
+    }
+    const message =
+      `topic ${topic} keeps the records of its message.id.window.ms, here from offset ` +
+      `${firstNeededOffset} on; delete fewer, or shorten the window`;
+    return new CodedError("INVALID_REQUEST", message, { details: { ...details, topic } });
   }
 
   #each<Query extends PartitionName, Result>(
     queries: readonly Query[],
     access: { readonly operation: Operation; readonly principal: Principal },
-    ask: (replica: PartitionService, query: Query) => Promise<Result>,
+    ask: (local: LocalReplica, query: Query) => Promise<Result>,
   ): Promise<readonly PartitionAnswer<Result>[]> {
     const answer = async (query: Query): Promise<PartitionAnswer<Result>> => {
       try {
-        const replica = this.#finder.find(query, access.operation, access.principal);
-        return { ok: true, result: await ask(replica, query) };
+        const local = this.#finder.findParts(query, access.operation, access.principal);
+        return { ok: true, result: await ask(local, query) };
       } catch (error) {
         return { ok: false, error };
       }

@@ -1,4 +1,5 @@
 import type { BrokerId } from "@stratalog/base";
+import type { PartitionKeys } from "@stratalog/key-index";
 import type { PartitionService } from "@stratalog/partition";
 import type { PartitionQueues } from "@stratalog/queues";
 
@@ -13,6 +14,7 @@ export type ReplicaPlace =
       readonly kind: "local";
       readonly replica: PartitionService;
       readonly queues?: PartitionQueues | undefined;
+      readonly keys?: PartitionKeys | undefined;
     }
   | {
       readonly kind: "elsewhere";

@@ -1,4 +1,5 @@
 import { type Acks, type ByteBudget, type Clock, CodedError } from "@stratalog/base";
+import type { KeyedRequest } from "@stratalog/key-index";
 import {
   resolveTopicConfig,
   type TopicConfig,
@@ -17,12 +18,15 @@ import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
+import { refuseIds, refuseKeys } from "../streams/index-refusals.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CheckedAppends } from "./checked-appends.ts";
 
 /** Options of an append. */
-export interface AppendOptions extends PartitionName {
+export interface ProduceOptions
+  extends PartitionName,
+    Pick<KeyedRequest, "expected" | "checksIds"> {
   readonly acks: Acks;
   /** Whether to wait for a busy partition or disk, instead of failing at once with THROTTLED. */
   readonly waitsForRoom?: boolean;
@@ -33,14 +37,14 @@ export interface AppendOptions extends PartitionName {
 }
 
 /** One batch to append. The broker owns its bytes from the call on. */
-export interface BatchRequest extends AppendOptions {
+export interface BatchRequest extends ProduceOptions {
   readonly batch: Uint8Array;
   /** A transactional batch adds its partition to the transaction of this id by itself. */
   readonly joinsAs?: string | undefined;
 }
 
 /** Records to append as one batch. */
-export interface RecordsRequest extends AppendOptions {
+export interface RecordsRequest extends ProduceOptions {
   readonly records: readonly RecordInput[];
 }
 
@@ -86,9 +90,12 @@ export class ProduceService {
     this.quotas.charge(principal, "produce", bytes);
     this.budget.take(bytes);
     try {
-      const replica = this.#finder.find(request, "produce", principal);
-      const guarded = this.#withTransactionCheck(request, principal);
-      const result = await this.#appends.append(replica, guarded, this.#rulesFor(request));
+      const { replica, keys = replica } = this.#finder.findParts(request, "produce", principal);
+      const guarded = this.#withIndexCheck(
+        this.#withTransactionCheck(request, principal),
+        principal,
+      );
+      const result = await this.#appends.append(keys, guarded, this.#rulesFor(request));
       this.#metrics.appended(bytes, this.#clock.monotonicMs() - startMs);
       return result;
     } catch (error) {
@@ -125,6 +132,20 @@ export class ProduceService {
         ? undefined
         : rights.demandAsProducer(principal, "beginTransaction", request.joinsAs);
     return { ...request, joinsAs, checkTransaction: (id) => rights.demandForBatch(principal, id) };
+  }
+
+  /** The partition gets a refused batch too, because it answers one that it has stored already. */
+  #withIndexCheck(request: BatchRequest, principal: Principal): BatchRequest & KeyedRequest {
+    const { expected, checksIds = false } = request;
+    if (expected === undefined && !checksIds) return request;
+    // The refusal of a condition tells the key's revision, which only a reader may know.
+    const operation = expected === undefined ? "produce" : "fetch";
+    const topic = this.#finder.topic(request.topic, operation, principal);
+    const refusal =
+      (expected === undefined ? undefined : refuseKeys(topic)) ??
+      (checksIds ? refuseIds(topic) : undefined);
+    if (refusal === undefined) return request;
+    return { ...request, expected: undefined, checksIds: false, refusal };
   }
 
   /** Undefined when the batch's records need not be read. */

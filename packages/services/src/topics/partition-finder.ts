@@ -22,6 +22,9 @@ export interface PartitionName {
   readonly topicId?: string;
 }
 
+/** A replica on this broker, with its parts. */
+export type LocalReplica = Extract<ReplicaPlace, { readonly kind: "local" }>;
+
 export interface PartitionFinderOptions {
   readonly access: Access;
   readonly replicas: Pick<ReplicaLookup, "lookup">;
@@ -48,11 +51,16 @@ export class PartitionFinder {
    * CodedError.
    */
   find(name: PartitionName, operation: Operation, principal: Principal): PartitionService {
+    return this.findParts(name, operation, principal).replica;
+  }
+
+  /** As `find`, with the replica's parts. */
+  findParts(name: PartitionName, operation: Operation, principal: Principal): LocalReplica {
     const { topic, partition, topicId } = name;
     this.#access.demand(principal, operation, topic);
     if (topicId !== undefined && topicId !== "") this.#checkTopicId(topic, topicId);
     const place = this.#replicas.lookup(topic, partition);
-    if (place.kind === "local") return place.replica;
+    if (place.kind === "local") return place;
     throw absentReplica(this.#metadata, name, place);
   }
 
@@ -66,6 +74,12 @@ export class PartitionFinder {
     if (this.#access.allows(principal, "describeTopic", name) && name !== undefined) return name;
     const message = `this broker knows no topic with id ${topicId}`;
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topicId } });
+  }
+
+  /** A topic that the caller has the right for. Throws a CodedError. */
+  topic(name: string, operation: Operation, principal: Principal): TopicImage {
+    this.#access.demand(principal, operation, name);
+    return existingTopic(this.#metadata, name);
   }
 
   /** The settings that are set on a topic. The object stays the same until one of them changes. */

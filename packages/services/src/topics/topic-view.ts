@@ -2,6 +2,9 @@ import type { BrokerId, TopicId } from "@stratalog/base";
 import {
   brokersOf,
   type ChangeReason,
+  keyIndexState,
+  type KeyIndexState,
+  type MisplacedKeyImage,
   type PartitionImage,
   placedReplicas,
   TOPIC_CONFIG_NAMES,
@@ -47,6 +50,9 @@ export interface TopicDetails {
   readonly replicationFactor: number;
   readonly partitions: readonly PartitionView[];
   readonly config: readonly TopicSetting[];
+  readonly keyIndex?: KeyIndexState;
+  /** Why the key index has failed. */
+  readonly misplacedKey?: MisplacedKeyImage | undefined;
 }
 
 /** A partition with its leader, as this broker knows it. */
@@ -99,6 +105,8 @@ export function describeTopic(
       const value = set ?? defaults[name] ?? String(topicSettingRule(name)?.default);
       return { name, value, source: set === undefined ? "default" : "topic" };
     }),
+    keyIndex: keyIndexState(topic),
+    misplacedKey: topic.keyIndexBuild?.misplaced,
   };
 }
 

@@ -23,7 +23,7 @@ import {
   type TopicDetails,
 } from "@stratalog/services";
 import { drainMethods } from "./drain-methods.ts";
-import { brokerToWire, partitionToWire } from "./metadata-methods.ts";
+import { brokerToWire, keyIndexToWire, partitionToWire } from "./metadata-methods.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
 import { repairMethods } from "./repair-methods.ts";
 import { upgradeMethods } from "./upgrade-methods.ts";
@@ -209,5 +209,7 @@ function topicToWire(topic: TopicDetails): Input<WireTopic> {
       value,
       source: source === "topic" ? "CONFIG_SOURCE_TOPIC" : "CONFIG_SOURCE_DEFAULT",
     })),
+    keyIndex: keyIndexToWire(topic.keyIndex),
+    misplacedKey: topic.misplacedKey,
   };
 }

@@ -10,6 +10,7 @@ import type { AnyMethod, MethodEnvironment, ServiceMethods } from "./method.ts";
 import { METHOD_OPERATIONS } from "./method-operations.ts";
 import { produceMethods } from "./produce-methods.ts";
 import { queueMethods } from "./queue-methods.ts";
+import { streamMethods } from "./stream-methods.ts";
 import { transactionMethods } from "./transaction-methods.ts";
 
 const METADATA_TOPICS_DEFAULT = 1_000;
@@ -31,6 +32,7 @@ export function contractMethods(
     GroupService: groupMethods(environment),
     TransactionService: transactionMethods(environment),
     QueueService: queueMethods(environment),
+    StreamService: streamMethods(environment),
     AccessService: accessMethods(services),
   };
   const admitted = mapMethods(methods, (method, operation) =>

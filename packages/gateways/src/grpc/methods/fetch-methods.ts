@@ -27,8 +27,9 @@ import {
 } from "./method.ts";
 
 const BYTES_MAX = 8 * 1024 * 1024;
-const MAX_RECORDS = { name: "max_records", absent: 500, min: 1, max: 10_000 };
-const MAX_BYTES = { name: "max_bytes", absent: 1024 * 1024, min: 1, max: BYTES_MAX };
+/** The limits of one answer, in records and in bytes. */
+export const MAX_RECORDS = { name: "max_records", absent: 500, min: 1, max: 10_000 };
+export const MAX_BYTES = { name: "max_bytes", absent: 1024 * 1024, min: 1, max: BYTES_MAX };
 const MIN_BYTES = { name: "min_bytes", absent: 1, min: 1, max: BYTES_MAX };
 const MAX_WAIT_MS = { name: "max_wait_ms", absent: 0, min: 0, max: 300_000 };
 const QUERIES = { name: "queries", min: 1, max: 1_000 };
@@ -108,7 +109,8 @@ function targetOf(query: Omit<WireQuery, "topic" | "partition">): OffsetTarget {
 function answerOf(environment: MethodEnvironment, answer: OffsetAnswer): Input<WireAnswer> {
   if (!answer.ok) return { offset: -1, error: toWireError(localized(environment, answer.error)) };
   const { compaction, sizeBytes, abortedTransactionCount } = answer.status;
-  const found = { ...answer.listed, openTransaction: answer.oldestOpen, abortedTransactionCount };
+  const { listed, oldestOpen: openTransaction, index } = answer;
+  const found = { ...listed, openTransaction, abortedTransactionCount, index };
   if (compaction === undefined) return found;
   const { progress, ...figures } = compaction;
   const progressPercent = progress === undefined ? undefined : Math.floor(100 * progress);

@@ -1,4 +1,9 @@
-import type { BrokerRegistration } from "@stratalog/metadata";
+import {
+  type BrokerRegistration,
+  idWindowMsOf,
+  keyIndexState,
+  type KeyIndexState,
+} from "@stratalog/metadata";
 import {
   type BrokerMetadata,
   checkCount,
@@ -52,12 +57,25 @@ function topicToWire(answer: TopicAnswer, { leaders }: Services): Input<TopicMet
     name,
     topicId: topic.topicId,
     internal: isInternal(topic),
+    keyIndex: keyIndexToWire(keyIndexState(topic)),
+    hasIdWindow: idWindowMsOf(topic.config) > 0,
     // Includes a leader that has not reported lately: the client may reach it even if this broker
     // cannot.
     partitions: topic.partitions.map((partition) => {
       return partitionToWire(partitionView(partition, leaders.leaderOf(partition.group)));
     }),
   };
+}
+
+/** Encodes the state of a key index. */
+export function keyIndexToWire(state: KeyIndexState = "off"): Input<TopicMetadata>["keyIndex"] {
+  const states = {
+    off: undefined,
+    building: "KEY_INDEX_STATE_BUILDING",
+    ready: "KEY_INDEX_STATE_READY",
+    failed: "KEY_INDEX_STATE_FAILED",
+  } as const;
+  return states[state];
 }
 
 /** Encodes a partition; the leader's fields are absent while no leader is known. */

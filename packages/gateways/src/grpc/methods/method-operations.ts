@@ -78,6 +78,10 @@ export const METHOD_OPERATIONS: {
     purgeJobs: "manageQueue",
     cancelJob: "handleJobs",
   },
+  StreamService: {
+    read: "fetch",
+    append: "produce",
+  },
   AccessService: {
     beginLogIn: "connect",
     finishLogIn: "connect",

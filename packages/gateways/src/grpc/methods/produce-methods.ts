@@ -1,9 +1,11 @@
+import { KnownMessageIds } from "@stratalog/key-index";
 import {
   type AppendResult,
   acksFromWire,
   type BatchAppend,
   checkCount,
   epochFromWire,
+  expectedFromWire,
   type Input,
   numberFromWire,
   offsetFromWire,
@@ -14,7 +16,7 @@ import {
   safeInteger,
   toWireAppendError,
 } from "@stratalog/protocol";
-import { type AppendOptions, type AppendOutcome, ProduceSession } from "@stratalog/services";
+import { type ProduceOptions, type AppendOutcome, ProduceSession } from "@stratalog/services";
 import {
   localized,
   type MethodEnvironment,
@@ -24,7 +26,8 @@ import {
   unary,
 } from "./method.ts";
 
-const TIMEOUT_MS = { name: "timeout_ms", absent: 30_000, min: 1, max: 300_000 };
+/** How long an append may take. */
+export const APPEND_TIMEOUT_MS = { name: "timeout_ms", absent: 30_000, min: 1, max: 300_000 };
 /** Batches of a message up to this size are never copied; see `ownBytes`. */
 const SMALL_MESSAGE_BYTES = 16 * 1024;
 const APPENDS = { name: "appends", min: 1, max: 1_024 };
@@ -93,6 +96,8 @@ function pushInto(session: ProduceSession, append: BatchAppend): void {
       acks,
       timeoutMs,
       expectedOffset,
+      expected: expectedFromWire(append.expectedRevision),
+      checksIds: append.checkMessageIds,
       leaderEpoch,
       batch,
       correlation,
@@ -114,12 +119,12 @@ function ownBytes(batch: Uint8Array): Uint8Array {
 
 function appendOptions(
   wire: Pick<ProduceRequest, "acks" | "timeoutMs" | "expectedOffset"> & { leaderEpoch?: number },
-): Omit<AppendOptions, "topic" | "partition"> {
+): Omit<ProduceOptions, "topic" | "partition"> {
   const { expectedOffset } = wire;
   const leaderEpoch = epochFromWire(wire.leaderEpoch, "leader_epoch");
   return {
     acks: acksFromWire(wire.acks),
-    timeoutMs: numberFromWire(wire.timeoutMs, TIMEOUT_MS),
+    timeoutMs: numberFromWire(wire.timeoutMs, APPEND_TIMEOUT_MS),
     expectedOffset:
       expectedOffset === undefined ? undefined : offsetFromWire(expectedOffset, "expected_offset"),
     leaderEpoch,
@@ -129,9 +134,12 @@ function appendOptions(
 function resultOf(environment: MethodEnvironment, outcome: AppendOutcome): Input<AppendResult> {
   const { correlation } = outcome;
   if ("result" in outcome) return { correlation, ...outcome.result };
+  const { error } = outcome;
+  const known = error instanceof KnownMessageIds ? error.offsets : [];
   return {
     correlation,
     baseOffset: -1,
-    error: toWireAppendError(localized(environment, outcome.error)),
+    error: toWireAppendError(localized(environment, error)),
+    knownIds: Array.from(known, ([recordIndex, offset]) => ({ recordIndex, offset })),
   };
 }

@@ -1,0 +1,42 @@
+import type { IndexStatus } from "@stratalog/key-index";
+import { ReplicaIndexes } from "@stratalog/replicas";
+import type { JoinedParts } from "./broker-parts.ts";
+
+/** Creates the shared parts of key indexes. None of them runs until a topic has an index. */
+export function hostIndexes(parts: JoinedParts): ReplicaIndexes {
+  const { environment, config, stops, metrics, controller } = parts;
+  const { fileSystem } = environment;
+  const runs = environment.openRunMaker(fileSystem);
+  const recoder = environment.openBatchRecoder();
+  stops.add("index threads", async () => {
+    await Promise.all([runs.stop?.(), recoder.stop()]);
+  });
+  const indexes = new ReplicaIndexes({
+    fileSystem,
+    dataDirectory: config.dataDir,
+    makeRun: runs.makeRun,
+    inflate: (batch) => recoder.recode(batch, Infinity),
+    timers: environment.steadyTime.timers,
+    random: environment.random.fork("indexes"),
+    controller: controller.node.client,
+    logger: environment.logger.child({ part: "indexes" }),
+  });
+  const sum = (of: (status: IndexStatus) => number) => (): number =>
+    [...indexes.open].reduce((total, { status }) => total + (status ? of(status) : 0), 0);
+  metrics.addGauge({
+    name: "index_disk_bytes",
+    help: "Size of the files of the indexes of keys and message ids here.",
+    read: sum(({ diskBytes }) => diskBytes),
+  });
+  metrics.addGauge({
+    name: "index_memory_bytes",
+    help: "Memory of the indexes here: their newest entries, and the filters of their files.",
+    read: sum(({ memoryBytes }) => memoryBytes),
+  });
+  metrics.addGauge({
+    name: "index_backlog_records",
+    help: "Committed offsets that the indexes here have not reached. High while one is built.",
+    read: sum(({ highWatermark, indexedOffset }) => highWatermark - indexedOffset),
+  });
+  return indexes;
+}

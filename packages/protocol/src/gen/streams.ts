@@ -1,0 +1,109 @@
+// Generated from proto/stratalog/v1/streams.proto by scripts/generate.ts.
+// Do not edit; a test compares.
+import type { UnaryMethod } from "../method.ts";
+import type { ExpectedRevision } from "./produce.ts";
+import type { WireHeader, WireRecord } from "./record.ts";
+
+/**
+ * The records of one key, in a topic with index.keys=true. The broker finds the key's partition.
+ * Only its leader answers; others return NOT_LEADER with a hint. While the index is being built,
+ * calls fail with INDEX_NOT_READY. Since 0.3.0.
+ */
+export interface StreamService {
+  /** Reads a key's records. The answer has everything that was acknowledged before the call. */
+  readonly read: UnaryMethod<ReadStreamRequest, ReadStreamResponse>;
+  /**
+   * Appends events to a key: all of them or none. A retry after REQUEST_TIMED_OUT or OUTCOME_UNKNOWN
+   * may store them twice, unless it has an expected revision or message ids. Without `expected` it
+   * also works on a topic without a key index.
+   */
+  readonly append: UnaryMethod<AppendStreamRequest, AppendStreamResponse>;
+}
+
+/** Which records of a key to read. */
+export interface ReadStreamRequest {
+  /** Name of the topic. */
+  readonly topic: string;
+  /** The key, at most 64 KiB. */
+  readonly key: Uint8Array;
+  /** Reads the newest records first. Default false. */
+  readonly backwards: boolean;
+  /**
+   * The first offset to look at, in the direction of the read. Absent: the oldest or the newest.
+   */
+  readonly fromOffset?: number;
+  /** Most records in the answer. 0: the default of 500. At most 10,000. */
+  readonly maxRecords: number;
+  /**
+   * No further batch is read once the answer has this many bytes. 0: the default of 1 MiB. At most
+   * 8 MiB.
+   */
+  readonly maxBytes: number;
+  /** Answers with `batches` in place of `records`. Default false. */
+  readonly wholeBatches: boolean;
+  /** As in BatchAppend. */
+  readonly topicId: string;
+}
+
+/** Records of one key. A record without a value is a tombstone: the key was deleted there. */
+export interface ReadStreamResponse {
+  /** Number of the key's partition. */
+  readonly partition: number;
+  /** The records, in the direction of the read. */
+  readonly records: readonly WireRecord[];
+  /**
+   * Uncompressed RecordBatch v2 batches with only the key's records, so their offsets have gaps.
+   * The batches are in the direction of the read; the records in each ascend.
+   */
+  readonly batches: readonly Uint8Array[];
+  /**
+   * Offset of the key's newest record, whichever records were read. Absent when it has none, or the
+   * newest is a tombstone.
+   */
+  readonly revision?: number;
+  /** The from_offset of the next call. Absent when the key has no further record. */
+  readonly nextOffset?: number;
+  /** End of the partition as this read saw it. */
+  readonly endOffset: number;
+}
+
+/** Events for one key. */
+export interface AppendStreamRequest {
+  /** Name of the topic. */
+  readonly topic: string;
+  /** The key, at most 64 KiB. */
+  readonly key: Uint8Array;
+  /** The events, 1 to 10,000; as a batch at most the topic's max.message.bytes (default 1 MiB). */
+  readonly events: readonly StreamEvent[];
+  /** Absent: appends at any revision. */
+  readonly expected: ExpectedRevision | null;
+  /** As in ProduceRequest. */
+  readonly timeoutMs: number;
+}
+
+/** One event to append. */
+export interface StreamEvent {
+  /** Value; absent deletes the key. */
+  readonly value?: Uint8Array;
+  /** Headers in order. At most 63. */
+  readonly headers: readonly WireHeader[];
+  /**
+   * Message id, at most 1,024 bytes; it needs message.id.window.ms on the topic. When all ids of an
+   * append are known, nothing is stored; when only some are, it fails with MESSAGE_ID_CONFLICT.
+   */
+  readonly id: string;
+  /** As in Record. */
+  readonly timestampMs?: number;
+}
+
+/** Where the events are. */
+export interface AppendStreamResponse {
+  /** Number of the key's partition. */
+  readonly partition: number;
+  /** Offset of the last event: the expected revision of the next append. */
+  readonly revision: number;
+  /**
+   * True when the message ids were known. Nothing was stored, and the revision is the original's.
+   */
+  readonly duplicate: boolean;
+}

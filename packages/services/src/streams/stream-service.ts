@@ -1,0 +1,108 @@
+import { CodedError, encodeUtf8, present } from "@stratalog/base";
+import { type KeyReadRequest, type KeyReadResult, KnownMessageIds } from "@stratalog/key-index";
+import {
+  decodeBatch,
+  partitionOfKey,
+  type RecordInput,
+  withMessageId,
+} from "@stratalog/record-batch";
+import type { Access } from "../access/access.ts";
+import type { Principal } from "../access/principal.ts";
+import type { Quotas } from "../access/quotas.ts";
+import type { ServiceMetrics } from "../ports/service-metrics.ts";
+import type { ProduceOptions, ProduceService } from "../produce/produce-service.ts";
+import type { PartitionFinder } from "../topics/partition-finder.ts";
+import { refuseKeys } from "./index-refusals.ts";
+
+/** A read of one key. */
+export interface StreamRead extends KeyReadRequest {
+  readonly topic: string;
+  readonly topicId?: string;
+}
+
+/** Events for one key. */
+export interface StreamAppend extends Pick<ProduceOptions, "topic" | "expected" | "timeoutMs"> {
+  readonly key: Uint8Array;
+  readonly events: readonly (Omit<RecordInput, "key"> & { readonly id?: string | undefined })[];
+}
+
+/** Where an append's events are. `duplicate`: their ids were known, and nothing was stored. */
+export interface StreamAppended {
+  readonly partition: number;
+  readonly revision: number;
+  readonly duplicate: boolean;
+}
+
+export interface StreamServiceOptions {
+  readonly finder: PartitionFinder;
+  readonly access: Access;
+  readonly quotas: Quotas;
+  readonly produce: ProduceService;
+  readonly metrics: ServiceMetrics;
+}
+
+/** Reads and appends the records of one key, in the partition that the SDK would choose for it. */
+export class StreamService {
+  readonly #options: StreamServiceOptions;
+
+  constructor(options: StreamServiceOptions) {
+    this.#options = options;
+  }
+
+  /** Has everything that was acknowledged before the call. Rejects with a CodedError. */
+  async read(
+    request: StreamRead,
+    principal: Principal,
+  ): Promise<KeyReadResult & { readonly partition: number }> {
+    const { finder, access, quotas, metrics } = this.#options;
+    const topic = finder.topic(request.topic, "fetch", principal);
+    const partition = partitionOfKey(request.key, topic.partitions.length);
+    const { keys } = finder.findParts({ ...request, partition }, "fetch", principal);
+    const refusal = refuseKeys(topic);
+    if (refusal !== undefined) throw refusal;
+    const result = await present(keys, "the index of a partition").read(request);
+    // The right may have been taken away during the read.
+    access.demand(principal, "fetch", topic.name);
+    const bytes = result.batches.reduce((sum, { length }) => sum + length, 0);
+    quotas.charge(principal, "fetch", bytes);
+    metrics.fetched(result.batches.length, bytes);
+    return { ...result, partition };
+  }
+
+  /** Stores all events or none. Rejects with a CodedError. */
+  async append(request: StreamAppend, principal: Principal): Promise<StreamAppended> {
+    const { finder, produce } = this.#options;
+    const { key, events, ...options } = request;
+    const topic = finder.topic(request.topic, "produce", principal);
+    const partition = partitionOfKey(key, topic.partitions.length);
+    const records = events.map(({ id, headers = [], ...event }) => {
+      return { ...event, key, headers: id ? withMessageId(headers, encodeUtf8(id)) : headers };
+    });
+    const lastIndex = events.length - 1;
+    const idIndexes = events.flatMap(({ id }, index) => (id ? index : []));
+    const append = { ...options, partition, records, checksIds: idIndexes.length > 0 };
+    try {
+      const { baseOffset } = await produce.appendRecords({ ...append, acks: "all" }, principal);
+      return { partition, revision: baseOffset + lastIndex, duplicate: false };
+    } catch (error) {
+      if (!(error instanceof KnownMessageIds)) throw error;
+      const known = error.offsets;
+      if (!idIndexes.every((index) => known.has(index))) throw partlyKnown(known.size, idIndexes);
+      const index = idIndexes.at(-1) ?? 0;
+      return { partition, revision: (known.get(index) ?? 0) + lastIndex - index, duplicate: true };
+    }
+  }
+}
+
+/** The records of a read, in its direction. */
+export function recordsOfRead({ batches }: KeyReadResult, direction: KeyReadRequest["direction"]) {
+  return batches.flatMap((batch) => {
+    const records = [...decodeBatch(batch)];
+    return direction === "forwards" ? records : records.toReversed();
+  });
+}
+
+function partlyKnown(knownCount: number, ids: readonly unknown[]): CodedError {
+  const message = `${knownCount} of the append's ${ids.length} message ids are stored already`;
+  return new CodedError("MESSAGE_ID_CONFLICT", `${message}; nothing was stored`);
+}
