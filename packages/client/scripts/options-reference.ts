@@ -11,7 +11,17 @@ import { NEW_QUEUE_OPTIONS } from "../src/io/queue/queue-admin.ts";
 import { QUEUE_OPTIONS } from "../src/io/queue/queue-options.ts";
 import { WORK_OPTIONS } from "../src/io/queue/work-options.ts";
 import { REPLAY_OPTIONS } from "../src/io/replay/replay-options.ts";
+import {
+  APPEND_OPTIONS,
+  FOLLOW_OPTIONS,
+  READ_OPTIONS,
+  STREAM_OPTIONS,
+  UPDATE_OPTIONS,
+} from "../src/io/stream/stream-options.ts";
 import { TRANSFORM_OPTIONS } from "../src/io/transaction/transform-options.ts";
+
+const STREAM = "io/stream/stream-types.ts";
+const WAIT = "io/producer/producer-requests.ts";
 
 /** Calls, their options, and the files whose types say what each option means. */
 const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly string[]])[] = [
@@ -38,6 +48,11 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
   ["log.admin().createQueue(options)", NEW_QUEUE_OPTIONS, ["io/queue/queue-types.ts"]],
   ["log.queue(options)", QUEUE_OPTIONS, ["io/queue/queue-options.ts"]],
   ["queue.work(options)", WORK_OPTIONS, ["io/queue/work-options.ts"]],
+  ["log.stream(options)", STREAM_OPTIONS, [STREAM]],
+  ["stream.read(key, options)", READ_OPTIONS, [`${STREAM}#ReadOptions`, WAIT]],
+  ["stream.append(key, events, options)", APPEND_OPTIONS, [`${STREAM}#WriteOptions`, WAIT]],
+  ["stream.update(key, options)", UPDATE_OPTIONS, [`${STREAM}#WriteOptions`, WAIT]],
+  ["stream.follow(options)", FOLLOW_OPTIONS, [`${STREAM}#FollowOptions`, WAIT]],
 ];
 
 /** The page with every option, whole: rules say what each may be, the types what it means. */
@@ -57,10 +72,14 @@ ${chapters.join("\n\n")}
 `;
 }
 
-/** A file from its first type of options on: what stands before has members of the same names. */
-function typesOf(file: string): string {
+/**
+ * A file from its first type of options on, or from the type after "#": what stands before has
+ * members of the same names.
+ */
+function typesOf(place: string): string {
+  const [file = "", type = String.raw`\w+Options|NewTopic|QueueSettings`] = place.split("#");
   const text = readFileSync(join(import.meta.dirname, "../src", file), "utf8");
-  return text.slice(text.search(/interface (?:\w+Options|NewTopic|QueueSettings)\b/));
+  return text.slice(text.search(new RegExp(String.raw`interface (?:${type})\b`)));
 }
 
 function rowsOf(set: OptionSet, source: string, prefix: string): readonly string[] {

@@ -30,6 +30,7 @@ export type { ClientAuth, PasswordAuth, TokenAuth } from "./io/auth/client-auth.
 export { Admin } from "./io/admin/admin.ts";
 export type * from "./io/admin/admin-types.ts";
 export type { DescribeCompactionOptions, PartitionCompaction } from "./io/admin/compaction.ts";
+export type { KeyIndexDescription } from "./io/admin/key-index.ts";
 export type * from "./io/admin/repair-types.ts";
 export type * from "./io/admin/transaction-types.ts";
 export type {
@@ -84,6 +85,8 @@ export { Worker } from "./io/queue/worker.ts";
 export { Replay } from "./io/replay/replay.ts";
 export type { PartitionProgress, ReplayProgress } from "./io/replay/replay-progress.ts";
 export type { ReplayEnd, ReplayOptions, ReplayPoint } from "./io/replay/replay-options.ts";
+export { EventStream } from "./io/stream/event-stream.ts";
+export type * from "./io/stream/stream-types.ts";
 export type {
   ClientMetrics,
   CommittedEvent,

@@ -4,7 +4,10 @@ import type { CodedError } from "@stratalog/base";
 export interface RecordWaiter {
   /** A 32-bit integer. It is read whenever a record is added, and given back with its place. */
   readonly tag?: number;
-  onStored(partition: number, offset: number, tag: number): void;
+  /** It stands for several records, some of which have no waiter. */
+  readonly isPartial?: boolean;
+  /** `isDuplicate`: the record's message id was known, and the place is that of the first. */
+  onStored(partition: number, offset: number, tag: number, isDuplicate?: boolean): void;
   onFailed(error: CodedError): void;
 }
 
@@ -29,7 +32,7 @@ export class BatchWaiters {
 
   /** Whether each record has a waiter. */
   get isComplete(): boolean {
-    return this.#runs.every(({ waiter }) => waiter !== undefined);
+    return this.#runs.every(({ waiter }) => waiter !== undefined && waiter.isPartial !== true);
   }
 
   /** Adds the waiter of the batch's next record; undefined for a record that has none. */

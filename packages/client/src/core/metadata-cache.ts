@@ -18,6 +18,8 @@ export interface KnownTopic {
    * names the failed leader again, it is in `leaders` too, but the listeners are not called.
    */
   readonly lost: (KnownLeader | undefined)[];
+  readonly keyIndex: "off" | "building" | "ready";
+  readonly hasIdWindow: boolean;
   /** When the client last asked for its metadata, on the monotonic clock. */
   askedMs: number;
 }
@@ -48,6 +50,11 @@ export interface LeaderHintDetails {
 export type NewLeaderListener = (topic: string, partition: number) => void;
 
 const TOPICS_MAX = 10_000;
+
+const KEY_INDEX: Partial<Record<TopicMetadata["keyIndex"], KnownTopic["keyIndex"]>> = {
+  KEY_INDEX_STATE_BUILDING: "building",
+  KEY_INDEX_STATE_READY: "ready",
+};
 
 /**
  * What the client knows of brokers, topics and leaders. Older metadata never replaces a known
@@ -202,6 +209,8 @@ export class MetadataCache {
       topicId: topic.topicId,
       leaders,
       lost,
+      keyIndex: KEY_INDEX[topic.keyIndex] ?? "off",
+      hasIdWindow: topic.hasIdWindow,
       askedMs,
     });
     for (const partition of changed) this.#notify(topic.name, partition);

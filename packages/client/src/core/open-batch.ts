@@ -1,7 +1,7 @@
 import { BATCH_RECORDS_MAX, BatchBuilder, type RecordInput } from "@stratalog/record-batch";
 import type { BatchBuffers } from "./batch-buffers.ts";
 import { BatchWaiters, type RecordWaiter } from "./batch-waiters.ts";
-import type { ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
+import type { AppendCondition, ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
 import type { ProduceLane } from "./produce-lane.ts";
 
 /** Bounds and times of batches. */
@@ -25,6 +25,8 @@ export class OpenBatch {
   readonly #waiters = new BatchWaiters();
   /** Called when the batch is stored or given up. */
   readonly settledListeners: (() => void)[] = [];
+  /** Whether a record has a message id. */
+  hasIds = false;
 
   constructor(options: OpenBatchOptions) {
     this.createdMs = options.nowMs;
@@ -60,9 +62,9 @@ export class OpenBatch {
    * Seals the batch with the next sequence number of `lane`, the partition's send queue, and adds
    * it to that queue.
    */
-  close(lane: ProduceLane, options: { readonly expectedOffset?: number } = {}): ProduceBatch {
+  close(lane: ProduceLane, condition?: AppendCondition): ProduceBatch {
     const sequence = lane.takeSequence(this.#builder.recordCount);
-    const batch = this.seal({ sequence, identity: lane.identity, ...options });
+    const batch = this.seal({ sequence, identity: lane.identity, condition });
     lane.add(batch);
     return batch;
   }
@@ -71,9 +73,9 @@ export class OpenBatch {
   seal(place: {
     readonly sequence: number;
     readonly identity: ProducerIdentity | undefined;
-    readonly expectedOffset?: number;
+    readonly condition?: AppendCondition | undefined;
   }): ProduceBatch {
-    const { sequence, identity, expectedOffset } = place;
+    const { sequence, identity, condition } = place;
     const { recordCount, sizeBytes } = this.#builder;
     return {
       bytes: this.#builder.build({
@@ -84,7 +86,8 @@ export class OpenBatch {
       recordCount,
       bufferedBytes: sizeBytes,
       createdMs: this.createdMs,
-      expectedOffset,
+      condition,
+      hasIds: this.hasIds,
       waiters: this.#waiters,
       settledListeners: this.settledListeners,
       sequence,

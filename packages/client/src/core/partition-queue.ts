@@ -2,8 +2,9 @@ import type { ErrorCode } from "@stratalog/base";
 import { decodeBatch, type RecordInput } from "@stratalog/record-batch";
 import type { BatchBuffers } from "./batch-buffers.ts";
 import type { RecordWaiter } from "./batch-waiters.ts";
+import { type KnownIds, sortByKnownIds } from "./known-ids.ts";
 import { OpenBatch } from "./open-batch.ts";
-import type { ProduceBatch } from "./produce-batch.ts";
+import type { AppendCondition, ProduceBatch } from "./produce-batch.ts";
 import { type LaneOptions, ProduceLane } from "./produce-lane.ts";
 import { isRefusedRecord } from "./refused-records.ts";
 import { splitBatch } from "./split-batch.ts";
@@ -14,10 +15,10 @@ export interface PartitionQueueOptions extends LaneOptions {
   readonly partition: number;
   readonly maxBatchBytes: number;
   /**
-   * A conditional append is stored only at its expected offset. Such appends have their own queue,
-   * so that a refusal leaves no gap in the sequence numbers of plain batches.
+   * Queues of one kind share a producer id. Conditional appends have queues of other kinds, so that
+   * a refusal leaves no gap in the sequence numbers of other batches.
    */
-  readonly kind: "plain" | "conditional";
+  readonly kind: string;
   readonly buffers: BatchBuffers;
   readonly isTransactional?: boolean;
 }
@@ -45,7 +46,7 @@ const LASTING_REFUSALS: readonly ErrorCode[] = [
 export class PartitionQueue {
   readonly topic: string;
   readonly partition: number;
-  readonly kind: "plain" | "conditional";
+  readonly kind: string;
   readonly lane: ProduceLane;
   /** The sender dispatches this queue at the end of the turn. */
   isDirty = false;
@@ -107,6 +108,11 @@ export class PartitionQueue {
     return { grownBytes: open.sizeBytes, closed };
   }
 
+  /** Notes that the record which was added last has a message id. */
+  noteId(): void {
+    if (this.#open !== undefined) this.#open.hasIds = true;
+  }
+
   /**
    * Calls `listener` once for each current batch, when it is stored or given up. Returns their
    * number.
@@ -119,13 +125,13 @@ export class PartitionQueue {
   }
 
   /** Closes the open batch into the lane, if there is one. */
-  closeOpen(options: { readonly expectedOffset?: number } = {}): ProduceBatch | undefined {
+  closeOpen(condition?: AppendCondition): ProduceBatch | undefined {
     const open = this.#open;
     if (open === undefined) return undefined;
     this.#open = undefined;
     // A little above the last batch, because most batches of a partition have about the same size.
     this.#expectedBytes = Math.min(this.#maxBatchBytes, Math.ceil(open.sizeBytes * 1.1));
-    return open.close(this.lane, options);
+    return open.close(this.lane, condition);
   }
 
   /**
@@ -136,7 +142,7 @@ export class PartitionQueue {
   split(batch: ProduceBatch): readonly ProduceBatch[] {
     const error = batch.lastError;
     const isRefused =
-      error?.code === "INVALID_REQUEST"
+      error !== undefined && error.code !== "MESSAGE_TOO_LARGE"
         ? (record: RecordInput) => isRefusedRecord(error.details, record)
         : undefined;
     if (isRefused === undefined) {
@@ -146,6 +152,31 @@ export class PartitionQueue {
     const parts = splitBatch(batch, decodeBatch(batch.bytes), options);
     this.lane.replace(batch, parts);
     return parts;
+  }
+
+  /**
+   * Takes the records with known or repeated message ids out of a refused batch. Returns the known
+   * ones, and the batch that takes its place. Undefined when the batch cannot be cut.
+   */
+  dropKnown(batch: ProduceBatch, known: KnownIds) {
+    const sorted = sortByKnownIds(batch, decodeBatch(batch.bytes), known);
+    if (sorted === undefined) return undefined;
+    let rest: ProduceBatch | undefined;
+    if (sorted.rest.length > 0) {
+      const open = new OpenBatch({
+        maxBytes: Number.MAX_SAFE_INTEGER,
+        expectedBytes: batch.bufferedBytes,
+        nowMs: batch.createdMs,
+        buffers: this.#buffers,
+        isTransactional: this.#isTransactional,
+      });
+      open.hasIds = true;
+      for (const { record, waiter, tag } of sorted.rest) open.tryAppend(record, waiter, tag);
+      open.settledListeners.push(...batch.settledListeners.splice(0));
+      rest = open.seal({ sequence: -1, identity: undefined });
+    }
+    this.lane.shrink(batch, rest);
+    return { duplicates: sorted.duplicates, rest: rest === undefined ? [] : [rest] };
   }
 
   #openBatch(nowMs: number): OpenBatch {

@@ -16,6 +16,14 @@ export interface ProducerIdentity {
   readonly producerEpoch: number;
 }
 
+/** What must hold for an append to be stored. Without a field it is stored in any case. */
+export interface AppendCondition {
+  /** The offset that the first record must get. */
+  readonly offset?: number;
+  /** The revision of the records' key. */
+  readonly revision?: number | "none" | "some" | undefined;
+}
+
 /** A closed batch that is not stored yet. Only its lane (its partition's send queue) changes it. */
 export interface ProduceBatch {
   bytes: Uint8Array;
@@ -23,8 +31,10 @@ export interface ProduceBatch {
   /** Its share of the producer's buffer memory. */
   readonly bufferedBytes: number;
   readonly createdMs: number;
-  /** For a conditional append: the offset that the first record must get. */
-  readonly expectedOffset: number | undefined;
+  /** Set for an append, whose records are stored all or none. */
+  readonly condition: AppendCondition | undefined;
+  /** Whether a record has a message id. */
+  readonly hasIds: boolean;
   readonly waiters: BatchWaiters;
   /** Called once when the batch is stored or given up. */
   readonly settledListeners: (() => void)[];
@@ -59,6 +69,9 @@ export function stampBatch(batch: ProduceBatch, identity: ProducerIdentity): voi
  * was never sent, or that its broker refused each time.
  */
 export function givenUpError(batch: ProduceBatch, reason: CodedError): CodedError {
-  const isInDoubt = batch.mayBeStored || batch.phase === "sent";
+  // A key never returns to a revision, so an earlier send cannot be stored late either.
+  const isPast =
+    reason.code === "WRONG_EXPECTED_REVISION" && typeof batch.condition?.revision === "number";
+  const isInDoubt = (batch.mayBeStored && !isPast) || batch.phase === "sent";
   return isInDoubt ? reason.withOutcomeUnknown() : reason;
 }

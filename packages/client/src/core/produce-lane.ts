@@ -1,5 +1,5 @@
 import { sequenceAfter } from "@stratalog/record-batch";
-import { assert, type CodedError, type ErrorCode } from "@stratalog/base";
+import { assert, type CodedError, type ErrorCode, SUBCODE } from "@stratalog/base";
 import type { ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
 import { refusedRecordCount } from "./refused-records.ts";
 
@@ -18,6 +18,9 @@ export interface LaneOptions {
 
 /** The broker does not accept the sequence numbers; the batch may be sent again with others. */
 const BROKEN_ORDER: readonly ErrorCode[] = ["OUT_OF_ORDER_SEQUENCE", "INVALID_PRODUCER_EPOCH"];
+
+/** Sends of a batch whose leader does not know a setting of the topic. */
+const EARLY_ATTEMPTS_MAX = 4;
 
 /** How long a broker is trusted to remember an idle producer; it forgets one after a day. */
 const KNOWN_MS = 60 * 60 * 1000;
@@ -193,8 +196,10 @@ export class ProduceLane {
       return this.#onBrokenOrder(batch, { isFirst, error });
     }
     if (error.outcomeUnknown) batch.mayBeStored = true;
-    if (error.retriable) return "retry";
-    const isDivisible = batch.recordCount > 1 && batch.expectedOffset === undefined;
+    // The client saw the topic's setting before it sent, so the leader may only be behind.
+    const isEarly = error.details["subcode"] === SUBCODE.settingMissing;
+    if (error.retriable || (isEarly && batch.attempts < EARLY_ATTEMPTS_MAX)) return "retry";
+    const isDivisible = batch.recordCount > 1 && batch.condition === undefined;
     // A topic may refuse single records. The others must not fail with them.
     const refusedCount = refusedRecordCount(error.details);
     const isPartlyRefused = refusedCount > 0 && refusedCount < batch.recordCount;
@@ -234,6 +239,20 @@ export class ProduceLane {
       if (sequence >= 0) sequence = this.#sequenceAfter(part);
     }
     this.#batches.splice(index, 1, ...parts);
+  }
+
+  /**
+   * Replaces a batch that was refused for its message ids by the records that are left of it. No
+   * earlier send of it is stored, or will be: it has the same ids. The numbers follow rule 3.
+   */
+  shrink(batch: ProduceBatch, rest: ProduceBatch | undefined): void {
+    const index = this.#batches.indexOf(batch);
+    this.#endFlight(batch);
+    batch.mayBeStored = false;
+    this.giveUp(batch);
+    if (rest === undefined) return;
+    Object.assign(rest, { sequence: batch.sequence, attempts: batch.attempts, phase: "failed" });
+    this.#batches.splice(index, 0, rest);
   }
 
   /** Drops a batch that is not in flight; its numbers must not leave a gap. */

@@ -45,6 +45,7 @@ export function splitBatch(
     recordIndex++;
   }
   assert(recordIndex === batch.recordCount, "a batch was split into more or fewer records");
+  for (const each of opened) each.hasIds = batch.hasIds;
   const parts = opened.map((each) => each.seal({ sequence: -1, identity: undefined }));
   shareListeners(batch.settledListeners, parts);
   return parts;

@@ -17,6 +17,7 @@ export interface FoundOffset
     OffsetAnswer,
     | "agreedCleanOffset"
     | "compaction"
+    | "index"
     | "stableOffset"
     | "openTransaction"
     | "abortedTransactionCount"
@@ -129,7 +130,7 @@ async function takeAnswers<Question extends LeaderQuestion>(
 }
 
 /** Replaces the cached leader by the one that the error names, or else forgets it. */
-function forgetLeader(cluster: Cluster, question: LeaderQuestion, error: CodedError): void {
+export function forgetLeader(cluster: Cluster, question: LeaderQuestion, error: CodedError): void {
   const { topic, partition } = question;
   if (cluster.cache.applyHint(topic, partition, error.details)) return;
   const leader = cluster.cache.leader(topic, partition);

@@ -1,13 +1,8 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import { LEADER_BACKOFF, RETRY_BACKOFF } from "../core/backoff.ts";
-import {
-  hasPartition,
-  joinAddress,
-  type KnownTopic,
-  MetadataCache,
-  unknownPartition,
-} from "../core/metadata-cache.ts";
+import { joinAddress, type KnownTopic, MetadataCache } from "../core/metadata-cache.ts";
+import { meetsNeeds, type TopicNeeds, unmetNeed } from "../core/topic-needs.ts";
 import { brief, unreachableError } from "../core/unreachable-error.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection, MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
@@ -57,8 +52,8 @@ const WAIT_LOGGED_MS = 2_000;
 /** How long the client waits for an unknown topic: brokers learn of a new one with a delay. */
 const UNKNOWN_TOPIC_MS = 5_000;
 
-/** How often the client refreshes a topic before it reports an unknown partition. */
-const PARTITION_REFRESHES_MAX = 3;
+/** How often the client refreshes a topic before it reports what the topic lacks. */
+const NEED_REFRESHES_MAX = 3;
 
 /** How long a broker that did not answer stays at the end of the list of brokers to try. */
 const SUSPECT_MS = 5_000;
@@ -202,16 +197,16 @@ export class Cluster {
   }
 
   /**
-   * A topic that has a partition of this number. Refreshes the topic before it rejects with
-   * UNKNOWN_TOPIC_OR_PARTITION, because the partition may be new and brokers learn of it with a
-   * delay.
+   * A topic that has what a call needs. Refreshes the topic before it rejects, because a partition
+   * or a setting may be new and brokers learn of it with a delay.
    */
-  async topicWith(name: string, partition: number, signal?: AbortSignal): Promise<KnownTopic> {
+  async topicWith(name: string, needs: TopicNeeds, signal?: AbortSignal): Promise<KnownTopic> {
+    const { partition = 0 } = needs;
     for (let refresh = 1; ; refresh++) {
       const known = await this.topic(name, signal);
-      if (hasPartition(known, partition)) return known;
+      if (meetsNeeds(known, needs)) return known;
       const mayCome = Number.isInteger(partition) && partition >= 0;
-      if (!mayCome || refresh > PARTITION_REFRESHES_MAX) throw unknownPartition(known, partition);
+      if (!mayCome || refresh > NEED_REFRESHES_MAX) throw unmetNeed(known, needs);
       await this.refresh([name], signal);
     }
   }
@@ -225,7 +220,7 @@ export class Cluster {
     const { signal } = limits;
     return await retryUntil(this, { backoff: LEADER_BACKOFF, ...limits }, async (attempt) => {
       if (attempt > 1) await this.refresh([topic], signal);
-      const known = await this.topicWith(topic, partition, signal);
+      const known = await this.topicWith(topic, { partition }, signal);
       const leader = known.leaders[partition];
       const value = leader === undefined ? undefined : this.broker(leader.brokerId);
       if (value !== undefined) return { ok: true, value };

@@ -16,6 +16,9 @@ import { QUEUE_OPTIONS, type QueueOptions } from "./queue/queue-options.ts";
 import { Replay } from "./replay/replay.ts";
 import { REPLAY_OPTIONS, type ReplayOptions } from "./replay/replay-options.ts";
 import { Scope } from "./scope.ts";
+import { EventStream } from "./stream/event-stream.ts";
+import { STREAM_OPTIONS } from "./stream/stream-options.ts";
+import type { StreamOptions } from "./stream/stream-types.ts";
 import type { ClientMetrics } from "./telemetry.ts";
 import { takeOptions } from "./take-options.ts";
 import { watchBrokers } from "./watch-brokers.ts";
@@ -30,7 +33,7 @@ export interface ClientOptions {
   readonly requestTimeoutMs?: number;
 }
 
-/** A producer, consumer or queue, which the client closes. */
+/** A producer, consumer, queue or stream, which the client closes. */
 interface Closable {
   close(options?: { readonly timeoutMs?: number }): Promise<void>;
 }
@@ -38,8 +41,8 @@ interface Closable {
 const REQUEST_TIMEOUT_MS = 30_000;
 
 /**
- * A client of one cluster: makes producers, consumers, queues, replays and admin. The first call
- * dials. Made by `connect`.
+ * A client of one cluster: makes producers, consumers, queues, streams, replays and admin. The
+ * first call dials. Made by `connect`.
  */
 export class Stratalog implements AsyncDisposable {
   readonly #scope: Scope;
@@ -88,6 +91,13 @@ export class Stratalog implements AsyncDisposable {
   ): Queue<Key, Value> {
     this.#scope.check();
     return this.#keep(new Queue(this.#cluster, takeOptions(QUEUE_OPTIONS, options, this.#logger)));
+  }
+
+  /** Reads and appends the events of entities, one stream for each key. It dials at the first call. */
+  stream<Event = unknown>(options: StreamOptions<Event>): EventStream<Event> {
+    this.#scope.check();
+    const taken = takeOptions(STREAM_OPTIONS, options, this.#logger);
+    return this.#keep(new EventStream(this.#cluster, taken));
   }
 
   /** Reads the existing records of a topic, then ends. Dials when it is iterated. */

@@ -37,6 +37,7 @@ import {
 import { deleteRecords } from "./delete-records.ts";
 import { changeDrain, describeDrain } from "./drain.ts";
 import { groupLag, planReset, refuseMembers } from "./group-offsets.ts";
+import { describeKeyIndex, type KeyIndexDescription } from "./key-index.ts";
 import { NEW_TOPIC_OPTIONS } from "./new-topic-options.ts";
 import { replicationOf, type ReplicationDescription } from "./replication.ts";
 import { listTopicClients } from "./topic-clients.ts";
@@ -252,6 +253,11 @@ export class Admin extends TransactionAdmin {
     options: DescribeCompactionOptions = {},
   ): Promise<readonly PartitionCompaction[]> {
     return await describeCompaction(this.#cluster, topic, options);
+  }
+
+  /** The state of a topic's key index, with the progress of its build and its size. */
+  describeKeyIndex(topic: string, options: AdminCallOptions = {}): Promise<KeyIndexDescription> {
+    return describeKeyIndex(this.#cluster, topic, options.signal);
   }
 
   /** The groups of all brokers that answer, by name. */

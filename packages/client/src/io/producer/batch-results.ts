@@ -1,6 +1,6 @@
 import { type CodedError, type Deferred, deferred } from "@stratalog/base";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
-import { type SendResult, StoredPlace } from "./send-waiter.ts";
+import { duplicateAt, type SendResult, StoredPlace } from "./send-waiter.ts";
 
 /**
  * The waiter of all records that were sent together, with one promise for them. It holds no object
@@ -13,6 +13,8 @@ export class BatchResults implements RecordWaiter {
   /** Partition and offset of each record. */
   readonly #places: Float64Array;
   readonly #done: Deferred<readonly SendResult[]> = deferred();
+  /** The indexes of the records whose message ids were known. */
+  readonly #duplicates: number[] = [];
   #restCount: number;
   #failure: CodedError | undefined;
   /** Whether a record is or may be stored. */
@@ -29,7 +31,8 @@ export class BatchResults implements RecordWaiter {
     return this.#done.promise;
   }
 
-  onStored(partition: number, offset: number, tag: number): void {
+  onStored(partition: number, offset: number, tag: number, isDuplicate?: boolean): void {
+    if (isDuplicate === true) this.#duplicates.push(tag);
     this.#places[2 * tag] = partition;
     this.#places[2 * tag + 1] = offset;
     this.#hasEffect = true;
@@ -54,6 +57,13 @@ export class BatchResults implements RecordWaiter {
     for (let at = 0; at < results.length; at++) {
       const partition = (places[2 * at] as number) | 0;
       results[at] = new StoredPlace(this.#topic, partition, places[2 * at + 1] as number);
+    }
+    for (const at of this.#duplicates) {
+      results[at] = duplicateAt(
+        this.#topic,
+        places[2 * at] as number,
+        places[2 * at + 1] as number,
+      );
     }
     this.#done.resolve(results);
   }

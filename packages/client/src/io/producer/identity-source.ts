@@ -4,9 +4,8 @@ import type { ProducerIdentity } from "../../core/produce-batch.ts";
 import type { Cluster } from "../cluster.ts";
 
 /**
- * Requests producer ids. A lane is the send queue of one partition; its kind is "plain", or
- * "conditional" for appends with an expected offset. Lanes of the same kind share one id. A lane
- * that has to restart its sequence numbers gets an id of its own.
+ * Requests producer ids. A lane is a send queue of one partition. Lanes of the same kind share one
+ * id. A lane that has to restart its sequence numbers gets an id of its own.
  */
 export class IdentitySource {
   readonly #cluster: Cluster;

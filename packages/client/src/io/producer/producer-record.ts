@@ -2,8 +2,10 @@ import { CodedError, encodeUtf8 } from "@stratalog/base";
 import {
   BATCH_RECORDS_MAX,
   isTimestampMs,
+  MESSAGE_ID_BYTES_MAX,
   type RecordHeader,
   type RecordInput,
+  withMessageId,
 } from "@stratalog/record-batch";
 import { hidesContent } from "../../core/json-form.ts";
 import { checkOptions, type OptionSetOf } from "../../core/options/option-check.ts";
@@ -31,6 +33,11 @@ export interface RecordContent<Key = unknown, Value = unknown> {
   readonly headers?: HeadersInput;
   /** Milliseconds since 1970, or a Date. Default: now. */
   readonly timestamp?: number | Date;
+  /**
+   * A message id, at most 1,024 bytes: within the topic's `message.id.window.ms` a record with the
+   * same id is not stored again in its partition. Without a key it chooses the partition.
+   */
+  readonly id?: string | undefined;
 }
 
 /** A record to send. Key and value may be anything that the producer's serdes take. */
@@ -51,6 +58,7 @@ const RECORD_FIELDS: OptionSetOf<ProducerRecord> = {
     value: { kind: checkedLater("anything"), otherWords: ["payload", "data"] },
     headers: { kind: checkedLater("an object or a list") },
     timestamp: { kind: checkedLater("milliseconds or a Date") },
+    id: { kind: checkedLater("a text") },
     partition: { kind: checkedLater("a number") },
   },
   elsewhere: {
@@ -78,14 +86,19 @@ export interface RecordEncoding<Key, Value> {
   readonly time: { readonly wallMs: number };
 }
 
+/** A record as bytes. Its message id is among the headers too. */
+export interface EncodedRecord extends RecordInput {
+  readonly id: Uint8Array | null;
+}
+
 /** An encoded record, which the next one overwrites. */
-export type ReusedInput = { -readonly [Field in keyof RecordInput]-?: RecordInput[Field] };
+export type ReusedInput = { -readonly [Field in keyof EncodedRecord]-?: EncodedRecord[Field] };
 
 const NO_HEADERS: readonly RecordHeader[] = [];
 
 /** An input that holds no record. */
 export function emptyInput(): ReusedInput {
-  return { key: null, value: null, timestampMs: -1, headers: NO_HEADERS };
+  return { key: null, value: null, timestampMs: -1, headers: NO_HEADERS, id: null };
 }
 
 /** Bytes reserved in a batch for everything except keys and values. */
@@ -104,15 +117,17 @@ export function encodeRecord<Key, Value>(
   record: RecordContent<Key, Value>,
   encoding: RecordEncoding<Key, Value>,
   input: ReusedInput,
-): Promise<RecordInput> | undefined {
+): Promise<EncodedRecord> | undefined {
   const { timestamp } = record;
   if (encoding.checksLeft > 0 || record.value === undefined) checkFields(record, encoding);
   const key = encodeField(record.key, encoding.key, encoding.text);
   const value = encodeField(record.value, encoding.value, encoding.text);
   const timestampMs = timestamp === undefined ? encoding.time.wallMs : timestampOf(timestamp);
-  const headers = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
+  const id = record.id === undefined || record.id === null ? null : encodeId(record.id);
+  const own = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
+  const headers = id === null ? own : withMessageId(own, id);
   if (key instanceof Promise || value instanceof Promise) {
-    return handled(whenSerialized([key, value], timestampMs, headers));
+    return handled(whenSerialized([key, value], { timestampMs, headers, id }));
   }
   checkSize(key, value);
   // The input is written last: a serde or a getter may have sent another record through it.
@@ -120,16 +135,16 @@ export function encodeRecord<Key, Value>(
   input.value = value;
   input.timestampMs = timestampMs;
   input.headers = headers;
+  input.id = id;
   return undefined;
 }
 
 /** Copies what is there already before it waits, because the caller may change its buffers. */
 async function whenSerialized(
   fields: readonly [key: EncodedField, value: EncodedField],
-  timestampMs: number,
-  headers: readonly RecordHeader[],
-): Promise<RecordInput> {
-  const rest = copyRecord({ key: null, value: null, timestampMs, headers });
+  others: Omit<ReusedInput, "key" | "value">,
+): Promise<EncodedRecord> {
+  const rest = copyRecord({ key: null, value: null, ...others });
   const [key = null, value = null] = await Promise.all(
     fields.map(async (field) => (field instanceof Promise ? await field : copyBytes(field))),
   );
@@ -153,9 +168,9 @@ export function checkRecords(records: unknown): void {
 }
 
 /** A copy of the record that shares no memory with it. */
-export function copyRecord({ key, value, timestampMs, headers }: ReusedInput): RecordInput {
+export function copyRecord({ key, value, timestampMs, headers, id }: ReusedInput): EncodedRecord {
   const own = headers.map((header) => ({ key: header.key, value: copyBytes(header.value) }));
-  return { key: copyBytes(key), value: copyBytes(value), timestampMs, headers: own };
+  return { key: copyBytes(key), value: copyBytes(value), timestampMs, headers: own, id };
 }
 
 /** Throws MESSAGE_TOO_LARGE when the records of a conditional append do not fit into one batch. */
@@ -199,6 +214,9 @@ function checkFields(
   if (record.key === undefined && "key" in record) {
     encoding.warn("a record's key is undefined, so it has none: leave it out, or give null");
   }
+  if (record.id === undefined && "id" in record) {
+    encoding.warn("a record's id is undefined, so it is stored however often it is sent");
+  }
   if (record.value !== undefined) return;
   if ("value" in record || unknown !== undefined) {
     const beside = unknown === undefined ? "" : `, only "${unknown.option}"`;
@@ -206,6 +224,15 @@ function checkFields(
     throw new CodedError("INVALID_REQUEST", message);
   }
   encoding.warn("a record has no value, so it is a deletion: write value: null");
+}
+
+function encodeId(id: unknown): Uint8Array {
+  // The ids of databases and webhooks are often whole numbers.
+  const isNumber = typeof id === "bigint" || Number.isSafeInteger(id);
+  const bytes = typeof id === "string" || isNumber ? encodeUtf8(String(id)) : undefined;
+  if (bytes !== undefined && bytes.length > 0 && bytes.length <= MESSAGE_ID_BYTES_MAX) return bytes;
+  const message = `id: give a text of 1 to ${MESSAGE_ID_BYTES_MAX} bytes`;
+  throw new CodedError("INVALID_REQUEST", message);
 }
 
 function timestampOf(timestamp: number | Date): number {

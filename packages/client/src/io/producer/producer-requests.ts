@@ -1,4 +1,5 @@
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
+import type { AppendCondition } from "../../core/produce-batch.ts";
 import type { ProducerRecord, RecordContent } from "./producer-record.ts";
 
 /** Records of one topic. */
@@ -19,6 +20,15 @@ export interface AppendRequest<Key, Value> {
   readonly records: readonly RecordContent<Key, Value>[];
   /** The offset that the first record must get; WRONG_EXPECTED_OFFSET otherwise. */
   readonly expectedOffset: bigint | number;
+}
+
+/** Records that are stored as one batch, all or none. */
+export interface AtomicAppend<Key, Value> {
+  readonly topic: string;
+  /** Absent: that of the records' key, which is the same for all. */
+  readonly partition?: number;
+  readonly records: readonly RecordContent<Key, Value>[];
+  readonly condition: AppendCondition;
 }
 
 /** How a wait may be aborted. */

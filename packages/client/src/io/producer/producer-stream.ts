@@ -9,6 +9,7 @@ import {
   type ProduceStreamRequest,
   transferMs,
 } from "@stratalog/protocol";
+import type { KnownIds } from "../../core/known-ids.ts";
 import { PartialWindow } from "../../core/partial-window.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
@@ -24,8 +25,8 @@ export interface SentBatch {
 /** Receives the outcome of each batch once, and the events of the stream. */
 export interface ProducerStreamListener {
   onStored(sent: SentBatch, baseOffset: number): void;
-  /** The broker answered this batch with an error. */
-  onRefused(sent: SentBatch, error: CodedError): void;
+  /** The broker answered this batch with an error. `known` comes with one about message ids. */
+  onRefused(sent: SentBatch, error: CodedError, known?: KnownIds): void;
   /** The batch gets no answer. The error is the stream's, not the batch's. */
   onUnanswered(sent: SentBatch, error: CodedError): void;
   /** The congestion is over, or `throttledUntilMs` has changed. */
@@ -163,8 +164,11 @@ export class ProducerStream {
     // The batch was abandoned and sent again: only the later send counts.
     if (sent === undefined) return;
     const { baseOffset, error } = result;
-    if (error !== null) this.#listener.onRefused(sent, fromWireError(error));
-    else if (Number.isSafeInteger(baseOffset) && baseOffset >= 0) {
+    if (error !== null) {
+      const known = result.knownIds.map((one) => [one.recordIndex, one.offset] as const);
+      const isForIds = error.code === "MESSAGE_ID_CONFLICT";
+      this.#listener.onRefused(sent, fromWireError(error), isForIds ? new Map(known) : undefined);
+    } else if (Number.isSafeInteger(baseOffset) && baseOffset >= 0) {
       this.#listener.onStored(sent, baseOffset);
     } else {
       const message = `the broker answered with offset ${baseOffset}`;

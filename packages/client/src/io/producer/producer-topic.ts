@@ -1,18 +1,21 @@
 import { assert } from "@stratalog/base";
+import { murmur2, partitionOfKey } from "@stratalog/record-batch";
+import { KeyLanes } from "../../core/key-lanes.ts";
 import { hasPartition, type KnownTopic, unknownPartition } from "../../core/metadata-cache.ts";
 import { PartitionQueue } from "../../core/partition-queue.ts";
-import { partitionOfKey } from "@stratalog/record-batch";
 import { StickyPartitioner } from "../../core/partitioner.ts";
 import type { Cluster } from "../cluster.ts";
-import type { ProducerSettings } from "./producer-options.ts";
+import { BATCH_BYTES_MAX, type ProducerSettings } from "./producer-options.ts";
 
-/** A topic as a producer sees it: its partitioner and one queue per partition. */
+/** A topic as a producer sees it: its partitioner and the queues of its partitions. */
 export class ProducerTopic {
   readonly name: string;
   readonly #cluster: Cluster;
   readonly #settings: ProducerSettings;
   readonly #sticky: StickyPartitioner;
   readonly #queues: (PartitionQueue | undefined)[] = [];
+  readonly #offsetQueues: (PartitionQueue | undefined)[] = [];
+  readonly #keyLanes: (KeyLanes | undefined)[] = [];
 
   constructor(name: string, cluster: Cluster, settings: ProducerSettings) {
     this.name = name;
@@ -26,7 +29,7 @@ export class ProducerTopic {
     return this.#cluster.cache.topic(this.name);
   }
 
-  /** The queue of a record: by its partition, by its key, or of the current sticky partition. */
+  /** The queue of a record: by its partition, by its key or else its id, or the sticky one. */
   queueFor(
     topic: KnownTopic,
     key: Uint8Array | null,
@@ -64,5 +67,33 @@ export class ProducerTopic {
       this.#queues[partition] = queue;
     }
     return queue;
+  }
+
+  /** The queue of a partition's appends with an expected offset. */
+  offsetQueue(topic: KnownTopic, wanted: number | undefined): PartitionQueue {
+    const { partition } = this.queueFor(topic, null, wanted);
+    return (this.#offsetQueues[partition] ??= this.#appendQueue(partition, "offset"));
+  }
+
+  /** A queue for one append to a key. Call `release` when the append has ended. */
+  keyQueue(topic: KnownTopic, key: Uint8Array) {
+    const partition = partitionOfKey(key, topic.leaders.length);
+    const newQueue = (number: number) => this.#appendQueue(partition, `key ${number}`);
+    const lanes = (this.#keyLanes[partition] ??= new KeyLanes(newQueue));
+    const hash = murmur2(key);
+    return { queue: lanes.take(hash), release: () => lanes.release(hash) };
+  }
+
+  #appendQueue(partition: number, kind: string): PartitionQueue {
+    const { buffers, isIdempotent } = this.#settings;
+    const limits = { maxBatchBytes: BATCH_BYTES_MAX, maxInFlight: 1 };
+    return new PartitionQueue({
+      topic: this.name,
+      partition,
+      kind,
+      buffers,
+      isIdempotent,
+      ...limits,
+    });
   }
 }

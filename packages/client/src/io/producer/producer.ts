@@ -1,4 +1,5 @@
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
+import type { KnownRecord } from "../../core/known-ids.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
 import { fromPublicOffset } from "../../core/public-offset.ts";
@@ -17,7 +18,13 @@ import {
   type SendGate,
 } from "./producer-options.ts";
 import { checkRecords, type ProducerRecord } from "./producer-record.ts";
-import type { AppendRequest, EnqueueOptions, SendBatch, WaitOptions } from "./producer-requests.ts";
+import type {
+  AppendRequest,
+  AtomicAppend,
+  EnqueueOptions,
+  SendBatch,
+  WaitOptions,
+} from "./producer-requests.ts";
 import { RecordAccumulator } from "./record-accumulator.ts";
 import { type SendResult, SendWaiter } from "./send-waiter.ts";
 import { Sender } from "./sender.ts";
@@ -58,6 +65,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
         onStored: (queue, batch, baseOffset) => this.#onStored(queue, batch, baseOffset),
         onGivenUp: (_queue, batch, error) => this.#onGivenUp(batch, error),
         onSplit: (batch, parts) => this.#onSplit(batch, parts),
+        onDuplicates: (queue, batch, records) => this.#onDuplicates(queue, batch, records),
         onTurn: () => this.#accumulator.onTurn(),
       },
     });
@@ -148,20 +156,23 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   async append(request: AppendRequest<Key, Value>, options: WaitOptions = {}): Promise<SendResult> {
     this.#checkOpen(options.signal);
     const { topic, partition, records } = request;
-    const expectedOffset = fromPublicOffset(request.expectedOffset, "expectedOffset");
+    const condition = { offset: fromPublicOffset(request.expectedOffset, "expectedOffset") };
     checkRecords(records);
     if (records.length === 0) throw new RangeError("append needs at least one record");
-    const stored = deferred<SendResult>();
-    const first = new SendWaiter(
-      topic,
-      (result) => stored.resolve(result),
-      (error) => stored.reject(error),
-    );
+    const [first] = await this.appendAtomically({ topic, partition, records, condition }, options);
+    return present(first, "the result of a record");
+  }
+
+  /** @internal Resolves with the place of each record. */
+  async appendAtomically(
+    append: AtomicAppend<Key, Value>,
+    options: WaitOptions,
+  ): Promise<readonly SendResult[]> {
+    this.#checkOpen(options.signal);
+    const results = new BatchResults(append.topic, append.records.length);
     const wait = abortableWait(options.signal);
-    const checked = { topic, partition, records, expectedOffset };
-    const admitted = this.#accumulator.addConditional(checked, first, wait);
-    const result = admitted.then(() => stored.promise);
-    return await (wait === undefined ? result : wait.race(result));
+    const stored = this.#accumulator.addAtomic(append, results, wait).then(() => results.settled);
+    return await (wait === undefined ? stored : wait.race(stored));
   }
 
   /**
@@ -246,11 +257,15 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     this.#memory.giveBack(batch.bufferedBytes);
   }
 
+  #onDuplicates(queue: PartitionQueue, batch: ProduceBatch, records: readonly KnownRecord[]): void {
+    for (const { waiter, offset, tag } of records)
+      waiter?.onStored(queue.partition, offset, tag, true);
+    for (const listener of batch.settledListeners) listener();
+  }
+
   #onGivenUp(batch: ProduceBatch, error: CodedError): void {
     this.#memory.giveBack(batch.bufferedBytes);
-    // A conditional append has one waiter, on its first record.
-    const isAwaited = batch.waiters.isComplete || batch.expectedOffset !== undefined;
-    if (!isAwaited) this.#firstFailure ??= error;
+    if (!batch.waiters.isComplete) this.#firstFailure ??= error;
     batch.waiters.reportFailed(error);
     for (const listener of batch.settledListeners) listener();
   }

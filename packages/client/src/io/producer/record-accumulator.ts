@@ -1,7 +1,8 @@
-import type { RecordInput } from "@stratalog/record-batch";
+import { present } from "@stratalog/base";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import { hasPartition, type KnownTopic } from "../../core/metadata-cache.ts";
-import { PartitionQueue } from "../../core/partition-queue.ts";
+import type { PartitionQueue } from "../../core/partition-queue.ts";
+import { meetsNeeds, type TopicNeeds } from "../../core/topic-needs.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { warnOnce } from "../warn-once.ts";
@@ -10,15 +11,12 @@ import { AdmissionQueue } from "./admission-queue.ts";
 import type { BatchResults } from "./batch-results.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
 import { handled } from "./field-encoding.ts";
-import {
-  BATCH_BYTES_MAX,
-  type ProducerOptions,
-  type ProducerSettings,
-} from "./producer-options.ts";
+import type { ProducerOptions, ProducerSettings } from "./producer-options.ts";
 import {
   checkFitsOneBatch,
   copyRecord,
   emptyInput,
+  type EncodedRecord,
   encodeRecord,
   type ProducerRecord,
   RECORDS_CHECKED,
@@ -26,7 +24,7 @@ import {
   type RecordEncoding,
   type ReusedInput,
 } from "./producer-record.ts";
-import type { AppendRequest, SendBatch } from "./producer-requests.ts";
+import type { AtomicAppend, SendBatch } from "./producer-requests.ts";
 import { ProducerTopic } from "./producer-topic.ts";
 import type { Sender } from "./sender.ts";
 import { TextScratch } from "./text-scratch.ts";
@@ -42,16 +40,15 @@ export interface AccumulatorOptions<Key, Value> {
 }
 
 /** The destination of records, and the `wait` through which their caller can abort. */
-interface Place {
+interface Place extends TopicNeeds {
   readonly topic: string;
-  readonly partition: number | undefined;
   readonly wait: AbortableWait | undefined;
 }
 
 type Finding = KnownTopic | Promise<KnownTopic>;
 
 /** A record that waits, in memory of its own; a promise while its serde has not answered. */
-type Kept = RecordInput | Promise<RecordInput>;
+type Kept = EncodedRecord | Promise<EncodedRecord>;
 
 /**
  * Encodes records into the open batches of their partitions, in the order of the calls. Records
@@ -69,8 +66,6 @@ export class RecordAccumulator<Key, Value> {
   readonly #admission = new AdmissionQueue();
   readonly #time: TurnClock;
   readonly #topics = new Map<string, ProducerTopic>();
-  /** The queues of conditional appends, by "topic/partition". */
-  readonly #conditional = new Map<string, PartitionQueue>();
   /** Waits for memory last at least until this time, so that none runs out behind a long list. */
   #listsDueMs = 0;
 
@@ -95,14 +90,14 @@ export class RecordAccumulator<Key, Value> {
   ): void | Promise<void> {
     const { topic, partition } = record;
     const input = this.#encode(record);
-    const known = this.#cached(topic, partition);
+    const known = this.#cluster.cache.topic(topic);
     const mayEnter = this.#memory.hasRoom && !this.#admission.hasWaiting(topic);
-    if (known !== undefined && mayEnter && !(input instanceof Promise)) {
+    if (known !== undefined && mayEnter && takes(known, record) && !(input instanceof Promise)) {
       this.#append(known, input, partition, waiter);
       wait?.markTaken();
       return;
     }
-    const place = { topic, partition, wait };
+    const place = { topic, partition, idWindow: hasId(record), wait };
     const admitted = this.#admit(topic, place, this.#keep(input), (found, kept) => {
       this.#append(found, kept, partition, waiter);
     });
@@ -118,7 +113,7 @@ export class RecordAccumulator<Key, Value> {
     results: BatchResults,
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
-    const known = this.#cached(topic, undefined);
+    const known = this.#cached({ topic, wait });
     const promised =
       known !== undefined && !this.#admission.hasWaiting(topic)
         ? this.#appendWhilePossible(known, given, results, wait)
@@ -126,7 +121,9 @@ export class RecordAccumulator<Key, Value> {
     if (results.tag === given.length) return;
     // The caller may use its list again.
     const records = [...given];
-    const nextPlace = (): Place => ({ topic, partition: records[results.tag]?.partition, wait });
+    const nextPlace = (record = records[results.tag] ?? {}): Place => {
+      return { topic, partition: record.partition, idWindow: hasId(record), wait };
+    };
     /** The record at `results.tag`, if its encoding has begun. */
     let next: Kept | undefined =
       promised ?? this.#keep(this.#encode(records[results.tag] as RecordContent<Key, Value>));
@@ -149,25 +146,31 @@ export class RecordAccumulator<Key, Value> {
     return wait === undefined ? admitted : wait.race(admitted);
   }
 
-  /** Adds records as one batch with a condition. `waiter` gets the outcome of the first. */
-  addConditional(
-    request: AppendRequest<Key, Value> & { readonly expectedOffset: number },
-    waiter: RecordWaiter,
+  /** Adds records as one batch, which `results` counts. */
+  addAtomic(
+    { topic, partition, records, condition }: AtomicAppend<Key, Value>,
+    results: BatchResults,
     wait: AbortableWait | undefined,
   ): Promise<void> {
-    const { topic, partition, records, expectedOffset } = request;
     const kept = allKept(records.map((record) => this.#keep(this.#encode(record))));
-    const place = { topic, partition, wait };
+    const needs = { idWindow: records.some(hasId), keyIndex: condition.revision !== undefined };
+    const place = { topic, partition, ...needs, wait };
     // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
     return this.#admit(`${topic}/${partition}`, place, kept, (known, inputs) => {
-      this.#topic(known).queueFor(known, null, partition);
-      const queue = this.#conditionalQueue(topic, partition);
+      const own = this.#topic(known);
+      const { queue, release } =
+        condition.offset === undefined
+          ? own.keyQueue(known, present(inputs[0]?.key, "the key of an append"))
+          : { queue: own.offsetQueue(known, partition), release: undefined };
       const nowMs = this.#cluster.environment.clock.monotonicMs();
-      for (const [index, input] of inputs.entries()) {
-        this.#memory.take(queue.append(input, nowMs, index === 0 ? waiter : undefined).grownBytes);
+      for (const input of inputs) {
+        this.#memory.take(queue.append(input, nowMs, results).grownBytes);
+        results.tag++;
       }
-      const batch = queue.closeOpen({ expectedOffset });
-      if (batch !== undefined) this.#sender.prepare(queue, batch);
+      if (needs.idWindow) queue.noteId();
+      const batch = present(queue.closeOpen(condition), "the batch of an append");
+      if (release !== undefined) batch.settledListeners.push(release);
+      this.#sender.prepare(queue, batch);
       this.#sender.markDirty(queue);
     });
   }
@@ -197,19 +200,19 @@ export class RecordAccumulator<Key, Value> {
     records: SendBatch<Key, Value>["records"],
     results: BatchResults,
     wait: AbortableWait | undefined,
-  ): Promise<RecordInput> | undefined {
+  ): Promise<EncodedRecord> | undefined {
     const topic = this.#topic(known);
-    let promised: Promise<RecordInput> | undefined;
+    let promised: Promise<EncodedRecord> | undefined;
     while (results.tag < records.length && this.#memory.hasRoom) {
       const record = records[results.tag] as (typeof records)[number];
-      const { partition } = record;
-      if (!hasPartition(known, partition ?? 0)) break;
+      if (!takes(known, record)) break;
       const input = this.#encode(record);
       if (input instanceof Promise) {
         promised = input;
         break;
       }
-      this.#appendTo(topic.queueFor(known, input.key, partition), known, input, results);
+      const queue = topic.queueFor(known, input.key ?? input.id, record.partition);
+      this.#appendTo(queue, known, input, results);
       results.tag++;
     }
     if (results.tag > 0) wait?.markTaken();
@@ -217,7 +220,7 @@ export class RecordAccumulator<Key, Value> {
   }
 
   /** Encodes a record into scratch memory, which the next record overwrites, or promises it. */
-  #encode(record: RecordContent<Key, Value>): ReusedInput | Promise<RecordInput> {
+  #encode(record: RecordContent<Key, Value>): ReusedInput | Promise<EncodedRecord> {
     const input = this.#input;
     this.#time.update();
     this.#scratch.reset();
@@ -233,7 +236,7 @@ export class RecordAccumulator<Key, Value> {
   }
 
   /** Gives a record its own memory, because the caller may change its buffers while it waits. */
-  #keep(input: ReusedInput | Promise<RecordInput>): Kept {
+  #keep(input: ReusedInput | Promise<EncodedRecord>): Kept {
     this.#time.expire();
     return input instanceof Promise ? input : copyRecord(input);
   }
@@ -270,11 +273,12 @@ export class RecordAccumulator<Key, Value> {
 
   /** Calls `take` once the topic is found and there is room. */
   async #whenReady(
-    { topic, partition, wait }: Place,
+    place: Place,
     finding: Finding,
     dueMs: number,
     take: (known: KnownTopic) => void,
   ): Promise<void> {
+    const { wait } = place;
     const known = await finding;
     while (!this.#memory.hasRoom) {
       await this.#memory.waitForRoom(wait?.signal, Math.max(dueMs, this.#listsDueMs));
@@ -282,27 +286,23 @@ export class RecordAccumulator<Key, Value> {
     // After close nothing is sent, so the record must be rejected here.
     this.#scope.check(wait?.signal);
     this.#time.update();
-    take(this.#cached(topic, partition) ?? known);
+    take(this.#cached(place) ?? known);
     wait?.markTaken();
   }
 
-  /** The cached metadata of a topic, if it has the partition. */
-  #cached(topic: string, partition: number | undefined): KnownTopic | undefined {
-    const known = this.#cluster.cache.topic(topic);
-    return known !== undefined && hasPartition(known, partition ?? 0) ? known : undefined;
+  /** The cached metadata of a topic, if it has what the records need. */
+  #cached(place: Place): KnownTopic | undefined {
+    const known = this.#cluster.cache.topic(place.topic);
+    return known !== undefined && meetsNeeds(known, place) ? known : undefined;
   }
 
   /** A topic's metadata. A wait for it rejects at once when the producer closes. */
-  #find({ topic, partition, wait }: Place): Finding {
+  #find(place: Place): Finding {
     // Without promises for a known topic: they would cost as much as the encoding.
-    const cached = this.#cached(topic, partition);
+    const cached = this.#cached(place);
     if (cached !== undefined) return cached;
-    const signal = wait?.signal;
-    const looking =
-      partition === undefined
-        ? this.#cluster.topic(topic, signal)
-        : this.#cluster.topicWith(topic, partition, signal);
-    const found = this.#scope.race(looking, signal);
+    const signal = place.wait?.signal;
+    const found = this.#scope.race(this.#cluster.topicWith(place.topic, place, signal), signal);
     found.catch(() => {
       // The admission's task reports the failure.
     });
@@ -311,22 +311,24 @@ export class RecordAccumulator<Key, Value> {
 
   #append(
     known: KnownTopic,
-    input: RecordInput,
+    input: EncodedRecord,
     partition: number | undefined,
     waiter: RecordWaiter | undefined,
   ): void {
-    this.#appendTo(this.#topic(known).queueFor(known, input.key, partition), known, input, waiter);
+    const queue = this.#topic(known).queueFor(known, input.key ?? input.id, partition);
+    this.#appendTo(queue, known, input, waiter);
   }
 
   #appendTo(
     queue: PartitionQueue,
     known: KnownTopic,
-    input: RecordInput,
+    input: EncodedRecord,
     waiter: RecordWaiter | undefined,
   ): void {
     this.#memory.take(
       queue.tryExtend(input, waiter) ?? this.#openBatch(queue, known, input, waiter),
     );
+    if (input.id !== null) queue.noteId();
     this.#sender.markDirty(queue);
   }
 
@@ -334,7 +336,7 @@ export class RecordAccumulator<Key, Value> {
   #openBatch(
     queue: PartitionQueue,
     known: KnownTopic,
-    input: RecordInput,
+    input: EncodedRecord,
     waiter: RecordWaiter | undefined,
   ): number {
     const { monotonicMs: nowMs } = this.#time;
@@ -355,32 +357,25 @@ export class RecordAccumulator<Key, Value> {
     }
     return topic;
   }
+}
 
-  #conditionalQueue(topic: string, partition: number): PartitionQueue {
-    const name = `${topic}/${partition}`;
-    let queue = this.#conditional.get(name);
-    if (queue === undefined) {
-      queue = new PartitionQueue({
-        topic,
-        partition,
-        kind: "conditional",
-        buffers: this.#settings.buffers,
-        maxBatchBytes: BATCH_BYTES_MAX,
-        isIdempotent: this.#settings.isIdempotent,
-        maxInFlight: 1,
-      });
-      this.#conditional.set(name, queue);
-    }
-    return queue;
-  }
+function hasId({ id }: RecordContent): boolean {
+  return id !== undefined && id !== null;
+}
+
+/** `meetsNeeds` without an object for each record. */
+function takes(known: KnownTopic, record: Omit<ProducerRecord, "topic">): boolean {
+  return hasPartition(known, record.partition ?? 0) && (known.hasIdWindow || !hasId(record));
 }
 
 /** The records of a conditional append, checked at once unless a serde makes them wait. */
-function allKept(kept: readonly Kept[]): readonly RecordInput[] | Promise<readonly RecordInput[]> {
-  const checked = (inputs: readonly RecordInput[]): readonly RecordInput[] => {
+function allKept(
+  kept: readonly Kept[],
+): readonly EncodedRecord[] | Promise<readonly EncodedRecord[]> {
+  const checked = (inputs: readonly EncodedRecord[]): readonly EncodedRecord[] => {
     checkFitsOneBatch(inputs);
     return inputs;
   };
-  if (kept.every((each): each is RecordInput => !(each instanceof Promise))) return checked(kept);
+  if (kept.every((each): each is EncodedRecord => !(each instanceof Promise))) return checked(kept);
   return handled(Promise.all(kept.map(async (each) => await each)).then(checked));
 }

@@ -1,7 +1,7 @@
 import type { CodedError } from "@stratalog/base";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
-import { PublicResult } from "../../core/public-result.ts";
+import { PublicResult, publicResult } from "../../core/public-result.ts";
 
 /** The place of a stored record. */
 export interface SendResult {
@@ -11,6 +11,8 @@ export interface SendResult {
   readonly partition: number;
   /** Its offset there, from 0. */
   readonly offset: bigint;
+  /** True when its message id was known. Nothing was stored, and the place is that of the first. */
+  readonly duplicate?: boolean;
 }
 
 /** The result of one record. A class, because its constructor is the cheapest way to make one. */
@@ -25,6 +27,16 @@ export class StoredPlace extends PublicResult implements SendResult {
     this.partition = partition;
     this.offset = toPublicOffset(offset);
   }
+
+  /** No field, so that the result of a plain record keeps its three. */
+  get duplicate(): boolean {
+    return false;
+  }
+}
+
+/** The result of a record whose message id was known. */
+export function duplicateAt(topic: string, partition: number, offset: number): SendResult {
+  return publicResult({ topic, partition, offset: toPublicOffset(offset), duplicate: true });
 }
 
 /** Settles the promise of one record. */
@@ -43,8 +55,9 @@ export class SendWaiter implements RecordWaiter {
     this.#reject = reject;
   }
 
-  onStored(partition: number, offset: number): void {
-    this.#resolve(new StoredPlace(this.#topic, partition, offset));
+  onStored(partition: number, offset: number, _tag: number, isDuplicate?: boolean): void {
+    if (isDuplicate === true) this.#resolve(duplicateAt(this.#topic, partition, offset));
+    else this.#resolve(new StoredPlace(this.#topic, partition, offset));
   }
 
   onFailed(error: CodedError): void {

@@ -1,4 +1,5 @@
 import type { CodedError } from "@stratalog/base";
+import type { KnownRecord } from "../../core/known-ids.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
 
@@ -6,8 +7,10 @@ import type { ProduceBatch } from "../../core/produce-batch.ts";
 export interface SenderListener {
   onStored(queue: PartitionQueue, batch: ProduceBatch, baseOffset: number): void;
   onGivenUp(queue: PartitionQueue, batch: ProduceBatch, error: CodedError): void;
-  /** A batch was too large, and its records are in smaller ones now. */
+  /** A refused batch is replaced by smaller ones. */
   onSplit(batch: ProduceBatch, parts: readonly ProduceBatch[]): void;
+  /** These records of a batch are stored already, and `onSplit` has had the others. */
+  onDuplicates(queue: PartitionQueue, batch: ProduceBatch, records: readonly KnownRecord[]): void;
   /** A turn of the event loop with new records has ended. */
   onTurn(): void;
 }

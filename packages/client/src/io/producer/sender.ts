@@ -1,8 +1,9 @@
 import { assert, CodedError, deferred, type Timer } from "@stratalog/base";
 import { compressBatch } from "@stratalog/record-batch";
-import { acksToWire } from "@stratalog/protocol";
+import { acksToWire, expectedToWire } from "@stratalog/protocol";
 import { isAccessError } from "../../core/access-errors.ts";
 import { RETRY_BACKOFF } from "../../core/backoff.ts";
+import type { KnownIds } from "../../core/known-ids.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import {
   givenUpError,
@@ -75,7 +76,7 @@ export class Sender {
     this.#search = new LeaderSearch(cluster, this.#alarms);
     this.#streamListener = {
       onStored: (sent, baseOffset) => this.#onStored(sent, baseOffset),
-      onRefused: (sent, error) => this.#onRefused(sent, error),
+      onRefused: (sent, error, known) => this.#onRefused(sent, error, known),
       onUnanswered: (sent, error) => this.#onUnanswered(sent, error),
       onDrain: () => {
         for (const queue of this.#busy) this.markDirty(queue);
@@ -238,7 +239,9 @@ export class Sender {
         topic,
         partition,
         acks: acksToWire(this.#settings.acks),
-        expectedOffset: batch.expectedOffset,
+        expectedOffset: batch.condition?.offset,
+        expectedRevision: expectedToWire(batch.condition?.revision),
+        checkMessageIds: batch.hasIds || undefined,
         timeoutMs: this.#cluster.options.requestTimeoutMs,
         topicId: this.#cluster.cache.topic(topic)?.topicId,
       },
@@ -279,15 +282,20 @@ export class Sender {
     this.markDirty(queue);
   }
 
-  #onRefused(sent: SentBatch, error: CodedError): void {
+  #onRefused(sent: SentBatch, error: CodedError, known: KnownIds | undefined): void {
     const { queue, batch } = sent;
+    const cut = known && queue.dropKnown(batch, known);
+    if (cut !== undefined) {
+      this.#replace(queue, batch, cut.rest);
+      return this.#listener.onDuplicates(queue, batch, cut.duplicates);
+    }
     switch (queue.lane.onRefused(batch, error)) {
       case "give-up":
         this.#reportGivenUp(queue, batch, error);
         if (isAccessError(error)) this.#onBlocked(queue, error);
         break;
       case "split":
-        this.#split(queue, batch);
+        this.#replace(queue, batch, queue.split(batch));
         break;
       // Refused only because an earlier batch failed: it is sent again after that one.
       case "follow":
@@ -302,8 +310,7 @@ export class Sender {
     }
   }
 
-  #split(queue: PartitionQueue, batch: ProduceBatch): void {
-    const parts = queue.split(batch);
+  #replace(queue: PartitionQueue, batch: ProduceBatch, parts: readonly ProduceBatch[]): void {
     this.#listener.onSplit(batch, parts);
     for (const part of parts) this.prepare(queue, part);
     this.markDirty(queue);

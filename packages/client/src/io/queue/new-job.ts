@@ -31,6 +31,7 @@ const JOB_FIELDS: OptionSetOf<NewJob> = {
     value: { ...ANY, otherWords: ["payload", "data", "body"] },
     headers: ANY,
     timestamp: ANY,
+    id: { ...ANY, otherWords: ["jobId", "deduplicationId", "singletonKey"] },
     partition: ANY,
     ...TIMING_FIELDS.rules,
   },

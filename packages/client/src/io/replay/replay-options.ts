@@ -33,8 +33,9 @@ export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
   /** Partitions to read. Default: all partitions at the start of the replay. */
   readonly partitions?: readonly number[];
   /**
-   * Only records with one of these keys; text stands for its UTF-8 bytes. The replay still reads
-   * all partitions, because a producer may put a key anywhere: set `partitions` to read less.
+   * Only records with one of these keys; text stands for its UTF-8 bytes. A topic's key index finds
+   * them, for up to 1,000 keys. Without one all partitions are read, because a producer may put a
+   * key anywhere: set `partitions` to read less.
    */
   readonly keys?: readonly (string | Uint8Array)[];
   /** Where to begin. Default "earliest". */

@@ -2,19 +2,27 @@ import { CodedError } from "@stratalog/base";
 import { ConsumedBatch } from "../../core/consumed-batch.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { KeyFilter } from "../../core/key-filter.ts";
-import type { ReplayPartition } from "../../core/replay-plan.ts";
+import type { PartitionRange, ReplayPartition } from "../../core/replay-plan.ts";
 import type { Cluster } from "../cluster.ts";
 import { BatchQueue, type OpenedFeedBatch } from "../fetch/batch-queue.ts";
 import { BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
 import type { Feed } from "../fetch/feed.ts";
 import { isHeldUp, withHold } from "../fetch/held-up-feeds.ts";
 import { Scope } from "../scope.ts";
+import { canUseIndex, type IndexedRecords, replayByIndex } from "./indexed-replay.ts";
 import { ProgressMeter, type ReplayProgress } from "./replay-progress.ts";
 import type { ReplayOptions } from "./replay-options.ts";
 import { rangesOf, resolveBounds } from "./replay-ranges.ts";
 
 /** How often a waiting replay checks that its topic still exists. */
 const TOPIC_CHECK_MS = 500;
+
+type IndexedSource<Key, Value> = AsyncIterator<IndexedRecords<Key, Value>, undefined>;
+
+/** Records of one partition: fetched, or found by the key index. */
+interface ReplayBatch<Key, Value> extends Omit<OpenedFeedBatch<Key, Value>, "feed" | "isCurrent"> {
+  readonly feed: Pick<Feed, "topic" | "partition" | "highWatermark">;
+}
 
 /**
  * Reads the existing records of a topic, then ends. The end of each partition is fixed when the
@@ -40,7 +48,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   readonly #bufferBytes: number;
   readonly #fixed: readonly ReplayPartition[] | undefined;
   #topicId: string | undefined;
-  #queue: BatchQueue<Key, Value> | undefined;
+  #source: BatchQueue<Key, Value> | IndexedSource<Key, Value> | undefined;
 
   /** @internal `fixed`: where it begins and ends, when the caller knows that already. */
   constructor(
@@ -95,7 +103,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   }
 
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value>> {
-    let current: OpenedFeedBatch<Key, Value> | undefined;
+    let current: ReplayBatch<Key, Value> | undefined;
     let isDone = false;
     const finish = (): IteratorResult<ConsumedRecord<Key, Value>> => {
       isDone = true;
@@ -132,10 +140,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     };
   }
 
-  async #next(): Promise<OpenedFeedBatch<Key, Value> | undefined> {
+  async #next(): Promise<ReplayBatch<Key, Value> | undefined> {
     const { signal } = this.#options;
     this.#scope.check(signal);
-    const queue = this.#queue ?? (await this.#start());
+    const queue = (this.#source ??= await this.#start());
+    if (!(queue instanceof BatchQueue)) return await this.#nextIndexed(queue);
     for (;;) {
       const changed = queue.changed();
       // Must be read before `take`: a batch that arrives during it would count as fetched and be
@@ -150,6 +159,14 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
       }
       await this.#waitFor(changed);
     }
+  }
+
+  async #nextIndexed(source: IndexedSource<Key, Value>) {
+    const { value } = await source.next();
+    this.#checkRecreated();
+    if (value !== undefined) return batchOf(value);
+    this.#meter.finish();
+    return undefined;
   }
 
   /**
@@ -192,9 +209,23 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     return true;
   }
 
-  async #start(): Promise<BatchQueue<Key, Value>> {
-    const { key, value, signal } = this.#options;
-    const queue = new BatchQueue<Key, Value>({
+  async #start(): Promise<BatchQueue<Key, Value> | IndexedSource<Key, Value>> {
+    const { topic, keys, key, value, uncommitted = false, signal } = this.#options;
+    const bounds = this.#fixed ?? (await resolveBounds(this.#cluster, this.#options, signal));
+    const ranges = rangesOf(bounds);
+    const known = this.#cluster.cache.topic(topic);
+    this.#topicId = known?.topicId;
+    this.#meter.begin(ranges);
+    if (keys === undefined || uncommitted || !canUseIndex(known, keys.length)) {
+      return this.#fetch(ranges);
+    }
+    const reading = { keys, serdes: { key, value }, bufferBytes: this.#bufferBytes, signal };
+    return replayByIndex(this.#cluster, known, ranges, reading);
+  }
+
+  #fetch(ranges: readonly PartitionRange[]): BatchQueue<Key, Value> {
+    const { key, value } = this.#options;
+    const queue: BatchQueue<Key, Value> = new BatchQueue({
       cluster: this.#cluster,
       scope: this.#scope,
       bufferBytes: this.#bufferBytes,
@@ -202,25 +233,20 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
       isUncommitted: this.#options.uncommitted ?? false,
       yieldsHoles: false,
       endOf: (feed) => this.#ends.get(feed) ?? 0,
-      onData: () => this.#finishFeeds(),
+      onData: () => this.#finishFeeds(queue),
       // Retention deleted records before they were read, which a replay must report.
       onOutOfRange: (_feed, error) => queue.fail(error),
     });
-    const bounds = this.#fixed ?? (await resolveBounds(this.#cluster, this.#options, signal));
-    const ranges = rangesOf(bounds);
-    this.#topicId = this.#cluster.cache.topic(this.#options.topic)?.topicId;
-    this.#meter.begin(ranges);
     for (const { topic, partition, start, end } of ranges) {
       if (start === end) continue;
       const feed = queue.fetcher.add(topic, partition, start);
       this.#feeds.set(partition, feed);
       this.#ends.set(feed, end);
     }
-    this.#queue = queue;
     return queue;
   }
 
-  #nextOf(reader: OpenedFeedBatch<Key, Value>["reader"]): ConsumedRecord<Key, Value> | undefined {
+  #nextOf(reader: ReplayBatch<Key, Value>["reader"]): ConsumedRecord<Key, Value> | undefined {
     if (this.#filter === undefined) return reader.next();
     for (let record = reader.next(); record !== undefined; record = reader.next()) {
       if (this.#filter.accepts(record)) return record;
@@ -228,7 +254,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     return undefined;
   }
 
-  #finishBatch(batch: OpenedFeedBatch<Key, Value>): void {
+  #finishBatch(batch: ReplayBatch<Key, Value>): void {
     batch.release();
     this.#meter.pass(batch.feed.partition, batch.end);
   }
@@ -264,9 +290,22 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     );
   }
 
-  #finishFeeds(): void {
+  #finishFeeds({ fetcher }: BatchQueue<Key, Value>): void {
     for (const [feed, end] of this.#ends) {
-      if (feed.position >= end && feed.state !== "removed") this.#queue?.fetcher.finish(feed);
+      if (feed.position >= end && feed.state !== "removed") fetcher.finish(feed);
     }
   }
+}
+
+function batchOf<Key, Value>(found: IndexedRecords<Key, Value>): ReplayBatch<Key, Value> {
+  const { range, records, end } = found;
+  const rest = records.values();
+  return {
+    feed: { topic: range.topic, partition: range.partition, highWatermark: range.end },
+    reader: { next: () => rest.next().value },
+    from: records[0]?.position ?? end,
+    end,
+    count: records.length,
+    release: () => {},
+  };
 }

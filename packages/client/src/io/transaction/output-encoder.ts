@@ -72,6 +72,7 @@ function outputOf(record: ProducerRecord, input: RecordInput): EncodedOutput {
     value,
   };
   if (record.partition !== undefined) output.partition = record.partition;
+  if (record.id !== undefined) output.id = record.id;
   if (record.timestamp !== undefined && timestampMs !== undefined) output.timestamp = timestampMs;
   if (headers !== undefined && headers.length > 0) {
     output.headers = headers.map((header) => ({ key: header.key, value: copy(header.value) }));

@@ -1,0 +1,85 @@
+import { decodeUtf8 } from "@stratalog/base";
+import { MESSAGE_ID_HEADER, type RecordInput } from "@stratalog/record-batch";
+import type { RecordWaiter } from "./batch-waiters.ts";
+import type { ProduceBatch } from "./produce-batch.ts";
+
+/** The stored offset by a record's place in its batch. */
+export type KnownIds = ReadonlyMap<number, number>;
+
+/** A record of a batch with its waiter. */
+interface WaitingRecord {
+  readonly record: RecordInput;
+  readonly waiter: RecordWaiter | undefined;
+  readonly tag: number;
+}
+
+/** A record whose message id is stored, at `offset`. */
+export interface KnownRecord extends WaitingRecord {
+  readonly offset: number;
+}
+
+/** The records of a batch that was refused for its message ids. */
+export interface SortedRecords {
+  readonly duplicates: readonly KnownRecord[];
+  /** What is still to be sent. The waiter of an id that was repeated answers its repeats too. */
+  readonly rest: readonly WaitingRecord[];
+}
+
+/** Sorts a refused batch's records. Undefined for an append that is neither all known nor all new. */
+export function sortByKnownIds(
+  batch: ProduceBatch,
+  records: Iterable<RecordInput>,
+  known: KnownIds,
+): SortedRecords | undefined {
+  const waiters = [...batch.waiters];
+  const all = Array.from(records, (record, at): WaitingRecord => {
+    return { record, waiter: waiters[at]?.waiter, tag: waiters[at]?.tag ?? 0 };
+  });
+  if (batch.condition !== undefined) return asOneAppend(all, known);
+  const duplicates: KnownRecord[] = [];
+  const rest: WaitingRecord[] = [];
+  const repeats = new Map<string, WaitingRecord[]>();
+  for (const [at, one] of all.entries()) {
+    const [offset, id] = [known.get(at), idOf(one.record)];
+    const earlier = id === undefined ? undefined : repeats.get(id);
+    if (offset !== undefined) duplicates.push({ ...one, offset });
+    else if (earlier !== undefined) earlier.push(one);
+    else {
+      rest.push(one);
+      if (id !== undefined) repeats.set(id, []);
+    }
+  }
+  if (rest.length === all.length) return undefined;
+  const repeatsOf = ({ record }: WaitingRecord) => repeats.get(idOf(record) ?? "") ?? [];
+  return { duplicates, rest: rest.map((one) => withRepeats(one, repeatsOf(one))) };
+}
+
+/** The records of an append were stored together, so those without an id lie beside the others. */
+function asOneAppend(all: readonly WaitingRecord[], known: KnownIds): SortedRecords | undefined {
+  const [first] = known;
+  const hasNewId = all.some(({ record }, at) => !known.has(at) && idOf(record) !== undefined);
+  if (first === undefined || hasNewId) return undefined;
+  const baseOffset = first[1] - first[0];
+  const offsetAt = (at: number): number => known.get(at) ?? Math.max(0, baseOffset + at);
+  return { duplicates: all.map((one, at) => ({ ...one, offset: offsetAt(at) })), rest: [] };
+}
+
+function withRepeats(first: WaitingRecord, repeats: readonly WaitingRecord[]): WaitingRecord {
+  if (repeats.length === 0) return first;
+  const waiter: RecordWaiter = {
+    onStored: (partition, offset, _tag, isDuplicate) => {
+      first.waiter?.onStored(partition, offset, first.tag, isDuplicate);
+      for (const one of repeats) one.waiter?.onStored(partition, offset, one.tag, true);
+    },
+    onFailed: (error) => {
+      for (const one of [first, ...repeats]) one.waiter?.onFailed(error);
+    },
+    isPartial: [first, ...repeats].some((one) => one.waiter === undefined),
+  };
+  return { ...first, waiter };
+}
+
+function idOf({ headers = [] }: RecordInput): string | undefined {
+  const id = headers.findLast(({ key }) => key === MESSAGE_ID_HEADER)?.value;
+  return id === undefined || id === null ? undefined : decodeUtf8(id);
+}

@@ -1,0 +1,59 @@
+import { toPublicOffset } from "../../core/public-offset.ts";
+import { publicResult } from "../../core/public-result.ts";
+import type { Cluster } from "../cluster.ts";
+import { listOffsets } from "../list-offsets.ts";
+
+/** A topic's key index, as the leaders of its partitions have it. */
+export interface KeyIndexDescription {
+  /** "failed": it was turned off again, because of `misplacedKey`. */
+  readonly state: "off" | "building" | "ready" | "failed";
+  /** The share of the offsets that is indexed, from 0 to 1. */
+  readonly fraction: number;
+  /** Size of one replica of each partition's index, with its message ids. */
+  readonly diskBytes: number;
+  readonly memoryBytes: number;
+  /** A record that is not in the partition which the SDK chooses for its key. */
+  readonly misplacedKey?: {
+    /** Its first 100 bytes, as text. */
+    readonly key: string;
+    readonly partition: number;
+    readonly offset: bigint;
+    readonly rightPartition: number;
+  };
+}
+
+const STATES = {
+  KEY_INDEX_STATE_UNSPECIFIED: "off",
+  KEY_INDEX_STATE_BUILDING: "building",
+  KEY_INDEX_STATE_READY: "ready",
+  KEY_INDEX_STATE_FAILED: "failed",
+} as const;
+
+/** Asks any broker for the state, and the leaders for the figures. */
+export async function describeKeyIndex(
+  cluster: Cluster,
+  name: string,
+  signal: AbortSignal | undefined,
+): Promise<KeyIndexDescription> {
+  const call = { service: "AdminService", method: "describeTopic", effect: "read" } as const;
+  const { topic } = await cluster.callAny({ ...call, request: { name }, signal });
+  const { keyIndex = "KEY_INDEX_STATE_UNSPECIFIED", misplacedKey, partitions = [] } = topic ?? {};
+  const state = STATES[keyIndex];
+  const at = "earliest" as const;
+  const questions = partitions.map(({ partition }) => ({ topic: name, partition, at }));
+  let [indexedCount, count, diskBytes, memoryBytes] = [0, 0, 0, 0];
+  for (const { offset: start, index } of await listOffsets(cluster, questions, signal)) {
+    if (index === null) continue;
+    indexedCount += Math.max(0, index.indexedOffset - start);
+    count += Math.max(0, index.highWatermark - start);
+    diskBytes += index.diskBytes;
+    memoryBytes += index.memoryBytes;
+  }
+  const share = count === 0 ? Number(state === "ready") : indexedCount / count;
+  const fraction = state === "off" || state === "failed" ? 0 : share;
+  if (!misplacedKey) return { state, fraction, diskBytes, memoryBytes };
+  const { key, partition, rightPartition } = misplacedKey;
+  const offset = toPublicOffset(misplacedKey.offset);
+  const misplaced = publicResult({ key, partition, offset, rightPartition });
+  return { state, fraction, diskBytes, memoryBytes, misplacedKey: misplaced };
+}

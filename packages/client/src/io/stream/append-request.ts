@@ -1,0 +1,43 @@
+import { CodedError } from "@stratalog/base";
+import type { AppendCondition } from "../../core/produce-batch.ts";
+import { fromPublicOffset } from "../../core/public-offset.ts";
+import type { RecordContent } from "../producer/producer-record.ts";
+import type { AppendOptions } from "./stream-types.ts";
+
+/** The records and the condition of an append. Throws INVALID_REQUEST. */
+export function appendOf<Value>(
+  key: Uint8Array,
+  values: readonly Value[],
+  options: AppendOptions<Value>,
+) {
+  const { headers } = options;
+  const ids = idsOf(values.length, options);
+  const records = values.map((value, at): RecordContent<Uint8Array, Value> => {
+    const own = typeof headers === "function" ? headers(value) : headers;
+    const id = ids[at];
+    return { key, value, ...(own && { headers: own }), ...(id !== undefined && { id }) };
+  });
+  return { records, condition: { revision: revisionOf(options) } };
+}
+
+/** The id of a whole append goes on its last event, whose offset is the revision. */
+function idsOf(count: number, { id, ids }: Pick<AppendOptions<never>, "id" | "ids">) {
+  if (ids === undefined || ids === null) {
+    return Array.from({ length: count }, (_none, at) => (at === count - 1 ? id : undefined));
+  }
+  if (id !== undefined || ids.length !== count || ids.some((one) => one === undefined)) {
+    throw new CodedError("INVALID_REQUEST", "append: give one id, or ids with one for each event");
+  }
+  if (new Set(ids).size === count) return ids;
+  throw new CodedError("MESSAGE_ID_CONFLICT", "two events of an append have the same id");
+}
+
+function revisionOf(options: Pick<AppendOptions<never>, "expected">): AppendCondition["revision"] {
+  const { expected } = options;
+  if (expected === "none" || expected === "some") return expected;
+  if (expected === "any" || !("expected" in options)) return undefined;
+  // A revision that got lost on its way here must not turn the check off.
+  if (expected !== undefined && expected !== null) return fromPublicOffset(expected, "expected");
+  const advice = 'give a revision, "none", "some" or "any"';
+  throw new CodedError("INVALID_REQUEST", `expected is ${String(expected)}: ${advice}`);
+}
