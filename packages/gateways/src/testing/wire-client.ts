@@ -31,6 +31,8 @@ export class WireClient implements Disposable {
   private constructor(socket: Socket) {
     this.#socket = socket;
     this.closed = once(socket, "close");
+    // A refused connection rejects it before any call waits for it.
+    this.closed.catch(() => {});
     socket.on("error", () => {});
     const splitter = new FrameSplitter({
       limit: () => ({ maxBytes: ANSWER_BYTES_MAX, name: "the limit of answers" }),
