@@ -40,6 +40,8 @@ catalog:
   "@node-rs/crc32": 1.10.8
   "@platformatic/kafka": 1.34.0
   "@types/node": 20.19.43
+  "@types/pg": 8.23.1
+  "@types/pg-copy-streams": 1.2.5
   "@bokuweb/zstd-wasm": 0.0.27
   "@bomb.sh/tab": 0.0.22
   axe-core: 4.14.1
@@ -59,6 +61,8 @@ catalog:
   knip: 6.49.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
+  pg: 8.23.1
+  pg-copy-streams: 7.0.0
   pino: 10.4.0
   playwright-core: 1.66.1
   preact: 11.3.0

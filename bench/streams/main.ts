@@ -1,0 +1,94 @@
+/**
+ * Streams of entities on Stratalog and on PostgreSQL, in turn: `npm run bench -- streams`. It takes
+ * about five minutes and needs Linux and 8 GiB of temporary space. PostgreSQL is skipped where it
+ * is not on the PATH. Progress goes to standard error, and the tables for docs/performance.md to
+ * standard output.
+ *
+ *   stratalog  three brokers; an append is synced on a majority
+ *   postgres   one server without a replica; a table with a unique key of stream and version
+ *
+ * Each gets a million keys with ten events of 80 bytes, in batches.
+ *
+ *   read     ten events of a key, after a restart and without the page cache; also at a tenth
+ *   append   conditional appends of one event, each to another key
+ *   produce  Stratalog alone, on fresh brokers: a plain and an indexed topic take turns
+ *
+ *   --systems LIST  some of the systems, with commas between
+ *   --phases LIST   some of the phases
+ *   --writers 512   appends that are open at a time
+ *   --scale 1       multiplies keys, records and times
+ *   --quick         little of everything, to see that it works
+ */
+import process from "node:process";
+import { chosen, toolOptions } from "../../scripts/tool-options.ts";
+import { comparison, type Sample } from "../kafka/comparison.ts";
+import type { Measured } from "../kafka/workload.ts";
+import { describeMachine, machine } from "../report/machine.ts";
+import type { EventStore } from "./event-store.ts";
+import { indexedProduce } from "./indexed-produce.ts";
+import { PostgresStore } from "./postgres.ts";
+import { StratalogStore } from "./stratalog.ts";
+import { Workload } from "./workload.ts";
+
+const options = toolOptions({
+  systems: String,
+  phases: String,
+  writers: Number,
+  scale: 1,
+  quick: false,
+});
+
+const STARTS = { stratalog: () => StratalogStore.start(), postgres: () => PostgresStore.start() };
+const systems = chosen(["stratalog", "postgres"], options.systems?.split(","));
+const phases = chosen(["read", "append", "produce"], options.phases?.split(","));
+
+const scale = options.quick ? 0.005 : options.scale;
+const scaled = (full: number, least: number): number => Math.max(least, Math.round(full * scale));
+const writerCount = Math.max(1, Math.floor(options.writers ?? (options.quick ? 64 : 512)));
+const keyCount = scaled(1_000_000, Math.max(5_000, 2 * writerCount));
+const readRoundCount = scaled(40, 1);
+const appendSeconds = scaled(4_000, 500) / 1_000;
+/** After one that does not count. */
+const roundCount = options.quick ? 1 : 4;
+
+const stores: Sample[] = [];
+const topics: Sample[] = [];
+
+function note(samples: Sample[], sample: Sample): void {
+  samples.push(sample);
+  console.error(JSON.stringify({ seconds: Math.round(process.uptime()), ...sample }));
+}
+
+async function measure(store: EventStore): Promise<void> {
+  const workload = new Workload(store);
+  const add = (measured: Measured): void => note(stores, { target: store.title, measured });
+  if (phases.includes("read") && !options.quick) {
+    await workload.load(Math.round(keyCount / 10));
+    const measured = await workload.readCold(readRoundCount);
+    note(stores, { target: `${store.title}, a tenth`, measured });
+  }
+  add(await workload.load(keyCount));
+  if (phases.includes("read")) add(await workload.readCold(readRoundCount));
+  if (!phases.includes("append")) return;
+  await workload.append(writerCount, 2 * appendSeconds);
+  for (let round = 0; round < roundCount; round++) {
+    add(await workload.append(writerCount, appendSeconds));
+  }
+}
+
+for (const system of phases.some((phase) => phase !== "produce") ? systems : []) {
+  const started = await STARTS[system]();
+  if (typeof started === "string") {
+    console.log(`${system} is skipped: ${started}`);
+    continue;
+  }
+  await using store = started;
+  await measure(store);
+}
+if (systems.includes("stratalog") && phases.includes("produce")) {
+  await using store = await StratalogStore.start();
+  const volume = { roundCount, recordCount: scaled(1_500_000, 10_000) };
+  for await (const sample of indexedProduce(store, volume)) note(topics, sample);
+}
+const tables = [stores, topics].filter((samples) => samples.length > 0).map(comparison);
+if (tables.length > 0) console.log([`${describeMachine(machine())}\n`, ...tables].join("\n"));

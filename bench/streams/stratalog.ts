@@ -1,0 +1,103 @@
+import { connect, json, type Stratalog } from "@stratalog/client";
+import { eventually } from "../../test/integration/eventually.ts";
+import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
+import { type EventStore, type KeyedEvent, type OrderEvent, PARTITIONS } from "./event-store.ts";
+import { untilIdle } from "./process-usage.ts";
+
+const TOPIC = "orders";
+
+/** Three brokers with an indexed topic, and the SDK with its defaults. */
+export class StratalogStore implements EventStore {
+  readonly title = "Stratalog";
+  readonly #cluster: ProcessCluster;
+  #client: ReturnType<typeof clientOf>;
+
+  private constructor(cluster: ProcessCluster) {
+    this.#cluster = cluster;
+    this.#client = clientOf(cluster);
+  }
+
+  static async start(): Promise<StratalogStore> {
+    const cluster = await ProcessCluster.start({ brokers: 3, settings: PRODUCTION_SETTINGS });
+    let store: StratalogStore | undefined;
+    try {
+      store = new StratalogStore(cluster);
+      await store.createTopic(TOPIC, { "index.keys": "true" });
+      return store;
+    } catch (error) {
+      await (store ?? cluster)[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  get directory(): string {
+    return this.#cluster.directory;
+  }
+
+  get pids(): readonly number[] {
+    return this.#cluster.brokers.flatMap(({ pid }) => pid ?? []);
+  }
+
+  get log(): Stratalog {
+    return this.#client.log;
+  }
+
+  async createTopic(name: string, config: Record<string, string>): Promise<void> {
+    await this.log.admin().createTopic({ name, partitions: PARTITIONS, config });
+  }
+
+  async load(records: readonly KeyedEvent[]): Promise<readonly number[]> {
+    const results = await this.#client.producer.sendBatch({ topic: TOPIC, records });
+    return results.map(({ offset }) => Number(offset));
+  }
+
+  async append({ key, value }: KeyedEvent, expected: number): Promise<number> {
+    return Number((await this.#client.stream.append(key, [value], { expected })).revision);
+  }
+
+  async read(key: string): Promise<readonly OrderEvent[]> {
+    return (await this.#client.stream.read(key)).events;
+  }
+
+  async settle(): Promise<void> {
+    await eventually("the indexes have all records", async () => {
+      return (await this.#gauge("index_backlog_records")) === 0;
+    });
+    await untilIdle(this.pids);
+  }
+
+  async restart(): Promise<void> {
+    await this.log.close();
+    await Promise.all(this.#cluster.brokers.map((broker) => broker.stop()));
+    await this.#cluster.startAll();
+    this.#client = clientOf(this.#cluster);
+  }
+
+  async indexBytes(): Promise<number> {
+    return (await this.#gauge("index_disk_bytes")) / this.#cluster.brokers.length;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await using _cluster = this.#cluster;
+    await this.log.close();
+  }
+
+  /** The sum over the brokers. */
+  async #gauge(name: string): Promise<number> {
+    const line = new RegExp(`^\\w+_${name}(?:\\{.*\\})? (\\S+)$`, "m");
+    let sum = 0;
+    for (const broker of this.#cluster.brokers) {
+      const value = line.exec((await broker.get("/metrics"))?.body ?? "")?.[1];
+      if (value === undefined) throw new Error(`broker ${broker.plan.id} does not tell ${name}`);
+      sum += Number(value);
+    }
+    return sum;
+  }
+}
+
+function clientOf({ addresses }: ProcessCluster) {
+  const log = connect({ brokers: addresses });
+  const value = json<OrderEvent>();
+  return { log, producer: log.producer({ value }), stream: log.stream({ topic: TOPIC, value }) };
+}

@@ -1,0 +1,143 @@
+import { partitionOfKey } from "@stratalog/client";
+import { percentilesOf } from "../canonical/task.ts";
+import type { Measured } from "../kafka/workload.ts";
+import { EVENTS_PER_KEY, type EventStore, eventOf, keyOf, PARTITIONS } from "./event-store.ts";
+import { dropPages } from "./page-cache.ts";
+import { memoryBytesOf, metered } from "./process-usage.ts";
+
+const MIB = 1024 * 1024;
+const LOAD_CALL_EVENTS = 10_000;
+const LOAD_CALLS_OPEN = 8;
+/** Smaller files are dropped once, and not before each round of reads. */
+const DROPPED_FILE_KIB = 16;
+/** A prime: steps of it visit every entity before any comes again. */
+const STRIDE = 7_919;
+
+/** The same entities and phases for every system. */
+export class Workload {
+  readonly #store: EventStore;
+  /** Of each entity that is loaded. */
+  readonly #revisions: number[] = [];
+  #turn = 0;
+
+  constructor(store: EventStore) {
+    this.#store = store;
+  }
+
+  /** Adds entities up to a number, version by version, so the events of each lie far apart. */
+  async load(keyCount: number): Promise<Measured> {
+    const store = this.#store;
+    const first = this.#revisions.length;
+    while (this.#revisions.length < keyCount) this.#revisions.push(-1);
+    const startMs = performance.now();
+    for (let version = 0; version < EVENTS_PER_KEY; version++) {
+      let next = first;
+      await inLanes(LOAD_CALLS_OPEN, async () => {
+        while (next < keyCount) {
+          const from = next;
+          next = Math.min(keyCount, from + LOAD_CALL_EVENTS);
+          const events = Array.from({ length: next - from }, (_, n) => eventOf(from + n, version));
+          const revisions = await store.load(events);
+          for (const [n, revision] of revisions.entries()) this.#revisions[from + n] = revision;
+        }
+      });
+    }
+    const seconds = (performance.now() - startMs) / 1_000;
+    await store.settle();
+    return {
+      "load, events/s": ((keyCount - first) * EVENTS_PER_KEY) / seconds,
+      "servers' memory after the load, MiB": (await memoryBytesOf(store.pids)) / MIB,
+    };
+  }
+
+  /** Restarts the servers, and reads one key at a time. It must come before any append. */
+  async readCold(roundCount: number): Promise<Measured> {
+    const store = this.#store;
+    await store.restart();
+    // The same few keys open the connections and have the code compiled, and warm little else.
+    const warmKeys = this.#keyOfEachPartition();
+    for (let round = 0; round < roundCount; round++) await this.#timeReads(warmKeys);
+    const timesMs: number[] = [];
+    let [serversUs, readBytes, isDropped] = [0, 0, true];
+    for (let round = 0; round < roundCount; round++) {
+      isDropped &&= await dropPages(store.directory, round === 0 ? 0 : DROPPED_FILE_KIB);
+      const keys = this.#keyOfEachPartition();
+      const used = await metered(store.pids, () => this.#timeReads(keys));
+      timesMs.push(...used.result);
+      serversUs += used.serversUs;
+      readBytes += used.readBytes;
+    }
+    const isCold = isDropped && readBytes > 0;
+    if (!isCold) console.log(`${store.title}: the page cache could not be dropped; reads are warm`);
+    const read = isCold ? "cold read" : "warm read";
+    const { p50, p99, count } = percentilesOf(timesMs);
+    return {
+      [`${read} p50, ms`]: p50,
+      [`${read} p99, ms`]: p99,
+      [`${read}, KiB from the disk`]: readBytes / count / 1024,
+      [`${read}, servers' CPU µs`]: serversUs / count,
+      "servers' memory after the reads, MiB": (await memoryBytesOf(store.pids)) / MIB,
+      "index of one copy, MiB": (await store.indexBytes()) / MIB,
+    };
+  }
+
+  /** Each writer appends one event at a time, always to another entity, at its known revision. */
+  async append(writerCount: number, seconds: number): Promise<Measured> {
+    const timesMs: number[] = [];
+    const busy = new Set<number>();
+    const startMs = performance.now();
+    const write = async (): Promise<void> => {
+      while (performance.now() < startMs + seconds * 1_000) {
+        const entity = this.#nextEntity();
+        if (busy.has(entity)) continue;
+        busy.add(entity);
+        const calledMs = performance.now();
+        const expected = this.#revisions[entity] ?? -1;
+        const event = eventOf(entity, EVENTS_PER_KEY);
+        this.#revisions[entity] = await this.#store.append(event, expected);
+        timesMs.push(performance.now() - calledMs);
+        busy.delete(entity);
+      }
+    };
+    const used = await metered(this.#store.pids, () => inLanes(writerCount, write));
+    const elapsedSeconds = (performance.now() - startMs) / 1_000;
+    const { p50, p99, count } = percentilesOf(timesMs);
+    return {
+      "conditional appends/s": count / elapsedSeconds,
+      "append p50, ms": p50,
+      "append p99, ms": p99,
+      "append, servers' CPU µs": used.serversUs / count,
+      "append, client's CPU µs": used.clientUs / count,
+    };
+  }
+
+  async #timeReads(keys: readonly string[]): Promise<readonly number[]> {
+    const timesMs = [];
+    for (const key of keys) {
+      const startMs = performance.now();
+      const events = await this.#store.read(key);
+      timesMs.push(performance.now() - startMs);
+      const isWhole = events.length === EVENTS_PER_KEY && events.every((e, n) => e.version === n);
+      if (!isWhole) throw new Error(`${key} has the events ${JSON.stringify(events)}`);
+    }
+    return timesMs;
+  }
+
+  /** Their reads share no file of Stratalog, so none warms the cache for another. */
+  #keyOfEachPartition(): readonly string[] {
+    const keys = new Map<number, string>();
+    while (keys.size < PARTITIONS) {
+      const key = keyOf(this.#nextEntity());
+      keys.set(partitionOfKey(Buffer.from(key), PARTITIONS), key);
+    }
+    return [...keys.values()];
+  }
+
+  #nextEntity(): number {
+    return (this.#turn++ * STRIDE) % this.#revisions.length;
+  }
+}
+
+async function inLanes(count: number, lane: () => Promise<void>): Promise<void> {
+  await Promise.all(Array.from({ length: count }, lane));
+}
