@@ -47,7 +47,7 @@ export {
   PRIORITY_MAX,
 } from "./job-headers.ts";
 export { type AbortedRange, isInRanges } from "./core/aborted-range.ts";
-export { murmur2, partitionOfKey } from "./core/key-partition.ts";
+export { murmur2, partitionOfHash, partitionOfKey } from "./core/key-partition.ts";
 export { MESSAGE_ID_BYTES_MAX, MESSAGE_ID_HEADER, withMessageId } from "./message-id.ts";
 export { lz4Decoder, snappyDecoder } from "./core/lz-decoders.ts";
 export type { RecordHeader, RecordInput, RecordView } from "./core/record.ts";

@@ -1,5 +1,10 @@
 import { encodeUtf8 } from "@stratalog/base";
-import { MESSAGE_ID_HEADER, partitionOfKey, type RecordCursor } from "@stratalog/record-batch";
+import {
+  MESSAGE_ID_HEADER,
+  murmur2,
+  partitionOfHash,
+  type RecordCursor,
+} from "@stratalog/record-batch";
 import type { IndexSettings, MisplacedKey } from "./index-settings.ts";
 import { HASH_WORDS, type KeyHash, type KeyHasher } from "./key-hash.ts";
 import { type Posting, postingOf } from "./posting.ts";
@@ -49,12 +54,17 @@ export function scanPostings(
     if (offset <= last || offset >= batch.span) return undefined;
     last = offset;
     if (settings.keys !== "off" && keyLength >= 0) {
-      const key = bytes.subarray(keyStart, keyStart + keyLength);
-      const rightPartition = partitionOfKey(key, settings.partitionCount);
+      const keyEnd = keyStart + keyLength;
+      const rightPartition = partitionOfHash(
+        murmur2(bytes, keyStart, keyEnd),
+        settings.partitionCount,
+      );
       const posting = postingOf(offset, cursor.valueLength < 0);
-      if (rightPartition === partition) found.add(hasher.hash("key", key), posting);
-      else if (found.misplacedCount++ === 0) {
-        found.misplaced = { offset, key: Uint8Array.from(key), rightPartition };
+      if (rightPartition === partition) {
+        found.add(hasher.hash("key", bytes, keyStart, keyEnd), posting);
+      } else if (found.misplacedCount++ === 0) {
+        const key = Uint8Array.from(bytes.subarray(keyStart, keyEnd));
+        found.misplaced = { offset, key, rightPartition };
       }
     }
     const id = settings.idWindowMs > 0 ? cursor.header(ID_NAME) : undefined;

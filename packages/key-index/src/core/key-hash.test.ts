@@ -17,3 +17,11 @@ it("differs for every length of zeros, and between a key and an id", () => {
   expect(new Set(hashes.map(String)).size).toBe(80);
   expect(hashes.filter(isMessageId)).toHaveLength(40);
 });
+
+it("gives a part of an array the hash of those bytes alone", () => {
+  const bytes = Uint8Array.from({ length: 20 }, (_, at) => 255 - at);
+  for (let end = 3; end < bytes.length; end++) {
+    const alone = hasher.hash("key", bytes.slice(3, end)).slice();
+    expect(hasher.hash("key", bytes, 3, end)).toEqual(alone);
+  }
+});

@@ -24,71 +24,58 @@ export function compareHashes(a: KeyHash, b: KeyHash): number {
 /** HalfSipHash-2-4, with a third word made like the second. It needs only 32-bit arithmetic. */
 export class KeyHasher {
   readonly #seed: HashSeed;
-  readonly #state = new Int32Array(4);
   readonly #hash = new Uint32Array(HASH_WORDS);
 
   constructor(seed: HashSeed) {
     this.#seed = seed;
   }
 
-  /** The result is valid until the next call. */
-  hash(kind: "key" | "id", bytes: Uint8Array): KeyHash {
-    const state = this.#state;
-    const [first, second] = this.#seed;
-    state[0] = first;
-    state[1] = second ^ 0xee;
-    state[2] = first ^ 0x6c796765;
-    state[3] = second ^ 0x74656462;
-    let word = 0;
-    let shift = 0;
-    for (let at = 0; at < bytes.length; at++) {
-      word |= (bytes[at] as number) << shift;
-      shift = (shift + 8) & 31;
-      if (shift !== 0) continue;
-      absorb(state, word);
-      word = 0;
+  /**
+   * The result is valid until the next call. One loop takes the words in and gives the hash out, so
+   * that the state stays in registers.
+   */
+  hash(kind: "key" | "id", bytes: Uint8Array, start = 0, end = bytes.length): KeyHash {
+    const hash = this.#hash;
+    let a = this.#seed[0] | 0;
+    let b = this.#seed[1] ^ 0xee;
+    let c = this.#seed[0] ^ 0x6c796765;
+    let d = this.#seed[1] ^ 0x74656462;
+    const inCount = ((end - start) >> 2) + 1;
+    for (let step = 0; step < inCount + HASH_WORDS; step++) {
+      const isIn = step < inCount;
+      const word = isIn ? wordAt(bytes, start + 4 * step, end, end - start) : 0;
+      if (isIn) d ^= word;
+      else if (step === inCount) c ^= 0xee;
+      else b ^= 0xdd;
+      for (let round = isIn ? 2 : 4; round > 0; round--) {
+        a = (a + b) | 0;
+        b = rotate(b, 5) ^ a;
+        a = rotate(a, 16);
+        c = (c + d) | 0;
+        d = rotate(d, 8) ^ c;
+        a = (a + d) | 0;
+        d = rotate(d, 7) ^ a;
+        c = (c + b) | 0;
+        b = rotate(b, 13) ^ c;
+        c = rotate(c, 16);
+      }
+      if (isIn) a ^= word;
+      else hash[step - inCount] = b ^ d;
     }
-    absorb(state, word | (bytes.length << 24));
-    this.#hash[0] = squeeze(state, 2, 0xee);
-    this.#hash[1] = squeeze(state, 1, 0xdd);
-    this.#hash[2] = (squeeze(state, 1, 0xdd) & ~1) | (kind === "id" ? 1 : 0);
-    return this.#hash;
+    hash[2] = ((hash[2] as number) & ~1) | (kind === "id" ? 1 : 0);
+    return hash;
   }
 }
 
-function absorb(state: Int32Array, word: number): void {
-  state[3] = (state[3] as number) ^ word;
-  mix(state, 2);
-  state[0] = (state[0] as number) ^ word;
-}
-
-function squeeze(state: Int32Array, at: number, constant: number): number {
-  state[at] = (state[at] as number) ^ constant;
-  mix(state, 4);
-  return (state[1] as number) ^ (state[3] as number);
-}
-
-function mix(state: Int32Array, rounds: number): void {
-  let a = state[0] as number;
-  let b = state[1] as number;
-  let c = state[2] as number;
-  let d = state[3] as number;
-  for (let round = 0; round < rounds; round++) {
-    a = (a + b) | 0;
-    b = rotate(b, 5) ^ a;
-    a = rotate(a, 16);
-    c = (c + d) | 0;
-    d = rotate(d, 8) ^ c;
-    a = (a + d) | 0;
-    d = rotate(d, 7) ^ a;
-    c = (c + b) | 0;
-    b = rotate(b, 13) ^ c;
-    c = rotate(c, 16);
+/** Little-endian. The last word has the bytes that are left, and the length in its top byte. */
+function wordAt(bytes: Uint8Array, at: number, end: number, length: number): number {
+  if (at + 4 <= end) {
+    const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
+    return low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);
   }
-  state[0] = a;
-  state[1] = b;
-  state[2] = c;
-  state[3] = d;
+  let word = length << 24;
+  for (let rest = at; rest < end; rest++) word |= (bytes[rest] as number) << (8 * (rest - at));
+  return word;
 }
 
 function rotate(word: number, bits: number): number {

@@ -5,11 +5,11 @@ const MULTIPLIER = 0x5bd1e995;
 const SHIFT = 24;
 
 /** Murmur2 as Kafka's Java client computes it over the bytes of a key; a signed 32-bit number. */
-export function murmur2(bytes: Uint8Array): number {
-  const length = bytes.length;
-  const wordsEnd = length & ~3;
+export function murmur2(bytes: Uint8Array, start = 0, end = bytes.length): number {
+  const length = end - start;
+  const wordsEnd = start + (length & ~3);
   let hash = SEED ^ length;
-  for (let index = 0; index < wordsEnd; index += 4) {
+  for (let index = start; index < wordsEnd; index += 4) {
     // The loop stays inside the array, so no byte is undefined.
     let word =
       (bytes[index] as number) |
@@ -34,6 +34,11 @@ export function murmur2(bytes: Uint8Array): number {
 
 /** The partition of a keyed record: the same one that Kafka's Java client chooses. */
 export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
+  return partitionOfHash(murmur2(key), partitionCount);
+}
+
+/** The partition of a key whose `murmur2` this is. */
+export function partitionOfHash(hash: number, partitionCount: number): number {
   assert(partitionCount > 0, "a topic has partitions");
-  return (murmur2(key) & 0x7fff_ffff) % partitionCount;
+  return (hash & 0x7fff_ffff) % partitionCount;
 }
