@@ -6,31 +6,19 @@ import {
   type RecordCursor,
 } from "@stratalog/record-batch";
 import type { IndexSettings, MisplacedKey } from "./index-settings.ts";
-import { HASH_WORDS, type KeyHash, type KeyHasher } from "./key-hash.ts";
-import { type Posting, postingOf } from "./posting.ts";
+import type { KeyHasher } from "./key-hash.ts";
+import { postingOf } from "./posting.ts";
+import { PostingList } from "./posting-list.ts";
 
 const ID_NAME = encodeUtf8(MESSAGE_ID_HEADER);
+/** The span of a compacted or malformed batch says little about its records. */
+const FIRST_ROWS_MAX = 4_096;
 
 /** The keys and message ids of one batch. Offsets count from its first one. */
-export class BatchPostings {
-  readonly postings: Posting[] = [];
+export class BatchPostings extends PostingList {
   /** The first such key. None of them has a posting. */
   misplaced: MisplacedKey | undefined;
   misplacedCount = 0;
-  readonly #words: number[] = [];
-
-  /** Writes the hash of a posting into `hash`. */
-  hashAt(row: number, hash: KeyHash = new Uint32Array(HASH_WORDS)): KeyHash {
-    for (let word = 0; word < HASH_WORDS; word++) {
-      hash[word] = this.#words[HASH_WORDS * row + word] as number;
-    }
-    return hash;
-  }
-
-  add(hash: KeyHash, posting: Posting): void {
-    this.#words.push(hash[0] as number, hash[1] as number, hash[2] as number);
-    this.postings.push(posting);
-  }
 }
 
 /** What a scan needs besides the records. */
@@ -46,7 +34,7 @@ export function scanPostings(
   cursor: RecordCursor,
   { settings, partition, hasher }: ScanRules,
 ): BatchPostings | undefined {
-  const found = new BatchPostings();
+  const found = new BatchPostings(Math.max(0, Math.min(batch.span, FIRST_ROWS_MAX)));
   let last = -1;
   while (cursor.next()) {
     const { bytes, keyStart, keyLength } = cursor;

@@ -1,5 +1,6 @@
 import { HASH_WORDS, type KeyHash } from "./key-hash.ts";
 import { offsetOfPosting, type IndexSpan, type Posting } from "./posting.ts";
+import { PostingList } from "./posting-list.ts";
 
 /** The rows of a table, in the order of their offsets. */
 export interface PostingRows {
@@ -12,49 +13,46 @@ const NONE = -1;
 
 /**
  * The newest postings of a partition, in memory: 32 bytes a row. A hash table with linear probing
- * has each hash's newest row, and each row names the one before.
+ * has each hash's newest row, and each row names the one before. Rows enter it at the next search,
+ * so a follower, which never searches, only copies them.
  */
 export class PostingTable {
   readonly fromOffset: number;
   /** The table that took the rows after this one's. */
   successor: PostingTable | undefined;
-  #count = 0;
-  #hashes = new Uint32Array(HASH_WORDS * FIRST_ROWS);
-  #postings = new Float64Array(FIRST_ROWS);
-  #earlier = new Int32Array(FIRST_ROWS);
-  #slots = new Int32Array(2 * FIRST_ROWS).fill(NONE);
+  readonly #list = new PostingList(FIRST_ROWS);
+  /** The rows before it are in the hash table. */
+  #linkedCount = 0;
+  #earlier = new Int32Array(0);
+  #slots = new Int32Array(0);
 
   constructor(fromOffset: number) {
     this.fromOffset = fromOffset;
   }
 
   get count(): number {
-    return this.#count;
+    return this.#list.count;
   }
 
   get rows(): PostingRows {
+    const { hashes, postings, count } = this.#list;
     return {
-      hashes: this.#hashes.subarray(0, HASH_WORDS * this.#count),
-      postings: this.#postings.subarray(0, this.#count),
+      hashes: hashes.subarray(0, HASH_WORDS * count),
+      postings: postings.subarray(0, count),
     };
   }
 
-  /** Offsets must not decrease. */
-  add(hash: KeyHash, posting: Posting): void {
-    if (this.#count === this.#postings.length) this.#grow();
-    const row = this.#count++;
-    for (let word = 0; word < HASH_WORDS; word++) {
-      this.#hashes[HASH_WORDS * row + word] = hash[word] as number;
-    }
-    this.#postings[row] = posting;
-    this.#link(row);
+  /** Like that of a list. Offsets must not decrease. */
+  addRows(list: PostingList, firstRow: number, shift: number): void {
+    this.#list.addRows(list, firstRow, shift);
   }
 
   /** Appends a hash's postings within a span to `found`, newest first, until it has `countMax`. */
   find(hash: KeyHash, span: IndexSpan, found: Posting[], countMax: number): void {
+    this.#linkAll();
     let row = this.#slots[this.#slotOf(hash, 0)] as number;
     for (; row !== NONE && found.length < countMax; row = this.#earlier[row] as number) {
-      const posting = this.#postings[row] as number;
+      const posting = this.#list.postings[row] as number;
       const offset = offsetOfPosting(posting);
       if (offset < span.fromOffset) return;
       if (offset < span.endOffset) found.push(posting);
@@ -63,40 +61,44 @@ export class PostingTable {
 
   /** Removes the rows from an offset on. */
   truncate(offset: number): void {
+    const list = this.#list;
+    list.count = list.rowOf(offset);
     // Newest first, which leaves the slots exactly as they were before each row came.
-    for (const first = this.#rowOf(offset); this.#count > first; ) {
-      const row = --this.#count;
-      this.#slots[this.#slotOf(this.#hashes, HASH_WORDS * row)] = this.#earlier[row] as number;
+    while (this.#linkedCount > list.count) {
+      const row = --this.#linkedCount;
+      this.#slots[this.#slotOf(list.hashes, HASH_WORDS * row)] = this.#earlier[row] as number;
     }
   }
 
   /** Moves the rows from an offset on into a new table, its successor. */
   split(offset: number): PostingTable {
     const rest = new PostingTable(offset);
-    for (let row = this.#rowOf(offset); row < this.#count; row++) {
-      rest.add(this.#hashes.subarray(HASH_WORDS * row), this.#postings[row] as number);
-    }
+    rest.addRows(this.#list, this.#list.rowOf(offset), 0);
     this.truncate(offset);
     this.successor = rest;
     return rest;
   }
 
-  /** The first row at or above an offset. The search begins at the end, where that row is near. */
-  #rowOf(offset: number): number {
-    let row = this.#count;
-    while (row > 0 && offsetOfPosting(this.#postings[row - 1] as number) >= offset) row--;
-    return row;
-  }
-
-  #link(row: number): void {
-    const slot = this.#slotOf(this.#hashes, HASH_WORDS * row);
-    this.#earlier[row] = this.#slots[slot] as number;
-    this.#slots[slot] = row;
+  #linkAll(): void {
+    const { hashes, count } = this.#list;
+    if (count >= this.#earlier.length) {
+      let capacity = FIRST_ROWS;
+      while (capacity <= count) capacity *= 2;
+      this.#earlier = new Int32Array(capacity);
+      this.#slots = new Int32Array(2 * capacity).fill(NONE);
+      this.#linkedCount = 0;
+    }
+    for (let row = this.#linkedCount; row < count; row++) {
+      const slot = this.#slotOf(hashes, HASH_WORDS * row);
+      this.#earlier[row] = this.#slots[slot] as number;
+      this.#slots[slot] = row;
+    }
+    this.#linkedCount = count;
   }
 
   /** The slot of the hash at `words[at]`, or the free one that it would get. */
   #slotOf(words: Uint32Array, at: number): number {
-    const hashes = this.#hashes;
+    const { hashes } = this.#list;
     const mask = this.#slots.length - 1;
     for (let slot = (words[at] as number) & mask; ; slot = (slot + 1) & mask) {
       const row = this.#slots[slot] as number;
@@ -105,17 +107,5 @@ export class PostingTable {
       const isSame = hashes[own] === words[at] && hashes[own + 1] === words[at + 1];
       if (isSame && hashes[own + 2] === words[at + 2]) return slot;
     }
-  }
-
-  #grow(): void {
-    const { hashes, postings } = this.rows;
-    const capacity = 2 * this.#count;
-    this.#hashes = new Uint32Array(HASH_WORDS * capacity);
-    this.#hashes.set(hashes);
-    this.#postings = new Float64Array(capacity);
-    this.#postings.set(postings);
-    this.#earlier = new Int32Array(capacity);
-    this.#slots = new Int32Array(2 * capacity).fill(NONE);
-    for (let row = 0; row < this.#count; row++) this.#link(row);
   }
 }

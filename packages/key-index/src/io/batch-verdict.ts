@@ -46,11 +46,11 @@ export class BatchVerdict {
     const keys: KeyHash[] = [];
     const seen = new Set<string>();
     const ids = new Map<number, KeyHash>();
-    for (const [row, posting] of all.postings.entries()) {
+    for (let row = 0; row < all.count; row++) {
       const hash = all.hashAt(row);
       if (!isMessageId(hash)) keys.push(hash);
       else if (request.checksIds === true) {
-        ids.set(offsetOfPosting(posting), hash);
+        ids.set(offsetOfPosting(all.postings[row] as Posting), hash);
         seen.add(hash.join());
       }
     }

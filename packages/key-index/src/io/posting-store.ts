@@ -2,7 +2,7 @@ import { join } from "node:path";
 import type { FileSystem } from "@stratalog/log-store";
 import type { BatchPostings } from "../core/batch-postings.ts";
 import type { RunContent } from "../core/index-settings.ts";
-import { HASH_WORDS, type HashSeed, type KeyHash } from "../core/key-hash.ts";
+import type { HashSeed, KeyHash } from "../core/key-hash.ts";
 import { offsetOfPosting, type IndexSpan, type Posting, postingOf } from "../core/posting.ts";
 import { PostingTable } from "../core/posting-table.ts";
 import { IndexDamage } from "../core/run-blocks.ts";
@@ -109,13 +109,8 @@ export class PostingStore {
 
   /** Adds a batch, but for its records below `endOffset`. */
   add(batch: BatchPostings, span: IndexSpan): void {
-    const base = postingOf(span.fromOffset, false);
-    const hash = new Uint32Array(HASH_WORDS);
-    for (const [row, relative] of batch.postings.entries()) {
-      const posting = base + relative;
-      if (offsetOfPosting(posting) < this.#endOffset) continue;
-      this.#newest.add(batch.hashAt(row, hash), posting);
-    }
+    const firstRow = batch.rowOf(this.#endOffset - span.fromOffset);
+    this.#newest.addRows(batch, firstRow, postingOf(span.fromOffset, false));
     this.skipTo(span.endOffset);
   }
 
