@@ -10,16 +10,20 @@ export function emptyFilter(hashCountMax: number): Uint8Array {
 }
 
 export function addToFilter(filter: Uint8Array, hash: KeyHash): void {
-  for (let probe = 0; probe < PROBES; probe++) {
-    const bit = bitOf(filter, hash, probe);
+  const bitCount = 8 * filter.length;
+  const stride = strideOf(hash, bitCount);
+  for (let probe = 0, bit = firstBitOf(hash, bitCount); probe < PROBES; probe++) {
     filter[bit >>> 3] = (filter[bit >>> 3] as number) | (1 << (bit & 7));
+    bit = nextBit(bit, stride, bitCount);
   }
 }
 
 export function filterMayHave(filter: Uint8Array, hash: KeyHash): boolean {
-  for (let probe = 0; probe < PROBES; probe++) {
-    const bit = bitOf(filter, hash, probe);
+  const bitCount = 8 * filter.length;
+  const stride = strideOf(hash, bitCount);
+  for (let probe = 0, bit = firstBitOf(hash, bitCount); probe < PROBES; probe++) {
     if (((filter[bit >>> 3] as number) & (1 << (bit & 7))) === 0) return false;
+    bit = nextBit(bit, stride, bitCount);
   }
   return true;
 }
@@ -33,6 +37,15 @@ export function shrunkFilter(filter: Uint8Array, hashCount: number): Uint8Array 
 }
 
 /** The first word is left out, because it orders the run. */
-function bitOf(filter: Uint8Array, hash: KeyHash, probe: number): number {
-  return ((hash[1] as number) + probe * ((hash[2] as number) >>> 1)) % (8 * filter.length);
+function firstBitOf(hash: KeyHash, bitCount: number): number {
+  return (hash[1] as number) % bitCount;
+}
+
+function strideOf(hash: KeyHash, bitCount: number): number {
+  return ((hash[2] as number) >>> 1) % bitCount;
+}
+
+/** The remainder of the sum, without a division. */
+function nextBit(bit: number, stride: number, bitCount: number): number {
+  return bit + stride < bitCount ? bit + stride : bit + stride - bitCount;
 }

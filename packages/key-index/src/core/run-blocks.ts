@@ -36,10 +36,10 @@ export class BlockPacker {
     const isFirst = this.#used === HEADER_BYTES;
     if (isFirst) this.fences.push(hash[0] as number);
     if (isFirst || compareHashes(hash, this.#hash) !== 0) {
-      this.#hash.set(hash);
       this.#writeVarint(0);
-      for (const word of hash) {
-        this.#block.setUint32(this.#used, word);
+      for (let word = 0; word < HASH_WORDS; word++) {
+        this.#hash[word] = hash[word] as number;
+        this.#block.setUint32(this.#used, hash[word] as number);
         this.#used += 4;
       }
       this.#writeVarint(posting);
@@ -67,8 +67,9 @@ export class BlockPacker {
 
   #writeVarint(value: number): void {
     let rest = value;
+    // A bit operator keeps the low bits of any safe integer, and is much faster than `%`.
     for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) {
-      this.#block.setUint8(this.#used++, (rest % 0x80) | 0x80);
+      this.#block.setUint8(this.#used++, (rest & 0x7f) | 0x80);
     }
     this.#block.setUint8(this.#used++, rest);
   }
