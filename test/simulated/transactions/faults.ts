@@ -86,7 +86,7 @@ export class Faults {
     for (const machine of this.#world.cluster.machines) {
       const { id, failure } = machine;
       if (failure === undefined) continue;
-      const isFull = this.#filled.has(id) && /ENOSPC|space|full/.test(failure);
+      const isFull = this.#filled.has(id) && /ENOSPC|space|full|disk\.reserve\.bytes/.test(failure);
       must(isFull, `broker ${id} ended: ${failure}`);
       machine.failure = undefined;
       this.#stop(id);
