@@ -40,7 +40,8 @@ const KNOWN_MS = 60 * 60 * 1000;
  *    a batch that may be stored is first sent again with its old number, because a new number would
  *    store it twice.
  * 4. When the broker refuses the numbers although none is missing, or a batch that may be stored is
- *    given up, the lane requests a new identity and starts at 0.
+ *    given up, the lane requests a new identity and starts at 0. So it does in place of rule 3 when
+ *    a later batch had a send without an answer: that may yet arrive, when its old number is due.
  *
  * What is known of a batch follows from the broker's answers:
  *
@@ -72,6 +73,8 @@ export class ProduceLane {
   /** A pending renumbering: from `#rewindSequence` (rule 3), or with a new identity (rule 4). */
   #reset: "none" | "rewind" | "new-identity" = "none";
   #rewindSequence = 0;
+  /** The highest number of a batch that was out of order after a send without an answer. */
+  #straySequence: number | undefined;
   /** Earliest time of the next send after a failure, on the monotonic clock. */
   retryAtMs = 0;
 
@@ -105,6 +108,7 @@ export class ProduceLane {
     this.#identity = identity;
     this.#knownUntilMs = Number.NEGATIVE_INFINITY;
     this.#reset = "none";
+    this.#straySequence = undefined;
     this.#renumber(0);
   }
 
@@ -185,6 +189,7 @@ export class ProduceLane {
     if (this.#reset === "rewind" && isLater(after, this.#rewindSequence)) {
       this.#rewindSequence = after;
     }
+    if (isLater(after, this.#straySequence ?? after)) this.#straySequence = undefined;
   }
 
   /** Handles an error that the broker returned for this batch. */
@@ -264,6 +269,12 @@ export class ProduceLane {
     if (this.#reset !== "none") return;
     this.#reset = "rewind";
     this.#rewindSequence = batch.sequence;
+    this.#avoidStray();
+  }
+
+  #avoidStray(): void {
+    if (this.#reset !== "rewind" || this.#straySequence === undefined) return;
+    if (isLater(this.#straySequence, this.#rewindSequence)) this.#reset = "new-identity";
   }
 
   /**
@@ -279,6 +290,10 @@ export class ProduceLane {
       // An earlier send used the numbers, with other bytes.
       this.giveUp(batch);
       return "give-up";
+    }
+    if (batch.mayBeStored && !isLater(this.#straySequence ?? batch.sequence, batch.sequence)) {
+      this.#straySequence = batch.sequence;
+      this.#avoidStray();
     }
     batch.mayBeStored = false;
     if (this.#reset !== "none" || !isFirst) return "follow";

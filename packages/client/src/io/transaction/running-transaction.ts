@@ -137,7 +137,8 @@ export class RunningTransaction {
     if (isListed !== true) return false;
     if (!queue.lane.needsIdentity) return true;
     // The leader has refused the lane's numbers, and other numbers could store a record twice.
-    this.fail(queue.lane.batches()[0]?.lastError);
+    const refusal = queue.lane.batches().find(({ lastError }) => lastError)?.lastError;
+    this.fail(refusal ?? new CodedError("OUT_OF_ORDER_SEQUENCE", "a batch is out of order"));
     return false;
   };
 
