@@ -249,6 +249,36 @@ describe("an index", () => {
     }
   });
 
+  it("answers no read that began before it was made again", async () => {
+    const index = await IndexHarness.open();
+    await index.append([a]);
+    const { log } = index.partition;
+    const readBatches = log.readBatches.bind(log);
+    log.readBatches = async (range) => {
+      log.readBatches = readBatches;
+      index.keys.update({ keys: "on", build: 1, partitionCount: 1, idWindowMs: 0 });
+      await index.settle();
+      return await readBatches(range);
+    };
+    await expect(index.read("a")).rejects.toMatchObject({ code: "INDEX_NOT_READY" });
+    expect((await index.read("a")).offsets).toEqual([0]);
+  });
+
+  it("writes no run of records that are only proposed", async () => {
+    const index = await IndexHarness.open();
+    const { raft } = index.partition;
+    void index.send([{ key: "b" }]);
+    raft.commit();
+    void index.send([a, ...others(20)]);
+    await index.settle();
+    index.keys.maintain();
+    await index.settle();
+    raft.becomeFollower({ leader: 2, truncate: true });
+    raft.becomeLeader();
+    await index.commit();
+    expect(await index.append([a], { expected: "none" })).toBe(1);
+  });
+
   it("is not taken for that of another log", async () => {
     const index = await IndexHarness.open();
     await index.append([a, ...others(8)]);

@@ -128,7 +128,10 @@ export class IndexPart implements KeyedPart, PartitionKeys {
       throw indexNotReady(this.#context.state.name);
     }
     const reader = new KeyReader(this.#context, this.#options, index, { ...request, endOffset });
-    return await reader.read();
+    const result = await reader.read();
+    // A successor may have put runs with other hashes under the names that the read knew.
+    if (this.#index !== index) throw indexNotReady(this.#context.state.name);
+    return result;
   }
 
   /** "deleted" also removes the files. */
