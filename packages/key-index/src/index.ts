@@ -1,7 +1,7 @@
 export type { IndexSettings, MisplacedKey } from "./core/index-settings.ts";
 export { IndexDamage } from "./core/run-blocks.ts";
 export { KnownMessageIds, shownKey } from "./io/index-errors.ts";
-export type { IndexOptions } from "./io/index-options.ts";
+export type { IndexOptions, RunMaker } from "./io/index-options.ts";
 export { IndexPart } from "./io/index-part.ts";
-export { makeRun, type RunJob, type RunMaker } from "./io/make-run.ts";
+export { makeRun, type RunJob } from "./io/make-run.ts";
 export type * from "./ports/partition-keys.ts";

@@ -15,6 +15,7 @@ export function hostIndexes(parts: JoinedParts): ReplicaIndexes {
     fileSystem,
     dataDirectory: config.dataDir,
     makeRun: runs.makeRun,
+    limits: runs.limits,
     inflate: (batch) => recoder.recode(batch, Infinity),
     timers: environment.steadyTime.timers,
     random: environment.random.fork("indexes"),

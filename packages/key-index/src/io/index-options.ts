@@ -1,4 +1,5 @@
 import type { Timers, Random } from "@stratalog/base";
+import type { MakeRun } from "./make-run.ts";
 import type { RunPlace } from "./posting-store.ts";
 
 /** When the newest postings are written as a run. */
@@ -10,6 +11,13 @@ export interface IndexLimits {
 
 export const INDEX_LIMITS: IndexLimits = { tableRows: 65_536, tableLogBytes: 64 * 1024 * 1024 };
 
+/** What writes the runs of a broker, and when. */
+export interface RunMaker {
+  readonly makeRun: MakeRun;
+  readonly limits?: Partial<IndexLimits> | undefined;
+  stop?(): Promise<void>;
+}
+
 /** What an index needs besides its partition. */
 export interface IndexOptions extends RunPlace {
   readonly timers: Timers;
@@ -18,5 +26,5 @@ export interface IndexOptions extends RunPlace {
   readonly inflate: (batch: Uint8Array) => Promise<Uint8Array>;
   /** Whether the tables of all indexes of the broker have more rows than they should. */
   readonly isShortOfMemory?: () => boolean;
-  readonly limits?: Partial<IndexLimits>;
+  readonly limits?: Partial<IndexLimits> | undefined;
 }

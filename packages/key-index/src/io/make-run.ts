@@ -22,12 +22,6 @@ export interface RunJob {
 /** Resolves once the run is durable under its name. Rejects with `IndexDamage` for a bad input. */
 export type MakeRun = (job: RunJob) => Promise<void>;
 
-/** What writes the runs of a broker. */
-export interface RunMaker {
-  readonly makeRun: MakeRun;
-  stop?(): Promise<void>;
-}
-
 /** One input of a run, at the posting that comes next. */
 interface Input {
   cursor: PostingCursor;

@@ -22,7 +22,10 @@ const SUBMIT_TIMEOUT_MS = 5_000;
 const TABLE_ROWS_MAX = 2_000_000;
 
 export interface ReplicaIndexesOptions
-  extends Pick<IndexOptions, "fileSystem" | "makeRun" | "timers" | "random" | "inflate"> {
+  extends Pick<
+    IndexOptions,
+    "fileSystem" | "makeRun" | "limits" | "timers" | "random" | "inflate"
+  > {
   readonly dataDirectory: string;
   readonly controller: Pick<Controller, "submit">;
   readonly logger: Logger;
@@ -55,11 +58,11 @@ export class ReplicaIndexes {
 
   /** The part of a replica that is being opened. */
   newPart(group: GroupNumber, context: PartContext): IndexPart {
-    const { fileSystem, makeRun, timers, random, inflate, dataDirectory } = this.#options;
+    const { fileSystem, makeRun, limits, timers, random, inflate, dataDirectory } = this.#options;
     const directory = indexDirectory(dataDirectory, group);
     const isShortOfMemory = (): boolean => this.#rowCount > TABLE_ROWS_MAX;
-    const options = { fileSystem, makeRun, timers, random, inflate, directory, isShortOfMemory };
-    return new IndexPart(context, options);
+    const options = { fileSystem, makeRun, limits, timers, random, inflate, directory };
+    return new IndexPart(context, { ...options, isShortOfMemory });
   }
 
   /** For every second. A report that was lost is made again, until the metadata shows it. */
