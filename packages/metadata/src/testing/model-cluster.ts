@@ -75,7 +75,10 @@ export class ModelCluster implements ClusterHealth {
       ...(rack !== undefined && { rack }),
       clientListeners: [],
       peerAddress: { host: "127.0.0.1", port: id },
-      featureLevels: { min: LEVEL.firstRelease, max: LEVEL.replicaChanges },
+      featureLevels: {
+        min: LEVEL.firstRelease,
+        max: Math.max(LEVEL.replicaChanges, this.image.featureLevel),
+      },
     });
     this.fence(id, false);
   }
