@@ -125,21 +125,31 @@ function queueLevel(): SimulationLevel {
   };
 }
 
-function transactionLevel(): SimulationLevel {
+/** Whole brokers take a second to load, which the other levels need not pay. */
+const BROKER_LEVELS = {
+  transactions: {
+    shown: ["committed", "aborted", "unknown"],
+    load: async () =>
+      (await import("../../test/simulated/transactions/transaction-run.ts")).runTransactions,
+  },
+  streams: {
+    shown: ["appended", "read", "conflict", "duplicate id"],
+    load: async () => (await import("../../test/simulated/streams/stream-run.ts")).runStreams,
+  },
+};
+
+function brokerLevel(name: keyof typeof BROKER_LEVELS): SimulationLevel {
   const sums = new CoverageSums();
+  const { shown, load } = BROKER_LEVELS[name];
   return {
-    name: "transactions",
-    flags: " --level transactions",
+    name,
+    flags: ` --level ${name}`,
     chunkSeeds: 50,
     dependsOn: ["packages", "test/simulated"],
     run: async (seed) => {
-      // Whole brokers take a second to load, which the other levels need not pay.
-      const level = await import("../../test/simulated/transactions/transaction-run.ts");
-      const { covered, eventCount, simulatedMs } = await level.runTransactions(seed);
+      const { covered, eventCount, simulatedMs } = await (await load())(seed);
       sums.add(covered);
-      const outcomes = ["committed", "aborted", "unknown"].map(
-        (one) => `${covered.get(one)} ${one}`,
-      );
+      const outcomes = shown.map((one) => `${covered.get(one)} ${one}`);
       const seconds = (simulatedMs / 1000).toFixed(1);
       return `seed ${seed}: ${eventCount} events, ${seconds} s simulated, ${outcomes.join(", ")}`;
     },
@@ -162,9 +172,9 @@ export function levelOf(options: {
   if (name === "partition" && !isLogStore) return partitionLevel(changesMembers);
   if (name === "compaction" && !isLogStore) return compaction;
   if (name === "queues" && !isLogStore) return queueLevel();
-  if (name === "transactions" && !isLogStore) return transactionLevel();
+  if ((name === "transactions" || name === "streams") && !isLogStore) return brokerLevel(name);
   throw new RangeError(
-    "--level is core, host, partition, compaction, queues or transactions, " +
+    "--level is core, host, partition, compaction, queues, transactions or streams, " +
       "and --log-store goes with host",
   );
 }

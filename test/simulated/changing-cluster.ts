@@ -43,6 +43,7 @@ export class ChangingCluster extends SimulatedCluster {
   /** The log lines of all brokers, for the report of a failure. */
   readonly lines: string[] = [];
   onStep: ((step: LoggedStep) => void) | undefined;
+  onLaunch: ((machine: SimulatedMachine, disk: Disk) => void) | undefined;
   readonly #disks = new Map<number, Disk>();
 
   constructor(options: {
@@ -126,6 +127,7 @@ export class ChangingCluster extends SimulatedCluster {
   /** Starts a process on what the last one left. */
   launch(id: number): void {
     const { fileSystem, keyValue } = this.diskOf(id);
+    this.onLaunch?.(this.machine(id), { fileSystem, keyValue });
     this.machine(id).boot({ fileSystem, openKeyValueStore: () => Promise.resolve(keyValue) });
   }
 

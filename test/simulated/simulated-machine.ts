@@ -13,7 +13,7 @@ import {
   startBroker,
 } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
-import { makeRun } from "@stratalog/key-index";
+import { makeRun, type RunMaker } from "@stratalog/key-index";
 import { sieveOn } from "@stratalog/log-store";
 import type { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { batchTasks } from "@stratalog/record-batch";
@@ -78,6 +78,8 @@ export class SimulatedMachine {
   aheadMs = 0;
   /** Settings as `name=value`, from the next start on. */
   settings: readonly string[] = [];
+  /** When its key indexes write a run, from the next start on. */
+  indexLimits: RunMaker["limits"];
   /** The texts of the files that settings name, by path. */
   readonly textFiles = new Map<string, string>();
   /** What `/metrics` would show. */
@@ -180,7 +182,10 @@ export class SimulatedMachine {
         return { start: () => Promise.resolve(0), stop: () => Promise.resolve() };
       },
       readConsoleFile: () => Promise.reject(new Error("a simulation has no browser")),
-      openRunMaker: (fileSystem) => ({ makeRun: (job) => makeRun(fileSystem, job) }),
+      openRunMaker: (fileSystem) => ({
+        makeRun: (job) => makeRun(fileSystem, job),
+        limits: this.indexLimits,
+      }),
       openSieve: (fileSystem, keyBytes) => sieveOn(fileSystem, { keyBytes, seed: 0 }),
       openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
       readTextFile: (path) => present(this.textFiles.get(path), path),

@@ -24,7 +24,7 @@ export interface ServicesCall<T> {
 }
 
 interface Call {
-  /** Undefined for a call that is no step of a transaction. */
+  /** Undefined for a call that no fault is aimed at. */
   readonly step: string | undefined;
   readonly countsLateAs: Covered;
   readonly send: (line: Line) => Promise<unknown>;
@@ -49,6 +49,7 @@ interface Exchange {
   readonly hangUp?: () => void;
 }
 
+const STEP_SERVICES = new Set<string>(["TransactionService", "StreamService"]);
 const LATENCY_MS_MAX = 1.5;
 const IGNORED = { onMessage: () => {}, onEnd: () => {} };
 
@@ -80,7 +81,7 @@ export class ClientNetwork {
       call: (service, method, request, { timeoutMs, signal }) => {
         const name = String(method);
         const call: Call = {
-          step: service === "TransactionService" && !name.startsWith("find") ? name : undefined,
+          step: STEP_SERVICES.has(service) && !name.startsWith("find") ? name : undefined,
           countsLateAs: "late call of a client",
           send: (line) => line.connection.call(service, name, request, { timeoutMs }),
           timeoutMs,

@@ -1,5 +1,5 @@
 /** Everything that a run counts. A sum over many seeds shows a zero for what never happened. */
-const COVERED = [
+export const COVERED = [
   "committed",
   "aborted",
   "unknown",
@@ -32,10 +32,14 @@ const COVERED = [
 export type Covered = (typeof COVERED)[number] | `fault ${string}`;
 
 /** How often each thing happened in one run. */
-export class Coverage {
-  readonly counts = new Map<string, number>(COVERED.map((name) => [name, 0]));
+export class Coverage<Name extends string> {
+  readonly counts: Map<string, number>;
 
-  add(name: Covered, count = 1): void {
+  constructor(names: readonly Name[]) {
+    this.counts = new Map(names.map((name) => [name, 0]));
+  }
+
+  add(name: Name, count = 1): void {
     this.counts.set(name, (this.counts.get(name) ?? 0) + count);
   }
 }

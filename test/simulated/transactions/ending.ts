@@ -95,10 +95,11 @@ export class Ending {
     return Math.max(...this.#replicas(place).map(({ logStartOffset }) => logStartOffset));
   }
 
-  async #unsettled(): Promise<readonly string[]> {
+  /** The partitions, of one topic or of all, that move or have records which are not stable. */
+  unstable(only?: string): string[] {
     const { cluster } = this.#world;
     const problems: string[] = [];
-    for (const place of this.#places()) {
+    for (const place of this.#places(only)) {
       const set = topicByName(cluster.image, place.topic)?.partitions[place.partition];
       if (set?.wanted !== undefined) problems.push(`${nameOf(place)} still moves`);
       const replicas = this.#replicas(place);
@@ -107,6 +108,12 @@ export class Ending {
       if (stable.every((offset) => offset === end)) continue;
       problems.push(`${nameOf(place)} ends at ${end}, and is stable at ${stable.join(", ")}`);
     }
+    return problems;
+  }
+
+  async #unsettled(): Promise<readonly string[]> {
+    const { cluster } = this.#world;
+    const problems = this.unstable();
     if (problems.length > 0) return problems;
     for (const { id } of cluster.serving) {
       for (const one of await this.#services(id).transactions.list(CALL)) {

@@ -15,6 +15,7 @@ const STEPS = [
   "round of compaction",
   "copy adopted",
 ];
+const OF_TRANSACTIONS = new Set(["second instance", "abort by an operator", "deleted records"]);
 const DELAY_MS_MAX = 12;
 /** Time after which any step will do, since the drawn one has not come. */
 const AIM_MS = 400;
@@ -23,11 +24,19 @@ const OUTAGE_MS_MAX = 1_500;
 
 type Strike = (broker: SimulatedMachine, client: ClientSlot) => void;
 
+/** What another level has in place of the steps and faults of transactions. */
+interface OwnFaults {
+  readonly steps: readonly string[];
+  readonly strikes: Readonly<Record<string, Strike>>;
+}
+
 /** Strikes brokers and clients, each time at a step of the protocol that the seed has drawn. */
 export class Faults {
   readonly #world: World;
   readonly #network: ClientNetwork;
   readonly #clients: readonly ClientSlot[];
+  readonly #own: OwnFaults | undefined;
+  readonly #steps: readonly string[];
   /** Ends of the faults that last. */
   readonly #cures = new Set<() => void>();
   /** Brokers whose disk has been full, which may end their process. */
@@ -56,13 +65,20 @@ export class Faults {
     move: () => this.#move(),
   } satisfies Record<string, Strike>;
 
-  constructor(world: World, network: ClientNetwork, clients: readonly ClientSlot[]) {
+  constructor(
+    world: World,
+    network: ClientNetwork,
+    clients: readonly ClientSlot[],
+    own?: OwnFaults,
+  ) {
     this.#world = world;
     this.#network = network;
     this.#clients = clients;
+    this.#own = own;
+    this.#steps = own?.steps ?? STEPS;
     world.onStep((step) => {
       const aim = this.#aim;
-      if (aim === undefined || !STEPS.includes(step.name)) return;
+      if (aim === undefined || !this.#steps.includes(step.name)) return;
       if (step.name === aim.step || world.nowMs > aim.untilMs) this.#strikeAt(step);
     });
   }
@@ -71,7 +87,7 @@ export class Faults {
   aim(): void {
     const { dice, kernel } = this.#world;
     kernel.schedule(dice.below(PAUSE_MS_MAX), () => {
-      this.#aim = { step: dice.pick(STEPS), untilMs: this.#world.nowMs + AIM_MS };
+      this.#aim = { step: dice.pick(this.#steps), untilMs: this.#world.nowMs + AIM_MS };
     });
   }
 
@@ -105,16 +121,16 @@ export class Faults {
       cluster.note(`fault: ${kind} at ${name} (broker ${id}, ${slot.name})`);
       coverage.add(`fault ${kind}`);
       coverage.add(`fault at ${name}`);
-      const strike: Strike = this.#strikes[kind];
-      strike(cluster.machine(id), slot);
+      const strikes: OwnFaults["strikes"] = { ...this.#strikes, ...this.#own?.strikes };
+      strikes[kind]?.(cluster.machine(id), slot);
       this.aim();
     });
   }
 
   /** A kind that is listed more often is drawn more often. */
-  #kinds() {
+  #kinds(): readonly string[] {
     const { shape, topics, dice } = this.#world;
-    return [
+    const kinds = [
       ...(["death", "death", "isolation", "isolation", "cut link", "pause"] as const),
       ...(["transfer", "transfer", "second instance", "second instance"] as const),
       ...(["death of a client", "pause of a client", "abort by an operator"] as const),
@@ -123,6 +139,9 @@ export class Faults {
       ...Array.from({ length: shape.trims ? 3 : 0 }, () => "deleted records" as const),
       ...Array.from({ length: shape.moves ? 10 : 0 }, () => "move" as const),
     ];
+    if (this.#own === undefined) return kinds;
+    const own = Object.keys(this.#own.strikes);
+    return [...kinds.filter((kind) => !OF_TRANSACTIONS.has(kind)), ...own, ...own];
   }
 
   #last(end: () => void): void {
@@ -200,7 +219,11 @@ export class Faults {
 
   #move(): void {
     const { cluster, dice, topics } = this.#world;
-    const [topic, partitionCount] = dice.pick([...topics, ["__transactions", 1], ["__groups", 1]]);
+    const inner = this.#own === undefined ? ["__transactions", "__groups"] : [];
+    const [topic, partitionCount] = dice.pick([
+      ...topics,
+      ...inner.map((one) => [one, 1] as const),
+    ]);
     const others = this.#others(dice.pick(cluster.machines).id);
     const brokers = dice.oneIn(2) ? others : others.toReversed();
     const move = { topic, partition: dice.below(partitionCount), brokers, isDryRun: false };

@@ -1,7 +1,7 @@
 import { SeededRandom } from "@stratalog/base";
 import { Dice, type HistoryEvent, type SimKernel } from "@stratalog/simulator";
 import { ChangingCluster } from "../changing-cluster.ts";
-import { Coverage } from "./coverage.ts";
+import { Coverage, COVERED, type Covered } from "./coverage.ts";
 
 /** A message of the protocol, seen on its way. Faults and late deliveries are aimed at these. */
 export interface Step {
@@ -54,7 +54,7 @@ export class World {
   readonly kernel: SimKernel;
   readonly dice: Dice;
   readonly shape: Shape;
-  readonly coverage = new Coverage();
+  readonly coverage = new Coverage<Covered>(COVERED);
   readonly history: HistoryEvent[] = [];
   /** The topics that exist, with their numbers of partitions. */
   readonly topics = new Map([["events", 2]]);
@@ -63,7 +63,8 @@ export class World {
   readonly #listeners: ((step: Step) => void)[] = [];
   #serial = 0;
 
-  constructor(seed: number) {
+  /** Another level than that of transactions draws a part of the shape in its own way. */
+  constructor(seed: number, ownShape?: (dice: Dice) => Partial<Shape>) {
     const dice = new Dice(new SeededRandom(seed).fork("actors"));
     const hasPipeline = dice.oneIn(3);
     this.shape = {
@@ -75,6 +76,7 @@ export class World {
       moves: dice.oneIn(4),
       lateOdds: dice.pick([8, 20, 60]),
       stormMs: dice.pick([750, 750, 1_500, 1_500, 3_500]),
+      ...ownShape?.(dice),
     };
     this.cluster = new ChangingCluster({
       seed,
