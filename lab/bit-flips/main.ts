@@ -1,8 +1,9 @@
 /**
  * Flips one bit of every byte of small data directories in turn, after a clean stop and after a
- * kill: `npm run lab -- bit-flips [--stride N] [--only store|rf1|rf3] [--ending closed|killed]`.
+ * kill: `npm run lab -- bit-flips [--stride N] [--only store|index|rf1|rf3] [--ending closed|killed]`.
  *
- * `store` is a log store by itself, `rf1` a broker alone, `rf3` a cluster of three in which one
+ * `store` is a log store by itself, and `index` a key index, which must never refuse.
+ * `rf1` is a broker alone, `rf3` a cluster of three in which one
  * directory is damaged: brokers as they ship, in simulated time. Their files are flipped in memory;
  * those of the key-value store are a real LevelDB's. Everything that was acknowledged must be
  * served as it was and more must be taken, or the damaged replica must refuse with a message that
@@ -20,9 +21,10 @@ import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
 import { repositoryRoot } from "../../test/skips.ts";
 import { type FlipKind, flippableFiles } from "./flip-cases.ts";
+import { flippableRuns } from "./index-flips.ts";
 
 const DIRECTORY_BYTES_MAX = 256 * 1024;
-const KINDS: readonly FlipKind[] = ["store", "rf1", "rf3"];
+const KINDS: readonly Kind[] = ["store", "index", "rf1", "rf3"];
 const ENDINGS: readonly FlipEnding[] = ["closed", "killed"];
 const NAMES_FILE = /\.(?:seg|wal|mark|idx|json)\b|\bkv\b|wal\/|"log\//;
 const NAMES_POSITION = /\bbyte \d+|\bkey\b|"log\//;
@@ -31,14 +33,16 @@ const SCRATCH = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 /** Everything that a broker is made of. */
 const SOURCES = (
   "base record-batch log-store raft-ts raft-host state-machine metadata groups partition broker " +
-  "controller replicas coordinators simulator"
+  "controller replicas coordinators key-index simulator"
 )
   .split(" ")
   .map((name) => `packages/${name}`);
 
+type Kind = FlipKind | "index";
+
 interface Entry {
   readonly commit: string;
-  readonly kind: FlipKind;
+  readonly kind: Kind;
   readonly ending: FlipEnding;
   readonly file: string;
   readonly stride: number;
@@ -110,7 +114,9 @@ async function main(): Promise<void> {
   try {
     for (const kind of kinds) {
       for (const ending of endings) {
-        const files = await flippableFiles(kind, ending, scratch);
+        const files = await (kind === "index"
+          ? flippableRuns(ending)
+          : flippableFiles(kind, ending, scratch));
         const bytes = [...files.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
         console.log(`${kind} ${ending}: ${files.size} files, ${bytes} bytes at ${commit}`);
         if (bytes > DIRECTORY_BYTES_MAX) throw new Error(`the directory has ${bytes} bytes`);

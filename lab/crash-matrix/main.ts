@@ -1,7 +1,8 @@
 /**
  * Crashes the log store at every call of many seeded workloads: `npm run lab -- crash-matrix [--seeds
- * N] [--from S] [--states N] [--steps N] [--compaction]`. Every fourth seed compacts a log, and
- * `--compaction` runs only those. It ends when both enough seeds and enough states are
+ * N] [--from S] [--states N] [--steps N] [--compaction] [--index]`. Every fourth seed compacts a log,
+ * and `--compaction` runs only those. Every seventh of the others crashes a key index instead, and
+ * `--index` runs only those. It ends when both enough seeds and enough states are
  * done. The run can be stopped and goes on where it was: what is done at the same sources stands in
  * test-results/crash-matrix.jsonl. Exit code 1 when a recovered log was wrong.
  */
@@ -13,11 +14,11 @@ import {
   crashCompactionEverywhere,
   crashCopyEverywhere,
   crashEverywhere,
-  type CrashOutcome,
 } from "@stratalog/log-store/testing";
 import { repositoryRoot } from "../../test/skips.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
+import { crashIndexEverywhere, INDEX_EVENTS, type IndexCrashes } from "./index-crashes.ts";
 
 /** How often each thing must have occurred in all workloads together. */
 const EVENT_COUNT_MIN = 3;
@@ -25,9 +26,11 @@ const EVENT_COUNT_MIN = 3;
 const COPY_EVERY = 3;
 /** Seeds that are a multiple of this compact a log. */
 const COMPACTION_EVERY = 4;
+/** Other seeds that are a multiple of this crash a key index. */
+const INDEX_EVERY = 7;
 const DENSITY = { killEvery: 40, failedSyncEvery: 12, nestedEvery: 4 };
 
-interface Entry extends CrashOutcome {
+interface Entry extends IndexCrashes {
   readonly commit: string;
   readonly seed: number;
   readonly steps: number;
@@ -83,9 +86,27 @@ function describe(counts: Readonly<Record<string, number>>): string {
     .join(", ");
 }
 
+function eventsOf(only: {
+  readonly compaction: boolean;
+  readonly index: boolean;
+}): readonly string[] {
+  if (only.index) return INDEX_EVENTS;
+  return only.compaction ? COMPACTION_EVENTS : CRASH_EVENTS;
+}
+
 async function main(): Promise<void> {
-  const options = toolOptions({ seeds: 1, from: 1, states: 20000, steps: 80, compaction: false });
-  const commit = sourcesState(["packages/base", "packages/record-batch", "packages/log-store"]);
+  const options = toolOptions({
+    seeds: 1,
+    from: 1,
+    states: 20000,
+    steps: 80,
+    compaction: false,
+    index: false,
+  });
+  const commit = sourcesState(
+    ["base", "record-batch", "log-store", "key-index"].map((name) => `packages/${name}`),
+  );
+  if (options.compaction && options.index) throw new Error("give --compaction or --index");
   const { from: first, states: statesWanted, steps } = options;
   const ledger = new RunLedger<Entry>(join(repositoryRoot, "test-results", "crash-matrix.jsonl"));
   const isSame = (entry: Entry): boolean => entry.commit === commit && entry.steps === steps;
@@ -94,13 +115,18 @@ async function main(): Promise<void> {
   let states = 0;
   for (let seed = first; seed < first + options.seeds || states < statesWanted; seed++) {
     const compacts = seed % COMPACTION_EVERY === 0;
-    if (options.compaction && !compacts) continue;
+    const indexes = !compacts && seed % INDEX_EVERY === 0;
+    if ((options.compaction && !compacts) || (options.index && !indexes)) continue;
     let entry = known.get(seed);
     if (entry === undefined) {
       const startMs = performance.now();
       const other = seed % COPY_EVERY === 0 ? crashCopyEverywhere : crashEverywhere;
       const crash = compacts ? crashCompactionEverywhere : other;
-      const outcome = await crash({ seed, steps, density: DENSITY });
+      const outcome = await (indexes ? crashIndexEverywhere : crash)({
+        seed,
+        steps,
+        density: DENSITY,
+      });
       const seconds = Math.round((performance.now() - startMs) / 100) / 10;
       entry = { commit, seed, steps, seconds, ...outcome };
       ledger.append(entry);
@@ -110,13 +136,7 @@ async function main(): Promise<void> {
     entries.push(entry);
     states += entry.states;
   }
-  process.exitCode = conclude(
-    entries,
-    statesWanted,
-    options.compaction ? COMPACTION_EVENTS : CRASH_EVENTS,
-  )
-    ? 0
-    : 1;
+  process.exitCode = conclude(entries, statesWanted, eventsOf(options)) ? 0 : 1;
 }
 
 await main();
