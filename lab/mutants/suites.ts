@@ -8,6 +8,7 @@ import { PLANTED_IN_RAFT } from "./planted/raft.ts";
 import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
 import { PLANTED_IN_ROLLBACK } from "./planted/rollback.ts";
 import { PLANTED_IN_STORAGE } from "./planted/storage.ts";
+import { PLANTED_IN_STREAMS } from "./planted/streams.ts";
 import { PLANTED_IN_TRANSACTIONS, type TransactionMutant } from "./planted/transactions.ts";
 
 const COMPACTION_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/compaction-check.ts"];
@@ -108,6 +109,16 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_TRANSACTIONS.map(withOwnChecks),
     dependsOn: ["packages", "test/simulated", "lab/mutants"],
     checks: [[...TRANSACTIONS_CHECK, ...distinct("seed")], check(...distinct("test"))],
+  },
+  {
+    name: "streams",
+    planted: PLANTED_IN_STREAMS,
+    dependsOn: ["packages", "test/simulated", "lab/mutants"],
+    checks: [
+      check("packages/key-index/src/io/index-part"),
+      check("test/simulated/key-index"),
+      ["tsx", "-C", "@stratalog/source", "lab/mutants/streams-check.ts"],
+    ],
   },
   {
     name: "rollback",

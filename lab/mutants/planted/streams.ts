@@ -1,0 +1,73 @@
+import type { Mutant } from "../mutant.ts";
+
+const SOURCES = "packages/key-index/src/io";
+
+/** Bugs in the key index and in message ids. */
+export const PLANTED_IN_STREAMS: readonly Mutant[] = [
+  {
+    id: "the head is not checked again after the disk read",
+    path: `${SOURCES}/posting-store.ts`,
+    find: "        return [...inTables(within), ...older]",
+    replace: "        return [...(runs.length > 0 ? [] : inTables(within)), ...older]",
+  },
+  {
+    id: "a revision is refused without a quorum",
+    path: "packages/partition/src/io/appender.ts",
+    find: '  "WRONG_EXPECTED_REVISION",\n',
+    replace: "",
+  },
+  {
+    id: "a refusal tells of a record that is only proposed",
+    path: `${SOURCES}/keyed-appends.ts`,
+    find: "if (verdict.seenOffset >= 0) await",
+    replace: "if (verdict.seenOffset < -1) await",
+  },
+  {
+    id: "proposed heads are kept after a lost leadership",
+    path: `${SOURCES}/log-follower.ts`,
+    find: "    this.#store.truncate(this.#committedOffset);\n",
+    replace: "",
+  },
+  {
+    id: "the filter is made before the last key",
+    path: `${SOURCES}/make-run.ts`,
+    find: "lastHash.set(hash);\n        addToFilter(filter, hash);",
+    replace: "addToFilter(filter, lastHash);\n        lastHash.set(hash);",
+  },
+  {
+    id: "the log start is not looked at in a condition",
+    path: `${SOURCES}/batch-verdict.ts`,
+    find: "fromOffset: this.#state.log.logStartOffset,",
+    replace: "fromOffset: 0,",
+  },
+  {
+    id: "the log start is not looked at in a read's revision",
+    path: `${SOURCES}/key-reader.ts`,
+    find: "this.#find(this.#whole, 1),",
+    replace: "this.#find({ ...this.#whole, fromOffset: 0 }, 1),",
+  },
+  {
+    id: "a round of compaction goes beyond the index",
+    path: "packages/partition/src/io/cleaner.ts",
+    find: "Math.min(replica.stableOffset, cleaned.compactableOffset?.() ?? Infinity)",
+    replace: "replica.stableOffset",
+  },
+  {
+    id: "the index is ahead of the commit",
+    path: `${SOURCES}/replica-index.ts`,
+    find: "await this.store.flush(committedOffset,",
+    replace: "await this.store.flush(this.store.endOffset,",
+  },
+  {
+    id: "the id of an aborted record counts",
+    path: `${SOURCES}/batch-verdict.ts`,
+    find: "batch === undefined || transactions.isAborted(batch)",
+    replace: "batch === undefined",
+  },
+  {
+    id: "ids are looked for in memory only",
+    path: `${SOURCES}/batch-verdict.ts`,
+    find: "[this.#head, ...this.#ids.values()].flatMap(",
+    replace: "[this.#head].flatMap(",
+  },
+];
