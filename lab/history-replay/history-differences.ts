@@ -17,13 +17,17 @@ import {
 const encoder = new TextEncoder();
 
 /** Stores a history keyed by path, each event at its commit's time. */
-async function importHistory(
+export async function importHistory(
   log: Stratalog,
   history: History,
-  place: { readonly topic: string; readonly partitions: number },
+  place: {
+    readonly topic: string;
+    readonly partitions: number;
+    readonly config?: Record<string, string>;
+  },
 ): Promise<void> {
-  const { topic, partitions } = place;
-  await log.admin().createTopic({ name: topic, partitions });
+  const { topic, ...settings } = place;
+  await log.admin().createTopic({ name: topic, ...settings });
   await using producer = log.producer();
   for (const event of history.events) {
     const record = { topic, key: event.path, value: event, timestamp: event.time };
