@@ -1,4 +1,5 @@
 import { connect, type Socket } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
 import { present } from "@stratalog/base";
 import kafkajs, { type Kafka, type Transaction } from "kafkajs";
 import {
@@ -10,6 +11,7 @@ import {
 } from "./client-library.ts";
 
 const retry = { initialRetryTime: 50, maxRetryTime: 400, retries: 8 };
+const RESTART_MS = 200;
 
 /** A client that can be taken off the network for good; `disconnect` leaves retries running. */
 function pluggedIn(brokers: readonly string[]): { kafka: Kafka; unplug: () => void } {
@@ -107,14 +109,22 @@ export function kafkajsLibrary(brokers: readonly string[]): ClientLibrary {
     start: (transactionalId) => start(brokers, transactionalId),
     async read(listener) {
       consumer.on(consumer.events.GROUP_JOIN, () => listener.onRebalance());
-      consumer.on(consumer.events.CRASH, ({ payload }) => {
-        if (!payload.restart && !isClosed) listener.onFailure(payload.error);
+      const run = (): Promise<void> =>
+        consumer.run({
+          eachMessage: async ({ partition, message }) =>
+            listener.onRecord(partition, Number(message.offset), String(message.value)),
+        });
+      consumer.on(consumer.events.CRASH, ({ payload: { restart, error } }) => {
+        if (restart || isClosed) return;
+        // kafkajs gives up when no broker names a coordinator, as during an election.
+        if (!error.message.includes("Failed to find group coordinator")) listener.onFailure(error);
+        else
+          void delay(RESTART_MS)
+            .then(run)
+            .catch((again: Error) => listener.onFailure(again));
       });
       await consumer.subscribe({ topic: TOPIC, fromBeginning: true });
-      await consumer.run({
-        eachMessage: async ({ partition, message }) =>
-          listener.onRecord(partition, Number(message.offset), String(message.value)),
-      });
+      await run();
     },
     async [Symbol.asyncDispose]() {
       isClosed = true;
