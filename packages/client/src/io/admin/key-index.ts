@@ -29,7 +29,7 @@ const STATES = {
   KEY_INDEX_STATE_FAILED: "failed",
 } as const;
 
-/** Asks any broker for the state, and the leaders for the figures. */
+/** Asks any broker for the state, and the leaders for the figures. Those leave out a partition without one. */
 export async function describeKeyIndex(
   cluster: Cluster,
   name: string,
@@ -40,7 +40,11 @@ export async function describeKeyIndex(
   const { keyIndex = "KEY_INDEX_STATE_UNSPECIFIED", misplacedKey, partitions = [] } = topic ?? {};
   const state = STATES[keyIndex];
   const at = "earliest" as const;
-  const questions = partitions.map(({ partition }) => ({ topic: name, partition, at }));
+  const hasIds = topic?.config.some((entry) => entry.name === "message.id.window.ms") === true;
+  const hasIndex = hasIds || state === "building" || state === "ready";
+  const questions = partitions
+    .filter(({ leaderId }) => hasIndex && leaderId !== undefined)
+    .map(({ partition }) => ({ topic: name, partition, at }));
   let [indexedCount, count, diskBytes, memoryBytes] = [0, 0, 0, 0];
   for (const { offset: start, index } of await listOffsets(cluster, questions, signal)) {
     if (index === null) continue;
