@@ -29,7 +29,7 @@ export function wrongRevision(expected: KeyedRequest["expected"], actual: KeyRev
     typeof revision === "number"
       ? `revision ${revision}`
       : `${revision === "none" ? "no" : "some"} events`;
-  const message = `the key has ${words(actual)}, not ${words(expected)}; nothing was stored`;
+  const message = `expected ${words(expected)}, but the key has ${words(actual)}; nothing was stored`;
   return new CodedError("WRONG_EXPECTED_REVISION", message, {
     details: { expectedRevision: expected ?? "any", actualRevision: actual },
   });
