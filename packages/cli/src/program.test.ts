@@ -68,6 +68,10 @@ describe("the command line", () => {
     [["produce", "a", "--key-separator", ""], "every record an empty key"],
     [["produce", "a", "--separator", ";"], "need --csv"],
     [["produce", "a", "--repartition"], "need --json"],
+    [["produce", "a", "--id", ""], "It is empty"],
+    [["produce", "a", "--id", "x", "--id-field", "n"], "cannot be used with"],
+    [["stream", "append", "a", "k", "1", "--expect", ""], "none, some or any"],
+    [["stream", "append", "a", "k", "1", "--file", "f"], "events as arguments"],
     [["queue", "revive", "mail"], "say which jobs"],
     [["queue", "purge", "mail"], "confirm with --yes"],
     [["queue", "purge", "mail", "--state", "locked", "--yes"], "waiting, delayed, retrying, dead"],
@@ -89,6 +93,7 @@ describe("completion", () => {
   it.each([
     [["access", "gr"], "grant"],
     [["queue", "rev"], "revive"],
+    [["stream", "app"], "append"],
     [["topic", "cr"], "create"],
     [["topic", "create", "--part"], "--partitions"],
     [["topic", "list", "--output", ""], "json"],

@@ -17,6 +17,7 @@ import { addProfileCommand } from "./commands/profile-command.ts";
 import { addQueueCommand } from "./commands/queue-command.ts";
 import { addQuotaCommand } from "./commands/quota-command.ts";
 import { addReplayCommand } from "./commands/replay-command.ts";
+import { addStreamCommand } from "./commands/stream-command.ts";
 import { addTokenCommand } from "./commands/token-command.ts";
 import { addTopicCommand } from "./commands/topic-command.ts";
 import { addTransactionCommand } from "./commands/transaction-command.ts";
@@ -68,6 +69,7 @@ function createTree(context: CliContext): Command {
   addProduceCommand(program, context);
   addConsumeCommand(program, context);
   addReplayCommand(program, context);
+  addStreamCommand(program, context);
   addGroupCommand(program, context);
   addTransactionCommand(program, context);
   addQueueCommand(program, context);

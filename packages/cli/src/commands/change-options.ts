@@ -15,5 +15,5 @@ Exit code 10 when the change cannot go on without you, 6 when another change has
 export function withChangeOptions(command: Command): Command {
   return withFormatOptions(command)
     .option("--dry-run", "say what would happen, and change nothing")
-    .option("--no-wait", "do not wait until the replicas have moved");
+    .option("--no-wait", "do not wait until the change is complete");
 }

@@ -85,6 +85,12 @@ export function encodingName(text: string): string {
   throw new InvalidArgumentError("Write utf-8, utf-16le, windows-1252, shift_jis, ... or binary.");
 }
 
+/** Validates a message id. An empty one is most likely a variable that was not set. */
+export function messageId(text: string): string {
+  if (text.trim() !== "") return text;
+  throw new InvalidArgumentError("It is empty.");
+}
+
 /** Parses a list of line numbers. */
 export function lineSet(text: string): LineSet {
   const lines = LineSet.parse(text);

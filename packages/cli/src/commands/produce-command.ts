@@ -3,13 +3,15 @@ import type { ConnectionOptions } from "./client-command.ts";
 import { withClusterOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import type { LineSet } from "../records/line-set.ts";
-import { collectPairs, encodingName, lineSet, wholeNumber } from "./option-parsers.ts";
+import { collectPairs, encodingName, lineSet, messageId, wholeNumber } from "./option-parsers.ts";
 
 /** Options of `strata produce`. */
 export interface ProduceCommandOptions extends ConnectionOptions {
   readonly file?: string;
   readonly keyField?: string;
   readonly keySeparator?: string;
+  readonly id?: string;
+  readonly idField?: string;
   readonly json?: boolean;
   readonly keepPartitions?: boolean;
   readonly repartition?: boolean;
@@ -33,6 +35,7 @@ Examples:
   echo '{"key":"k1","value":"v1","headers":[{"key":"h","value":"x"}]}' | strata produce pairs --json
   strata replay orders --json | strata produce orders-copy --json
   strata produce customers --file customers.csv --csv --key-field "Customer no"
+  strata produce payments --file payments.jsonl --key-field account --id-field id
 
 Each line is one record, also an empty one; blank lines are skipped when lines need a key or are
 JSON. With exit code 0 every line is on the disks of a majority. A command that ends early prints
@@ -43,6 +46,9 @@ says so, when their topic is known to have another number of partitions.
 
 With --csv each row becomes a JSON object of texts, named by the heading. The separator is that of
 the heading: comma, semicolon, tab or |. --lines counts a row as the line in which it begins.
+
+With --id-field or --id a record whose message id the topic has is not stored again, so a command
+can be repeated; the topic needs message.id.window.ms. --id ID gives line 1 the id ID, line 2 ID#2.
 
 A byte order mark determines the encoding of the input. Without one, and without --encoding, bytes
 are stored unchanged.`;
@@ -63,7 +69,7 @@ export function addProduceCommand(program: Command, context: CliContext): void {
 /** Adds the options that say how input becomes records, and refuses those without an effect. */
 export function withInputOptions(command: Command): Command {
   command.option("--file <file>", "read this instead of standard input");
-  return withCsvOptions(withLineOptions(command))
+  return withCsvOptions(withIdOptions(withLineOptions(command)))
     .option("--header <name=value>", "a header of each record; may be given again", collectPairs)
     .option("--lines <list>", "only these lines, such as 3,7-9,12-", lineSet)
     .option(
@@ -117,6 +123,13 @@ function withLineOptions(command: Command): Command {
     );
 }
 
+function withIdOptions(command: Command): Command {
+  const field = new Option("--id-field <name>", "this field, or column, is the message id");
+  return command
+    .addOption(field.conflicts(["id", "json", "keySeparator"]))
+    .option("--id <text>", "the message id of line 1; line 2 gets <text>#2, and so on", messageId);
+}
+
 function withCsvOptions(command: Command): Command {
   return command
     .addOption(
@@ -151,8 +164,8 @@ function problemOf(options: ProduceCommandOptions): string | undefined {
   if ((separator ?? headingLine ?? columns) !== undefined) {
     return "--separator, --heading-line and --columns need --csv";
   }
-  if (options.nullMarker !== undefined && options.keyField !== undefined) {
-    return "--null-marker cannot be used with --key-field, unless with --csv";
+  if (options.nullMarker !== undefined && (options.keyField ?? options.idField) !== undefined) {
+    return "--null-marker cannot be used with --key-field or --id-field, unless with --csv";
   }
   return undefined;
 }

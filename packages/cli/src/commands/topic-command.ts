@@ -1,12 +1,5 @@
-import { formatBytes } from "@stratalog/base";
-import type {
-  OffsetLookup,
-  PartitionCompaction,
-  PartitionDescription,
-  Stratalog,
-  TopicClient,
-  TopicDescription,
-} from "@stratalog/client";
+import { machineClock, machineTimers } from "@stratalog/base";
+import type { Stratalog } from "@stratalog/client";
 import type { Command } from "commander";
 import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "./change-options.ts";
 import {
@@ -18,10 +11,13 @@ import {
   withClusterOption,
   withFormatOptions,
 } from "./client-command.ts";
-import { printHolds } from "../transaction/hold-text.ts";
+import { awaitKeyIndex } from "../stream/await-key-index.ts";
+import { indexNotice, turnsIndexOn } from "../stream/key-index-text.ts";
 import type { CliContext } from "./cli-context.ts";
+import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { addDeleteRecords } from "./delete-records-command.ts";
+import { addDescribeTopic, printConfig, queuesOf } from "./describe-topic-command.ts";
 import { collect, collectSetting, partitionCount, replicaCount } from "./option-parsers.ts";
 
 /** Adds `strata topic`. */
@@ -40,7 +36,7 @@ Examples:
     );
   addCreate(topic, context);
   addList(topic, context);
-  addDescribe(topic, context);
+  addDescribeTopic(topic, context);
   addDeletion(topic, context, {
     what: "topic",
     description: "Deletes a topic and all its records, for good. Its queues go too.",
@@ -88,16 +84,18 @@ Examples:
   strata topic create orders --partitions 12
   strata topic create audit -r 3 -c retention.ms=604800000 -c max.message.bytes=2097152
   strata topic create prices -c cleanup.policy=compact
+  strata topic create accounts -c index.keys=true -c message.id.window.ms=604800000
 
 Configuration: segment.bytes, segment.ms, retention.ms, retention.bytes, max.message.bytes,
 cleanup.policy, min.compaction.lag.ms, max.compaction.lag.ms, delete.retention.ms,
 min.cleanable.dirty.ratio, message.timestamp.type, message.timestamp.before.max.ms,
-message.timestamp.after.max.ms, remove.done, hold.max.bytes.`,
+message.timestamp.after.max.ms, remove.done, hold.max.bytes, index.keys, message.id.window.ms.`,
     )
     .action(async (name: string, options: CreateOptions) => {
       await useClient(options, async (client) => {
         const { partitions, replicationFactor, ifNotExists = false } = options;
         const config = settingsOf(options);
+        if (turnsIndexOn(config)) context.output.note(indexNotice(name));
         const wanted = {
           name,
           ifNotExists,
@@ -152,158 +150,6 @@ Examples:
     );
 }
 
-function addDescribe(topic: Command, context: CliContext): void {
-  withFormatOptions(topic.command("describe <topic>"))
-    .description(
-      "Shows partitions, leaders, offsets, compaction, configuration and queues of a topic.",
-    )
-    .addHelpText(
-      "after",
-      `
-Examples:
-  strata topic describe orders
-  strata topic describe orders -o json`,
-    )
-    .action(async (name: string, options: FormatOptions) => {
-      await useClient(options, async (client) => {
-        const { signal } = context;
-        const described = await client.admin().describeTopic(name, { signal });
-        // Offsets cannot be looked up in an internal topic or without a leader. Such partitions are
-        // shown without them.
-        const led = described.partitions.filter(
-          ({ leader }) => leader !== undefined && !described.isInternal,
-        );
-        const lookup = { topic: name, partitions: led.map(({ partition }) => partition) };
-        const starts = await offsetsOf(client, { ...lookup, at: "earliest" }, signal);
-        const asked = { partitions: lookup.partitions, signal };
-        const ends = await client.admin().describeEnds(name, asked);
-        const endOf = new Map(ends.map((end) => [end.partition, end]));
-        const partitions = described.partitions.map((each) => {
-          const { endOffset, stableOffset, heldBy } = endOf.get(each.partition) ?? {};
-          return {
-            ...each,
-            startOffset: starts.get(each.partition),
-            endOffset,
-            stableOffset,
-            heldBy,
-          };
-        });
-        const isHeld = ends.some(({ heldBy }) => heldBy !== undefined);
-        const compaction = await client.admin().describeCompaction(name, asked);
-        const clients = await client.admin().listTopicClients(name, { signal });
-        const queues = await queuesOf(client, name, signal);
-        await printFacts(context, options, {
-          json: { ...described, partitions, compaction, clients, queues },
-          headings: [
-            "partition",
-            "leader",
-            "epoch",
-            "replicas",
-            "start",
-            ...(isHeld ? ["stable"] : []),
-            "end",
-          ],
-          rows: partitions.map((each) => [
-            each.partition,
-            each.leader ?? "none",
-            each.leaderEpoch,
-            replicasText(each),
-            ...[each.startOffset, ...(isHeld ? [each.stableOffset] : []), each.endOffset].map(
-              (offset) => (offset === undefined ? "-" : Number(offset)),
-            ),
-          ]),
-        });
-        if (options.output === "table") {
-          printHolds(context.output, ends);
-          await printCompaction(context, compaction);
-          context.output.line("");
-          await printConfig(context, options, described);
-          await printClients(context, clients);
-          if (queues.length > 0) context.output.line(`\nqueues: ${queues.join(", ")}`);
-        }
-      });
-    });
-}
-
-/** The names of a topic's queues that the user may see. */
-async function queuesOf(
-  client: Stratalog,
-  topic: string,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const { queuesIfAny } = await import("../queue/find-queues.ts");
-  return (await queuesIfAny(client, { topic, signal })).map(({ name }) => name);
-}
-
-function replicasText({ replicas, move }: PartitionDescription): string {
-  if (move === undefined) return replicas.join(" ");
-  return `${move.before.join(" ")} -> ${move.after.join(" ")} (${move.reason})`;
-}
-
-async function printCompaction(
-  context: CliContext,
-  partitions: readonly PartitionCompaction[],
-): Promise<void> {
-  if (partitions.length === 0) return;
-  context.output.line("");
-  const headings = ["partition", "compacted to", "size", "backlog", "removed", "last compaction"];
-  const rows = partitions.map((each) => [
-    each.partition,
-    Number(each.cleanOffset),
-    formatBytes(each.sizeBytes),
-    formatBytes(each.dirtyBytes),
-    formatBytes(each.removedBytes),
-    lastCompactionText(each),
-  ]);
-  await printFacts(context, { output: "table" }, { json: partitions, headings, rows });
-}
-
-function lastCompactionText({ progressPercent, lastCleanedMs }: PartitionCompaction): string {
-  if (progressPercent !== undefined) return `running, ${progressPercent}%`;
-  return lastCleanedMs === undefined ? "never" : new Date(lastCleanedMs).toISOString();
-}
-
-async function printClients(context: CliContext, clients: readonly TopicClient[]): Promise<void> {
-  if (clients.length === 0) return;
-  context.output.line("");
-  await printFacts(
-    context,
-    { output: "table" },
-    {
-      json: clients,
-      headings: ["Kafka client", "version", "client id", "address", "broker"],
-      rows: clients.map((each) => [
-        each.softwareName || "unknown",
-        each.softwareVersion,
-        each.clientId,
-        each.address,
-        each.brokerId,
-      ]),
-    },
-  );
-}
-
-async function offsetsOf(
-  client: Stratalog,
-  lookup: OffsetLookup,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<number, bigint>> {
-  const found = await client.admin().listOffsets(lookup, { signal });
-  return new Map(found.map(({ partition, offset }) => [partition, offset]));
-}
-
-async function printConfig(
-  context: CliContext,
-  options: FormatOptions,
-  topic: TopicDescription,
-): Promise<void> {
-  await printFacts(context, options, {
-    json: topic.config,
-    headings: ["configuration", "value", "set by"],
-    rows: topic.config.map(({ name, value, source }) => [name, value, source]),
-  });
-}
-
 function addAddPartitions(topic: Command, context: CliContext): void {
   withClusterOption(topic.command("add-partitions <topic>"))
     .description("Grows a topic. Keys move to other partitions from then on; it cannot shrink.")
@@ -341,13 +187,15 @@ function addAlter(topic: Command, context: CliContext): void {
 Examples:
   strata topic alter orders --set retention.ms=604800000
   strata topic alter orders --reset retention.ms
+  strata topic alter orders --set index.keys=true
   strata topic alter orders --replication-factor 3
   strata topic alter __groups --replication-factor 5 --dry-run
 
 Retention never deletes the newest segment of a partition: "strata topic delete-records" empties a
 topic.
 
-With --replication-factor the command waits until every partition has its replicas.
+With --replication-factor the command waits until every partition has its replicas. With
+index.keys=true it waits until the key index is ready; a misplaced key gives exit code 1.
 ${WAITING_HELP}`,
     )
     .action(async (name: string, options: AlterOptions, command: Command) => {
@@ -365,17 +213,33 @@ ${WAITING_HELP}`,
       }
       if (!hasSettings)
         command.error("error: name what to change with --set, --reset or --replication-factor");
-      if (options.dryRun === true)
-        command.error("error: --dry-run belongs to --replication-factor");
-      const changed = await useClient(options, (client) =>
-        client
-          .admin()
-          .alterConfig(
-            name,
-            { ...(set === undefined ? {} : { set }), reset },
-            { signal: context.signal },
-          ),
-      );
-      await printConfig(context, options, changed);
+      if (options.dryRun === true && !turnsIndexOn(set))
+        command.error("error: --dry-run belongs to --replication-factor and index.keys=true");
+      await useClient(options, (client) => alterSettings(client, name, options, context));
     });
+}
+
+async function alterSettings(
+  client: Stratalog,
+  name: string,
+  options: AlterOptions,
+  context: CliContext,
+): Promise<void> {
+  const { output, signal } = context;
+  const set = settingsOf(options);
+  const change = { ...(set && { set }), reset: options.reset };
+  const alter = () => client.admin().alterConfig(name, change, { signal });
+  if (!turnsIndexOn(set)) return await printConfig(context, options, await alter());
+  const describe = () => client.admin().describeKeyIndex(name, { signal });
+  const before = await describe();
+  output.note(indexNotice(name));
+  if (options.dryRun === true) return output.note("nothing was changed");
+  const changed = await alter();
+  if (options.wait) {
+    output.note("building the key index; Ctrl-C ends only the waiting");
+    const parts = { describe, output, signal, clock: machineClock, timers: machineTimers };
+    const code = await awaitKeyIndex(name, before, parts);
+    if (code !== EXIT.ok) return context.setExitCode(code);
+  }
+  await printConfig(context, options, changed);
 }

@@ -18,6 +18,10 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   REQUEST_TIMED_OUT: "`strata cluster status` shows which brokers answer",
   TOPIC_ALREADY_EXISTS: "`strata topic describe` shows it",
   MESSAGE_TOO_LARGE: "`strata topic alter --set max.message.bytes=...` lets a topic take more",
+  WRONG_EXPECTED_REVISION: "`strata stream read` shows what was appended meanwhile",
+  WRONG_PARTITION: "leave out --partition; with --json, give --repartition",
+  INDEX_NOT_READY: "`strata topic describe` shows how far it is",
+  MESSAGE_ID_CONFLICT: "`strata stream read --json` shows the ids, in the header message.id",
 };
 
 /** Advice by `details.subcode`, which goes before that of the code. */
@@ -29,6 +33,7 @@ const ADVICE_BY_SUBCODE = new Map<unknown, string>([
   [SUBCODE.brokerSetting, "`strata broker --settings` lists them all"],
   [SUBCODE.unencryptedLogIn, "here --tls, or --auth-insecure"],
   [SUBCODE.noLogIn, "--user or --token-file logs in"],
+  [SUBCODE.settingMissing, "`strata topic alter --set` does that"],
   [SUBCODE.directoryRefused, "choose one that this user may create and write to"],
 ]);
 

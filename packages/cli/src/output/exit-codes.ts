@@ -13,7 +13,7 @@ export const EXIT = {
   unreachable: 4,
   /** Not logged in, or not allowed. */
   denied: 5,
-  /** The object to create exists, or is in use. */
+  /** The object to create exists, is in use, or is not as the command expects. */
   conflict: 6,
   /** The command ran and found the cluster unhealthy. */
   unhealthy: 10,
@@ -35,6 +35,7 @@ const OF_CODE: Partial<Record<ErrorCode, number>> = {
   REQUEST_TIMED_OUT: EXIT.unreachable,
   CLUSTER_NOT_FORMED: EXIT.unreachable,
   CONTROLLER_NOT_AVAILABLE: EXIT.unreachable,
+  INDEX_NOT_READY: EXIT.unreachable,
   TOPIC_ALREADY_EXISTS: EXIT.conflict,
   QUEUE_ALREADY_EXISTS: EXIT.conflict,
   USER_ALREADY_EXISTS: EXIT.conflict,
@@ -42,6 +43,8 @@ const OF_CODE: Partial<Record<ErrorCode, number>> = {
   REASSIGNMENT_IN_PROGRESS: EXIT.conflict,
   GROUP_NOT_EMPTY: EXIT.conflict,
   WRONG_EXPECTED_OFFSET: EXIT.conflict,
+  WRONG_EXPECTED_REVISION: EXIT.conflict,
+  MESSAGE_ID_CONFLICT: EXIT.conflict,
   ADDRESS_IN_USE: EXIT.conflict,
   DIRECTORY_IN_USE: EXIT.conflict,
 };

@@ -35,10 +35,10 @@ export async function runQueueAdd(
     output.note(run.describe());
     return EXIT.interrupted;
   }
-  const { storedCount, emptyCount, firstStored } = run;
-  const only = storedCount === 1 ? firstStored : undefined;
-  const jobs = only === undefined ? formatCounted(storedCount, "job") : `job ${addressOf(only)}`;
-  output.note(`${jobs} added to ${name}${dueText(options)}`);
+  const { storedCount, newCount, emptyCount, firstStored } = run;
+  const only = storedCount === 1 && newCount === 1 ? firstStored : undefined;
+  const jobs = only === undefined ? formatCounted(newCount, "job") : `job ${addressOf(only)}`;
+  output.note(`${jobs} added to ${name}${dueText(options)}${run.duplicatesText}`);
   if (emptyCount > 0) output.note(`strata: ${formatCounted(emptyCount, "empty line")} added too`);
   if (isPaused) output.note(`strata: ${name} is paused`);
   return EXIT.ok;

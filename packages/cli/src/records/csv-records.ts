@@ -4,6 +4,7 @@ import { badLine } from "./bad-line.ts";
 import { type CsvLayout, type CsvRow, splitRows } from "./csv-rows.ts";
 import type { InputEntry, InputRecord, WarnOnce } from "./input-record.ts";
 import { NOT_UTF8 } from "./json-line.ts";
+import { idInField } from "./record-id.ts";
 
 const NAMES_SHOWN_LENGTH = 200;
 const TITLE_HINT = "--heading-line skips a title, and --separator names what is between cells";
@@ -14,6 +15,8 @@ export interface CsvFormat extends CsvLayout {
   readonly columns?: string | undefined;
   /** The column that is the key. */
   readonly keyField?: string | undefined;
+  /** The column that is the message id. */
+  readonly idField?: string | undefined;
   /** Text that stands for a null cell. */
   readonly nullMarker?: string | undefined;
 }
@@ -57,12 +60,13 @@ class Columns {
   /** Each name as JSON, with its colon. */
   readonly #labels: readonly string[];
   readonly #keyIndex: number | undefined;
+  readonly #idIndex: number | undefined;
   readonly #nullMarker: string | undefined;
   readonly #warn: WarnOnce;
 
   constructor(
     written: readonly string[],
-    { columns, keyField, nullMarker }: CsvFormat,
+    { columns, keyField, idField, nullMarker }: CsvFormat,
     warn: WarnOnce,
   ) {
     const all = written.map((name) => name.trim());
@@ -81,6 +85,7 @@ class Columns {
       throw new CodedError("INVALID_REQUEST", `two columns are named "${twice}"; ${hint}`);
     }
     this.#keyIndex = keyField === undefined ? undefined : this.#indexOf(keyField.trim());
+    this.#idIndex = idField === undefined ? undefined : this.#indexOf(idField.trim());
   }
 
   /** The names for a message. */
@@ -114,7 +119,14 @@ class Columns {
         `${this.#labels[index]}${cell === this.#nullMarker ? "null" : JSON.stringify(cell)}`,
       );
     }
-    return { key: this.#keyOf(cells, line), value: Buffer.from(`{${members.join(",")}}`) };
+    const value = Buffer.from(`{${members.join(",")}}`);
+    return { key: this.#keyOf(cells, line), value, id: this.#idOf(cells, line) };
+  }
+
+  #idOf(cells: readonly string[], line: number): string | undefined {
+    if (this.#idIndex === undefined) return undefined;
+    const cell = cells[this.#idIndex] ?? "";
+    return idInField(cell === this.#nullMarker ? "" : cell, this.#names[this.#idIndex] ?? "", line);
   }
 
   #keyOf(cells: readonly string[], line: number): Uint8Array | null {

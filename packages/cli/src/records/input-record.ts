@@ -6,6 +6,8 @@ export interface InputRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers?: InputHeaders;
+  /** Its message id. */
+  readonly id?: string | undefined;
   /** Default: the current time. */
   readonly timestamp?: number | undefined;
   /** Where the record was, if it is a copy. */

@@ -9,14 +9,14 @@ const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
 const WHOLE = /^-?\d+(?:\.0+)?(?:e\+?\d+)?$/i;
 
 /**
- * The key in a field of a JSON line, which may follow a schema id. A number is taken as it is
- * written, so that 1.10 and 1.1 stay two keys; a whole one in its plain form. Errors:
+ * The key or message id in a field of a JSON line, which may follow a schema id. A number is taken
+ * as it is written, so that 1.10 and 1.1 stay two keys; a whole one in its plain form. Errors:
  * INVALID_REQUEST with the line's number.
  */
 export function keyOfJson(
   line: Uint8Array,
   number: number,
-  field: string,
+  { field, role }: { readonly field: string; readonly role: "key" | "id" },
   warn: WarnOnce,
 ): Uint8Array {
   const json = schemaFrameOf(line)?.payload ?? line;
@@ -50,7 +50,7 @@ export function keyOfJson(
     const other = key === written ? String(value) : written;
     warn(
       "number",
-      () => `line ${number}: the number ${written} gives the key "${key}", not "${other}"`,
+      () => `line ${number}: the number ${written} gives the ${role} "${key}", not "${other}"`,
     );
   }
   return encodeUtf8(key);

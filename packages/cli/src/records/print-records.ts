@@ -5,6 +5,8 @@ import { recordAsFields, recordAsJson } from "./record-text.ts";
 
 const LINE_FEED = 0x0a;
 
+type AnyRecord = ConsumedRecord<unknown, unknown>;
+
 /** Options of `printRecords`. */
 export interface PrintOptions {
   readonly max?: number;
@@ -17,7 +19,7 @@ export interface PrintOptions {
  * Prints one line for each record until the end, `max` records or Ctrl-C. Resolves to their number.
  */
 export async function printRecords(
-  records: AsyncIterable<ConsumedRecord>,
+  records: AsyncIterable<AnyRecord> | Iterable<AnyRecord>,
   options: PrintOptions,
   context: CliContext,
 ): Promise<number> {
@@ -36,15 +38,18 @@ export async function printRecords(
   return count;
 }
 
-function jsonPrinter(output: Output): (record: ConsumedRecord) => void {
-  return ({ topic, partition, offset, timestamp: timestampMs, key, value, headers }) =>
+function jsonPrinter(output: Output): (record: AnyRecord) => void {
+  return (record) => {
+    const { topic, partition, offset, timestamp: timestampMs, headers } = record;
+    const { keyBytes: key, valueBytes: value } = record;
     output.line(recordAsJson({ topic, partition, offset, timestampMs, key, value, headers }));
+  };
 }
 
-function plainPrinter(output: Output): (record: ConsumedRecord) => void {
+function plainPrinter(output: Output): (record: AnyRecord) => void {
   let hasWarned = false;
   return (record) => {
-    const fields = recordAsFields(record);
+    const fields = recordAsFields({ key: record.keyBytes, value: record.valueBytes });
     output.fields(fields);
     if (hasWarned || !fields.some((field) => field.includes(LINE_FEED))) return;
     hasWarned = true;

@@ -2,27 +2,33 @@ import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { CodedError } from "@stratalog/base";
 import type { CliContext } from "../commands/cli-context.ts";
-import type { ProduceCommandOptions } from "../commands/produce-command.ts";
 import { whenAborted } from "../commands/when-aborted.ts";
+import type { CsvFormat } from "./csv-records.ts";
 import { BINARY } from "./encoding-name.ts";
 import { binaryFormatOf, textFormatOf } from "./file-format.ts";
 import { type InputEntry, type WarnOnce, warningOnce } from "./input-record.ts";
 import { utf8Of } from "./input-text.ts";
 import { splitLines } from "./line-splitter.ts";
-import { recordReader } from "./record-reader.ts";
+import { type RecordFormat, recordReader } from "./record-reader.ts";
 
 type Chunks = AsyncIterable<Uint8Array>;
 
+/** Where an input is, and how it becomes records. */
+interface InputOptions extends RecordFormat, CsvFormat {
+  readonly file?: string | undefined;
+  readonly csv?: boolean | undefined;
+}
+
 /** The entries of a file or of standard input, those of a chunk together. */
 export async function* readInput(
-  options: ProduceCommandOptions,
+  options: InputOptions,
   context: CliContext,
 ): AsyncIterable<readonly InputEntry[]> {
-  const { file, encoding, csv, json, keyField } = options;
+  const { file, encoding, csv, json, keyField, idField } = options;
   const name = file ?? "the input";
   const note = (text: string): void => context.output.note(`strata: ${text}`);
   const once = warningOnce(note);
-  const takesAnyLine = csv !== true && json !== true && keyField === undefined;
+  const takesAnyLine = csv !== true && json !== true && (keyField ?? idField) === undefined;
   let isBinary = false;
   // Advice on encodings and line ends would mislead about a file that is no text.
   const warn: WarnOnce = (kind, text) => void (isBinary || once(kind, text));
@@ -60,7 +66,7 @@ export async function* readInput(
 
 /** The highest partition in a file of JSON lines; undefined for a pipe, which can be read only once. */
 export async function highestPartitionIn(
-  options: ProduceCommandOptions,
+  options: InputOptions,
   context: CliContext,
 ): Promise<number | undefined> {
   const { file, encoding } = options;

@@ -23,7 +23,7 @@ export function recordReader(
   format: RecordFormat,
   warn: WarnOnce,
 ): (line: Uint8Array, number: number) => InputRecord | undefined {
-  if (format.json === true || format.keyField !== undefined) {
+  if (format.json === true || (format.keyField ?? format.idField) !== undefined) {
     return (marked, number) => {
       // Concatenated files have byte order marks in the middle.
       const line = marked[0] === MARK[0] ? withoutMark(marked) : marked;

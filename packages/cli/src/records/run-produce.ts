@@ -15,6 +15,7 @@ import {
 } from "../output/figures.ts";
 import type { InputHeaders, InputRecord } from "./input-record.ts";
 import { LineSet } from "./line-set.ts";
+import { idOfLine } from "./record-id.ts";
 import { RecordPlacement } from "./record-placement.ts";
 import { highestPartitionIn, readInput } from "./produce-input.ts";
 import { SentLines } from "./sent-lines.ts";
@@ -47,8 +48,8 @@ export async function runProduce(
   }
   const durationMs = machineClock.monotonicMs() - startMs;
   output.note(
-    `${formatCounted(run.storedCount, "record")} stored in ${topic} in ` +
-      `${formatDuration(durationMs)} (${formatRate(run.storedCount, durationMs)})`,
+    `${formatCounted(run.newCount, "record")} stored in ${topic} in ` +
+      `${formatDuration(durationMs)} (${formatRate(run.storedCount, durationMs)})${run.duplicatesText}`,
   );
   if (run.emptyCount > 0) {
     output.note(`strata: ${formatCounted(run.emptyCount, "empty line")} stored as empty records`);
@@ -110,6 +111,19 @@ class ProduceRun {
 
   get storedCount(): number {
     return this.#sent.storedCount;
+  }
+
+  /** Number of acknowledged lines that were no duplicates. */
+  get newCount(): number {
+    return this.#sent.storedCount - this.#sent.duplicateCount;
+  }
+
+  /** The end of a summary; empty for a run without message ids or duplicates. */
+  get duplicatesText(): string {
+    const { id, idField } = this.#request.options;
+    const { duplicateCount } = this.#sent;
+    if ((id ?? idField) === undefined && duplicateCount === 0) return "";
+    return `; ${formatCounted(duplicateCount, "duplicate")} left out`;
   }
 
   get firstStored(): SentLines["firstStored"] {
@@ -184,12 +198,14 @@ class ProduceRun {
     const { topic, options, headersOf } = this.#request;
     const { header = [] } = options;
     const common = header.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
-    return ({ key, value, headers = [], timestamp }, partition, line) => {
+    return ({ key, value, headers = [], timestamp, id }, partition, line) => {
       const own = common.length === 0 ? headers : [...common, ...headers];
       const all = headersOf === undefined ? own : headersOf(own, line);
       const record: Writable<ProducerRecord> = { topic, key, value, headers: all };
       if (partition !== undefined) record.partition = partition;
       if (timestamp !== undefined) record.timestamp = timestamp;
+      if (id !== undefined) record.id = id;
+      else if (options.id !== undefined) record.id = idOfLine(options.id, line);
       return record;
     };
   }

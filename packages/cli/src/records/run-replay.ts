@@ -43,14 +43,22 @@ export async function runReplay(
   context: CliContext,
 ): Promise<number> {
   const { topic, range, options } = replay;
-  const { partition, uncommitted = false } = options;
+  const { partition, key: keys, uncommitted = false } = options;
   const { signal } = context;
   warnOfPositions(context.output, range.from, range.to === "stable" ? undefined : range.to);
   const to = typeof range.to === "object" ? pointOf(range.to) : (range.to ?? "end");
   await useClient(options, async (client) => {
     const from = await startOf(client, replay, signal);
     const partitions = partition === undefined ? {} : { partitions: [partition] };
-    const records = client.replay({ topic, from, to, ...partitions, uncommitted, signal });
+    const records = client.replay({
+      topic,
+      from,
+      to,
+      ...partitions,
+      ...(keys && { keys }),
+      uncommitted,
+      signal,
+    });
     await printRecords(records, options, context);
   });
   return signal.aborted ? EXIT.interrupted : EXIT.ok;

@@ -15,6 +15,7 @@ export class SentLines {
   readonly #producer: Pick<Producer, "bufferedBytes" | "enqueue">;
   readonly #failedLines: number[] = [];
   #storedCount = 0;
+  #duplicateCount = 0;
   #firstStored: { readonly partition: number; readonly offset: number } | undefined;
   /** Failed lines that the broker may have stored nevertheless. */
   #unsureCount = 0;
@@ -27,9 +28,14 @@ export class SentLines {
     this.#producer = producer;
   }
 
-  /** Number of acknowledged lines. */
+  /** Number of acknowledged lines, with the duplicates. */
   get storedCount(): number {
     return this.#storedCount;
+  }
+
+  /** Number of lines whose message id the topic had already. */
+  get duplicateCount(): number {
+    return this.#duplicateCount;
   }
 
   /** Where the first acknowledged line is. */
@@ -92,7 +98,13 @@ export class SentLines {
   }
 
   // One function for all lines, of which there may be millions.
-  readonly #onStored = (partition: number, offset: number): void => {
+  readonly #onStored = (
+    partition: number,
+    offset: number,
+    _tag: number,
+    isDuplicate = false,
+  ): void => {
+    if (isDuplicate) this.#duplicateCount++;
     this.#firstStored ??= { partition, offset };
     this.#storedCount++;
     this.#settleOne();

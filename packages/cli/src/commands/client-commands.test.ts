@@ -16,7 +16,7 @@ let folder: string;
 beforeAll(async () => {
   cluster = await startTestCluster();
   log = cluster.connect();
-  folder = await mkdtemp(join(tmpdir(), "stratalog-queue-"));
+  folder = await mkdtemp(join(tmpdir(), "stratalog-commands-"));
 });
 
 afterAll(async () => {
@@ -54,11 +54,13 @@ function start(line: string, script?: string) {
 
 const run = (line: string, script?: string) => start(line, script).finished;
 
-async function add(line: string, input: string) {
+async function runOn(input: string, line: string) {
   const file = join(folder, "input");
   await writeFile(file, input);
-  return await run(`queue add ${line} --file ${file}`);
+  return await run(`${line} --file ${file}`);
 }
+
+const add = (line: string, input: string) => runOn(input, `queue add ${line}`);
 
 async function queueOf(name: string, values: readonly string[], settings?: Partial<NewQueue>) {
   await log.admin().createQueue({ name, partitions: 1, ...settings });
@@ -202,5 +204,93 @@ describe.skipIf(process.platform === "win32")("strata queue work", () => {
     const { code, err } = await run(`queue work j -- ${join(folder, "missing")}`);
     expect([code, err]).toEqual([1, expect.stringContaining("there is no such program")]);
     expect(await queue.peek()).toMatchObject([{ state: "waiting", failedCount: 0 }]);
+  });
+});
+
+const WITH_IDS = "-c message.id.window.ms=3600000";
+
+describe("strata stream", () => {
+  beforeAll(() => run(`topic create orders -p 1 -c index.keys=true ${WITH_IDS}`));
+
+  it("appends at the expected revision only, and reads in both directions", async () => {
+    expect(await run("stream append orders a 1 2 --expect none")).toMatchObject({ out: "1\n" });
+    expect(await run("stream append orders a 9 --expect none")).toMatchObject({
+      code: 6,
+      err: expect.stringMatching(/expected no events, but the key has revision 1.*stream read/),
+    });
+    await run("stream append orders b 0");
+    expect((await runOn("3\n\n4\n", "stream append orders a --expect 1")).out).toBe("4\n");
+    expect(await run("stream read orders a")).toEqual({
+      code: 0,
+      out: "a1\na2\na3\na4\n",
+      err: '"a" is at revision 4\n',
+    });
+    expect(await run("stream read orders a --backwards --from 3 --max 2")).toMatchObject({
+      out: "a3\na2\n",
+      err: expect.stringContaining("--from 0 reads on"),
+    });
+    const last = JSON.parse((await run("stream last orders a --json")).out);
+    expect(last).toMatchObject({ key: "a", value: "4", offset: "4" });
+    expect((await run("replay orders --key b --key c")).out).toBe("b0\n");
+  });
+
+  it("reads a history of several pages, and tells a deletion from an event", async () => {
+    const events = [...Array(2_100).keys()];
+    await runOn(events.join("\n"), "stream append orders long");
+    const { out } = await run("stream read orders long --max 2050");
+    expect(out).toBe(`long${events.slice(0, 2_050).join("\nlong")}\n`);
+    await log.stream({ topic: "orders" }).delete("long");
+    expect(await run("stream last orders long")).toMatchObject({ code: 3, out: "" });
+    expect((await run("stream read orders long")).err).toMatch(/no events; it was deleted at/);
+  });
+
+  it("stores an id once, and no empty input", async () => {
+    const first = await run("stream append orders c x --id i");
+    expect(first.err).toContain("event 1 is not JSON");
+    const again = await run("stream append orders c x --id i --expect none --json");
+    expect(JSON.parse(again.out)).toEqual({ revision: first.out.trim(), duplicate: true });
+    expect((await runOn("\n", "stream append orders c")).code).toBe(1);
+  });
+});
+
+describe("strata produce", () => {
+  it("leaves out the lines whose message ids the topic has, and counts them", async () => {
+    await run(`topic create hooks -p 3 ${WITH_IDS}`);
+    const said = async (input: string, flags: string) =>
+      (await runOn(input, `produce hooks ${flags}`)).err.replace(/ in hooks.*\)/, "");
+    const byField = await said('{"n":1}\n{"n":2}\n{"n":1}\n', "--id-field n");
+    expect(byField).toBe("2 records stored; 1 duplicate left out\n");
+    expect(await said("n,x\n2,a\n3,b\n", "--csv --id-field n")).toContain("1 record stored; 1 d");
+    expect(await said("a\nb\n", "--id 3")).toContain("1 record stored; 1 duplicate");
+    expect(await said("a\nb\nc\n", "--id 3")).toContain("1 record stored; 2 duplicates");
+    expect(await said('{"n":""}\n', "--id-field n")).toContain("line 1 of the input has an empty");
+    expect(await said("n,x\n,a\n", "--csv --id-field n")).toContain("line 2 of the input has an");
+  });
+});
+
+describe("strata topic", () => {
+  const turnOn = (topic: string) => `topic alter ${topic} --set index.keys=true`;
+
+  it("says what a key index refuses, and waits until it is ready", async () => {
+    await run("topic create grown -p 2");
+    await run("stream append grown a 1");
+    const notice = /^With a key index grown refuses:.*murmur2_random.*NewMurmur2Partitioner/s;
+    expect((await run(`${turnOn("grown")} --dry-run`)).err).toMatch(notice);
+    expect((await run("stream read grown a")).err).toContain("strata topic alter --set");
+    const { code, err } = await run(turnOn("grown"));
+    expect([code, err]).toEqual([0, expect.stringMatching(notice)]);
+    expect(err).toContain("key index: ready");
+    expect((await run("topic describe grown")).out).toContain("key index: ready");
+    const stray = await runOn("a:1", "produce grown --key-separator : --partition 1");
+    expect(stray.err).toMatch(/WRONG_PARTITION.*leave out --partition/);
+  });
+
+  it("names the misplaced key of an index that fails", async () => {
+    await run("topic create stray -p 2");
+    await runOn("a:1", "produce stray --key-separator : --partition 1");
+    const failed = 'failed: the key "a" at offset 0 of partition 1 belongs to partition 0';
+    const outcome = await run(turnOn("stray"));
+    expect(outcome).toEqual({ code: 1, out: "", err: expect.stringContaining(failed) });
+    expect((await run("topic describe stray")).out).toContain(failed);
   });
 });
