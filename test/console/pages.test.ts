@@ -110,6 +110,31 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       .not.toContain("brief");
   });
 
+  it("reads a key's history by the index, and shows the state of an index", async () => {
+    const turnOn = (name: string) =>
+      log.admin().alterConfig(name, { set: { "index.keys": "true" } });
+    const binary = Uint8Array.of(0, 255);
+    await send("indexed", [
+      ...Array.from({ length: 1_002 }, (_, n) => ({ key: "ä", value: { n, sign: "€" } })),
+      { key: binary, value: "x" },
+      { key: binary, value: null },
+    ]);
+    await turnOn("indexed");
+    await tab.go("topics/indexed/history", { key: "ä" });
+    await tab.sees(/Key index ready[^]*1,000 records from the key index[^]*"sign": "€"/);
+    await tab.press("Read later records");
+    await tab.sees("record 1002 of 1002");
+    await tab.go("topics/indexed/history", { keyhex: "00ff" });
+    await tab.sees(/2 records from the key index · revision none[^]*Deleted/);
+    await send("stray", [
+      { key: "a", partition: (partitionOfKey(Buffer.from("a"), 3) + 1) % 3, value: 1 },
+    ]);
+    await turnOn("stray");
+    await tab.go("topics/stray/settings");
+    await tab.sees(/Key index failed[^]*the key a is in partition/);
+    for (const name of ["indexed", "stray"]) await log.admin().deleteTopic(name);
+  });
+
   describe("over a shop", () => {
     beforeAll(() => seedShop(log));
 

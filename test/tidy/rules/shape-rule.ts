@@ -8,6 +8,8 @@ export const LONG_FILES: Readonly<Record<string, string>> = {
   "packages/protocol/src/gen/descriptor-set.ts": "generated: all .proto files as one text",
   "packages/raft-host/src/io/hosted-group.ts":
     "one replica's face to its host and to its user; the work is in the parts that it delegates to",
+  "test/console/pages.test.ts":
+    "all pages share one browser and one cluster, which are slow to start",
 };
 const COLUMNS_MAX = 100;
 const VAGUE_NAMES = /^(?:.*-)?(?:utils?|helpers?|manager|common|misc|stuff)\.tsx?$/;

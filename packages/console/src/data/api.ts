@@ -9,12 +9,18 @@ type Methods = Contract["AccessService"] &
   Contract["MetadataService"] &
   Contract["ProduceService"] &
   Contract["QueueService"] &
+  Contract["StreamService"] &
   Contract["TransactionService"];
 
 /** A message as JSON, where bytes are base64. */
 type Json<T> = T extends Uint8Array ? string : { [Field in keyof T]: Json<T[Field]> };
 
 export type ApiRequest<Name extends keyof Methods> = Json<Input<Methods[Name]["request"]>>;
+
+/** The gateway writes the bytes of a key's records as base64. */
+type ApiResponse<Name extends keyof Methods> = Name extends "read"
+  ? Json<Methods[Name]["response"]>
+  : Methods[Name]["response"];
 
 interface Routing {
   /** The broker to ask. Default: that of this page, which relays to the leader. */
@@ -51,12 +57,12 @@ export function callApi<Name extends keyof Methods>(
   method: Name,
   request: ApiRequest<Name>,
   routing: Routing = {},
-): Promise<Methods[Name]["response"]> {
+): Promise<ApiResponse<Name>> {
   const answer = deferred<unknown>();
   if (queue.length % CALLS_PER_REQUEST === 0) browserTimers.endOfStep(() => void flush());
   queue.push({ call: { method, request, ...routing }, answer });
   // The gateway has decoded the response with this method's codec.
-  return answer.promise as Promise<Methods[Name]["response"]>;
+  return answer.promise as Promise<ApiResponse<Name>>;
 }
 
 async function flush(): Promise<void> {

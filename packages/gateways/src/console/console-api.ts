@@ -144,7 +144,9 @@ export class ConsoleApi {
       if (isRead) demandRoom(this.#memory);
       const response = await this.#call(call);
       if (isRead) demandRoom(this.#memory);
-      const json = JSON.stringify({ response });
+      const json = JSON.stringify({
+        response: call.method === "read" ? withBase64(response) : response,
+      });
       this.#memory.take(json.length);
       this.#heldBytes += json.length;
       return { json, isFailure: false };
@@ -199,6 +201,14 @@ function decoded<T>(body: Uint8Array, of: Shape<T>): T {
   const decoding = decodeJson(body, of);
   if (decoding.ok) return decoding.value;
   throw invalidRequest(`the request is malformed: ${decoding.reason}`);
+}
+
+/** The records of a key are mostly bytes, which JSON would write as lists of numbers. */
+function withBase64(value: unknown): unknown {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
+  if (Array.isArray(value)) return value.map(withBase64);
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, withBase64(each)]));
 }
 
 function encoded({ name, codec }: ConsoleMethod, request: unknown): Buffer {

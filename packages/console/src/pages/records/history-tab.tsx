@@ -1,5 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
-import { useMemo } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import { parameter, setParameters } from "../../browser/route.ts";
 import { useShortcuts } from "../../browser/shortcuts.ts";
@@ -10,6 +10,7 @@ import { plural } from "../../core/count-text.ts";
 import { type FieldChange, fieldChanges, foldStates } from "../../core/key-history.ts";
 import { type PlacedRecord, placeText } from "../../core/record-row.ts";
 import { stateSnippet } from "../../core/snippets.ts";
+import { keyOfHex, NOTHING_READ, readKeyOn } from "../../data/key-index.ts";
 import { useRecordFeed } from "../../data/record-feed.ts";
 import { CodeButton } from "../../parts/code-sample.tsx";
 import { Button, SearchBox, Segments } from "../../parts/controls.tsx";
@@ -38,8 +39,9 @@ function historyQuery(topic: string): RecordQuery | undefined {
   );
 }
 
-/** All records of one key. Every partition is read: a key is where its producer put it. */
-export function HistoryTab({ topic }: { topic: string }) {
+/** All records of one key. Without an index every partition is read: a key may be in any. */
+export function HistoryTab({ topic, isIndexed }: { topic: string; isIndexed: boolean }) {
+  const Source = isIndexed ? KeyRead : KeySearch;
   const query = useMemo(() => historyQuery(topic), [useTyped("key", "keyhex")]);
   const isMerged = parameter("fold") !== "last";
   return (
@@ -61,7 +63,7 @@ export function HistoryTab({ topic }: { topic: string }) {
         />
       </div>
       {query ? (
-        <KeySearch query={query} isMerged={isMerged} />
+        <Source key={JSON.stringify(query)} query={query} isMerged={isMerged} />
       ) : (
         <div class="card">
           <EmptyState title="Follow one key through time">
@@ -70,6 +72,43 @@ export function HistoryTab({ topic }: { topic: string }) {
         </div>
       )}
     </>
+  );
+}
+
+function KeyRead({ query: { topic, terms }, isMerged }: { query: RecordQuery; isMerged: boolean }) {
+  const [before, setBefore] = useState(NOTHING_READ);
+  const load = async () => {
+    const { field, operand = "" } = terms[0] ?? {};
+    const key = field === "keyhex" ? keyOfHex(operand) : encodeUtf8(operand);
+    return await readKeyOn(topic, key, before);
+  };
+  const loaded = useLoaded(load, [before]);
+  const { data } = loaded;
+  const { records, revision } = data ?? before;
+  return (
+    <>
+      {records.length > 0 && (
+        <div class="bar">
+          <span class="muted grow">
+            {plural(records.length, "record")} from the key index · revision {revision ?? "none"}
+          </span>
+          {data?.nextOffset !== undefined && (
+            <Button label="Read later records" onClick={() => setBefore(data)} />
+          )}
+        </div>
+      )}
+      <LoadNote of={loaded} />
+      {data?.records.length === 0 && <NoRecord />}
+      <Timeline topic={topic} records={records} isMerged={isMerged} />
+    </>
+  );
+}
+
+function NoRecord() {
+  return (
+    <div class="card">
+      <EmptyState title="No record has this key" />
+    </div>
   );
 }
 
@@ -87,11 +126,7 @@ function KeySearch({ query, isMerged }: { query: RecordQuery; isMerged: boolean 
         )}
       </div>
       <LoadNote of={loaded} />
-      {state.status === "done" && rows?.length === 0 && (
-        <div class="card">
-          <EmptyState title="No record has this key" />
-        </div>
-      )}
+      {state.status === "done" && rows?.length === 0 && <NoRecord />}
       {loaded.data && <Timeline topic={query.topic} records={loaded.data} isMerged={isMerged} />}
     </>
   );

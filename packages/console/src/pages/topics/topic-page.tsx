@@ -5,6 +5,7 @@ import { useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
 import { callApi } from "../../data/api.ts";
+import { hasReadyIndex } from "../../data/key-index.ts";
 import { lookUpOffsets, placesOf } from "../../data/offsets.ts";
 import { listVisibleQueues } from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
@@ -20,6 +21,7 @@ import { RecordsTab } from "../records/records-tab.tsx";
 import { SendDialog } from "../records/send-dialog.tsx";
 import { HeldReaders } from "../transactions/held-readers.tsx";
 import { CompactionTab } from "./compaction-tab.tsx";
+import { KeyIndexBadge, KeyIndexFailure } from "./key-index-state.tsx";
 import { DeleteTopicDialog, GrowTopicDialog, TopicSettingDialog } from "./topic-dialogs.tsx";
 
 const POLL_MS = 3_000;
@@ -62,6 +64,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
                 {plural(topic.partitions.length, "partition")} ·{" "}
                 {plural(topic.replicationFactor, "replica")}
               </span>
+              <KeyIndexBadge topic={topic} />
               {queues.length > 0 && (
                 <p class="bar">
                   <span class="muted">{queues.length === 1 ? "Queue" : "Queues"}:</span>
@@ -101,7 +104,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
       )}
       {topic && tab === "history" && (
         <IfAllowed to={["fetch", name]}>
-          <HistoryTab key={sentCount} topic={name} />
+          <HistoryTab key={sentCount} topic={name} isIndexed={hasReadyIndex(topic)} />
         </IfAllowed>
       )}
       {topic && tab === "partitions" && <PartitionsTab topic={topic} />}
@@ -177,6 +180,7 @@ function PartitionsTab({ topic }: { topic: TopicDescription }) {
 function SettingsTab({ topic }: { topic: TopicDescription }) {
   return (
     <>
+      <KeyIndexFailure topic={topic} />
       <DataTable
         label="Settings"
         rows={topic.config}

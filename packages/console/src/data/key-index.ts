@@ -1,0 +1,71 @@
+import { CodedError } from "@stratalog/base";
+import type { TopicDescription } from "@stratalog/protocol";
+import { base64Text } from "../core/byte-text.ts";
+import { totalOf } from "../core/count-text.ts";
+import { type PlacedRecord, payloadBytesOf } from "../core/record-row.ts";
+import { callApi } from "./api.ts";
+import { offsetAnswers, placesOf } from "./offsets.ts";
+
+/** One step of a history ends at either bound. */
+const STEP_RECORDS = 1_000;
+const STEP_BYTES = 16 * 1024 * 1024;
+
+/** The oldest records of a key. */
+export interface KeyRecords {
+  readonly records: readonly PlacedRecord[];
+  /** Undefined when the key has no events, or was deleted. */
+  readonly revision?: number | undefined;
+  /** Undefined when the key has no later record. */
+  readonly nextOffset: number | undefined;
+}
+
+export const NOTHING_READ: KeyRecords = { records: [], nextOffset: 0 };
+
+export function hasReadyIndex({ keyIndex }: TopicDescription): boolean {
+  return keyIndex === "KEY_INDEX_STATE_READY";
+}
+
+/** Adds the next records of a key, by the topic's key index. */
+export async function readKeyOn(
+  topic: string,
+  key: Uint8Array,
+  before: KeyRecords,
+): Promise<KeyRecords> {
+  const added: PlacedRecord[] = [];
+  let { revision, nextOffset } = before;
+  while (
+    nextOffset !== undefined &&
+    added.length < STEP_RECORDS &&
+    totalOf(added, payloadBytesOf) < STEP_BYTES
+  ) {
+    const maxRecords = STEP_RECORDS - added.length;
+    const request = { topic, key: base64Text(key), fromOffset: nextOffset, maxRecords };
+    const page = await callApi("read", request);
+    for (const { offset, timestampMs = -1, value, headers } of page.records) {
+      const own = headers.map((header) => ({ key: header.key, value: bytesOf(header.value) }));
+      const { partition } = page;
+      added.push({ partition, offset, timestampMs, key, value: bytesOf(value), headers: own });
+    }
+    ({ revision, nextOffset } = page);
+  }
+  return { records: [...before.records, ...added], revision, nextOffset };
+}
+
+/** The bytes of a key that a URL has as hex. */
+export function keyOfHex(hex: string): Uint8Array {
+  if (!/^(?:[\da-f]{2})*$/i.test(hex)) throw new CodedError("INVALID_REQUEST", "keyhex is no hex");
+  return Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16));
+}
+
+/** The share of a topic's offsets that its leaders have indexed, from 0 to 1. */
+export async function indexedShare(topic: string): Promise<number> {
+  const answers = await offsetAnswers(await placesOf([topic]), "earliest");
+  const above = (field: "indexedOffset" | "highWatermark"): number =>
+    totalOf(answers, ({ offset, index }) => Math.max(0, (index?.[field] ?? 0) - offset));
+  return above("indexedOffset") / Math.max(1, above("highWatermark"));
+}
+
+function bytesOf(base64: string | undefined): Uint8Array | null {
+  if (base64 === undefined) return null;
+  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+}
