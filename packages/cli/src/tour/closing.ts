@@ -4,6 +4,7 @@ import { LOOPBACK } from "../dev/dev-directory.ts";
 import { DEV_DIRECTORY_NAME } from "../dev/dev-directory-name.ts";
 import type { Output } from "../output/output.ts";
 import { strataCommand } from "../output/strata-command.ts";
+import { busiestPath } from "./step-stream.ts";
 import type { TourPlan } from "./tour-context.ts";
 
 /** Prints commands and a program to try on a cluster that keeps running after the tour. */
@@ -14,6 +15,7 @@ export function printClosing(output: Output, cluster: DevCluster, plan: TourPlan
   const brokers = isUsual ? "" : ` --brokers ${clientAddresses.join(",")}`;
   const strata = strataCommand();
   const record = `{ topic: "${plan.ordersTopic}", key: "mine", value: { hello: "world" } }`;
+  const file = `'${busiestPath(plan.history.events).replaceAll("'", "'\\''")}'`;
   // Not indented: a here-document ends at a line with END alone. And not a file: lint would find it
   // in the repository.
   const text = `
@@ -25,6 +27,7 @@ ${strata} topic list${brokers}
 ${strata} replay ${plan.ordersTopic} --max 5 --json${brokers}
 ${strata} group describe ${plan.group}${brokers}
 ${strata} queue peek ${plan.queue}${brokers}
+${strata} stream read ${plan.historyTopic} ${file} --backwards --max 5${brokers}
 
 or from a program:
 

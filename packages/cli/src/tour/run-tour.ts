@@ -21,10 +21,11 @@ import { stepOrders } from "./step-orders.ts";
 import { stepQueue } from "./step-queue.ts";
 import { stepReplay } from "./step-replay.ts";
 import { stepRestart } from "./step-restart.ts";
+import { stepStream } from "./step-stream.ts";
 import type { TourContext, TourPlan } from "./tour-context.ts";
 import { TourReport } from "./tour-report.ts";
 
-const STEP_COUNT = 8;
+const STEP_COUNT = 9;
 const SEED = 20_261_120;
 const ORDER_COUNT = 100_000;
 const PARTITION_COUNT = 12;
@@ -105,6 +106,7 @@ export async function runSteps(tour: TourContext): Promise<void> {
   await stepReplay(tour);
   await stepHistory(tour);
   await stepQueue(tour);
+  await stepStream(tour);
 }
 
 /** Names that no earlier tour over the same data has used. */

@@ -14,6 +14,7 @@ import { stepHistory } from "./step-history.ts";
 import { runDifferences } from "./step-queue.ts";
 import { stepReplay } from "./step-replay.ts";
 import { checkGroup } from "./step-restart.ts";
+import { stepStream } from "./step-stream.ts";
 import type { TourContext } from "./tour-context.ts";
 import { TourReport } from "./tour-report.ts";
 
@@ -38,7 +39,7 @@ function reportTo(lines: string[]): TourReport {
     fields: () => {},
     progress: () => {},
   };
-  return new TourReport(output, 8);
+  return new TourReport(output, 9);
 }
 
 describe("the tour", () => {
@@ -97,10 +98,10 @@ describe("the tour", () => {
     return said.filter((line) => line.startsWith("  NOT "));
   }
 
-  it("takes eight steps, and every comparison holds", async () => {
+  it("takes nine steps, and every comparison holds", async () => {
     expect(tour.report.failedCount).toBe(0);
-    expect(tour.report.heldCount).toBe(9);
-    expect(lines.join("\n")).toContain("[7/8] real history: 50 file changes");
+    expect(tour.report.heldCount).toBe(10);
+    expect(lines.join("\n")).toContain("[7/9] real history: 50 file changes");
     expect(await readFile(join(folder, "tree-at-50.tsv"), "utf8")).toBe(tree);
   });
 
@@ -119,6 +120,12 @@ describe("the tour", () => {
     expect(await failures(stepHistory, { plan })).toEqual([
       "  NOT 40 files after 50 changes are as it has them",
     ]);
+  });
+
+  it("notices a change too many in a file's history", async () => {
+    expect(lines.join("\n")).toMatch(/by its key: file-0\n.*\n +2 of 50 changes read/);
+    await tour.producer.send({ topic: "history", key: "file-0", value: events[0] });
+    expect(await failures(stepStream)).toHaveLength(1);
   });
 
   it("notices jobs that run out of turn, early, twice or never", () => {
