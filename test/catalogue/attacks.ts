@@ -39,8 +39,9 @@ interface RawCall {
 /** A unary call with a well-formed request that asks for something wrong. */
 export function call(method: string, request: object): Attack {
   const at = methodNamed(method);
+  const type = at.service === "StreamService" ? `${at.method}StreamRequest` : `${at.method}Request`;
   return (target) => {
-    const message = messageCodec(`${at.method}Request`).encode(request);
+    const message = messageCodec(type).encode(request);
     return carryOut(target, { at, bytes: grpcFrame(message) });
   };
 }

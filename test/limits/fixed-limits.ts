@@ -11,6 +11,8 @@ const COMMAND_SIZE = 1_000;
 const TEXT_BYTES = 4_096;
 const RETRY_MS = 50;
 const PLACE = { topic: TOPIC, partition: 0 };
+/** A topic without an index would refuse with the code of the limit. */
+const NO_STREAM = { topic: "missing" };
 
 function many<T>(count: number, of: (index: number) => T): readonly T[] {
   return Array.from({ length: count }, (_, index) => of(index));
@@ -259,5 +261,25 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     unit: "bytes",
     code: REQUEST,
     ask: commitText,
+  },
+  {
+    what: "events in one `Append`",
+    bound: 10_000,
+    code: REQUEST,
+    ask: (count) => call("StreamService/Append", { topic: TOPIC, events: many(count, () => ({})) }),
+  },
+  {
+    what: "a message id",
+    bound: 1_024,
+    unit: "bytes",
+    code: REQUEST,
+    ask: (bytes) =>
+      call("StreamService/Append", { ...NO_STREAM, events: [{ id: "i".repeat(bytes) }] }),
+  },
+  {
+    what: "records in one `Read`",
+    bound: 10_000,
+    code: REQUEST,
+    ask: (maxRecords) => call("StreamService/Read", { ...NO_STREAM, maxRecords }),
   },
 ];
