@@ -1,6 +1,7 @@
 import type { Job, Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { InsufficientFunds, openBank } from "./bank-account.ts";
 import { closeOnSignal } from "./close-on-signal.ts";
 import { subscribe } from "./publish-subscribe.ts";
 import { Asker, serve } from "./request-reply.ts";
@@ -38,6 +39,22 @@ describe("work-queue.ts", () => {
     await expect.poll(() => queue.peek()).toMatchObject([dead]);
     await Promise.all(workers.map((worker) => worker.close()));
     expect([done.length, new Set(done).size]).toEqual([59, 59]);
+  });
+});
+
+describe("bank-account.ts", () => {
+  it("never overdraws under concurrent withdrawals, and counts a repeated one once", async () => {
+    // Each bank has a stream of its own, as another process would.
+    const banks = [await openBank(log), await openBank(log), await openBank(log)];
+    await Promise.all(banks.map((bank) => bank.deposit("ann", 100, "salary")));
+    const withdraw = (n: number) => banks[n % 3]!.withdraw("ann", 30, `withdrawal-${n}`);
+    const outcomes = await Promise.allSettled(Array.from({ length: 12 }, (_, n) => withdraw(n)));
+    const balances = outcomes.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
+    expect(balances.toSorted((a, b) => b - a)).toEqual([70, 40, 10]);
+    const reasons = outcomes.flatMap((each) => (each.status === "rejected" ? each.reason : []));
+    expect(reasons).toEqual(Array(9).fill(expect.any(InsufficientFunds)));
+    expect(await withdraw(outcomes.findIndex(({ status }) => status === "fulfilled"))).toBe(10);
+    expect(await banks[0]!.balance("ann")).toBe(10);
   });
 });
 

@@ -32,6 +32,7 @@ const blocks = await codeBlocks("README.md");
 const firstSteps = await codeBlocks("docs/getting-started.md");
 const queues = await codeBlocks("docs/queues.md");
 const transactions = await codeBlocks("docs/transactions.md");
+const eventSourcing = await codeBlocks("docs/event-sourcing.md");
 
 let folder = "";
 let cluster: RunningProgram;
@@ -134,6 +135,24 @@ describe("the guide to transactions", () => {
   it("shows a first program that prints what it says", async () => {
     const example = transactions.find(({ language }) => language === "js")!.text;
     expect(await runProgram(example)).toBe("sold out\nbook\n");
+  });
+});
+
+describe("the guide to event sourcing", () => {
+  it("shows programs that print what they say, one after the other", async () => {
+    const [first = "", ...others] = eventSourcing
+      .filter(({ language }) => language === "js")
+      .map(({ text }) => text);
+    expect(first.match(/^.+$/gm)?.length).toBeLessThanOrEqual(10);
+    const program = first.replace("await log.close();", (end) => `${others.join("")}${end}`);
+    const said = [...program.matchAll(/^console\.log.*; \/\/ (.*\n)/gm)].map(([, line]) => line);
+    expect(await runProgram(program)).toBe(said.join(""));
+  });
+
+  it("shows commands that work one after the other", async () => {
+    let printed = "";
+    for (const command of commandsOf(eventSourcing)) printed += await runCommand(command);
+    expect(printed).toMatch(/p-9\t\{"type":"Delivered"\}\np-9\t\{"scan":"s-1".*\n$/);
   });
 });
 
