@@ -120,9 +120,11 @@ export class KeyReader {
   async #cut(batch: Uint8Array, offsets: readonly number[]): Promise<Uint8Array | undefined> {
     const isPlain = compressionTypeOf(batch, 0) === "none";
     if (isPlain && offsets.length === endOffsetOf(batch, 0) - baseOffsetOf(batch, 0)) return batch;
-    const ranges = offsets.toSorted((a, b) => a - b).map((offset) => ({ offset, count: 1 }));
+    const ascending = offsets.toSorted((a, b) => a - b);
+    const ranges = ascending.map((offset) => ({ offset, count: 1 }));
     const plain = isPlain ? batch : await this.#options.inflate(batch);
-    return BatchCutter.of(plain)?.cut(ranges, Infinity).batch;
+    const cutter = BatchCutter.of(plain, ascending[0], (ascending.at(-1) ?? Infinity) + 1);
+    return cutter?.cut(ranges, Infinity).batch;
   }
 }
 

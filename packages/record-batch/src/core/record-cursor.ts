@@ -128,6 +128,17 @@ export class RecordCursor {
     return true;
   }
 
+  /** Passes over records by their lengths alone. Only `recordEnd` describes the last of them. */
+  skip(count: number): void {
+    for (let left = Math.min(count, this.#remaining); left > 0 && !this.isCorrupt; left--) {
+      const bodyBytes = this.#readVarint();
+      this.#position += bodyBytes;
+      this.#remaining--;
+      if (bodyBytes < 6 || this.#position > this.#section.end) this.isCorrupt = true;
+    }
+    this.#recordEnd = this.#position;
+  }
+
   /** Moves back before the first record. */
   rewind(): void {
     this.#position = this.#section.start;

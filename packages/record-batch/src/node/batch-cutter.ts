@@ -1,5 +1,12 @@
 import { replaceRecords } from "../core/codec.ts";
-import { BATCH_HEADER_BYTES, compressionTypeOf, RECORD_COUNT_POSITION } from "../core/header.ts";
+import {
+  BATCH_HEADER_BYTES,
+  baseOffsetOf,
+  compressionTypeOf,
+  endOffsetOf,
+  RECORD_COUNT_POSITION,
+  recordCountOf,
+} from "../core/header.ts";
 import { writeInt32 } from "../core/integers.ts";
 import { openBatch } from "./codecs.ts";
 
@@ -17,19 +24,27 @@ export class BatchCutter {
   readonly #batch: Uint8Array;
   readonly #offsets: number[] = [];
   /** Where each record begins, and where the last one ends. */
-  readonly #positions = [BATCH_HEADER_BYTES];
+  readonly #positions: number[] = [];
 
   private constructor(batch: Uint8Array) {
     this.#batch = batch;
   }
 
-  /** Undefined when the batch is compressed, or its records are malformed. */
-  static of(batch: Uint8Array): BatchCutter | undefined {
+  /**
+   * Undefined when the batch is compressed, or its records are malformed. Where all cuts lie
+   * between two offsets, naming them saves most of the walk.
+   */
+  static of(batch: Uint8Array, fromOffset = 0, endOffset = Infinity): BatchCutter | undefined {
     const opened = compressionTypeOf(batch, 0) === "none" ? openBatch(batch) : undefined;
     if (opened?.ok !== true) return undefined;
     const { cursor } = opened;
     const cutter = new BatchCutter(batch);
-    while (cursor.next()) {
+    const baseOffset = baseOffsetOf(batch, 0);
+    // Without gaps, a record's offset tells its place.
+    const hasGaps = recordCountOf(batch, 0) !== endOffsetOf(batch, 0) - baseOffset;
+    cursor.skip(hasGaps ? 0 : fromOffset - baseOffset);
+    cutter.#positions.push(cursor.recordEnd);
+    while (cursor.next() && cursor.offset < endOffset) {
       cutter.#offsets.push(cursor.offset);
       cutter.#positions.push(cursor.recordEnd);
     }
