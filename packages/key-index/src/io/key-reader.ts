@@ -23,6 +23,8 @@ export class KeyReader {
   readonly #index: ReplicaIndex;
   readonly #request: KeyReadRequest;
   readonly #whole: IndexSpan;
+  /** Each gives the memory of a batch back to the log. */
+  readonly #releases: (() => void)[] = [];
 
   constructor(
     { state }: PartContext,
@@ -96,6 +98,7 @@ export class KeyReader {
         const firsts = offsets
           .slice(count, count + 4 * PARALLEL_READS)
           .filter((one, at, all) => Math.abs(one - (all[at - 1] ?? Infinity)) > 1);
+        this.#releaseBatches();
         const reads = firsts.slice(0, PARALLEL_READS).map((one) => this.#batchAt(one));
         stored.splice(0, Infinity, ...(await Promise.all(reads)).flat());
       }
@@ -108,18 +111,27 @@ export class KeyReader {
       batches.push(cut);
       bytes += cut.length;
     }
+    this.#releaseBatches();
     return { batches, count };
+  }
+
+  #releaseBatches(): void {
+    for (const release of this.#releases.splice(0)) release();
   }
 
   async #batchAt(fromOffset: number): Promise<readonly Uint8Array[]> {
     const { endOffset } = this.#whole;
     const read = await this.#state.log.readBatches({ fromOffset, endOffset, maxBytes: 1 });
-    return read.kind === "batches" ? read.batches : [];
+    if (read.kind !== "batches") return [];
+    if (read.release !== undefined) this.#releases.push(read.release);
+    return read.batches;
   }
 
+  /** The result shares no memory with the batch. */
   async #cut(batch: Uint8Array, offsets: readonly number[]): Promise<Uint8Array | undefined> {
     const isPlain = compressionTypeOf(batch, 0) === "none";
-    if (isPlain && offsets.length === endOffsetOf(batch, 0) - baseOffsetOf(batch, 0)) return batch;
+    const isWhole = offsets.length === endOffsetOf(batch, 0) - baseOffsetOf(batch, 0);
+    if (isPlain && isWhole) return new Uint8Array(batch);
     const ascending = offsets.toSorted((a, b) => a - b);
     const ranges = ascending.map((offset) => ({ offset, count: 1 }));
     const plain = isPlain ? batch : await this.#options.inflate(batch);
