@@ -32,7 +32,9 @@ export function filterMayHave(filter: Uint8Array, hash: KeyHash): boolean {
 export function shrunkFilter(filter: Uint8Array, hashCount: number): Uint8Array {
   const half = filter.length / 2;
   if (!Number.isInteger(half) || 8 * half < hashCount * BITS_PER_HASH) return filter;
-  const folded = filter.slice(0, half).map((byte, at) => byte | (filter[half + at] as number));
+  const folded = new Uint8Array(half);
+  for (let at = 0; at < half; at++)
+    folded[at] = (filter[at] as number) | (filter[half + at] as number);
   return shrunkFilter(folded, hashCount);
 }
 

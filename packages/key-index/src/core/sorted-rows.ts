@@ -1,4 +1,4 @@
-import { HASH_WORDS } from "./key-hash.ts";
+import { compareHashes, HASH_WORDS } from "./key-hash.ts";
 import type { Posting, PostingCursor } from "./posting.ts";
 import type { PostingRows } from "./posting-table.ts";
 
@@ -9,24 +9,52 @@ const DIGIT_MASK = 2 ** DIGIT_BITS - 1;
 export class SortedRows implements PostingCursor {
   readonly hash = new Uint32Array(HASH_WORDS);
   posting: Posting = 0;
-  readonly #rows: PostingRows;
+  readonly #hashes: Uint32Array;
+  readonly #postings: Float64Array;
+  /** By the first word of the hash. Where different hashes share it, they are sorted on arrival. */
   readonly #order: Uint32Array;
   #at = 0;
+  #hashEnd = 0;
+  #sortedEnd = 0;
 
   constructor(rows: PostingRows) {
-    this.#rows = rows;
+    this.#hashes = rows.hashes;
+    this.#postings = rows.postings;
     this.#order = byFirstWord(rows);
-    sortTies(this.#order, rows.hashes);
   }
 
   next(): boolean {
-    const row = this.#order[this.#at++];
-    if (row === undefined) return false;
-    for (let word = 0; word < HASH_WORDS; word++) {
-      this.hash[word] = this.#rows.hashes[HASH_WORDS * row + word] as number;
-    }
-    this.posting = this.#rows.postings[row] as number;
+    if (this.#at === this.#order.length) return false;
+    if (this.#at === this.#hashEnd) this.#openHash();
+    this.posting = this.#postings[this.#order[this.#at++] as number] as number;
     return true;
+  }
+
+  #openHash(): void {
+    for (let word = 0; word < HASH_WORDS; word++) {
+      this.hash[word] = this.#hashes[
+        HASH_WORDS * (this.#order[this.#at] as number) + word
+      ] as number;
+    }
+    this.#hashEnd = this.#endOfShared(this.#at + 1, HASH_WORDS);
+    const tieEnd = this.#endOfShared(this.#hashEnd, 1);
+    if (tieEnd === this.#hashEnd || tieEnd === this.#sortedEnd) return;
+    sortByHash(this.#order.subarray(this.#at, tieEnd), this.#hashes);
+    this.#sortedEnd = tieEnd;
+    this.#openHash();
+  }
+
+  /** The first place from `start` on whose hash differs from `hash` within its first words. */
+  #endOfShared(start: number, wordCount: number): number {
+    const hashes = this.#hashes;
+    const order = this.#order;
+    for (let at = start; at < order.length; at++) {
+      const first = HASH_WORDS * (order[at] as number);
+      for (let word = 0; word < wordCount; word++) {
+        if (hashes[first + word] !== this.hash[word]) return at;
+      }
+    }
+    return order.length;
   }
 }
 
@@ -59,16 +87,7 @@ function sortByDigit(words: Int32Array, shift: number, from: Uint32Array, to: Ui
   }
 }
 
-/** Orders the few hashes that share their first word. */
-function sortTies(order: Uint32Array, hashes: Uint32Array): void {
-  const word = (row: number, at: number): number => hashes[HASH_WORDS * row + at] as number;
-  const byRest = (a: number, b: number) => word(a, 1) - word(b, 1) || word(a, 2) - word(b, 2);
-  for (let start = 0, end = 0; start < order.length; start = end) {
-    const first = order[start] as number;
-    let isMixed = false;
-    while (++end < order.length && word(order[end] as number, 0) === word(first, 0)) {
-      isMixed ||= byRest(order[end] as number, first) !== 0;
-    }
-    if (isMixed) order.subarray(start, end).sort((a, b) => byRest(a, b) || b - a);
-  }
+function sortByHash(rows: Uint32Array, hashes: Uint32Array): void {
+  const hashOf = (row: number): Uint32Array => hashes.subarray(HASH_WORDS * row);
+  rows.sort((a, b) => compareHashes(hashOf(a), hashOf(b)) || b - a);
 }
