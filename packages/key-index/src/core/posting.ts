@@ -24,8 +24,10 @@ export interface IndexSpan {
 
 /** Postings by ascending hash, and those of one hash newest first. */
 export interface PostingCursor {
-  /** Both are valid after `next` has returned true, until its next call. */
+  /** All are valid after `next` has returned true, until its next call. */
   readonly hash: Uint32Array;
   readonly posting: Posting;
+  /** True only if the posting before had this hash too. */
+  readonly hasSameHash: boolean;
   next(): boolean;
 }

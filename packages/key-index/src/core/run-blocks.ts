@@ -25,21 +25,30 @@ export class BlockPacker {
   #block = new DataView(new ArrayBuffer(RUN_BLOCK_BYTES));
   #used = HEADER_BYTES;
   #posting = 0;
+  #isHashWritten = false;
 
   get fullCount(): number {
     return this.#full.length;
   }
 
+  /** Names the hash of the postings that follow. False when it is that of the last one. */
+  begin(hash: KeyHash): boolean {
+    if (this.#isHashWritten && compareHashes(hash, this.#hash) === 0) return false;
+    for (let word = 0; word < HASH_WORDS; word++) this.#hash[word] = hash[word] as number;
+    this.#isHashWritten = false;
+    return true;
+  }
+
   /** In the order of a `PostingCursor`. */
-  add(hash: KeyHash, posting: Posting): void {
+  add(posting: Posting): void {
     if (this.#used + ENTRY_BYTES_MAX > RUN_BLOCK_BYTES) this.seal();
     const isFirst = this.#used === HEADER_BYTES;
-    if (isFirst) this.fences.push(hash[0] as number);
-    if (isFirst || compareHashes(hash, this.#hash) !== 0) {
+    if (isFirst) this.fences.push(this.#hash[0] as number);
+    if (isFirst || !this.#isHashWritten) {
+      this.#isHashWritten = true;
       this.#writeVarint(0);
       for (let word = 0; word < HASH_WORDS; word++) {
-        this.#hash[word] = hash[word] as number;
-        this.#block.setUint32(this.#used, hash[word] as number);
+        this.#block.setUint32(this.#used, this.#hash[word] as number);
         this.#used += 4;
       }
       this.#writeVarint(posting);
@@ -79,6 +88,7 @@ export class BlockPacker {
 export class BlockCursor implements PostingCursor {
   readonly hash = new Uint32Array(HASH_WORDS);
   posting: Posting = 0;
+  hasSameHash = false;
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   readonly #firstBlock: number;
@@ -95,7 +105,8 @@ export class BlockCursor implements PostingCursor {
   next(): boolean {
     if (this.#position === this.#end && !this.#openBlock()) return false;
     const distance = this.#readVarint();
-    if (distance !== 0) {
+    this.hasSameHash = distance !== 0;
+    if (this.hasSameHash) {
       this.posting -= distance;
       return true;
     }

@@ -9,6 +9,7 @@ const DIGIT_MASK = 2 ** DIGIT_BITS - 1;
 export class SortedRows implements PostingCursor {
   readonly hash = new Uint32Array(HASH_WORDS);
   posting: Posting = 0;
+  hasSameHash = false;
   readonly #hashes: Uint32Array;
   readonly #postings: Float64Array;
   /** By the first word of the hash. Where different hashes share it, they are sorted on arrival. */
@@ -25,7 +26,8 @@ export class SortedRows implements PostingCursor {
 
   next(): boolean {
     if (this.#at === this.#order.length) return false;
-    if (this.#at === this.#hashEnd) this.#openHash();
+    this.hasSameHash = this.#at < this.#hashEnd;
+    if (!this.hasSameHash) this.#openHash();
     this.posting = this.#postings[this.#order[this.#at++] as number] as number;
     return true;
   }

@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import type { FileHandle, FileSystem } from "@stratalog/log-store";
-import { addToFilter, emptyFilter, shrunkFilter } from "../core/bloom-filter.ts";
-import { compareHashes, HASH_WORDS } from "../core/key-hash.ts";
+import { compareHashes } from "../core/key-hash.ts";
 import type { IndexSpan, PostingCursor } from "../core/posting.ts";
 import type { PostingRows } from "../core/posting-table.ts";
-import { BlockPacker, RUN_BLOCK_BYTES } from "../core/run-blocks.ts";
-import { encodeRunFooter, type RunOrigin } from "../core/run-footer.ts";
-import { type Obsolete, postingSieve, runName } from "../core/run-plan.ts";
+import { RUN_BLOCK_BYTES } from "../core/run-blocks.ts";
+import { RunBuilder } from "../core/run-builder.ts";
+import type { RunOrigin } from "../core/run-footer.ts";
+import { type Obsolete, runName } from "../core/run-plan.ts";
 import { SortedRows } from "../core/sorted-rows.ts";
 import { asDamage, RunFile } from "./run-file.ts";
 
@@ -66,7 +66,12 @@ function openInput(fileSystem: FileSystem, directory: string, span: IndexSpan): 
   });
 }
 
-const NO_POSTINGS: PostingCursor = { hash: new Uint32Array(0), posting: 0, next: () => false };
+const NO_POSTINGS: PostingCursor = {
+  hash: new Uint32Array(0),
+  posting: 0,
+  hasSameHash: false,
+  next: () => false,
+};
 
 async function write(
   handle: FileHandle,
@@ -74,35 +79,19 @@ async function write(
   all: readonly Input[],
   hashCountMax: number,
 ): Promise<void> {
-  const packer = new BlockPacker();
-  const filter = emptyFilter(hashCountMax);
-  const stays = postingSieve(obsolete);
-  const lastHash = new Uint32Array(HASH_WORDS);
-  let [hashCount, postingCount, position] = [0, 0, 0];
+  const builder = new RunBuilder(obsolete, hashCountMax);
+  let position = 0;
   const inputs: Input[] = [];
   for (const input of all) if (input.cursor.next() || (await refill(input))) inputs.push(input);
   for (let input; (input = firstOf(inputs)) !== undefined; ) {
-    const { hash, posting } = input.cursor;
-    if (stays(hash, posting)) {
-      packer.add(hash, posting);
-      if (postingCount++ === 0 || compareHashes(hash, lastHash) !== 0) {
-        hashCount++;
-        lastHash.set(hash);
-        addToFilter(filter, hash);
-      }
-    }
-    if (!input.cursor.next() && !(await refill(input))) inputs.splice(inputs.indexOf(input), 1);
-    if (packer.fullCount < WRITE_BLOCKS) continue;
-    await handle.write(packer.takeFull(), position);
-    position += WRITE_BLOCKS * RUN_BLOCK_BYTES;
+    const hasMore = builder.takeHash(input.cursor) || (await refill(input));
+    if (!hasMore) inputs.splice(inputs.indexOf(input), 1);
+    if (builder.packer.fullCount < WRITE_BLOCKS) continue;
+    const blocks = builder.packer.takeFull();
+    await handle.write(blocks, position);
+    position += blocks.length * RUN_BLOCK_BYTES;
   }
-  packer.seal();
-  const footer = encodeRunFooter({
-    facts: { ...origin, hashCount, postingCount },
-    fences: Uint32Array.from(packer.fences),
-    filter: shrunkFilter(filter, hashCount),
-  });
-  await handle.write([...packer.takeFull(), footer], position);
+  await handle.write(builder.finish(origin), position);
 }
 
 /** Moves an input to the first posting of its next blocks. False at its end. */
