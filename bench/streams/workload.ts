@@ -85,8 +85,7 @@ export class Workload {
   async append(writerCount: number, seconds: number): Promise<Measured> {
     const timesMs: number[] = [];
     const busy = new Set<number>();
-    const startMs = performance.now();
-    const write = async (): Promise<void> => {
+    const write = async (startMs: number): Promise<void> => {
       while (performance.now() < startMs + seconds * 1_000) {
         const entity = this.#nextEntity();
         if (busy.has(entity)) continue;
@@ -99,11 +98,14 @@ export class Workload {
         busy.delete(entity);
       }
     };
-    const used = await metered(this.#store.pids, () => inLanes(writerCount, write));
-    const elapsedSeconds = (performance.now() - startMs) / 1_000;
+    const used = await metered(this.#store.pids, async () => {
+      const startMs = performance.now();
+      await inLanes(writerCount, () => write(startMs));
+      return (performance.now() - startMs) / 1_000;
+    });
     const { p50, p99, count } = percentilesOf(timesMs);
     return {
-      "conditional appends/s": count / elapsedSeconds,
+      "conditional appends/s": count / used.result,
       "append p50, ms": p50,
       "append p99, ms": p99,
       "append, servers' CPU µs": used.serversUs / count,
