@@ -83,7 +83,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
       const decided = this.#carryOut({ ...request, type: "end" });
       machine.submit({ type: "finish", transactionalId, producerId, number }).catch(() => {});
       const { writer } = await decided;`,
-    seed: 9,
+    seed: 1,
     test: COORDINATOR_TEST,
   },
   {
@@ -132,7 +132,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: APPENDER,
     find: "this.#checkSameTransaction(identity, verdict.batch);",
     replace: ";",
-    seed: 9,
+    seed: 17,
     test: PART_TEST,
   },
   {
@@ -151,10 +151,20 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     test: COORDINATOR_TEST,
   },
   {
+    id: "a late end of the second protocol ends the next transaction",
+    path: "packages/transactions/src/core/commands/end.ts",
+    find: "const outdated = refuseInstance(producer, request);",
+    replace: `const isLate = raisesEpoch && isSameInstance(producer.previous, request);
+      const outdated = isLate && producer.phase === "open" ? undefined : refuseInstance(producer, request);`,
+    seed: 27,
+    test: CORE_TEST,
+  },
+  {
     id: "a commit is reported with the epoch that it has raised",
     path: "packages/transactions/src/core/transactions-state.ts",
     find: "(committed ?? producer).epoch",
     replace: "producer.epoch",
+    seed: 3,
     test: CORE_TEST,
   },
   {
@@ -206,11 +216,11 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: TABLE,
     find: "this.aborted.has(producerIdOf(batch, 0), baseOffsetOf(batch, 0))",
     replace: "this.aborted.all().some(([id]) => this.aborted.has(id, baseOffsetOf(batch, 0)))",
-    seed: 9,
+    seed: 2,
     test: PART_TEST,
   },
   ofCompaction("a round passes the stable offset"),
-  { ...ofCompaction("an aborted record supersedes a key"), seed: 9 },
+  { ...ofCompaction("an aborted record supersedes a key"), seed: 3 },
   ofCompaction("a pinned header keeps its transactional bit"),
   ofCompaction("the end of a transaction goes before the agreement"),
   {
@@ -225,7 +235,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/coordinators/src/groups/group-coordinators.ts",
     find: 'onPending === "ignore" ||',
     replace: 'onPending !== "mark" ||',
-    seed: 20,
+    seed: 1,
     test: "packages/coordinators/src/groups/offset-transactions.test.ts",
   },
   {
@@ -252,7 +262,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
         return typeof value === "function" ? value.bind(state) : value;
       };
       this.#context = { ...context, state: new Proxy(context.state, { get }) };`,
-    seed: 11,
+    seed: 1,
     test: QUEUE_TEST,
   },
   {
@@ -260,7 +270,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/queues/src/io/scanner.ts",
     find: "state.transactions.isAborted(stored)",
     replace: "false",
-    seed: 11,
+    seed: 1,
     test: QUEUE_TEST,
   },
 ];
