@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Api } from "@stratalog/kafka-protocol";
 
 /** Sends a request that was held back, and resolves when the broker has answered it. */
@@ -13,6 +14,7 @@ interface Trap {
 }
 
 const LENGTH_BYTES = 4;
+const REDIAL_MS = 100;
 
 /** Stands between Kafka's clients and brokers on loopback, as a network that delays requests. */
 export class HoldingProxy implements Disposable {
@@ -23,7 +25,7 @@ export class HoldingProxy implements Disposable {
 
   /** Opens a port that leads to a broker's, and resolves with its number. */
   async listen(brokerPort: number): Promise<number> {
-    const server = createServer((client) => this.#relay(client, connect(brokerPort, "127.0.0.1")));
+    const server = createServer((client) => void this.#accept(client, brokerPort));
     this.#servers.push(server);
     await once(server.listen(0, "127.0.0.1"), "listening");
     return (server.address() as AddressInfo).port;
@@ -44,13 +46,27 @@ export class HoldingProxy implements Disposable {
     for (const socket of [...this.#clients, ...this.#brokers]) socket.destroy();
   }
 
+  /**
+   * Lets a client wait while its broker is down. franz-go takes a connection that is accepted and
+   * closed at once for a lack of TLS, and leaves its group.
+   */
+  async #accept(client: Socket, brokerPort: number): Promise<void> {
+    this.#clients.add(client.setNoDelay().on("error", () => {}));
+    client.once("close", () => this.#clients.delete(client));
+    while (!client.destroyed) {
+      const broker = connect(brokerPort, "127.0.0.1");
+      const [dial] = await Promise.allSettled([once(broker, "connect")]);
+      if (dial.status === "fulfilled" && !client.destroyed) return this.#relay(client, broker);
+      broker.destroy();
+      await delay(REDIAL_MS);
+    }
+  }
+
   #relay(client: Socket, broker: Socket): void {
     let isHolding = false;
     let unsent = Buffer.alloc(0);
-    this.#clients.add(client.setNoDelay().on("error", () => {}));
     this.#brokers.add(broker.setNoDelay().on("error", () => {}));
     client.once("close", () => {
-      this.#clients.delete(client);
       if (!isHolding) broker.destroy();
     });
     broker.once("close", () => {
