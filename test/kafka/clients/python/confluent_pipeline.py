@@ -8,7 +8,10 @@ bootstrap, source, output, group, transactional_id = sys.argv[1:]
 connection = {"bootstrap.servers": bootstrap}
 RECORDS_MAX = 500
 
-producer = Producer(connection | {"transactional.id": transactional_id})
+# With the default strategy, sending offsets can hang after all connections were lost at once.
+producer = Producer(
+    connection | {"transactional.id": transactional_id, "metadata.recovery.strategy": "none"}
+)
 producer.init_transactions()
 consumer = Consumer(
     connection
