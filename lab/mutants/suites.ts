@@ -114,11 +114,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "streams",
     planted: PLANTED_IN_STREAMS,
     dependsOn: ["packages", "test/simulated", "lab/mutants"],
-    checks: [
-      check("packages/key-index/src/io/index-part"),
-      check("test/simulated/key-index"),
-      ["tsx", "-C", "@stratalog/source", "lab/mutants/streams-check.ts"],
-    ],
+    checks: [check("packages/key-index/src/io/index-part"), check("test/simulated/key-index")],
   },
   {
     name: "rollback",

@@ -109,6 +109,7 @@ describe("a conditional append", () => {
     expect(await index.append([a], { expected: "none" })).toBe(3);
     index.partition.replica.proposeLogStart(4);
     await index.commit();
+    expect(await index.read("a")).toMatchObject({ offsets: [], revision: "none" });
     expect(await index.append([a], { expected: 3 })).toMatchObject(conflict("none"));
     expect(await index.append([a, {}], { expected: "none" })).toMatchObject({
       code: "INVALID_REQUEST",
