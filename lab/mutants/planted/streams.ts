@@ -30,9 +30,10 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   },
   {
     id: "the filter is made before the last key",
-    path: `${SOURCES}/make-run.ts`,
-    find: "lastHash.set(hash);\n        addToFilter(filter, hash);",
-    replace: "addToFilter(filter, lastHash);\n        lastHash.set(hash);",
+    path: "packages/key-index/src/core/run-builder.ts",
+    find: "          addToFilter(this.#filter, hash);\n",
+    replace:
+      "          if (this.last) addToFilter(this.#filter, this.last);\n          this.last = hash.slice();\n",
   },
   {
     id: "the log start is not looked at in a condition",
