@@ -1,7 +1,7 @@
 import type { ConsumedRecord, Stratalog } from "@stratalog/client";
 import { must } from "@stratalog/simulator";
 
-const PARALLEL_READS = 32;
+const PARALLEL_READS = 6;
 
 /** Throws unless `read` of each key of a topic gives what a full replay has. Returns the counts. */
 export async function compareKeys(log: Stratalog, topic: string): Promise<string> {
@@ -16,7 +16,7 @@ export async function compareKeys(log: Stratalog, topic: string): Promise<string
     byKey.set(key, { lines, revision: record.valueBytes === null ? "none" : record.offset });
     recordCount++;
   }
-  await using stream = log.stream({ topic });
+  const stream = log.stream({ topic });
   const left = byKey.entries();
   const readOn = async (): Promise<void> => {
     for (const [key, wanted] of left) {
@@ -27,5 +27,6 @@ export async function compareKeys(log: Stratalog, topic: string): Promise<string
     }
   };
   await Promise.all(Array.from({ length: PARALLEL_READS }, readOn));
+  await stream.close();
   return `${byKey.size} keys with ${recordCount} records are read as a replay has them`;
 }
