@@ -136,7 +136,7 @@ describe("a key index (seed 1)", () => {
     expect(await entities.read("b")).toEqual({ offsets: [6], revision: 6 });
   });
 
-  it("sees a tombstone before compaction removes it", async () => {
+  it("has a tombstone in a run before compaction removes it", async () => {
     const { cluster, entities } = await started(0, ["log.cleaner.backoff.ms=300"]);
     using _ = cluster;
     const compacted = { "max.compaction.lag.ms": "100", "delete.retention.ms": "0" };
@@ -149,6 +149,7 @@ describe("a key index (seed 1)", () => {
       await entities.append("b");
       await cluster.pass(1_500);
     }
+    expect((await entities.read("a")).offsets.at(-1)).toEqual(4);
     await cluster.crashAndRestart();
     expect(await entities.read("a")).toMatchObject({ revision: "none" });
   });
