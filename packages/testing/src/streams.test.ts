@@ -159,12 +159,16 @@ describe("update", { timeout: 60_000 }, () => {
   });
 
   it("runs a command with an id once", async () => {
-    await using stream = await newStream("commands");
+    await using stream = await newStream("commands", INDEXED, 1);
     const command = { ...sum, id: "deposit-1", decide: () => [1, 2] };
     const first = await stream.update("a", command);
     const known = { state: 3, revision: first.revision, events: [], duplicate: true };
     expect(await stream.update("a", command)).toEqual(known);
     expect(await stream.update("a", { ...command, from: first })).toEqual(known);
+    await expect(stream.update("b", command)).rejects.toMatchObject({
+      code: "MESSAGE_ID_CONFLICT",
+      message: expect.stringContaining("another key"),
+    });
   });
 });
 

@@ -5,7 +5,7 @@ import type { BatchPostings } from "../core/batch-postings.ts";
 import { compareHashes, isMessageId, type KeyHash } from "../core/key-hash.ts";
 import { isFlagged, offsetOfPosting, type Posting } from "../core/posting.ts";
 import type { KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
-import { KnownMessageIds, wrongRevision } from "./index-errors.ts";
+import { indexNotReady, KnownMessageIds, wrongRevision } from "./index-errors.ts";
 import type { Lookup } from "./posting-store.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
 
@@ -27,6 +27,7 @@ export class BatchVerdict {
   readonly #state: PartContext["state"];
   readonly #index: ReplicaIndex;
   readonly #request: KeyedRequest;
+  readonly #key: KeyHash | undefined;
   readonly #head: Lookup | undefined;
   /** By the record's place in the batch. */
   readonly #ids = new Map<number, Lookup>();
@@ -58,6 +59,7 @@ export class BatchVerdict {
       throw new CodedError("MESSAGE_ID_CONFLICT", "two records of a batch have one message id");
     }
     const key = request.expected === undefined ? undefined : onlyKey(keys, request.batch);
+    this.#key = key;
     this.#head = key && index.store.lookUp(key, this.#keySpan, 1);
     for (const [at, hash] of ids) {
       this.#ids.set(at, index.store.lookUp(hash, index.idSpan, ID_POSTINGS_MAX));
@@ -88,6 +90,23 @@ export class BatchVerdict {
     if (expected === "some" ? actual !== "none" : actual === expected) return;
     if (newest !== undefined) this.seenOffset = offsetOfPosting(newest);
     throw wrongRevision(expected, actual);
+  }
+
+  /**
+   * Throws when the known ids of a conditional append are those of another key. Its writer would
+   * otherwise take the append for stored, at a revision that its key never had.
+   */
+  async checkSameKey({ offsets }: KnownMessageIds): Promise<void> {
+    if (this.#key === undefined) return;
+    const fromOffset = Math.max(...offsets.values());
+    const span = { fromOffset, endOffset: fromOffset + 1 };
+    const lookup = this.#index.store.lookUp(this.#key, span, 1);
+    await lookup.ready?.catch((error: unknown) => {
+      throw indexNotReady(this.#state.name, error);
+    });
+    if (lookup.postings(span).length > 0) return;
+    const message = `another key has this message id, at offset ${fromOffset} of ${this.#state.name}`;
+    throw new CodedError("MESSAGE_ID_CONFLICT", `${message}; nothing was stored`);
   }
 
   get #keySpan() {

@@ -10,7 +10,7 @@ import { BATCH_HEADER_BYTES, belongsToTransaction, recordCountOf } from "@strata
 import type { BatchPostings } from "../core/batch-postings.ts";
 import type { KeyedRequest } from "../ports/partition-keys.ts";
 import { BatchVerdict } from "./batch-verdict.ts";
-import { indexNotReady, wrongPartition } from "./index-errors.ts";
+import { indexNotReady, KnownMessageIds, wrongPartition } from "./index-errors.ts";
 import type { IndexOptions } from "./index-options.ts";
 import { postingsOf } from "./open-postings.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
@@ -133,6 +133,7 @@ export class KeyedAppends {
     if (verdict === undefined) return result;
     return result.catch(async (error: unknown) => {
       if (verdict.seenOffset >= 0) await this.#committed(verdict.seenOffset, term, request);
+      if (error instanceof KnownMessageIds) await verdict.checkSameKey(error);
       throw error;
     });
   }
