@@ -18,8 +18,6 @@ export type * from "./gen/metadata.ts";
 export type {
   AppendResult,
   BatchAppend,
-  ExpectedRevision,
-  KnownId,
   ProduceRequest,
   ProduceStreamRequest,
   ProduceStreamResponse,
