@@ -27,8 +27,7 @@ export function unmetNeed(topic: KnownTopic, { partition = 0, idWindow }: TopicN
     idWindow === true && !topic.hasIdWindow
       ? "does not remember message ids: set message.id.window.ms on it"
       : "has no key index: set index.keys=true on it";
-  const message = `topic ${topic.name} ${advice}, which needs feature level 3`;
-  return new CodedError("INVALID_REQUEST", message, {
+  return new CodedError("INVALID_REQUEST", `topic ${topic.name} ${advice}`, {
     details: { topic: topic.name, subcode: SUBCODE.settingMissing },
   });
 }
