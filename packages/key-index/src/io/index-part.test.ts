@@ -82,6 +82,21 @@ describe("reading a key", () => {
     expect(await index.read("a", { maxBytes: 1 })).toMatchObject({ offsets: [1], nextOffset: 2 });
   });
 
+  it("reads a batch with many records of the key about once", async () => {
+    const index = await IndexHarness.open();
+    const mixed = Array.from({ length: 40 }, (_none, at) => (at % 2 === 0 ? a : { key: "b" }));
+    for (let batch = 0; batch < 20; batch++) await index.append(mixed);
+    const { log } = index.partition;
+    const readBatches = log.readBatches.bind(log);
+    let readCount = 0;
+    log.readBatches = (range) => {
+      readCount++;
+      return readBatches(range);
+    };
+    expect((await index.read("a")).offsets).toHaveLength(400);
+    expect(readCount).toBeLessThan(40);
+  });
+
   it("has nothing that is only proposed, nor what was lost with a leadership", async () => {
     const index = await IndexHarness.open();
     const { raft } = index.partition;

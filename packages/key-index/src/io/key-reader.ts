@@ -90,6 +90,7 @@ export class KeyReader {
     const batches: Uint8Array[] = [];
     let [count, bytes] = [0, 0];
     const stored: Uint8Array[] = [];
+    let parallelCount = PARALLEL_READS;
     const storedAt = (offset: number) => stored.find((batch) => covers(batch, offset));
     while (count < offsets.length && bytes < this.#request.maxBytes) {
       const offset = offsets[count] as number;
@@ -99,8 +100,11 @@ export class KeyReader {
           .slice(count, count + 4 * PARALLEL_READS)
           .filter((one, at, all) => Math.abs(one - (all[at - 1] ?? Infinity)) > 1);
         this.#releaseBatches();
-        const reads = firsts.slice(0, PARALLEL_READS).map((one) => this.#batchAt(one));
+        const reads = firsts.slice(0, parallelCount).map((one) => this.#batchAt(one));
         stored.splice(0, Infinity, ...(await Promise.all(reads)).flat());
+        // A key with many records in each batch would have every batch read many times.
+        const distinct = new Set(stored.map((batch) => baseOffsetOf(batch, 0)));
+        if (distinct.size < stored.length) parallelCount = 1;
       }
       const batch = storedAt(offset);
       const first = count++;
