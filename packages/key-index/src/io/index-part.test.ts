@@ -322,6 +322,17 @@ describe("an index", () => {
     expect((await index.read("k0")).offsets).toHaveLength(20);
   });
 
+  it("refuses a misplaced key while it cannot be opened, and takes other records", async () => {
+    const index = await IndexHarness.open({ settings: { keys: "off" } });
+    index.fileSystem.observer = ({ operation, path }) => {
+      throw new FileSystemError("EIO", operation, path);
+    };
+    index.keys.update({ keys: "on", build: 0, partitionCount: 1_000, idWindowMs: 0 });
+    expect(await index.append([a])).toMatchObject({ code: "WRONG_PARTITION" });
+    expect(await index.append([{}])).toBe(0);
+    expect(index.keys.status).toBeUndefined();
+  });
+
   it("leaves no file when it is turned off", async () => {
     const index = await IndexHarness.open();
     await index.append(others(20));

@@ -106,7 +106,9 @@ export class IndexPart implements KeyedPart, PartitionKeys {
   produce(request: KeyedRequest): Promise<ProduceResult> {
     const replica = present(this.#replica, "the replica of an index");
     if (isIndexed(this.#settings)) {
-      this.#appends ??= new KeyedAppends(this.#context, this.#options, replica, () => this.#index);
+      this.#appends ??= new KeyedAppends(this.#context, this.#options, replica, () => {
+        return { settings: this.#settings, index: this.#index };
+      });
     }
     if (this.#appends !== undefined) {
       return this.#appends.produce(request, this.#reopening ?? this.#index);

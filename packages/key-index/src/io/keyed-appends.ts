@@ -8,6 +8,8 @@ import {
 } from "@stratalog/partition";
 import { BATCH_HEADER_BYTES, belongsToTransaction, recordCountOf } from "@stratalog/record-batch";
 import type { BatchPostings } from "../core/batch-postings.ts";
+import type { IndexSettings } from "../core/index-settings.ts";
+import { KeyHasher } from "../core/key-hash.ts";
 import type { KeyedRequest } from "../ports/partition-keys.ts";
 import { BatchVerdict } from "./batch-verdict.ts";
 import { indexNotReady, KnownMessageIds, wrongPartition } from "./index-errors.ts";
@@ -21,6 +23,15 @@ interface Prepared {
   readonly verdict?: BatchVerdict | undefined;
 }
 
+/** What the topic asks for now, and the index unless it is not open. */
+interface CurrentIndex {
+  readonly settings: IndexSettings;
+  readonly index: ReplicaIndex | undefined;
+}
+
+/** For postings that no index takes. */
+const ANY_HASHER = new KeyHasher([0, 0]);
+
 type Replica = Pick<PartitionService, "produce" | "onAvailable">;
 
 /**
@@ -33,7 +44,7 @@ export class KeyedAppends {
   readonly #context: PartContext;
   readonly #options: IndexOptions;
   readonly #replica: Replica;
-  readonly #current: () => ReplicaIndex | undefined;
+  readonly #current: () => CurrentIndex;
   /** Resolves when the last waiting batch has reached the partition. */
   #lastTurn: Promise<void> | undefined;
 
@@ -41,7 +52,7 @@ export class KeyedAppends {
     context: PartContext,
     options: IndexOptions,
     replica: Replica,
-    current: () => ReplicaIndex | undefined,
+    current: () => CurrentIndex,
   ) {
     this.#context = context;
     this.#options = options;
@@ -79,20 +90,26 @@ export class KeyedAppends {
     const { name, partition } = this.#context.state;
     const { batch } = request;
     if (batch.length < BATCH_HEADER_BYTES) return { request };
-    if (index === undefined) {
-      if (needsVerdict(request)) throw indexNotReady(name);
-      return { request };
-    }
-    if (index.rules.settings.keys !== "off" && belongsToTransaction(batch, 0)) {
+    if (index === undefined && needsVerdict(request)) throw indexNotReady(name);
+    // An index that could not be opened is built later, and would miss a misplaced key.
+    const rules = index?.rules ?? {
+      settings: this.#current().settings,
+      partition,
+      hasher: ANY_HASHER,
+    };
+    const hasKeys = rules.settings.keys !== "off";
+    if (index === undefined && !hasKeys) return { request };
+    if (hasKeys && belongsToTransaction(batch, 0)) {
       throw new CodedError("INVALID_REQUEST", `${name} has a key index, and takes no transactions`);
     }
-    return andThen(postingsOf(batch, index.rules, this.#options.inflate), (postings) => {
+    return andThen(postingsOf(batch, rules, this.#options.inflate), (postings) => {
       if (postings === undefined) {
         throw new CodedError("CORRUPT_BATCH", `${name}: the records of the batch are malformed`);
       }
       const { misplaced, misplacedCount } = postings;
-      if (misplaced === undefined) return this.#guarded(request, index, postings);
-      const { partitionCount } = index.rules.settings;
+      if (misplaced === undefined)
+        return index ? this.#guarded(request, index, postings) : { request };
+      const { partitionCount } = rules.settings;
       throw wrongPartition(name, misplaced, { partition, partitionCount, misplacedCount });
     });
   }
@@ -103,7 +120,7 @@ export class KeyedAppends {
     const { term } = state.replication;
     const checkReady = (): void => {
       const isAtEnd = index.store.endOffset === state.replication.nextOffset;
-      const isSame = this.#current() === index && state.replication.term === term;
+      const isSame = this.#current().index === index && state.replication.term === term;
       if (!isAtEnd || !isSame) throw indexNotReady(state.name);
     };
     if (needsVerdict(request)) checkReady();
@@ -118,7 +135,8 @@ export class KeyedAppends {
       },
       onProposed: (fromOffset: number): void => {
         const span = { fromOffset, endOffset: fromOffset + recordCountOf(batch, 0) };
-        if (this.#current() === index) index.follower.onProposed(postings, span, batch.length);
+        if (this.#current().index === index)
+          index.follower.onProposed(postings, span, batch.length);
       },
     };
     const reading = verdict?.prepare()?.catch((error: unknown) => {
