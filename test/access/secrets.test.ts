@@ -107,9 +107,10 @@ it("an administrator sets access up and looks at it", async () => {
 
 it("every command runs with the password and with the token of a user without its rights", async () => {
   // `produce` and `console` run until they are ended, and `profile` connects to nothing.
-  const lines = commandLines().filter(
-    (line) => !/^(?:produce|console|profile|token create)/.test(line),
-  );
+  const lines = commandLines()
+    .filter((line) => !/^(?:produce|console|profile|token create)/.test(line))
+    // Without an event it would read this process's standard input.
+    .map((line) => (line.startsWith("stream append") ? `${line} {}` : line));
   expect(lines.length).toBeGreaterThan(40);
   for (const line of lines) {
     for (const logIn of [SHOP, { STRATALOG_TOKEN: token }]) await strata(line, logIn);
