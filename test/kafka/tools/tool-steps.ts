@@ -6,6 +6,8 @@ export interface ToolStep {
   readonly command: string;
   /** Why the output differs from that with Apache Kafka. */
   readonly difference?: string;
+  /** The command is repeated until it prints this. */
+  readonly until?: string;
 }
 
 const READERS = "--entity-type groups --entity-name readers";
@@ -94,7 +96,8 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   { command: "kafka-leader-election --election-type unclean --topic one --partition 0" },
 
   { command: "kafka-verifiable-producer --topic one --max-messages 20" },
-  { command: "kafka-get-offsets --topic one" },
+  // That producer flushes in a shutdown hook, which never runs in the tools' shared process.
+  { command: "kafka-get-offsets --topic one", until: "one:0:20" },
   { command: "kafka-get-offsets --topic one --time earliest" },
   { command: "kafka-get-offsets --topic one --time 0" },
   { command: "kafka-get-offsets --topic orders --time max-timestamp" },

@@ -40,10 +40,15 @@ it.skipIf(!isPossible)("Kafka's tools print what they print with Apache Kafka", 
 
   const unexpected: string[] = [];
   const compare = async (steps: readonly ToolStep[]): Promise<void> => {
-    for (const { command, difference } of steps) {
+    for (const { command, difference, until } of steps) {
       const [tool, ...args] = wordsOf(
         command.replace("{offsets}", offsets).replace("{moves}", moves),
       );
+      for (const address of until === undefined ? [] : [kafka.bootstrap, bootstrap]) {
+        await expect
+          .poll(async () => (await runner.run(tool, address, args)).output)
+          .toContain(until);
+      }
       const theirs = comparable(await runner.run(tool, kafka.bootstrap, args));
       const ours = comparable(await runner.run(tool, bootstrap, args));
       if ((theirs === ours) === (difference === undefined)) continue;
