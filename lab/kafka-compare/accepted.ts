@@ -41,6 +41,33 @@ const OF_TRANSACTIONS: readonly Accepted[] = [
     path: "errorCode",
     reason: "each request is checked against the open transaction of its id",
   })),
+  ...["Metadata", "DescribeLogDirs", "ElectLeaders"].map((api) => ({
+    api,
+    path: ".__transaction_state",
+    reason: "transactions are in no topic that clients read",
+  })),
+  ...[
+    { api: "Produce", question: "its transaction" },
+    { api: "Produce", question: "was not added" },
+    { api: "TxnOffsetCommit", question: "before its transaction" },
+    { api: "TxnOffsetCommit", question: "was not added" },
+  ].map((write) => ({
+    ...write,
+    path: "errorCode",
+    reason: "the first protocol gets INVALID_TXN_STATE in all of its versions",
+  })),
+  ...["an unknown id joins", "an empty id joins"].map((question) => ({
+    api: "Produce",
+    question,
+    path: "",
+    reason: "each batch is checked against the transaction of its id",
+  })),
+  {
+    api: "EndTxn",
+    question: "a fenced producer raises the epoch",
+    path: "errorCode",
+    reason: "it is taken for a repeat, and answered by the outcome of its transaction",
+  },
   {
     api: "OffsetFetch",
     question: "all stable offsets in a transaction",

@@ -8,6 +8,9 @@ import { ALL_TOPIC_SETTINGS, topicSettingRule } from "@stratalog/metadata";
 import { ask, type Question } from "../question.ts";
 import { TOPICS } from "../side.ts";
 
+/** Kafka has none of these. */
+const OWN_SETTINGS = ["remove.done", "hold.max.bytes", "index.keys", "message.id.window.ms"];
+
 const [TOPIC, BROKER, GROUP] = [2, 4, 32];
 const [SET, RESET, APPEND, SUBTRACT] = [0, 1, 2, 3];
 const SESSION = "consumer.session.timeout.ms";
@@ -58,8 +61,7 @@ const VALUES_BY_NAME: Readonly<Record<string, readonly string[]>> = {
 
 /** Each setting at and around the ends of its type. "a topic" shows a name that only Kafka has. */
 const everyTopicSetting = ALL_TOPIC_SETTINGS.flatMap((name) => {
-  // Kafka has no settings for queues.
-  if (name === "remove.done" || name === "hold.max.bytes") return [];
+  if (OWN_SETTINGS.includes(name)) return [];
   const ofType = VALUES_BY_TYPE[topicSettingRule(name)?.type ?? "text"];
   return [...ofType, ...(VALUES_BY_NAME[name] ?? [])].map((value) => {
     const change = changeOf(topic, { [name]: value });
