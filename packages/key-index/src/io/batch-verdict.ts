@@ -5,7 +5,7 @@ import type { BatchPostings } from "../core/batch-postings.ts";
 import { compareHashes, isMessageId, type KeyHash } from "../core/key-hash.ts";
 import { isFlagged, offsetOfPosting, type Posting } from "../core/posting.ts";
 import type { KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
-import { indexNotReady, KnownMessageIds, wrongRevision } from "./index-errors.ts";
+import { KnownMessageIds, orNotReady, wrongRevision } from "./index-errors.ts";
 import type { Lookup } from "./posting-store.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
 
@@ -101,9 +101,7 @@ export class BatchVerdict {
     const fromOffset = Math.max(...offsets.values());
     const span = { fromOffset, endOffset: fromOffset + 1 };
     const lookup = this.#index.store.lookUp(this.#key, span, 1);
-    await lookup.ready?.catch((error: unknown) => {
-      throw indexNotReady(this.#state.name, error);
-    });
+    await orNotReady(this.#state.name, lookup.ready);
     if (lookup.postings(span).length > 0) return;
     const message = `another key has this message id, at offset ${fromOffset} of ${this.#state.name}`;
     throw new CodedError("MESSAGE_ID_CONFLICT", `${message}; nothing was stored`);

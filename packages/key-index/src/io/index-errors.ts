@@ -24,6 +24,13 @@ export function indexNotReady(name: string, cause?: unknown): CodedError {
   return new CodedError("INDEX_NOT_READY", `the index of ${name} is catching up; retry`, { cause });
 }
 
+/** A search of the runs whose failure is INDEX_NOT_READY. Undefined stays undefined. */
+export function orNotReady(name: string, search: Promise<void> | undefined) {
+  return search?.catch((error: unknown) => {
+    throw indexNotReady(name, error);
+  });
+}
+
 export function wrongRevision(expected: KeyedRequest["expected"], actual: KeyRevision): CodedError {
   const words = (revision: typeof expected): string =>
     typeof revision === "number"

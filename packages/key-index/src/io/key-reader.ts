@@ -9,7 +9,7 @@ import {
 import { offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
 import type { KeyReadRequest, KeyReadResult } from "../ports/partition-keys.ts";
 import { revisionOf } from "./batch-verdict.ts";
-import { indexNotReady } from "./index-errors.ts";
+import { orNotReady } from "./index-errors.ts";
 import type { IndexOptions } from "./index-options.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
 
@@ -79,9 +79,7 @@ export class KeyReader {
       span,
       countMax,
     );
-    await lookup.ready?.catch((error: unknown) => {
-      throw indexNotReady(this.#state.name, error);
-    });
+    await orNotReady(this.#state.name, lookup.ready);
     return lookup.postings(span);
   }
 

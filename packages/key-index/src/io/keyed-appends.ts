@@ -12,7 +12,7 @@ import type { IndexSettings } from "../core/index-settings.ts";
 import { KeyHasher } from "../core/key-hash.ts";
 import type { KeyedRequest } from "../ports/partition-keys.ts";
 import { BatchVerdict } from "./batch-verdict.ts";
-import { indexNotReady, KnownMessageIds, wrongPartition } from "./index-errors.ts";
+import { indexNotReady, KnownMessageIds, orNotReady, wrongPartition } from "./index-errors.ts";
 import type { IndexOptions } from "./index-options.ts";
 import { postingsOf } from "./open-postings.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
@@ -139,9 +139,7 @@ export class KeyedAppends {
           index.follower.onProposed(postings, span, batch.length);
       },
     };
-    const reading = verdict?.prepare()?.catch((error: unknown) => {
-      throw indexNotReady(state.name, error);
-    });
+    const reading = orNotReady(state.name, verdict?.prepare());
     return andThen(reading, (): Prepared => ({ request: { ...request, guard }, verdict }));
   }
 
