@@ -11,7 +11,7 @@ interface HasPid {
 }
 
 /** The kernel's unit of /proc/PID/stat, the same on all Linux machines. */
-const TICKS_PER_SECOND = 100;
+export const TICKS_PER_SECOND = 100;
 
 /**
  * Reads the processor time of brokers and of this process. Of use where a clock is not: on a

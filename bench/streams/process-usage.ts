@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
+import { TICKS_PER_SECOND } from "../process-cpu.ts";
 
 /** What servers have used since their start, with their children. */
 interface Usage {
@@ -9,7 +10,6 @@ interface Usage {
   readonly readBytes: number;
 }
 
-const TICKS_PER_SECOND = 100;
 const IDLE_LOOK_MS = 250;
 const IDLE_CORE_SHARE = 0.15;
 const IDLE_LOOKS_MAX = 120;
