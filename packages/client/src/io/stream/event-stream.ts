@@ -37,17 +37,17 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     this.#cluster = cluster;
     this.#scope = new Scope("stream", environment.timers, cluster.scope);
     this.#serdes = { key: string, value };
-    // A retry must be recognised, whatever a program without types has asked for. A serde never
-    // gets null.
     this.#producer = new Producer(cluster, {
       ...sending,
+      // Retries rely on idempotence, so a JavaScript caller cannot turn it off.
       idempotent: true,
+      // The producer writes null as a tombstone, and does not pass it to the serde.
       value: value as Serde<Event | null>,
     });
     this.#updates = new Updates(this, { scope: this.#scope, random: environment.random });
   }
 
-  /** Resolves when the stream is closed, for whatever reason. */
+  /** Resolves when the stream or its client is closed. */
   get closed(): Promise<void> {
     return this.#scope.closed;
   }
