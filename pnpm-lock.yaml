@@ -303,6 +303,9 @@ importers:
       '@stratalog/access':
         specifier: workspace:*
         version: link:../packages/access
+      '@stratalog/archive':
+        specifier: workspace:*
+        version: link:../packages/archive
       '@stratalog/base':
         specifier: workspace:*
         version: link:../packages/base
@@ -333,6 +336,9 @@ importers:
       '@stratalog/metadata':
         specifier: workspace:*
         version: link:../packages/metadata
+      '@stratalog/object-store':
+        specifier: workspace:*
+        version: link:../packages/object-store
       '@stratalog/partition':
         specifier: workspace:*
         version: link:../packages/partition
@@ -376,6 +382,24 @@ importers:
         specifier: workspace:*
         version: link:../base
 
+  packages/archive:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/log-store':
+        specifier: workspace:*
+        version: link:../log-store
+      '@stratalog/object-store':
+        specifier: workspace:*
+        version: link:../object-store
+      '@stratalog/partition':
+        specifier: workspace:*
+        version: link:../partition
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+
   packages/base: {}
 
   packages/broker:
@@ -383,6 +407,9 @@ importers:
       '@stratalog/access':
         specifier: workspace:*
         version: link:../access
+      '@stratalog/archive':
+        specifier: workspace:*
+        version: link:../archive
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
@@ -407,6 +434,9 @@ importers:
       '@stratalog/metadata':
         specifier: workspace:*
         version: link:../metadata
+      '@stratalog/object-store':
+        specifier: workspace:*
+        version: link:../object-store
       '@stratalog/partition':
         specifier: workspace:*
         version: link:../partition
@@ -690,6 +720,12 @@ importers:
         specifier: workspace:*
         version: link:../base
 
+  packages/object-store:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+
   packages/partition:
     dependencies:
       '@stratalog/base':
@@ -775,6 +811,9 @@ importers:
 
   packages/replicas:
     dependencies:
+      '@stratalog/archive':
+        specifier: workspace:*
+        version: link:../archive
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
@@ -787,6 +826,9 @@ importers:
       '@stratalog/metadata':
         specifier: workspace:*
         version: link:../metadata
+      '@stratalog/object-store':
+        specifier: workspace:*
+        version: link:../object-store
       '@stratalog/partition':
         specifier: workspace:*
         version: link:../partition
@@ -838,6 +880,9 @@ importers:
 
   packages/simulator:
     dependencies:
+      '@stratalog/archive':
+        specifier: workspace:*
+        version: link:../archive
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
@@ -847,6 +892,9 @@ importers:
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../log-store
+      '@stratalog/object-store':
+        specifier: workspace:*
+        version: link:../object-store
       '@stratalog/partition':
         specifier: workspace:*
         version: link:../partition
@@ -971,6 +1019,9 @@ importers:
       '@stratalog/access':
         specifier: workspace:*
         version: link:../packages/access
+      '@stratalog/archive':
+        specifier: workspace:*
+        version: link:../packages/archive
       '@stratalog/base':
         specifier: workspace:*
         version: link:../packages/base
@@ -1001,6 +1052,9 @@ importers:
       '@stratalog/metadata':
         specifier: workspace:*
         version: link:../packages/metadata
+      '@stratalog/object-store':
+        specifier: workspace:*
+        version: link:../packages/object-store
       '@stratalog/partition':
         specifier: workspace:*
         version: link:../packages/partition

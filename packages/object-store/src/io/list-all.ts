@@ -1,0 +1,22 @@
+import {
+  LISTING_MAX,
+  type ListedObject,
+  type ListingOptions,
+  type ObjectStore,
+} from "../ports/object-store.ts";
+
+/** Every object under a prefix, by name. It asks for the next page when the last one is used up. */
+export async function* listAll(
+  store: ObjectStore,
+  prefix: string,
+  options: { readonly after?: string; readonly signal?: AbortSignal } = {},
+): AsyncIterable<ListedObject> {
+  let from: ListingOptions = options.after === undefined ? {} : { after: options.after };
+  for (;;) {
+    const page = await store.list(prefix, from, options.signal);
+    yield* page;
+    const last = page.at(-1);
+    if (last === undefined || page.length < LISTING_MAX) return;
+    from = { after: last.name };
+  }
+}
