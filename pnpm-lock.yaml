@@ -428,6 +428,9 @@ importers:
       '@stratalog/key-index':
         specifier: workspace:*
         version: link:../key-index
+      '@stratalog/level-store':
+        specifier: workspace:*
+        version: link:../level-store
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../log-store
@@ -464,9 +467,6 @@ importers:
       jose:
         specifier: 'catalog:'
         version: 5.10.0
-      level:
-        specifier: 'catalog:'
-        version: 10.0.0
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -479,6 +479,10 @@ importers:
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+    devDependencies:
+      level:
+        specifier: 'catalog:'
+        version: 10.0.0
 
   packages/cli:
     dependencies:
@@ -701,6 +705,18 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
+
+  packages/level-store:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+      level:
+        specifier: 'catalog:'
+        version: 10.0.0
 
   packages/log-store:
     dependencies:

@@ -33,7 +33,7 @@ const SCRATCH = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 /** Everything that a broker is made of. */
 const SOURCES = (
   "base record-batch log-store raft-ts raft-host state-machine metadata groups partition broker " +
-  "controller replicas coordinators key-index simulator"
+  "controller replicas coordinators level-store key-index simulator"
 )
   .split(" ")
   .map((name) => `packages/${name}`);

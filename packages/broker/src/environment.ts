@@ -22,6 +22,7 @@ import {
   type KafkaPortOptions,
 } from "@stratalog/gateways";
 import { makeRun, type RunMaker } from "@stratalog/key-index";
+import { LevelKeyValueStore } from "@stratalog/level-store";
 import { type FileSystem, NodeFileSystem, sieveOn, type Sieve } from "@stratalog/log-store";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
@@ -29,7 +30,6 @@ import type { BatchRecoder, TokenIssuer } from "@stratalog/services";
 import type { BrokerConfig, OAuthConfig, TlsConfig } from "./config/broker-config.ts";
 import type { CertificatePurpose } from "./node/certificate-problems.ts";
 import { readConsoleFile } from "./node/console-files.ts";
-import { LevelKeyValueStore } from "./node/level-key-value-store.ts";
 import { LogOutput } from "./node/log-output.ts";
 import { OAuthIssuer } from "./node/oauth-issuer.ts";
 import { createPinoLogger } from "./node/pino-logger.ts";

@@ -45,6 +45,7 @@ const DOORS: readonly Door[] = [
     in: "import",
     allowed: [
       /^packages\/log-store\/src\/io\/node-file-system(?:\/[\w-]+)?\.ts$/,
+      /^packages\/level-store\//,
       /^packages\/broker\/src\/config\//,
       /^packages\/broker\/src\/node\//,
       /^packages\/protocol\/src\//,

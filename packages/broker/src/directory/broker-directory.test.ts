@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { CodedError, encodeJson, machineRandom } from "@stratalog/base";
 import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { startNumberOf } from "@stratalog/controller";
+import { LevelKeyValueStore } from "@stratalog/level-store";
 import { NodeFileSystem } from "@stratalog/log-store";
 import { crc32c } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LevelKeyValueStore } from "../node/level-key-value-store.ts";
 import { BrokerDirectory } from "./broker-directory.ts";
 import { countStart } from "./start-count.ts";
 

@@ -10,12 +10,12 @@ import {
   silentLogger,
   sleep,
 } from "@stratalog/base";
+import { LevelKeyValueStore } from "@stratalog/level-store";
 import { emptyImage, LEVEL } from "@stratalog/metadata";
 import { type PeerAddress, TcpPeerLink } from "@stratalog/raft-host";
 import { MemoryPeerNetwork } from "@stratalog/raft-host/testing";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LevelKeyValueStore } from "../node/level-key-value-store.ts";
 import {
   type HostingNode,
   ordersImage,

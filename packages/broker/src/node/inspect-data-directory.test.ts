@@ -3,13 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { groupNumber, silentLogger, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
+import { LevelKeyValueStore } from "@stratalog/level-store";
 import { type Frame, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { createFrame } from "@stratalog/log-store/testing";
 import { encodeTransactionEnd, testBatch } from "@stratalog/partition/testing";
 import { patchBaseOffset, patchLeaderEpoch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { exportDataDirectory, inspectDataDirectory } from "./inspect-data-directory.ts";
-import { LevelKeyValueStore } from "./level-key-value-store.ts";
 
 let directory = "";
 

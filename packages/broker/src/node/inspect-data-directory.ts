@@ -2,6 +2,7 @@ import { access, constants, cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { CodedError, type KeyValueStore } from "@stratalog/base";
+import { hasListedLock, LevelKeyValueStore } from "@stratalog/level-store";
 import {
   type Frame,
   type GroupDescriptor,
@@ -11,8 +12,6 @@ import {
 } from "@stratalog/log-store";
 import { TransactionSurvey } from "@stratalog/partition";
 import { decodeBatch, loadCodec } from "@stratalog/record-batch";
-import { LevelKeyValueStore } from "./level-key-value-store.ts";
-import { hasListedLock } from "./listed-lock.ts";
 import { exportSetAside, type OldFilesReport } from "./export-set-aside.ts";
 
 /** A record as stored in a data directory. */

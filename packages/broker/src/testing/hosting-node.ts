@@ -15,6 +15,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import { makeRun } from "@stratalog/key-index";
+import { LevelKeyValueStore } from "@stratalog/level-store";
 import { frameCodec, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { emptyImage, type MetadataImage, type TopicImage } from "@stratalog/metadata";
 import { Deadlines, type PartitionService } from "@stratalog/partition";
@@ -31,7 +32,6 @@ import {
 } from "@stratalog/replicas";
 import { sequencedBatch } from "@stratalog/replicas/testing";
 import { loadBrokerConfig } from "../config/load-broker-config.ts";
-import { LevelKeyValueStore } from "../node/level-key-value-store.ts";
 
 /** An image with one topic, "orders", whose replicas are on these brokers. */
 export function ordersImage(

@@ -7,7 +7,7 @@ import {
 } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
 import { Level } from "level";
-import { checkLevelFiles, describeFinding, type LevelCheck } from "./level/check-level-files.ts";
+import { checkLevelFiles, describeFinding, type LevelCheck } from "./files/check-level-files.ts";
 
 type Database = Level<string, Uint8Array>;
 
