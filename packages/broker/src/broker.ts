@@ -343,6 +343,7 @@ class RunningBroker implements Broker {
     return new Formation({
       identity: storage.directory,
       seeds: this.#config.seeds,
+      machine: this.#config.machine,
       featureLevels,
       metadata,
       calls: peers.hub.calls,

@@ -19,6 +19,7 @@ export {
 } from "./core/feature-level.ts";
 export * from "./core/broker-state.ts";
 export * from "./core/image.ts";
+export { machineAt, machineOf, type VitalMachine, Machines } from "./core/machines.ts";
 export { type ClusterView, MetadataView } from "./core/metadata-view.ts";
 export * from "./core/placed-group.ts";
 export * from "./core/replica-set.ts";
@@ -38,6 +39,7 @@ export {
 } from "./core/upgrade-readiness.ts";
 export { PRODUCER_ID_BLOCK } from "./core/commands/allocate-producer-ids.ts";
 export { refuseEarlyPlacement } from "./core/commands/named-replicas.ts";
+export { refuseEarlyMachine } from "./core/commands/register-broker.ts";
 export { refuseBeforeUpgrade } from "./core/commands/change-replicas.ts";
 export { brokerIdShape, groupShape, reasonShape, replicaShape } from "./core/fields.ts";
 export { Tally } from "./core/repair/broker-loads.ts";

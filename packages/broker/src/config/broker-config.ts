@@ -172,6 +172,7 @@ export interface BrokerConfig {
   /** Empty: a cluster of this broker alone. */
   readonly seeds: readonly Seed[];
   readonly rack: string | undefined;
+  readonly machine: string | undefined;
   /** Allows listeners beyond loopback without TLS; a warning every minute names them. */
   readonly insecure: boolean;
   readonly logLevel: LogLevel;

@@ -148,6 +148,7 @@ function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained" |
     dataDir: values["data.dir"],
     seeds: values.seeds.flatMap((text) => parseSeed(text) ?? []),
     rack: values.rack,
+    machine: values.machine,
     insecure: values.insecure,
     logLevel: values["log.level"],
     listeners: listenersOf(values),

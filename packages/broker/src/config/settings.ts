@@ -61,6 +61,13 @@ export const brokerSettings = z.object({
   rack: nonEmptyText()
     .optional()
     .describe("Failure domain. Replicas of a partition are placed on different racks if possible."),
+  machine: nonEmptyText()
+    .optional()
+    .describe(
+      "Name of the machine, where brokers share one under different hosts, as containers do. " +
+        "Replicas of a partition are placed on different machines if possible. Unset: the " +
+        "advertised host of the peer listener. Needs feature level 3.",
+    ),
   insecure: z
     .preprocess(parseScalar, z.boolean())
     .default(false)
@@ -253,8 +260,8 @@ export const brokerSettings = z.object({
     .preprocess(parseScalar, z.boolean())
     .default(true)
     .describe(
-      "Whether the controller spreads replicas over racks and evens out replicas and preferred " +
-        "leaders, so that a new broker fills up.",
+      "Whether the controller spreads replicas over machines and racks, and evens out replicas " +
+        "and preferred leaders, so that a new broker fills up.",
     ),
   ...cleanerSettings,
   "repair.after.ms": wholeOrUnlimited(SECOND_MS, 365 * DAY_MS)

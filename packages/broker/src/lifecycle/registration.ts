@@ -17,6 +17,7 @@ export function registrationOf(
     directoryId: storage.directory.identity.directoryId as DirectoryId,
     incarnation: peers.incarnation,
     ...(config.rack === undefined ? {} : { rack: config.rack }),
+    ...(config.machine === undefined ? {} : { machine: config.machine }),
     clientListeners: advertisedListeners(config.listeners, ports),
     peerAddress: advertised(config.listeners.peer, ports.peer),
     featureLevels: environment.featureLevels,

@@ -62,11 +62,20 @@ export function nextFormationStep(
   const featureLevel = foundingLevel(
     founders.map(({ featureLevels = FIRST_FEATURE_LEVELS }) => featureLevels),
   );
-  const voters = founders
+  return { type: "propose", voters: firstVoters(founders), featureLevel };
+}
+
+/** The lowest seed of each machine, then the second lowest of each, until there are enough. */
+function firstVoters(founders: readonly FormationStatus[]): FormationRecord["voters"] {
+  const rankOf = ({ brokerId, machine }: FormationStatus): number =>
+    machine === undefined
+      ? 0
+      : founders.filter((other) => other.machine === machine && other.brokerId < brokerId).length;
+  return founders
+    .toSorted((a, b) => rankOf(a) - rankOf(b) || a.brokerId - b.brokerId)
+    .slice(0, voterCountOf(founders.length))
     .map(({ brokerId, directoryId }) => ({ brokerId, directoryId }))
-    .toSorted((a, b) => a.brokerId - b.brokerId)
-    .slice(0, voterCountOf(seedIds.length));
-  return { type: "propose", voters, featureLevel };
+    .toSorted((a, b) => a.brokerId - b.brokerId);
 }
 
 /**

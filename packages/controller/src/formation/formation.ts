@@ -11,7 +11,7 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import { LEVEL, type MetadataImage } from "@stratalog/metadata";
+import { LEVEL, machineAt, type MetadataImage } from "@stratalog/metadata";
 import type { Calls, PeerHello } from "@stratalog/raft-host";
 import type { IdentityStore } from "./broker-identity.ts";
 import {
@@ -35,6 +35,8 @@ export interface FormationOptions {
   readonly identity: IdentityStore;
   /** The brokers to ask. They form a cluster if none of them has one. Empty: this broker alone. */
   readonly seeds: readonly Seed[];
+  /** The machine that this broker is configured with. */
+  readonly machine?: string | undefined;
   /** What this build supports. */
   readonly featureLevels: FeatureLevels;
   /** The newest metadata that the directory has seen. */
@@ -251,14 +253,17 @@ export class Formation {
   }
 
   #status(): FormationStatus {
-    const { featureLevels } = this.#options;
+    const { featureLevels, seeds } = this.#options;
     const { identity } = this.#options.identity;
+    const ownSeed = seeds.find((seed) => seed.brokerId === identity.brokerId);
+    const machine = this.#options.machine ?? (ownSeed && machineAt(ownSeed.host));
     const formed = this.#record;
     const clusterLevel = this.#options.metadata.image.featureLevel;
     return {
       brokerId: brokerId(identity.brokerId),
       directoryId: identity.directoryId,
       seeds: this.#seedTexts,
+      ...(machine !== undefined && { machine }),
       featureLevels,
       ...(clusterLevel > LEVEL.firstRelease && { clusterLevel }),
       ...(formed === undefined ? {} : { formed }),

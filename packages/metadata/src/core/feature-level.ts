@@ -42,6 +42,8 @@ export const LEVEL = {
   largeBatches: 3,
   /** Topics and partitions whose replicas the client names. */
   placedReplicas: 3,
+  /** The machine that a broker is configured with, in its registration. */
+  namedMachines: 3,
   /** Brokers confirm to each other what they have synced, and compare their logs. */
   witnesses: 3,
   /** Reports of replicas that are out of sync or damaged, from each broker to all others. */

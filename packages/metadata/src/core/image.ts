@@ -38,6 +38,8 @@ export interface BrokerRegistration {
    */
   readonly brokerEpoch: number;
   readonly rack?: string;
+  /** Only where it is configured; `machineOf` has the default. */
+  readonly machine?: string;
   readonly clientListeners: readonly ClientListener[];
   readonly peerAddress: Endpoint;
   /**

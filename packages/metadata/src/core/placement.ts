@@ -1,6 +1,7 @@
 import { assert, type BrokerId, present, type Random } from "@stratalog/base";
 import { brokerStateOf, stayingBrokers } from "./broker-state.ts";
 import type { BrokerRegistration, MetadataImage } from "./image.ts";
+import { machineOf } from "./machines.ts";
 import { replicaTotals } from "./topic-totals.ts";
 
 /**
@@ -8,10 +9,15 @@ import { replicaTotals } from "./topic-totals.ts";
  * time the broker with the lowest score wins; scores are compared field by field:
  *
  *   leader    full disk; leaders, then replicas of this topic; leaders, then replicas of all topics
- *   follower  full disk; fenced (down or stopping); replicas of this partition in the same rack;
+ *   follower  full disk; fenced (down or stopping), if that costs the majority; replicas of this
+ *             partition on the same machine; fenced; replicas of this partition in the same rack;
  *             replicas of this topic; replicas of all topics
  *
- * Rack spread comes before balance. Balance within a topic comes before balance of the cluster,
+ * A machine that is being restarted still gets its replica: with two on another machine, the
+ * partition would stop when that one is restarted next. Machines come before racks, since a rack
+ * with few machines would otherwise get two replicas on one of them.
+ *
+ * Spread comes before balance. Balance within a topic comes before balance of the cluster,
  * because otherwise a new, empty broker would get every partition of the next topic. Ties are
  * broken randomly, so that the followers of one leader differ. A fenced broker never leads. A
  * broker that is leaving the cluster gets nothing.
@@ -19,6 +25,7 @@ import { replicaTotals } from "./topic-totals.ts";
 
 interface Candidate {
   readonly brokerId: BrokerId;
+  readonly machine: string;
   readonly rack: string;
   readonly isFenced: boolean;
   readonly isFull: boolean;
@@ -69,6 +76,7 @@ function candidateOf(image: MetadataImage, broker: BrokerRegistration): Candidat
   const { leaderCount, replicaCount } = replicaTotals(image, broker.brokerId);
   return {
     brokerId: broker.brokerId,
+    machine: machineOf(broker),
     rack: rackOf(image, broker.brokerId),
     isFenced: broker.isFenced,
     isFull: brokerStateOf(image, broker.brokerId).isFull,
@@ -108,7 +116,9 @@ function placeOne(
   const chosen = [leader];
   while (chosen.length < replicationFactor) {
     const rest = candidates.filter((candidate) => !chosen.includes(candidate));
-    chosen.push(lowest(rest, (candidate) => followerScore(candidate, chosen), random));
+    const fencedCount = chosen.filter(({ isFenced }) => isFenced).length;
+    const mayBeFenced = 2 * (fencedCount + 1) < replicationFactor;
+    chosen.push(lowest(rest, (candidate) => followerScore(candidate, chosen, mayBeFenced), random));
   }
   return chosen.map((candidate) => candidate.brokerId);
 }
@@ -118,10 +128,23 @@ function leaderScore(candidate: Candidate): readonly number[] {
   return [Number(candidate.isFull), topicLeaders, topicReplicas, allLeaders, allReplicas];
 }
 
-function followerScore(candidate: Candidate, chosen: readonly Candidate[]): readonly number[] {
+function followerScore(
+  candidate: Candidate,
+  chosen: readonly Candidate[],
+  mayBeFenced: boolean,
+): readonly number[] {
+  const sameMachine = chosen.filter((other) => other.machine === candidate.machine).length;
   const sameRack = chosen.filter((other) => other.rack === candidate.rack).length;
   const { isFull, isFenced, topicReplicas, allReplicas } = candidate;
-  return [Number(isFull), Number(isFenced), sameRack, topicReplicas, allReplicas];
+  return [
+    Number(isFull),
+    Number(isFenced && !mayBeFenced),
+    sameMachine,
+    Number(isFenced),
+    sameRack,
+    topicReplicas,
+    allReplicas,
+  ];
 }
 
 function lowest(

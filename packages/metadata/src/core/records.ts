@@ -37,6 +37,8 @@ export const metadataRecordShape = shape.tagged({
     incarnation: uuidShape,
     brokerEpoch: counterShape,
     rack: shape.optional(shape.text),
+    /** From `LEVEL.namedMachines` on. */
+    machine: shape.optional(shape.text),
     clientListeners: shape.list(shape.exact(listenerFields)),
     peerAddress: shape.exact(endpointFields),
     isFenced: shape.flag,

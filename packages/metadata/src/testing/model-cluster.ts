@@ -63,9 +63,19 @@ export class ModelCluster implements ClusterHealth {
   /** Registers a broker and unfences it; by default with a new data directory. */
   register(
     id: number,
-    options: { readonly rack?: string | undefined; readonly directoryId?: DirectoryId } = {},
+    options: {
+      readonly rack?: string | undefined;
+      readonly host?: string;
+      readonly machine?: string;
+      readonly directoryId?: DirectoryId;
+    } = {},
   ): void {
-    const { rack, directoryId = randomUuid(this.random) as DirectoryId } = options;
+    const {
+      rack,
+      host = "127.0.0.1",
+      machine,
+      directoryId = randomUuid(this.random) as DirectoryId,
+    } = options;
     this.run({
       type: "register-broker",
       clusterId: this.#clusterId,
@@ -73,8 +83,9 @@ export class ModelCluster implements ClusterHealth {
       directoryId,
       incarnation: randomUuid(this.random),
       ...(rack !== undefined && { rack }),
+      ...(machine !== undefined && { machine }),
       clientListeners: [],
-      peerAddress: { host: "127.0.0.1", port: id },
+      peerAddress: { host, port: id },
       featureLevels: {
         min: LEVEL.firstRelease,
         max: Math.max(LEVEL.replicaChanges, this.image.featureLevel),

@@ -9,6 +9,7 @@ import {
   allGroups,
   type ClusterView,
   type ControllerCommand,
+  Machines,
   type MetadataImage,
   planRepairs,
   type RepairPlan,
@@ -144,7 +145,10 @@ export class RepairTerm {
       const change = requestedMove(image, this.#health, request);
       if (change !== undefined && "code" in change) throw refusalError(change);
       const isDryRun = request.type === "move" && request.isDryRun === true;
-      if (change !== undefined && !isDryRun) await this.#begin(change);
+      if (change !== undefined && !isDryRun) {
+        await this.#begin(change);
+        this.#warnOfSharing(change);
+      }
     }
     await this.#submitAll(this.#plan().map((change) => this.#begin(change)));
     return repairsView(this.facts);
@@ -199,6 +203,14 @@ export class RepairTerm {
     if (first === undefined || this.#pending.some(isBlocked)) return;
     const message = `the replicas of ${first.placed.name} cannot be repaired: ${first.detail}`;
     this.#options.logger.warn({ blockedCount: pending.filter(isBlocked).length }, message);
+  }
+
+  /** An operator may put replicas on one machine, but Kafka's protocol cannot carry a warning. */
+  #warnOfSharing({ placed: { name }, brokers }: RepairPlan["changes"][number]): void {
+    const { view, logger } = this.#options;
+    const machine = new Machines(view.image).needlesslyShared(brokers);
+    if (machine === undefined) return;
+    logger.warn({ name, brokers }, `${name} gets several replicas on machine ${machine}`);
   }
 
   async #begin(change: RepairPlan["changes"][number]): Promise<void> {

@@ -1,4 +1,11 @@
-import { accept, FIRST_FEATURE_LEVELS, refuse, shape, type Shaped } from "@stratalog/base";
+import {
+  accept,
+  FIRST_FEATURE_LEVELS,
+  type Refusal,
+  refuse,
+  shape,
+  type Shaped,
+} from "@stratalog/base";
 import { refuseDirectory } from "../broker-state.ts";
 import {
   brokerIdShape,
@@ -8,7 +15,7 @@ import {
   listenerShape,
   uuidShape,
 } from "../fields.ts";
-import { refuseBuild } from "../feature-level.ts";
+import { LEVEL, refuseBuild } from "../feature-level.ts";
 import type { MetadataImage } from "../image.ts";
 import type { CommandResult } from "./command-result.ts";
 
@@ -19,6 +26,7 @@ export const registerBrokerShape = shape.object({
   directoryId: directoryIdShape,
   incarnation: uuidShape,
   rack: shape.optional(shape.text),
+  machine: shape.optional(shape.text),
   clientListeners: shape.list(listenerShape),
   peerAddress: endpointShape,
   /**
@@ -31,6 +39,22 @@ export type RegisterBroker = Shaped<typeof registerBrokerShape>;
 
 /** Maximum number of brokers per cluster. */
 export const BROKERS_MAX = 1_000;
+
+/**
+ * Refuses a configured machine before all brokers can read it. A controller of an earlier release
+ * drops the field, so the broker that registers must check this too.
+ */
+export function refuseEarlyMachine(
+  { featureLevel }: MetadataImage,
+  { machine }: Pick<RegisterBroker, "machine">,
+): Refusal | undefined {
+  if (machine === undefined || featureLevel >= LEVEL.namedMachines) return undefined;
+  return refuse(
+    "INVALID_CONFIG",
+    `machine can be set from feature level ${LEVEL.namedMachines} on, and the cluster is at ` +
+      `${featureLevel}: start the broker without it, and finish the upgrade first`,
+  );
+}
 
 /**
  * Registers a broker. It stays fenced until a heartbeat shows that it has caught up with the
@@ -53,6 +77,8 @@ export function handleRegisterBroker(
   }
   const buildProblem = refuseBuild(command.brokerId, featureLevels, image.featureLevel);
   if (buildProblem !== undefined) return refuse("UNSUPPORTED_VERSION", buildProblem);
+  const tooEarly = refuseEarlyMachine(image, command);
+  if (tooEarly !== undefined) return tooEarly;
   const stranger = refuseDirectory(image, command.brokerId, command.directoryId);
   if (stranger !== undefined) return refuse("INVALID_CONFIG", stranger);
   const known = image.brokers.get(command.brokerId);

@@ -2,7 +2,7 @@ import type { BrokerId } from "@stratalog/base";
 import type { PlacedGroup } from "../placed-group.ts";
 import { brokersOf } from "../replica-set.ts";
 import type { BrokerLoads, Tally } from "./broker-loads.ts";
-import { bestTarget, lowestBy, rackMates } from "./remedy.ts";
+import { bestTarget, lowestBy } from "./remedy.ts";
 import type { ReplicaChange } from "./replica-change.ts";
 
 /** Two brokers are even when their counts differ by at most 1, or by this share of the larger. */
@@ -29,9 +29,9 @@ const LEADER_PASSES: readonly Pass[] = [
 ];
 
 /**
- * Changes that spread healthy groups over racks, then even out the counts of replicas, then those
- * of preferred leaders. Each change narrows a difference and never undoes the work of an earlier
- * stage, so repeated balancing comes to an end.
+ * Changes that spread healthy groups over machines and racks, then even out the counts of replicas,
+ * then those of preferred leaders. Each change narrows a difference and never undoes the work of an
+ * earlier stage, so repeated balancing comes to an end.
  */
 export function balance(
   loads: BrokerLoads,
@@ -56,33 +56,31 @@ export function balance(
       return change;
     });
   const { brokers, total } = loads;
-  const sharesRacks = brokers.some((id) => rackMates(loads, id, brokers) > 0);
+  const canCrowd = brokers.some((id) => loads.crowding(id, brokers) > 0);
   const evenOut = (counts: Tally, passes: readonly Pass[]): readonly ReplicaChange[] =>
     brokers.some((a) => brokers.some((b) => isUneven(counts, a, b))) ? passes.flatMap(run) : [];
-  const moves = [
-    ...(sharesRacks ? run(spreadRacks) : []),
-    ...evenOut(total.replicas, REPLICA_PASSES),
-  ];
+  const moves = [...(canCrowd ? run(spread) : []), ...evenOut(total.replicas, REPLICA_PASSES)];
   // Moving a replica can change a preferred leader, so leaders wait until no replica has to move.
   return moves.length > 0 ? moves : evenOut(total.leaders, LEADER_PASSES);
 }
 
-/** Moves a replica out of the rack that has most of the group's replicas, to a rack with fewer. */
-function spreadRacks(loads: BrokerLoads, placed: PlacedGroup): ReplicaChange | undefined {
+/** Moves a replica from the machine or rack with most of the group's replicas to one with fewer. */
+function spread(loads: BrokerLoads, placed: PlacedGroup): ReplicaChange | undefined {
   const brokers = brokersOf(placed.set.replicas);
-  const crowded = brokers.filter((id) => rackMates(loads, id, brokers) > 0);
+  const crowded = brokers.filter((id) => loads.crowding(id, brokers) > 0);
   const from = lowestBy(crowded, (id) => [
-    -rackMates(loads, id, brokers),
+    -loads.crowding(id, brokers),
     -loads.total.replicas.of(id),
   ]);
   const to = from && bestTarget(loads, placed, brokers);
   if (from === undefined || to === undefined || isSuspect(loads, to)) return undefined;
   const after = brokers.with(brokers.indexOf(from), to);
-  if (rackMates(loads, to, after) >= rackMates(loads, from, brokers)) return undefined;
+  if (loads.crowding(to, after) >= loads.crowding(from, brokers)) return undefined;
+  // Machines have no reason of their own: released brokers and command lines know only this one.
   return { placed, reason: "rack", brokers: after, renewed: [] };
 }
 
-/** Moves a replica to a broker that has fewer, unless that worsens the spread over racks. */
+/** Moves a replica to a broker that has fewer, unless that worsens the spread. */
 function moveReplica(
   loads: BrokerLoads,
   placed: PlacedGroup,
@@ -100,7 +98,7 @@ function moveReplica(
         (scope === "cluster" || isUneven(topic, from, to)) &&
         !others.includes(to) &&
         !isSuspect(loads, to) &&
-        rackMates(loads, to, others) <= rackMates(loads, from, others) &&
+        loads.crowding(to, others) <= loads.crowding(from, others) &&
         loads.hasRoom(to, placed),
     );
     const to = lowestBy(targets, (id) => [total.of(id)]);

@@ -1,13 +1,19 @@
 import type { BrokerId } from "@stratalog/base";
 import { brokerStateOf, stayingBrokers } from "../broker-state.ts";
+import { BROKERS_MAX } from "../commands/register-broker.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
+import { Machines } from "../machines.ts";
 import type { PlacedGroup } from "../placed-group.ts";
+import { rackOf } from "../placement.ts";
 import { brokersOf, joiningReplicas, targetReplicas } from "../replica-set.ts";
 import type { ClusterHealth } from "./cluster-health.ts";
 import { receiversOf, type ReplicaChange } from "./replica-change.ts";
 
 /** A replica grows while it is copied, so a copy needs this multiple of its present size. */
 const GROWTH_FACTOR = 1.1;
+
+/** A shared machine weighs more than any number of shared racks. */
+const MACHINE_WEIGHT = BROKERS_MAX;
 
 /** A number for each broker, 0 at first. */
 export class Tally {
@@ -39,6 +45,7 @@ export class BrokerLoads {
   /** Brokers that are neither being decommissioned nor lost (away for too long to wait for). */
   readonly brokers: readonly BrokerId[];
   readonly total: Counts = { replicas: new Tally(), leaders: new Tally() };
+  readonly #machines: Machines;
   readonly #topics = new Map<TopicImage | undefined, Counts>();
   /** Disk space that running and planned copies have yet to fill. */
   readonly #reservedBytes = new Tally();
@@ -46,6 +53,7 @@ export class BrokerLoads {
   constructor(image: MetadataImage, health: ClusterHealth, groups: readonly PlacedGroup[]) {
     this.image = image;
     this.health = health;
+    this.#machines = new Machines(image);
     this.brokers = stayingBrokers(image)
       .map(({ brokerId }) => brokerId)
       .filter((id) => health.brokerOf(id).state !== "lost");
@@ -63,6 +71,13 @@ export class BrokerLoads {
     const counts = this.#topics.get(topic) ?? { replicas: new Tally(), leaders: new Tally() };
     this.#topics.set(topic, counts);
     return counts;
+  }
+
+  /** How much a broker shares its machine and its rack with the others of a list; 0: not at all. */
+  crowding(broker: BrokerId, brokers: readonly BrokerId[]): number {
+    const rack = rackOf(this.image, broker);
+    const rackMates = brokers.filter((id) => id !== broker && rackOf(this.image, id) === rack);
+    return this.#machines.mates(broker, brokers) * MACHINE_WEIGHT + rackMates.length;
   }
 
   /** Whether a broker can begin to copy now. */

@@ -1,6 +1,6 @@
 import { type BrokerId, formatBytes, type ReplicaIdentity } from "@stratalog/base";
 import type { PlacedGroup } from "../placed-group.ts";
-import { compareScores, rackOf } from "../placement.ts";
+import { compareScores } from "../placement.ts";
 import { brokersOf, hasReplica, replicaOn, targetReplicas } from "../replica-set.ts";
 import { hasMajority, isBeyondUse, isDue, type ReplicaTrouble } from "./cluster-health.ts";
 import type { BrokerLoads } from "./broker-loads.ts";
@@ -88,22 +88,12 @@ export function bestTarget(
     (id) => loads.isAvailable(id) && loads.hasRoom(id, placed),
   );
   return lowestBy(able, (id) => [
-    rackMates(loads, id, others),
+    loads.crowding(id, others),
     // The disk that damaged one replica may damage the next.
     Number(troubleOn(loads, placed, id)?.kind === "damaged"),
     loads.total.replicas.of(id),
     loads.ofTopic(placed).replicas.of(id),
   ]);
-}
-
-/** How many other brokers of a list are in the rack of this one. */
-export function rackMates(
-  { image }: BrokerLoads,
-  broker: BrokerId,
-  brokers: readonly BrokerId[],
-): number {
-  const rack = rackOf(image, broker);
-  return brokers.filter((other) => other !== broker && rackOf(image, other) === rack).length;
 }
 
 /** The first of the items with the lowest score. */
@@ -126,13 +116,13 @@ function bestReplicas(
   let best = replicas;
   while (best.length > count) {
     const brokers = brokersOf(best);
-    // Dropped first, in this order: due for replacement, in trouble, not yet a full member, in a
-    // shared rack, not the first of the list, on the broker with the most replicas.
+    // Dropped first, in this order: due for replacement, in trouble, not yet a full member, on a
+    // shared machine or rack, not the first of the list, on the broker with the most replicas.
     const worst = lowestBy(best, (replica) => [
       Number(!isDue(loads.health.troubleOf(group, replica))),
       Number(loads.health.troubleOf(group, replica) === undefined),
       Number(hasReplica(set.replicas, replica)),
-      -rackMates(loads, replica.brokerId, brokers),
+      -loads.crowding(replica.brokerId, brokers),
       Number(replica === replicas[0]),
       -loads.total.replicas.of(replica.brokerId),
     ]);
