@@ -30,9 +30,9 @@ export async function runAdd(id: number, options: AddOptions, context: CliContex
  */
 export function newBrokerSettings(
   cluster: Pick<ClusterDescription, "brokers" | "removedBrokers">,
-  broker: Pick<AddOptions, "host" | "data" | "rack"> & { readonly id: number },
+  broker: Pick<AddOptions, "host" | "data" | "rack" | "machine"> & { readonly id: number },
 ): Readonly<Record<string, unknown>> {
-  const { id, host, data, rack } = broker;
+  const { id, host, data, rack, machine } = broker;
   checkUnused(cluster, id);
   const listeners = cluster.brokers.flatMap(({ brokerId, isControllerVoter, listeners = [] }) =>
     listeners.map((listener) => ({ ...listener, brokerId, isControllerVoter })),
@@ -59,6 +59,7 @@ export function newBrokerSettings(
     "data.dir": data ?? (isLoopback(host) ? `broker-${id}` : "/var/lib/stratalog"),
     seeds: seeds.map((seed) => `${seed.brokerId}@${bracketed(seed.host)}:${seed.port}`),
     ...(rack !== undefined && { rack }),
+    ...(machine !== undefined && { machine }),
   };
   // On a machine that already has a broker, the new one needs other ports.
   const sharesHost = isLoopback(host) || listeners.some((listener) => listener.host === host);

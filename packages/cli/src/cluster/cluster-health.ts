@@ -6,9 +6,16 @@ import type { CliContext } from "../commands/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { hasFullDisk } from "./full-disk.ts";
+import { machineWarnings } from "./machines.ts";
 import { optionalAnswer } from "./optional-answer.ts";
 
 const POLL_MS = 500;
+
+interface Findings {
+  readonly problems: readonly string[];
+  /** What works now, and so leaves the cluster healthy, but would not survive a loss. */
+  readonly warnings: readonly string[];
+}
 
 /** Runs `strata cluster health` and resolves to its exit code. */
 export async function checkHealth(
@@ -20,12 +27,16 @@ export async function checkHealth(
   const isLast = (): boolean => signal.aborted || machineClock.monotonicMs() >= limitMs;
   return useClient(options, async (client) => {
     for (;;) {
-      const problems = await findProblems(client.admin(), { signal, isLast: isLast() });
+      const { problems, warnings } = await examine(client.admin(), { signal, isLast: isLast() });
       const isHealthy = problems.length === 0;
       if (isHealthy || isLast()) {
-        if (options.output === "json")
-          output.line(JSON.stringify({ isHealthy, problems }, undefined, 2));
-        else output.line(isHealthy ? "healthy" : problems.join("\n"));
+        if (options.output === "json") {
+          const facts = { isHealthy, problems, ...(warnings.length > 0 && { warnings }) };
+          output.line(JSON.stringify(facts, undefined, 2));
+        } else {
+          output.line(isHealthy ? "healthy" : problems.join("\n"));
+          for (const warning of warnings) output.note(`warning: ${warning}`);
+        }
         if (isHealthy) return EXIT.ok;
         return signal.aborted ? EXIT.interrupted : EXIT.unhealthy;
       }
@@ -36,25 +47,27 @@ export async function checkHealth(
 }
 
 /** Polls the cluster once. A retriable error counts as a problem, but the last poll throws it. */
-async function findProblems(
+async function examine(
   admin: Admin,
   { signal, isLast }: { readonly signal: AbortSignal; readonly isLast: boolean },
-): Promise<readonly string[]> {
+): Promise<Findings> {
   try {
     const status = await admin.describeCluster({ signal });
     const problems = problemsOf(status, await admin.describeReplication({ signal }));
-    if (status.controller === undefined) return problems;
-    const { value, error } = await optionalAnswer((call) => admin.describeRepairs(call), signal);
-    if (value !== undefined) return [...problems, ...repairProblemsOf(value.repairs)];
-    // A cluster that does not support repairs yet can still be healthy.
-    return error?.code === "UNSUPPORTED_VERSION"
-      ? problems
-      : [...problems, "the controller does not answer"];
+    const ofRepairs = status.controller === undefined ? [] : await askRepairs(admin, signal);
+    return { problems: [...problems, ...ofRepairs], warnings: machineWarnings(status) };
   } catch (error) {
     const coded = CodedError.from(error);
     if (isLast || !coded.retriable) throw coded;
-    return [coded.message];
+    return { problems: [coded.message], warnings: [] };
   }
+}
+
+async function askRepairs(admin: Admin, signal: AbortSignal): Promise<readonly string[]> {
+  const { value, error } = await optionalAnswer((call) => admin.describeRepairs(call), signal);
+  if (value !== undefined) return repairProblemsOf(value.repairs);
+  // A cluster that does not support repairs yet can still be healthy.
+  return error?.code === "UNSUPPORTED_VERSION" ? [] : ["the controller does not answer"];
 }
 
 /** The problems of a cluster, a line each; none when it is healthy. */

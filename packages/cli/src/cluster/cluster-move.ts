@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { Admin, PartitionDescription, TopicPartition } from "@stratalog/client";
 import type { Goal } from "./await-goal.ts";
+import { sharingWarning } from "./machines.ts";
 import { brokerNames } from "./repairs-text.ts";
 import type { ChangeCall, AcceptedChange } from "./run-change.ts";
 
@@ -20,6 +21,7 @@ export async function move(
   const { topic, partition } = request;
   const before = brokersBefore(await describe(admin, request, call));
   const after = brokersAfter(before, request);
+  const { brokers } = await admin.describeCluster({ signal: call.signal });
   await admin.movePartition({ topic, partition, brokers: after }, call);
   const facts = { topic, partition, before, after };
   const goal = placementGoal(admin, facts, call);
@@ -27,6 +29,7 @@ export async function move(
   return {
     text: `${topic}/${partition} moves from ${brokerNames(before)} to ${after.join(", ")}`,
     facts,
+    warning: sharingWarning(brokers, after),
     goal,
   };
 }

@@ -8,6 +8,7 @@ import { type FormatOptions, printFacts, useClient } from "../commands/client-co
 import type { CliContext } from "../commands/cli-context.ts";
 import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
 import { hasFullDisk } from "./full-disk.ts";
+import { machineWarnings, sharesMachines } from "./machines.ts";
 import { optionalAnswer } from "./optional-answer.ts";
 import { repairsSummary } from "./repairs-text.ts";
 
@@ -44,9 +45,10 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
         `${replication.leaderlessCount} without a leader)`,
     );
   }
+  const showsMachines = sharesMachines(status.brokers);
   await printFacts(context, options, {
     json: { ...status, replication, repairs, upgrade },
-    headings: HEADINGS,
+    headings: showsMachines ? [...HEADINGS, "machine"] : HEADINGS,
     rows: status.brokers.map((broker) => {
       const isThisBroker = (each: { readonly brokerId: number }): boolean =>
         each.brokerId === broker.brokerId;
@@ -62,10 +64,13 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
         lagOf(replication, broker.brokerId),
         health?.movingCount ?? "-",
         upgrade?.brokers.find(isThisBroker)?.featureLevels?.max ?? "-",
+        ...(showsMachines ? [broker.machine ?? "-"] : []),
       ];
     }),
   });
-  if (options.output === "table" && repairs !== undefined && repairs.repairs.length > 0) {
+  if (options.output !== "table") return;
+  for (const warning of machineWarnings(status)) output.note(`warning: ${warning}`);
+  if (repairs !== undefined && repairs.repairs.length > 0) {
     output.note(`${repairsSummary(repairs)} (\`strata cluster repairs\` lists them)`);
   }
 }

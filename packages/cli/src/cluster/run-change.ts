@@ -19,6 +19,8 @@ export interface AcceptedChange {
   readonly text: string;
   /** The same for `--json`. */
   readonly facts: object;
+  /** Why the change may be unwise. */
+  readonly warning?: string | undefined;
   /** Absent when there is nothing to wait for. */
   readonly goal?: Goal;
 }
@@ -54,8 +56,9 @@ export async function runChange(
   const validateOnly = options.dryRun === true;
   await useClient(options, async (client) => {
     const admin = client.admin();
-    const { text, facts, goal } = await begin(admin, { signal, validateOnly });
+    const { text, facts, warning, goal } = await begin(admin, { signal, validateOnly });
     if (options.output === "table") output.line(text);
+    if (warning !== undefined) output.note(`warning: ${warning}`);
     const finish = async (): Promise<ChangeEnd> => {
       if (validateOnly) return { state: "dry-run", repairs: [] };
       if (goal === undefined) return { state: "done", repairs: [] };

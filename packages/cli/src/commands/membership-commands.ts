@@ -9,6 +9,7 @@ export interface AddOptions extends FormatOptions {
   readonly host: string;
   readonly data?: string;
   readonly rack?: string;
+  readonly machine?: string;
 }
 
 /** Options of `strata cluster decommission`. */
@@ -39,6 +40,7 @@ function addAdd(cluster: Command, context: CliContext): void {
       "its data directory (default: /var/lib/stratalog; broker-N on loopback)",
     )
     .option("--rack <name>", "its failure domain")
+    .option("--machine <name>", "its machine, where --host names only a container")
     .addHelpText(
       "after",
       `

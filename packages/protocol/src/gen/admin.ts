@@ -358,6 +358,21 @@ export interface DescribeClusterResponse {
   readonly removedBrokerIds: readonly number[];
   /** With max_wait_ms: a number that changes when the answering broker learns of a new leader. */
   readonly electionMark: number;
+  /**
+   * Machines whose loss would stop partitions or the controller, by name. Empty for a cluster on one
+   * machine, and from brokers before 0.3.0.
+   */
+  readonly machineRisks: readonly MachineRisk[];
+}
+
+/** A machine that has at least half of the replicas of groups with three or more. */
+export interface MachineRisk {
+  /** Name of the machine. */
+  readonly machine: string;
+  /** Number of those groups: the controller, and partitions that the caller may see. */
+  readonly groupCount: number;
+  /** Up to five of them, as "controller" or "orders/3". */
+  readonly names: readonly string[];
 }
 
 /** One broker. */
@@ -393,6 +408,8 @@ export interface BrokerDescription {
   readonly full: boolean;
   /** Its advertised addresses: those for clients, and "peer" for other brokers. */
   readonly listeners: readonly BrokerListener[];
+  /** Its setting "machine", else the host of its peer listener. Empty from brokers before 0.3.0. */
+  readonly machine: string;
 }
 
 /** One advertised address of a broker. */

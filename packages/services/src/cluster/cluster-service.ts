@@ -10,6 +10,12 @@ import {
   type BrokerRegistration,
   brokersOf,
   brokerStateOf,
+  controllerGroup,
+  machineOf,
+  type VitalMachine,
+  Machines,
+  type MetadataImage,
+  partitionGroup,
   type TopicImage,
   topicByName,
   topicsByName,
@@ -50,6 +56,7 @@ export interface RoutingView {
 /** A broker and its share of the load. */
 export interface BrokerLoad {
   readonly registration: BrokerRegistration;
+  readonly machine: string;
   readonly leaderCount: number;
   readonly replicaCount: number;
   /** Whether the broker is a voter in the controller's Raft group. */
@@ -71,6 +78,8 @@ export interface ClusterOverview {
   readonly brokers: readonly BrokerLoad[];
   /** Decommissioned brokers, sorted. */
   readonly removedBrokerIds: readonly BrokerId[];
+  /** Empty in a cluster on one machine. */
+  readonly machineRisks: readonly VitalMachine[];
   /** Without internal topics. */
   readonly topicCount: number;
   readonly partitionCount: number;
@@ -142,6 +151,7 @@ export class ClusterService {
       ...this.#identity(),
       brokers: this.#brokers().map((registration) => ({
         registration,
+        machine: machineOf(registration),
         leaderCount: leaderCounts.get(registration.brokerId) ?? 0,
         replicaCount: replicaCounts.get(registration.brokerId) ?? 0,
         isControllerVoter: voters.includes(registration.brokerId),
@@ -154,6 +164,7 @@ export class ClusterService {
         .filter(({ status }) => status === "removed")
         .map(({ brokerId }) => brokerId)
         .toSorted((a, b) => a - b),
+      machineRisks: machineRisksOf(image, topics),
       topicCount: clientTopics.length,
       partitionCount: clientTopics.reduce((sum, topic) => sum + topic.partitions.length, 0),
     };
@@ -249,4 +260,16 @@ export class ClusterService {
 
 function increment(counts: Map<BrokerId, number>, key: BrokerId): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
+}
+
+function machineRisksOf(
+  image: MetadataImage,
+  topics: readonly TopicImage[],
+): readonly VitalMachine[] {
+  const machines = new Machines(image);
+  if (!machines.areShared) return [];
+  const partitions = topics.flatMap((topic) =>
+    topic.partitions.map((set) => partitionGroup(topic, set)),
+  );
+  return machines.risks([controllerGroup(image), ...partitions]);
 }

@@ -104,6 +104,8 @@ export interface BrokerDescription {
   readonly address: string;
   /** Its configured rack; empty for none. */
   readonly rack: string;
+  /** Its setting `machine`, else the host of its peer listener; absent from brokers before 0.3.0. */
+  readonly machine?: string;
   /** True when the controller considers the broker dead. */
   readonly isFenced: boolean;
   /** Partitions that it leads. */
@@ -128,6 +130,15 @@ export interface BrokerDescription {
   }[];
 }
 
+/** One of several machines that has at least half of the replicas of groups with three or more. */
+export interface MachineRisk {
+  readonly machine: string;
+  /** Number of those groups: the controller, and partitions that the user may see. */
+  readonly groupCount: number;
+  /** Up to five of them, as "controller" or "orders/3". */
+  readonly names: readonly string[];
+}
+
 /** The cluster. */
 export interface ClusterDescription {
   /** A UUID, chosen when the cluster was formed. */
@@ -138,6 +149,8 @@ export interface ClusterDescription {
   readonly brokers: readonly BrokerDescription[];
   /** Numbers of decommissioned brokers, which cannot be used again. */
   readonly removedBrokers?: readonly number[];
+  /** Machines whose loss would stop partitions or the controller; absent when there are none. */
+  readonly machineRisks?: readonly MachineRisk[];
   readonly topicCount: number;
   readonly partitionCount: number;
 }

@@ -165,6 +165,7 @@ export class Admin extends TransactionAdmin {
       controller: response.controllerId,
       brokers: response.brokers.map(brokerDescription),
       removedBrokers: response.removedBrokerIds,
+      ...(response.machineRisks.length > 0 && { machineRisks: response.machineRisks }),
       topicCount: response.topicCount,
       partitionCount: response.partitionCount,
     };

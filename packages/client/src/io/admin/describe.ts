@@ -41,6 +41,7 @@ export function brokerDescription(broker: WireBroker): BrokerDescription {
     brokerId,
     address: host === "" ? "" : joinAddress(host, port),
     rack,
+    ...(broker.machine !== "" && { machine: broker.machine }),
     isFenced: fenced,
     leaderCount,
     replicaCount,

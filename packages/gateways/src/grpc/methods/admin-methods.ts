@@ -130,6 +130,7 @@ function loadToWire(
 ): Input<BrokerDescription> {
   return {
     ...brokerToWire(registration, listener),
+    machine: load.machine,
     leaderCount: load.leaderCount,
     replicaCount: load.replicaCount,
     leaving: load.isLeaving,

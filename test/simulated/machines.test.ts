@@ -1,0 +1,34 @@
+import { LEVEL } from "@stratalog/metadata";
+import { expect, it } from "vitest";
+import { CALL, ChangingCluster } from "./changing-cluster.ts";
+
+/** A seed for each letter, which is its machine. */
+function clusterOn(machines: string): ChangingCluster {
+  const cluster = new ChangingCluster({ seed: 1, founders: machines.length, joiners: 0 });
+  for (const [at, broker] of cluster.machines.entries()) {
+    broker.settings = [...broker.settings, `machine=${machines[at]}`];
+  }
+  return cluster;
+}
+
+it("a cluster forms with its voters on different machines, and tells of a move onto one", async () => {
+  using cluster = clusterOn("aaabbc");
+  await cluster.start(1, 2, 3, 4, 5, 6);
+  expect(cluster.brokersOf("controller")).toEqual([1, 4, 6]);
+  await cluster.createTopic();
+  const risks = () => cluster.services.cluster.describe(CALL).machineRisks;
+  expect(risks()).toEqual([]);
+
+  const move = { topic: "orders", partition: 0, brokers: [1, 2, 6], isDryRun: false };
+  await cluster.settled(cluster.services.repairs.move(move, CALL));
+  await cluster.until(() => risks().length > 0);
+  expect(risks()).toEqual([{ machine: "a", groupCount: 1, names: ["orders/0"] }]);
+  expect(cluster.lines.join("\n")).toContain("orders/0 gets several replicas on machine a");
+});
+
+it("a broker with a configured machine ends in a cluster that cannot store it yet", async () => {
+  using cluster = clusterOn("a");
+  const broker = cluster.machine(1);
+  broker.featureLevels = { min: LEVEL.firstRelease, max: LEVEL.namedMachines - 1 };
+  await expect(cluster.start(1)).rejects.toThrow("machine can be set from feature level 3 on");
+});
