@@ -31,9 +31,9 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   {
     id: "the filter is made before the last key",
     path: "packages/key-index/src/core/run-builder.ts",
-    find: "          addToFilter(this.#filter, hash);\n",
+    find: " addToFilter(this.#filter, cursor.hash);\n",
     replace:
-      "          if (this.last) addToFilter(this.#filter, this.last);\n          this.last = hash.slice();\n",
+      " {\n      if (this.last) addToFilter(this.#filter, this.last);\n      this.last = cursor.hash.slice();\n    }\n",
   },
   {
     id: "the log start is not looked at in a condition",

@@ -15,9 +15,15 @@ export function threadedRunMaker(logger: Logger): RunMaker {
     what: "the thread that writes key indexes",
     logger,
   });
+  const run = (job: RunJob): Promise<RunAnswer> => {
+    if (!("postings" in job.source)) return thread.run(job);
+    // The table serves searches meanwhile. A clone would copy its rows twice.
+    const source = { hashes: job.source.hashes.slice(), postings: job.source.postings.slice() };
+    return thread.run({ ...job, source }, [source.hashes.buffer, source.postings.buffer]);
+  };
   return {
     makeRun: async (job) => {
-      const { failure } = await thread.run(job);
+      const { failure } = await run(job);
       if (failure === undefined) return;
       throw failure.isDamage ? new IndexDamage(failure.message) : new Error(failure.message);
     },

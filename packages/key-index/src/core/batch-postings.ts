@@ -26,27 +26,32 @@ export interface ScanRules {
   readonly settings: IndexSettings;
   readonly partition: number;
   readonly hasher: KeyHasher;
+  /** Whether every key counts as the partition's own, unchecked. */
+  readonly trustsPlaces?: boolean;
 }
 
 /** Walks a batch's records. Undefined when they are malformed. */
 export function scanPostings(
   batch: { readonly baseOffset: number; readonly span: number; readonly isInTransaction: boolean },
   cursor: RecordCursor,
-  { settings, partition, hasher }: ScanRules,
+  { settings, partition, hasher, trustsPlaces = false }: ScanRules,
 ): BatchPostings | undefined {
-  const found = new BatchPostings(Math.max(0, Math.min(batch.span, FIRST_ROWS_MAX)));
+  const { baseOffset, span, isInTransaction } = batch;
+  const found = new BatchPostings(Math.max(0, Math.min(span, FIRST_ROWS_MAX)));
+  const { bytes } = cursor;
+  const hasKeys = settings.keys !== "off";
+  const hasIds = settings.idWindowMs > 0;
   let last = -1;
   while (cursor.next()) {
-    const { bytes, keyStart, keyLength } = cursor;
-    const offset = cursor.offset - batch.baseOffset;
-    if (offset <= last || offset >= batch.span) return undefined;
+    const { keyStart, keyLength } = cursor;
+    const offset = cursor.offset - baseOffset;
+    if (offset <= last || offset >= span) return undefined;
     last = offset;
-    if (settings.keys !== "off" && keyLength >= 0) {
+    if (hasKeys && keyLength >= 0) {
       const keyEnd = keyStart + keyLength;
-      const rightPartition = partitionOfHash(
-        murmur2(bytes, keyStart, keyEnd),
-        settings.partitionCount,
-      );
+      const rightPartition = trustsPlaces
+        ? partition
+        : partitionOfHash(murmur2(bytes, keyStart, keyEnd), settings.partitionCount);
       const posting = postingOf(offset, cursor.valueLength < 0);
       if (rightPartition === partition) {
         found.add(hasher.hash("key", bytes, keyStart, keyEnd), posting);
@@ -55,8 +60,8 @@ export function scanPostings(
         found.misplaced = { offset, key, rightPartition };
       }
     }
-    const id = settings.idWindowMs > 0 ? cursor.header(ID_NAME) : undefined;
-    if (id) found.add(hasher.hash("id", id), postingOf(offset, batch.isInTransaction));
+    const id = hasIds ? cursor.header(ID_NAME) : undefined;
+    if (id) found.add(hasher.hash("id", id), postingOf(offset, isInTransaction));
   }
   return cursor.isCorrupt ? undefined : found;
 }

@@ -3,9 +3,24 @@ import { isMessageId, KeyHasher } from "./key-hash.ts";
 
 const hasher = new KeyHasher([0x03020100, 0x07060504]);
 
-it("begins like HalfSipHash's published vector", () => {
-  const [first, second] = hasher.hash("key", new Uint8Array(0));
-  expect([first, second]).toEqual([0x591f8d21, 0xc83cb8b9]);
+it("begins like HalfSipHash-1-3's published vectors", () => {
+  const inputs = [[], [0], [0, 1]].map((bytes) => Uint8Array.from(bytes));
+  const firsts = inputs.map((bytes) => hasher.hash("key", bytes)[0]);
+  expect(firsts).toEqual([0x5814c896, 0xe7e864ca, 0xbc4b0e30]);
+});
+
+it("changes each of its bits for about half of the keys when their last bit changes", () => {
+  const changedCounts = Array.from({ length: 96 }, () => 0);
+  for (let number = 0; number < 4_096; number++) {
+    const one = hasher.hash("key", Uint8Array.of(number, number >> 8, 0)).slice();
+    const other = hasher.hash("key", Uint8Array.of(number, number >> 8, 0x80));
+    for (let bit = 0; bit < 96; bit++) {
+      changedCounts[bit]! += ((one[bit >> 5]! ^ other[bit >> 5]!) >>> bit) & 1;
+    }
+  }
+  const uneven = changedCounts.flatMap((count, bit) => (Math.abs(count - 2_048) > 160 ? bit : []));
+  // That bit tells an id from a key.
+  expect(uneven).toEqual([64]);
 });
 
 it("differs for every length of zeros, and between a key and an id", () => {

@@ -21,48 +21,47 @@ export function compareHashes(a: KeyHash, b: KeyHash): number {
   );
 }
 
-/** HalfSipHash-2-4, with a third word made like the second. It needs only 32-bit arithmetic. */
+const FINAL_ROUNDS = 3;
+
+/**
+ * HalfSipHash-1-3, which needs only 32-bit arithmetic. Its one word of output is followed by two
+ * more of its final state. They would tell of the seed, but no hash leaves its replica.
+ */
 export class KeyHasher {
-  readonly #seed: HashSeed;
+  readonly #seed: Int32Array;
   readonly #hash = new Uint32Array(HASH_WORDS);
 
   constructor(seed: HashSeed) {
-    this.#seed = seed;
+    this.#seed = Int32Array.from(seed);
   }
 
-  /**
-   * The result is valid until the next call. One loop takes the words in and gives the hash out, so
-   * that the state stays in registers.
-   */
+  /** The result is valid until the next call. One loop keeps the state in registers. */
   hash(kind: "key" | "id", bytes: Uint8Array, start = 0, end = bytes.length): KeyHash {
-    const hash = this.#hash;
-    let a = this.#seed[0] | 0;
-    let b = this.#seed[1] ^ 0xee;
-    let c = this.#seed[0] ^ 0x6c796765;
-    let d = this.#seed[1] ^ 0x74656462;
+    let a = this.#seed[0] as number;
+    let b = this.#seed[1] as number;
+    let c = a ^ 0x6c796765;
+    let d = b ^ 0x74656462;
     const inCount = ((end - start) >> 2) + 1;
-    for (let step = 0; step < inCount + HASH_WORDS; step++) {
-      const isIn = step < inCount;
-      const word = isIn ? wordAt(bytes, start + 4 * step, end, end - start) : 0;
-      if (isIn) d ^= word;
-      else if (step === inCount) c ^= 0xee;
-      else b ^= 0xdd;
-      for (let round = isIn ? 2 : 4; round > 0; round--) {
-        a = (a + b) | 0;
-        b = rotate(b, 5) ^ a;
-        a = rotate(a, 16);
-        c = (c + d) | 0;
-        d = rotate(d, 8) ^ c;
-        a = (a + d) | 0;
-        d = rotate(d, 7) ^ a;
-        c = (c + b) | 0;
-        b = rotate(b, 13) ^ c;
-        c = rotate(c, 16);
-      }
-      if (isIn) a ^= word;
-      else hash[step - inCount] = b ^ d;
+    for (let step = 0; step < inCount + FINAL_ROUNDS; step++) {
+      const word = step < inCount ? wordAt(bytes, start + 4 * step, end, end - start) : 0;
+      if (step === inCount) c ^= 0xff;
+      d ^= word;
+      a = (a + b) | 0;
+      b = rotate(b, 5) ^ a;
+      a = rotate(a, 16);
+      c = (c + d) | 0;
+      d = rotate(d, 8) ^ c;
+      a = (a + d) | 0;
+      d = rotate(d, 7) ^ a;
+      c = (c + b) | 0;
+      b = rotate(b, 13) ^ c;
+      c = rotate(c, 16);
+      a ^= word;
     }
-    hash[2] = ((hash[2] as number) & ~1) | (kind === "id" ? 1 : 0);
+    const hash = this.#hash;
+    hash[0] = b ^ d;
+    hash[1] = a;
+    hash[2] = (c & ~1) | (kind === "id" ? 1 : 0);
     return hash;
   }
 }

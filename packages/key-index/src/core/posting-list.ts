@@ -17,11 +17,12 @@ export class PostingList {
   }
 
   add(hash: KeyHash, posting: Posting): void {
-    this.#makeRoom(1);
+    if (this.count === this.postings.length) this.#makeRoom(1);
+    const { hashes } = this;
     const row = this.count++;
-    for (let word = 0; word < HASH_WORDS; word++) {
-      this.hashes[HASH_WORDS * row + word] = hash[word] as number;
-    }
+    hashes[HASH_WORDS * row] = hash[0] as number;
+    hashes[HASH_WORDS * row + 1] = hash[1] as number;
+    hashes[HASH_WORDS * row + 2] = hash[2] as number;
     this.postings[row] = posting;
   }
 
@@ -29,14 +30,30 @@ export class PostingList {
   addRows(other: PostingList, firstRow: number, shift: number): void {
     const count = other.count - firstRow;
     this.#makeRoom(count);
-    const { hashes, postings, count: start } = this;
-    for (let word = 0; word < HASH_WORDS * count; word++) {
-      hashes[HASH_WORDS * start + word] = other.hashes[HASH_WORDS * firstRow + word] as number;
-    }
+    const { postings, count: start } = this;
+    const added = other.hashes.subarray(HASH_WORDS * firstRow, HASH_WORDS * other.count);
+    this.hashes.set(added, HASH_WORDS * start);
+    const source = other.postings;
     for (let row = 0; row < count; row++) {
-      postings[start + row] = shift + (other.postings[firstRow + row] as number);
+      postings[start + row] = shift + (source[firstRow + row] as number);
     }
     this.count += count;
+  }
+
+  /** A list of the first rows, without room to spare. */
+  head(count: number): PostingList {
+    const head = new PostingList(0);
+    head.hashes = this.hashes.slice(0, HASH_WORDS * count);
+    head.postings = this.postings.slice(0, count);
+    head.count = count;
+    return head;
+  }
+
+  /** Removes the first rows. */
+  dropHead(count: number): void {
+    this.hashes.copyWithin(0, HASH_WORDS * count, HASH_WORDS * this.count);
+    this.postings.copyWithin(0, count, this.count);
+    this.count -= count;
   }
 
   /** The first row at or above an offset. */

@@ -20,14 +20,16 @@ export class PostingTable {
   readonly fromOffset: number;
   /** The table that took the rows after this one's. */
   successor: PostingTable | undefined;
-  readonly #list = new PostingList(FIRST_ROWS);
+  #list: PostingList;
+  #wasSparse = false;
   /** The rows before it are in the hash table. */
   #linkedCount = 0;
   #earlier = new Int32Array(0);
   #slots = new Int32Array(0);
 
-  constructor(fromOffset: number) {
+  constructor(fromOffset: number, list = new PostingList(FIRST_ROWS)) {
     this.fromOffset = fromOffset;
+    this.#list = list;
   }
 
   get count(): number {
@@ -61,22 +63,39 @@ export class PostingTable {
 
   /** Removes the rows from an offset on. */
   truncate(offset: number): void {
-    const list = this.#list;
-    list.count = list.rowOf(offset);
-    // Newest first, which leaves the slots exactly as they were before each row came.
-    while (this.#linkedCount > list.count) {
-      const row = --this.#linkedCount;
-      this.#slots[this.#slotOf(list.hashes, HASH_WORDS * row)] = this.#earlier[row] as number;
-    }
+    const count = this.#list.rowOf(offset);
+    this.#unlinkFrom(count);
+    this.#list.count = count;
   }
 
-  /** Moves the rows from an offset on into a new table, its successor. */
+  /**
+   * Moves the rows from an offset on into a new table, its successor. That one also gets the
+   * memory, which it would otherwise have to grow again.
+   */
   split(offset: number): PostingTable {
-    const rest = new PostingTable(offset);
-    rest.addRows(this.#list, this.#list.rowOf(offset), 0);
-    this.truncate(offset);
-    this.successor = rest;
-    return rest;
+    const list = this.#list;
+    const count = list.rowOf(offset);
+    this.#unlinkFrom(count);
+    this.#list = list.head(count);
+    list.dropHead(count);
+    this.successor = new PostingTable(offset, list);
+    return this.successor;
+  }
+
+  /** Frees the room to spare when it was mostly unused at this call and the one before. */
+  shrinkIfSparse(): void {
+    const { count, postings } = this.#list;
+    const isSparse = postings.length > 4 * Math.max(count, FIRST_ROWS);
+    if (isSparse && this.#wasSparse) this.#list = this.#list.head(count);
+    this.#wasSparse = isSparse;
+  }
+
+  /** Newest first, which leaves the slots exactly as they were before each row came. */
+  #unlinkFrom(firstRow: number): void {
+    while (this.#linkedCount > firstRow) {
+      const row = --this.#linkedCount;
+      this.#slots[this.#slotOf(this.#list.hashes, HASH_WORDS * row)] = this.#earlier[row] as number;
+    }
   }
 
   #linkAll(): void {

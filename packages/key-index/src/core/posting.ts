@@ -22,12 +22,16 @@ export interface IndexSpan {
   readonly endOffset: number;
 }
 
-/** Postings by ascending hash, and those of one hash newest first. */
+/**
+ * Postings by ascending hash, and those of one hash newest first. Each step has at least one, all
+ * of one hash; the next step may have that hash again.
+ */
 export interface PostingCursor {
   /** All are valid after `next` has returned true, until its next call. */
   readonly hash: Uint32Array;
-  readonly posting: Posting;
-  /** True only if the posting before had this hash too. */
-  readonly hasSameHash: boolean;
+  /** The step's postings are those from `start` to before `end`. */
+  readonly postings: Float64Array;
+  readonly start: number;
+  readonly end: number;
   next(): boolean;
 }

@@ -10,6 +10,7 @@ export const RUN_BLOCK_BYTES = 4_096;
 const USED_POSITION = 4;
 const HEADER_BYTES = 6;
 const ENTRY_BYTES_MAX = 1 + 4 * HASH_WORDS + 8;
+const LAST_ENTRY_POSITION = RUN_BLOCK_BYTES - ENTRY_BYTES_MAX;
 
 /** Bytes of the index that fail their checksum. They are made again from the log. */
 export class IndexDamage extends Error {
@@ -25,37 +26,31 @@ export class BlockPacker {
   #block = new DataView(new ArrayBuffer(RUN_BLOCK_BYTES));
   #used = HEADER_BYTES;
   #posting = 0;
-  #isHashWritten = false;
+  #hashCount = 0;
+
+  /** How many different hashes it has packed. */
+  get hashCount(): number {
+    return this.#hashCount;
+  }
 
   get fullCount(): number {
     return this.#full.length;
   }
 
-  /** Names the hash of the postings that follow. False when it is that of the last one. */
-  begin(hash: KeyHash): boolean {
-    if (this.#isHashWritten && compareHashes(hash, this.#hash) === 0) return false;
-    for (let word = 0; word < HASH_WORDS; word++) this.#hash[word] = hash[word] as number;
-    this.#isHashWritten = false;
-    return true;
-  }
-
-  /** In the order of a `PostingCursor`. */
-  add(posting: Posting): void {
-    if (this.#used + ENTRY_BYTES_MAX > RUN_BLOCK_BYTES) this.seal();
-    const isFirst = this.#used === HEADER_BYTES;
-    if (isFirst) this.fences.push(this.#hash[0] as number);
-    if (isFirst || !this.#isHashWritten) {
-      this.#isHashWritten = true;
-      this.#writeVarint(0);
-      for (let word = 0; word < HASH_WORDS; word++) {
-        this.#block.setUint32(this.#used, this.#hash[word] as number);
-        this.#used += 4;
-      }
-      this.#writeVarint(posting);
-    } else {
-      this.#writeVarint(this.#posting - posting);
+  /** Packs a cursor's step up to `end`, in the cursor's order. False when the hash is the last one's. */
+  add({ hash, postings, start }: PostingCursor, end: number): boolean {
+    const isNew = this.#hashCount === 0 || compareHashes(hash, this.#hash) !== 0;
+    if (isNew) {
+      this.#hashCount++;
+      for (let word = 0; word < HASH_WORDS; word++) this.#hash[word] = hash[word] as number;
     }
-    this.#posting = posting;
+    for (let at = start; at < end; ) {
+      if (this.#used > LAST_ENTRY_POSITION) this.seal();
+      const needsHash = this.#used === HEADER_BYTES || (isNew && at === start);
+      if (needsHash) this.#writeHash(postings[at++] as number);
+      at = this.#writeDistances(postings, at, end);
+    }
+    return isNew;
   }
 
   /** Ends the open block, unless it is empty. */
@@ -74,27 +69,58 @@ export class BlockPacker {
     return this.#full.splice(0);
   }
 
-  #writeVarint(value: number): void {
-    let rest = value;
-    // A bit operator keeps the low bits of any safe integer, and is much faster than `%`.
-    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) {
-      this.#block.setUint8(this.#used++, (rest & 0x7f) | 0x80);
+  #writeHash(posting: Posting): void {
+    const block = this.#block;
+    if (this.#used === HEADER_BYTES) this.fences.push(this.#hash[0] as number);
+    let used = writeVarint(block, this.#used, 0);
+    for (let word = 0; word < HASH_WORDS; word++, used += 4) {
+      block.setUint32(used, this.#hash[word] as number);
     }
-    this.#block.setUint8(this.#used++, rest);
+    this.#used = writeVarint(block, used, posting);
+    this.#posting = posting;
   }
+
+  /** Returns the first posting that the block has no room for. */
+  #writeDistances(postings: Float64Array, start: number, end: number): number {
+    const block = this.#block;
+    let used = this.#used;
+    let newer = this.#posting;
+    let at = start;
+    for (; at < end && used <= LAST_ENTRY_POSITION; at++) {
+      const posting = postings[at] as number;
+      used = writeVarint(block, used, newer - posting);
+      newer = posting;
+    }
+    this.#used = used;
+    this.#posting = newer;
+    return at;
+  }
+}
+
+/** Returns the position after it. */
+function writeVarint(block: DataView, position: number, value: number): number {
+  let at = position;
+  let large = value;
+  // A bit operator keeps the low bits of any safe integer, but shifts only 32 of them.
+  for (; large > 0x7fff_ffff; large = Math.floor(large / 0x80)) block.setUint8(at++, large | 0x80);
+  let rest = large | 0;
+  for (; rest >= 0x80; rest >>= 7) block.setUint8(at++, rest | 0x80);
+  block.setUint8(at, rest);
+  return at + 1;
 }
 
 /** Reads consecutive blocks. Throws `IndexDamage` when it reaches one that fails its checksum. */
 export class BlockCursor implements PostingCursor {
   readonly hash = new Uint32Array(HASH_WORDS);
-  posting: Posting = 0;
-  hasSameHash = false;
+  postings = new Float64Array(8);
+  readonly start = 0;
+  end = 0;
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   readonly #firstBlock: number;
   #openedCount = 0;
   #position = 0;
-  #end = 0;
+  #blockEnd = 0;
 
   constructor(bytes: Uint8Array, firstBlock: number) {
     this.#bytes = bytes;
@@ -103,19 +129,42 @@ export class BlockCursor implements PostingCursor {
   }
 
   next(): boolean {
-    if (this.#position === this.#end && !this.#openBlock()) return false;
-    const distance = this.#readVarint();
-    this.hasSameHash = distance !== 0;
-    if (this.hasSameHash) {
-      this.posting -= distance;
-      return true;
-    }
+    if (this.#position === this.#blockEnd && !this.#openBlock()) return false;
+    this.#position++;
     for (let word = 0; word < HASH_WORDS; word++) {
       this.hash[word] = this.#view.getUint32(this.#position);
       this.#position += 4;
     }
-    this.posting = this.#readVarint();
+    this.#readPostings();
     return true;
+  }
+
+  /** Up to the next hash, or the end of the block. */
+  #readPostings(): void {
+    const bytes = this.#bytes;
+    let { postings } = this;
+    let position = this.#position;
+    let count = 0;
+    do {
+      let byte = bytes[position++] as number;
+      let value = byte & 0x7f;
+      for (let scale = 0x80; byte >= 0x80; scale *= 0x80) {
+        byte = bytes[position++] as number;
+        value += (byte & 0x7f) * scale;
+      }
+      if (count === postings.length) postings = this.#grow();
+      postings[count] = count === 0 ? value : (postings[count - 1] as number) - value;
+      count++;
+    } while (position < this.#blockEnd && bytes[position] !== 0);
+    this.#position = position;
+    this.end = count;
+  }
+
+  #grow(): Float64Array<ArrayBuffer> {
+    const larger = new Float64Array(8 * this.postings.length);
+    larger.set(this.postings);
+    this.postings = larger;
+    return larger;
   }
 
   #openBlock(): boolean {
@@ -126,17 +175,8 @@ export class BlockCursor implements PostingCursor {
       throw new IndexDamage(`block ${number} fails its checksum`);
     }
     this.#position = start + HEADER_BYTES;
-    this.#end = start + this.#view.getUint16(start + USED_POSITION);
+    this.#blockEnd = start + this.#view.getUint16(start + USED_POSITION);
     return true;
-  }
-
-  #readVarint(): number {
-    let value = 0;
-    for (let scale = 1; ; scale *= 0x80) {
-      const byte = this.#bytes[this.#position++] as number;
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value;
-    }
   }
 }
 

@@ -1,5 +1,5 @@
-import { compareHashes, HASH_WORDS, isMessageId, type KeyHash } from "./key-hash.ts";
-import { isFlagged, offsetOfPosting, type IndexSpan, type Posting } from "./posting.ts";
+import { compareHashes, HASH_WORDS, isMessageId } from "./key-hash.ts";
+import { isFlagged, offsetOfPosting, type IndexSpan, type PostingCursor } from "./posting.ts";
 
 const MERGED_RUNS = 4;
 const RUN_NAME = /^(\d{16})-(\d{16})\.run$/;
@@ -56,18 +56,26 @@ export interface Obsolete {
   readonly tombstonesRemovedBelow: number;
 }
 
-/** Decides which postings stay. It must see all of them, in the order of a `PostingCursor`. */
-export function postingSieve(obsolete: Obsolete): (hash: KeyHash, posting: Posting) => boolean {
+/**
+ * Decides where the postings that stay end in a cursor's step; only the oldest ever go. It must see
+ * all steps, in their order.
+ */
+export function postingSieve(obsolete: Obsolete): (step: PostingCursor) => number {
+  const { logStartOffset, windowStartOffset, cleanOffset, tombstonesRemovedBelow } = obsolete;
   const lastClean = new Uint32Array(HASH_WORDS);
   let hasClean = false;
-  return (hash, posting) => {
-    const offset = offsetOfPosting(posting);
-    if (offset < obsolete.logStartOffset) return false;
-    if (isMessageId(hash)) return offset >= obsolete.windowStartOffset;
-    if (offset >= obsolete.cleanOffset) return true;
-    if (hasClean && compareHashes(hash, lastClean) === 0) return false;
+  return ({ hash, postings, start, end: stepEnd }) => {
+    const isId = isMessageId(hash);
+    const keptOffset = Math.max(logStartOffset, isId ? windowStartOffset : cleanOffset);
+    let end = stepEnd;
+    while (end > start && offsetOfPosting(postings[end - 1] as number) < keptOffset) end--;
+    if (end === stepEnd || isId) return end;
+    // Compaction has left the newest of the others.
+    const clean = postings[end] as number;
+    const offset = offsetOfPosting(clean);
+    if (offset < logStartOffset || (hasClean && compareHashes(hash, lastClean) === 0)) return end;
     hasClean = true;
     lastClean.set(hash);
-    return !isFlagged(posting) || offset >= obsolete.tombstonesRemovedBelow;
+    return !isFlagged(clean) || offset >= tombstonesRemovedBelow ? end + 1 : end;
   };
 }

@@ -10,7 +10,10 @@ it("orders by every bit of the hash, and the postings of one hash newest first",
     postings: Float64Array.from(rows, (row) => row[3]),
   });
   const found = [];
-  while (cursor.next()) found.push([...cursor.hash, cursor.posting]);
+  while (cursor.next()) {
+    const { hash, postings, start, end } = cursor;
+    for (const posting of postings.subarray(start, end)) found.push([...hash, posting]);
+  }
   expect(found).toEqual(
     rows.toSorted((a, b) => a[0] - b[0] || a[1] - b[1] || a[2] - b[2] || b[3] - a[3]),
   );

@@ -1,5 +1,5 @@
 import { compareHashes, HASH_WORDS } from "./key-hash.ts";
-import type { Posting, PostingCursor } from "./posting.ts";
+import type { PostingCursor } from "./posting.ts";
 import type { PostingRows } from "./posting-table.ts";
 
 const DIGIT_BITS = 11;
@@ -8,55 +8,54 @@ const DIGIT_MASK = 2 ** DIGIT_BITS - 1;
 /** The rows of a table in the order of a run. */
 export class SortedRows implements PostingCursor {
   readonly hash = new Uint32Array(HASH_WORDS);
-  posting: Posting = 0;
-  hasSameHash = false;
-  readonly #hashes: Uint32Array;
-  readonly #postings: Float64Array;
+  readonly postings: Float64Array;
+  start = 0;
+  end = 0;
+  readonly #rows: PostingRows;
   /** By the first word of the hash. Where different hashes share it, they are sorted on arrival. */
   readonly #order: Uint32Array;
-  #at = 0;
-  #hashEnd = 0;
   #sortedEnd = 0;
 
   constructor(rows: PostingRows) {
-    this.#hashes = rows.hashes;
-    this.#postings = rows.postings;
+    this.#rows = rows;
     this.#order = byFirstWord(rows);
+    this.postings = new Float64Array(rows.postings.length);
   }
 
   next(): boolean {
-    if (this.#at === this.#order.length) return false;
-    this.hasSameHash = this.#at < this.#hashEnd;
-    if (!this.hasSameHash) this.#openHash();
-    this.posting = this.#postings[this.#order[this.#at++] as number] as number;
+    const order = this.#order;
+    if (this.end === order.length) return false;
+    this.start = this.end;
+    this.#gather();
+    if (this.start >= this.#sortedEnd && this.#sharesFirstWord(this.end)) {
+      this.#sortedEnd = this.end;
+      while (this.#sharesFirstWord(this.#sortedEnd)) this.#sortedEnd++;
+      sortByHash(order.subarray(this.start, this.#sortedEnd), this.#rows.hashes);
+      this.#gather();
+    }
     return true;
   }
 
-  #openHash(): void {
-    for (let word = 0; word < HASH_WORDS; word++) {
-      this.hash[word] = this.#hashes[
-        HASH_WORDS * (this.#order[this.#at] as number) + word
-      ] as number;
+  /** Takes the row at `start`, and those after it with the same hash. */
+  #gather(): void {
+    const { hashes, postings } = this.#rows;
+    const { hash, postings: gathered } = this;
+    const order = this.#order;
+    const first = HASH_WORDS * (order[this.start] as number);
+    for (let word = 0; word < HASH_WORDS; word++) hash[word] = hashes[first + word] as number;
+    let end = this.start;
+    for (; end < order.length; end++) {
+      const row = order[end] as number;
+      const at = HASH_WORDS * row;
+      if (hashes[at] !== hash[0] || hashes[at + 1] !== hash[1] || hashes[at + 2] !== hash[2]) break;
+      gathered[end] = postings[row] as number;
     }
-    this.#hashEnd = this.#endOfShared(this.#at + 1, HASH_WORDS);
-    const tieEnd = this.#endOfShared(this.#hashEnd, 1);
-    if (tieEnd === this.#hashEnd || tieEnd === this.#sortedEnd) return;
-    sortByHash(this.#order.subarray(this.#at, tieEnd), this.#hashes);
-    this.#sortedEnd = tieEnd;
-    this.#openHash();
+    this.end = end;
   }
 
-  /** The first place from `start` on whose hash differs from `hash` within its first words. */
-  #endOfShared(start: number, wordCount: number): number {
-    const hashes = this.#hashes;
-    const order = this.#order;
-    for (let at = start; at < order.length; at++) {
-      const first = HASH_WORDS * (order[at] as number);
-      for (let word = 0; word < wordCount; word++) {
-        if (hashes[first + word] !== this.hash[word]) return at;
-      }
-    }
-    return order.length;
+  #sharesFirstWord(at: number): boolean {
+    if (at === this.#order.length) return false;
+    return this.#rows.hashes[HASH_WORDS * (this.#order[at] as number)] === this.hash[0];
   }
 }
 

@@ -96,7 +96,7 @@ export class LogFollower {
     if (read.kind !== "batches") return;
     for (const batch of read.batches) {
       if (transactions.isAborted(batch)) continue;
-      const scanned = postingsOf(batch, this.#host.rules, this.#options.inflate);
+      const scanned = postingsOf(batch, this.#rules, this.#options.inflate);
       const postings = scanned instanceof Promise ? await scanned : scanned;
       const span = { fromOffset: baseOffsetOf(batch, 0), endOffset: endOffsetOf(batch, 0) };
       // No reader can get at the records of a malformed batch.
@@ -108,6 +108,12 @@ export class LogFollower {
     store.skipTo(read.nextOffset);
     read.release?.();
     this.#takeProposed();
+  }
+
+  /** Once the index is on, a build or a leader has checked the place of every stored key. */
+  get #rules(): ScanRules {
+    const { settings, partition, hasher } = this.#host.rules;
+    return { settings, partition, hasher, trustsPlaces: settings.keys === "on" };
   }
 
   /** The head of a key must not be undecided. A message id is flagged instead. */

@@ -22,7 +22,7 @@ export interface RunJob {
 /** Resolves once the run is durable under its name. Rejects with `IndexDamage` for a bad input. */
 export type MakeRun = (job: RunJob) => Promise<void>;
 
-/** One input of a run, at the posting that comes next. */
+/** One input of a run, at the step that comes next. */
 interface Input {
   cursor: PostingCursor;
   readonly later?: AsyncIterator<PostingCursor, undefined>;
@@ -68,8 +68,9 @@ function openInput(fileSystem: FileSystem, directory: string, span: IndexSpan): 
 
 const NO_POSTINGS: PostingCursor = {
   hash: new Uint32Array(0),
-  posting: 0,
-  hasSameHash: false,
+  postings: new Float64Array(0),
+  start: 0,
+  end: 0,
   next: () => false,
 };
 
@@ -84,7 +85,8 @@ async function write(
   const inputs: Input[] = [];
   for (const input of all) if (input.cursor.next() || (await refill(input))) inputs.push(input);
   for (let input; (input = firstOf(inputs)) !== undefined; ) {
-    const hasMore = builder.takeHash(input.cursor) || (await refill(input));
+    builder.take(input.cursor);
+    const hasMore = input.cursor.next() || (await refill(input));
     if (!hasMore) inputs.splice(inputs.indexOf(input), 1);
     if (builder.packer.fullCount < WRITE_BLOCKS) continue;
     const blocks = builder.packer.takeFull();
@@ -94,7 +96,7 @@ async function write(
   await handle.write(builder.finish(origin), position);
 }
 
-/** Moves an input to the first posting of its next blocks. False at its end. */
+/** Moves an input to the first step of its next blocks. False at its end. */
 async function refill(input: Input): Promise<boolean> {
   const cursor = (await input.later?.next())?.value;
   if (cursor === undefined) return false;
@@ -111,5 +113,8 @@ function firstOf(inputs: readonly Input[]): Input | undefined {
 }
 
 function comesBefore(a: PostingCursor, b: PostingCursor): boolean {
-  return (compareHashes(a.hash, b.hash) || b.posting - a.posting) < 0;
+  const order = compareHashes(a.hash, b.hash);
+  return order === 0
+    ? (a.postings[a.start] as number) > (b.postings[b.start] as number)
+    : order < 0;
 }

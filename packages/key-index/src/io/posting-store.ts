@@ -125,6 +125,11 @@ export class PostingStore {
     this.#newest.truncate(this.#endOffset);
   }
 
+  /** For every second. Frees the memory of a table that no longer fills. */
+  shrinkIfSparse(): void {
+    this.#newest.shrinkIfSparse();
+  }
+
   /** Searches for the newest `countMax` postings of a hash within a span. */
   lookUp(hash: KeyHash, span: IndexSpan, countMax: number): Lookup {
     const first = this.#oldest;

@@ -126,6 +126,7 @@ export class ReplicaIndex implements FollowerHost {
     const isSpared = rowCount < SPARED_ROWS || this.#options.isShortOfMemory?.() !== true;
     if (isSealed || !isSpared) this.#startFlush();
     this.#startTidy();
+    this.store.shrinkIfSparse();
     for (const run of runs) void run.closeIfIdle();
   }
 

@@ -80,9 +80,13 @@ export class RunFile {
       while (cursor.next()) {
         const order = compareHashes(cursor.hash, hash);
         if (order < 0) continue;
-        const offset = offsetOfPosting(cursor.posting);
-        if (order > 0 || offset < span.fromOffset) return;
-        if (offset < span.endOffset && found.push(cursor.posting) >= countMax) return;
+        if (order > 0) return;
+        for (let at = cursor.start; at < cursor.end; at++) {
+          const posting = cursor.postings[at] as Posting;
+          const offset = offsetOfPosting(posting);
+          if (offset < span.fromOffset) return;
+          if (offset < span.endOffset && found.push(posting) >= countMax) return;
+        }
       }
     }
   }
