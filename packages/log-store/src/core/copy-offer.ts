@@ -36,4 +36,6 @@ export interface CopyOffer {
   readonly extents: readonly Extent[];
   /** All bytes that are left to copy, including extents beyond the length limit of the list. */
   readonly leftBytes: number;
+  /** The log has earlier frames than the origin says, which the copy does not need. */
+  readonly isShortened?: boolean;
 }

@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type { CopyOffer, Extent, SegmentRange } from "../core/copy-offer.ts";
+import type { CopyOffer, Extent, LogOrigin, SegmentRange } from "../core/copy-offer.ts";
 import { lastIndexOf } from "../core/gap-frame.ts";
 import type { GroupState } from "../core/group-state.ts";
 import { SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
@@ -35,10 +35,10 @@ export class CopySource {
    * Lists the byte ranges of the committed frames from an index on, the active segment included.
    * Only the frames near the two ends are verified. A receiver that gets a corrupt frame asks for a
    * new offer from that frame, so this log then detects its own damage. Rejects with
-   * STORAGE_DAMAGED.
+   * STORAGE_DAMAGED. Segments that end at or below `fromOffset` are left out, but never the last.
    */
-  offer(fromIndex: number): Promise<CopyOffer> {
-    return this.#parts.reader.untilSteady(() => this.#offer(fromIndex));
+  offer(fromIndex: number, fromOffset = 0): Promise<CopyOffer> {
+    return this.#parts.reader.untilSteady(() => this.#offer(fromIndex, fromOffset));
   }
 
   /**
@@ -66,15 +66,16 @@ export class CopySource {
     return context.copyReadSemaphore.run(() => reader.untilSteady(read));
   }
 
-  async #offer(fromIndex: number): Promise<CopyOffer> {
+  async #offer(fromIndex: number, fromOffset: number): Promise<CopyOffer> {
     const { state, segments, context } = this.#parts;
     if (state.damage !== undefined) throw new CodedError("STORAGE_DAMAGED", state.damage);
-    const { firstIndex, firstOffset, termBefore } = state.shape.bounds();
-    const origin = { firstIndex, firstOffset, termBefore };
-    const first = Math.max(fromIndex, firstIndex);
     // `commit` is needed beside `appliedIndex`. A leader's snapshot raises `appliedIndex` while the
     // old log, whose end may be uncommitted, is still in place.
     const last = Math.min(state.flushedIndex, state.hardState.commit, state.appliedIndex);
+    const shortened = fromOffset > 0 ? this.#originAt(fromOffset, last) : undefined;
+    const { firstIndex, firstOffset, termBefore } = shortened ?? state.shape.bounds();
+    const origin = { firstIndex, firstOffset, termBefore };
+    const first = Math.max(fromIndex, firstIndex);
     if (first > last) return { origin, extents: [], leftBytes: 0 };
     const list = segments.list.filter(({ facts }) => facts.lastIndex >= first);
     const extents: Extent[] = [];
@@ -91,7 +92,20 @@ export class CopySource {
       const range = { baseIndex, position, endPosition, ...(generation && { generation }) };
       extents.push({ ...range, createdMs: baseIndex >= first ? createdMs : closedMs });
     }
-    return { origin, extents, leftBytes };
+    return { origin, extents, leftBytes, ...(shortened && { isShortened: true }) };
+  }
+
+  /** The beginning of the last segment that starts at or below an offset, unless it is the first. */
+  #originAt(offset: number, lastIndex: number): LogOrigin | undefined {
+    const { state, segments } = this.#parts;
+    const { baseIndex = 0, baseOffset = 0 } =
+      segments.list.findLast(
+        ({ facts }) => facts.baseOffset <= offset && facts.baseIndex <= lastIndex,
+      )?.facts ?? {};
+    if (baseIndex <= state.shape.firstIndex) return undefined;
+    const termBefore = state.shape.runs.term(baseIndex - 1);
+    if (typeof termBefore !== "number") return undefined;
+    return { firstIndex: baseIndex, firstOffset: baseOffset, termBefore };
   }
 }
 

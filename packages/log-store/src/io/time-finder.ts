@@ -155,7 +155,7 @@ export class TimeFinder {
 }
 
 /** The first record of a batch that is in the offset range and at or after the timestamp. */
-async function recordOfTime(
+export async function recordOfTime(
   batch: Uint8Array,
   { timestampMs }: TimeQuery,
   range: OffsetRange,
