@@ -1,4 +1,5 @@
 export type * from "./ports/partition-service.ts";
+export type { ArchivedRecords } from "./ports/archived-records.ts";
 export type { ReplicaLog } from "./ports/replica-log.ts";
 export type { StoragePressure } from "./io/appender.ts";
 export { type Deadline, Deadlines } from "./io/deadlines.ts";

@@ -8,7 +8,7 @@ export interface TransactionEnd {
   readonly outcome: TransactionOutcome;
 }
 
-/** First byte of the command. JSON commands begin with "{", those of queues with 0x02. */
+/** First byte of the command. JSON ones begin with "{", of queues with 0x02, of the archive 0x03. */
 export const TRANSACTION_END_TAG = 0x01;
 
 const END_BYTES = 18;

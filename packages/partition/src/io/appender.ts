@@ -388,7 +388,7 @@ export class Appender {
     leaderEpoch: number,
     duplicate: boolean,
   ): ProduceResult {
-    const { logStartOffset } = this.#state.log;
+    const logStartOffset = this.#state.startOffset;
     return { baseOffset, leaderEpoch, logStartOffset, duplicate, logAppendTimeMs };
   }
 }

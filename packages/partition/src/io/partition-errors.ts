@@ -37,8 +37,7 @@ export function outcomeUnknown(state: ReplicaProgress): CodedError {
 
 /** An offset outside the partition; the error has the valid range. */
 export function offsetOutOfRange(state: ReplicaProgress, offset: number): CodedError {
-  const { logStartOffset } = state.log;
-  const { highWatermark } = state;
+  const { startOffset: logStartOffset, highWatermark } = state;
   return new CodedError(
     "OFFSET_OUT_OF_RANGE",
     `offset ${offset} of ${state.name} is out of range: it holds [${logStartOffset}, ${highWatermark})`,

@@ -140,7 +140,18 @@ export class PartitionReplica implements PartitionService, GroupListener {
   }
 
   get logStartOffset(): number {
-    return this.#state.log.logStartOffset;
+    return this.#state.startOffset;
+  }
+
+  /** Where the partition begins once the deletions that this leader has proposed are applied. */
+  get proposedStartOffset(): number {
+    return Math.max(this.logStartOffset, this.#parts.logStart.proposedOffset);
+  }
+
+  /** The records below it are deleted, or archived and needed by no part: no disk must keep them. */
+  droppableOffset(): number {
+    const archived = this.#state.archive?.droppableOffset ?? 0;
+    return Math.max(this.logStartOffset, Math.min(archived, this.#parts.firstNeededOffset()));
   }
 
   get logEndOffset(): number {
@@ -200,6 +211,11 @@ export class PartitionReplica implements PartitionService, GroupListener {
     };
   }
 
+  /** Tells the sessions that a download from the archive has ended. */
+  announceRecords(): void {
+    this.#notifyAvailable();
+  }
+
   /** Applies changed topic settings. */
   updateConfig(config: PartitionConfig): void {
     this.#appender.config = config;
@@ -210,16 +226,16 @@ export class PartitionReplica implements PartitionService, GroupListener {
    * proposed; only a leader can do so, and only for records that no part needs.
    */
   proposeLogStart(offset: number): boolean {
-    const { log, highWatermark } = this.#state;
+    const { startOffset, highWatermark } = this.#state;
     assert(offset <= highWatermark, () => `log start ${offset} above the high watermark`);
-    if (!this.isLeader || offset <= log.logStartOffset) return false;
+    if (!this.isLeader || offset <= startOffset) return false;
     return this.#parts.logStart.propose(offset);
   }
 
   /**
-   * A leader has deleted the records below an offset. The command for it may be far ahead in the
-   * log, after records that this replica has no space for, so it deletes its own copies now. It
-   * deletes nothing above its own high watermark, and the log start never decreases.
+   * Drops records below a leader's `droppableOffset` from this disk. The command for it may be far
+   * ahead in the log, after records that this replica has no space for. It drops nothing above its
+   * own high watermark, and the log start never decreases.
    */
   forgetBelow(offset: number): void {
     if (!this.#state.isClosed) this.#parts.logStart.forgetBelow(offset);
@@ -253,6 +269,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
       pendingAppendBytes: this.#appender.pendingBytes,
       fetchWaiterCount: this.#reader.waiterCount,
       compaction: this.#compaction?.(),
+      archive: this.#state.archive?.status,
     };
   }
 

@@ -16,11 +16,15 @@ import type {
 } from "../ports/partition-service.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { FetchWaiters } from "./fetch-waiters.ts";
-import { checkLeader, offsetOutOfRange } from "./partition-errors.ts";
+import { findByTime } from "./find-by-time.ts";
+import { checkLeader, checkReadyLeader, offsetOutOfRange } from "./partition-errors.ts";
 import type { Transactions } from "./parts/transactions.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
 
 const NO_BATCHES: readonly Uint8Array[] = [];
+
+/** Whether a read waits for the archive. One of a session does not: it has other partitions. */
+type ArchiveRead = "read" | "peek";
 
 /**
  * The read path of a leader: fetches, waits and offset lookups. Readers never see records at or
@@ -56,9 +60,9 @@ export class Reader {
 
   /** One object for all reads until a bound moves. */
   get bounds(): PartitionBounds {
-    const { log, highWatermark, stableOffset, replication } = this.#state;
+    const { highWatermark, stableOffset, startOffset: logStartOffset, replication } = this.#state;
     const { oldestOpen } = this.#transactions;
-    const { logStartOffset, tombstonesRemovedBelow } = log;
+    const { tombstonesRemovedBelow } = this.#state.log;
     const leaderEpoch = replication.term;
     const last = this.#bounds;
     const isCurrent =
@@ -85,7 +89,7 @@ export class Reader {
     const deadlineMs = this.#clock.monotonicMs() + request.maxWaitMs;
     for (;;) {
       const committedBytes = this.#state.committedBytes;
-      const result = await this.read(request);
+      const result = await this.#read(request, "read");
       const waitMs = deadlineMs - this.#clock.monotonicMs();
       // A read that left something hit a size limit, so waiting would not help.
       if (result.bytes >= request.minBytes || result.hasMore || waitMs <= 0) return result;
@@ -99,14 +103,16 @@ export class Reader {
       if (this.#state.committedBytes >= targetBytes) continue;
       if (this.#state.stableOffset > result.bounds.stableOffset) continue;
       const reason = await this.#waiters.wait({ targetBytes, waitMs, signal });
-      if (reason === "deadline") return this.read(request);
+      if (reason === "deadline") return this.#read(request, "read");
     }
   }
 
-  /**
-   * Returns the available batches, if any, without waiting for more.
-   */
+  /** Returns the available batches, if any. It waits neither for more nor for the archive. */
   read(request: PartitionReadRequest): FetchResult | Promise<FetchResult> {
+    return this.#read(request, "peek");
+  }
+
+  #read(request: PartitionReadRequest, how: ArchiveRead): FetchResult | Promise<FetchResult> {
     checkLeader(this.#state, request.leaderEpoch);
     const { log, transactions } = this.#state;
     const { offset } = request;
@@ -118,7 +124,7 @@ export class Reader {
     });
     switch (position) {
       case "below-start":
-        throw offsetOutOfRange(this.#state, offset);
+        return this.#readArchive(request, how);
       case "past-end":
         return this.#confirmPastEnd(offset);
       case "wait":
@@ -130,31 +136,48 @@ export class Reader {
         const { forgottenBelow } = transactions.aborted;
         return read.then((late) =>
           // The files that were read may have aborted batches whose ranges are forgotten by now.
-          transactions.aborted.forgottenBelow > Math.max(forgottenBelow, offset)
-            ? this.read(request)
+          transactions.aborted.forgottenBelow > Math.max(forgottenBelow, offset) ||
+          (late.kind === "below-log-start" && this.#state.archive !== undefined)
+            ? this.#read(request, how)
             : this.#finish(request, late),
         );
       }
     }
   }
 
+  /** Archived batches are settled: none belongs to a transaction. */
+  #readArchive(
+    request: PartitionReadRequest,
+    how: ArchiveRead,
+  ): FetchResult | Promise<FetchResult> {
+    const { archive, startOffset, log } = this.#state;
+    const { offset } = request;
+    if (archive === undefined || offset < startOffset) {
+      // A new leader may not have applied the commands that tell of its archive.
+      checkReadyLeader(this.#state, request.leaderEpoch);
+      throw offsetOutOfRange(this.#state, offset);
+    }
+    const maxBytes = Math.min(request.maxBytes, this.#limits.readBytesMax);
+    const read = archive[how]({ fromOffset: offset, endOffset: log.nextOffset, maxBytes });
+    if (read instanceof Promise) return read.then((late) => this.#finish(request, late));
+    if (read !== undefined) return this.#finish(request, read);
+    const nothing = { batches: NO_BATCHES, bytes: 0, nextOffset: offset };
+    return { ...this.#result(request, nothing), hasMore: false };
+  }
+
   async listOffset(target: OffsetTarget, leaderEpoch?: number): Promise<ListedOffset> {
     checkLeader(this.#state, leaderEpoch);
-    const { log, replication } = this.#state;
-    if (!replication.isLeaderReady) {
+    if (!this.#state.replication.isLeaderReady) {
       // This applies to the log start too: the command that raised it may be committed but not yet
       // applied here.
       const message = `the new leader of ${this.#state.name} cannot confirm its bounds yet; retry`;
       throw new CodedError("OFFSET_NOT_AVAILABLE", message);
     }
-    if (target === "earliest") return this.#listed({ offset: log.logStartOffset });
+    if (target === "earliest") return this.#listed({ offset: this.#state.startOffset });
     const endOffset = await this.#confirmedEnd();
     if (target === "latest") return this.#listed({ offset: endOffset });
     if (target === "stable") return this.#listed({ offset: this.#state.stableOffset });
-    const found =
-      target === "newest"
-        ? await log.findNewest(endOffset)
-        : await log.findByTimestamp(target.timestampMs, endOffset, this.#clock.wallMs());
+    const found = await findByTime(this.#state, target, endOffset, this.#clock.wallMs());
     return this.#listed(found ?? { offset: endOffset });
   }
 

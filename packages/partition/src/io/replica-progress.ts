@@ -1,6 +1,8 @@
 import { assert, present } from "@stratalog/base";
+import type { BatchRange, BatchRead } from "@stratalog/log-store";
 import type { Replication } from "@stratalog/raft-host";
 import { TransactionTable } from "../core/transaction-table.ts";
+import type { ArchivedRecords } from "../ports/archived-records.ts";
 import type { ReplicaLog } from "../ports/replica-log.ts";
 
 /**
@@ -24,6 +26,8 @@ export class ReplicaProgress {
    */
   committedBytes = 0;
   isClosed = false;
+  /** Set by the part that archives the partition, while it does. */
+  archive: ArchivedRecords | undefined;
 
   constructor(options: {
     readonly topic: string;
@@ -64,6 +68,20 @@ export class ReplicaProgress {
 
   get isLeader(): boolean {
     return !this.isClosed && this.#replication?.role === "leader";
+  }
+
+  /** The first offset that clients can read. The log on this disk may begin later. */
+  get startOffset(): number {
+    return this.archive?.startOffset ?? this.log.logStartOffset;
+  }
+
+  /** Like that of the log, but from `startOffset` on: it may wait for the archive. */
+  readBatches(range: BatchRange): BatchRead | Promise<BatchRead> {
+    const read = this.log.readBatches(range);
+    if (this.archive === undefined) return read;
+    const orArchived = (local: BatchRead): BatchRead | Promise<BatchRead> =>
+      local.kind === "batches" ? local : (this.archive?.read(range) ?? local);
+    return read instanceof Promise ? read.then(orArchived) : orArchived(read);
   }
 
   /** End offset of the records that are known to be committed. */

@@ -22,7 +22,8 @@ export interface PartitionService {
   fetch(request: FetchRequest): Promise<FetchResult>;
   /**
    * Returns the available batches without waiting; synchronous when all of them are in memory.
-   * Fails like `fetch`.
+   * Fails like `fetch`. It never waits for an object store: the result is empty then, and
+   * `onAvailable` tells when to read again.
    */
   read(request: PartitionReadRequest): FetchResult | Promise<FetchResult>;
   /**
@@ -226,4 +227,22 @@ export interface PartitionStatus {
   readonly fetchWaiterCount: number;
   /** Absent unless the topic is compacted. */
   readonly compaction?: CompactionStatus | undefined;
+  /** Absent unless the topic is archived. */
+  readonly archive?: ArchiveStatus | undefined;
+}
+
+/** How far a partition is in the object store, as one replica sees it. */
+export interface ArchiveStatus {
+  /** The records from the log start to here are in the store. */
+  readonly endOffset: number;
+  /** The first offset on this replica's disk. */
+  readonly localStartOffset: number;
+  /** Bytes in the store. Only a leader knows them, once it has listed its objects. */
+  readonly sizeBytes: number | undefined;
+  /** About so many committed bytes are not in the store yet. */
+  readonly pendingBytes: number;
+  /** For how long the oldest of them has waited; 0 without any. */
+  readonly pendingMs: number;
+  /** Why the leader cannot upload, delete or read, as a sentence. */
+  readonly trouble: string | undefined;
 }

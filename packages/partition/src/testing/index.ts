@@ -1,10 +1,12 @@
 export { FakeReplication } from "./fake-replication.ts";
-export { batchEntry, PART_CONTRACT, type PartSubject } from "./part-contract.ts";
+export { MemoryLog } from "./memory-log.ts";
+export { batchEntry, logStartEntry, PART_CONTRACT, type PartSubject } from "./part-contract.ts";
 export {
   type HarnessOptions,
   openLeader,
   openReplica,
   type ReplicaHarness,
+  type TestBatch,
   testBatch,
 } from "./replica-harness.ts";
 export { PARTITION_CONFIG_DEFAULTS } from "../partition-config.ts";

@@ -49,8 +49,8 @@ export class JobRecords {
    * when they are in memory.
    */
   batchesFrom(offset: number, maxBytes = READ_BYTES_MAX) {
-    const { log, stableOffset: endOffset } = this.#state;
-    return log.readBatches({ fromOffset: offset, endOffset, maxBytes });
+    const { stableOffset: endOffset } = this.#state;
+    return this.#state.readBatches({ fromOffset: offset, endOffset, maxBytes });
   }
 
   /** A batch without compression; synchronous when it has none. */
@@ -107,7 +107,7 @@ export class JobRecords {
   async #readAt({ offset, count }: JobRange, wanted: WantedJobs): Promise<readonly Uint8Array[]> {
     const read = await this.batchesFrom(offset, Math.min(count * this.jobBytes, READ_BYTES_MAX));
     if (read.kind === "batches" && read.batches.length > 0) return read.batches;
-    const end = read.kind === "batches" ? read.nextOffset : this.#state.log.logStartOffset;
+    const end = read.kind === "batches" ? read.nextOffset : this.#state.startOffset;
     wanted.takeBelow(Math.max(end, offset + 1));
     return [];
   }

@@ -138,7 +138,7 @@ export class LedQueue {
       const { batches, bytes, stopOffset = Infinity } = read;
       this.#release(token, ranges, stopOffset);
       // Records that were deleted meanwhile may be missing, so the worker gets none of this take.
-      const isWhole = context.state.log.logStartOffset <= (ranges[0]?.offset ?? 0);
+      const isWhole = context.state.startOffset <= (ranges[0]?.offset ?? 0);
       if (!isWhole) this.#release(token, ranges, 0);
       if (!isWhole || this.#isClosed || !this.dispatcher.renew(token)) return undefined;
       const delivered = jobs
@@ -173,7 +173,7 @@ export class LedQueue {
 
   #skipDeleted(): void {
     const { state, logger } = this.#leader.context;
-    const { logStartOffset } = state.log;
+    const logStartOffset = state.startOffset;
     const jobCount = skipDeleted(this.draft, logStartOffset);
     if (jobCount === 0) return;
     this.dispatcher.forgetEndedLocks();

@@ -71,7 +71,7 @@ export class QueueLeader implements LeaderTools {
 
   /** Opens new queues and drops deleted ones. */
   update(topic: TopicQueues): void {
-    const { log, stableOffset } = this.context.state;
+    const { startOffset, stableOffset } = this.context.state;
     const { draft } = this;
     const sorted = topic.queues.toSorted((a, b) => a.number - b.number);
     this.#definitions = new Map(sorted.map((definition) => [definition.number, definition]));
@@ -84,7 +84,7 @@ export class QueueLeader implements LeaderTools {
     for (const { number, from } of sorted) {
       if (number > draft.lastNumber) {
         // The jobs of an open transaction are added when it commits, so they are later ones.
-        this.open(number, from === "latest" ? stableOffset : log.logStartOffset);
+        this.open(number, from === "latest" ? stableOffset : startOffset);
       } else if (draft.queues.has(number) && !this.#queues.has(number)) {
         this.#lead(number);
       }

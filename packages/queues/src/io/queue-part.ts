@@ -66,6 +66,12 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     return this.#context.state.replication.isLeaderReady ? Math.min(...offsets) : 0;
   }
 
+  /** For each queue, the offset below which all its jobs are done. */
+  get doneOffsets(): readonly { readonly queue: number; readonly doneOffset: number }[] {
+    const queues = [...(this.#committed?.queues ?? [])];
+    return queues.map(([queue, { doneOffset }]) => ({ queue, doneOffset }));
+  }
+
   attach(replica: Replica): void {
     this.#replica = replica;
   }
@@ -188,7 +194,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   async reset(queue: number, offset: number): Promise<void> {
     const { leader } = this.#serve(queue);
     const { state } = this.#context;
-    const isInside = offset >= state.log.logStartOffset && offset <= state.highWatermark;
+    const isInside = offset >= state.startOffset && offset <= state.highWatermark;
     if (!isInside) throw offsetOutOfRange(state, offset);
     checkStorable({ offset });
     leader.open(queue, offset);

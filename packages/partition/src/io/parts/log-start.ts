@@ -28,7 +28,8 @@ interface OtherParts {
 
 /**
  * The part that moves the log start (the first readable offset) of all replicas, through their Raft
- * log: when records have expired, and when a user deletes records. The log holds the offset.
+ * log: when records have expired, and when a user deletes records. The log holds the offset. With
+ * an archive, that does: each replica's log then drops archived records by itself.
  */
 export class LogStart implements Part<number> {
   readonly #others: OtherParts;
@@ -39,6 +40,8 @@ export class LogStart implements Part<number> {
   readonly #waiters = new Set<Waiter>();
   /** The highest log start that retention has proposed during this leadership. */
   #expiredOffset = 0;
+  /** The highest one that anything has proposed during this leadership. */
+  proposedOffset = 0;
   #retention = new RetentionWatch();
 
   constructor(context: PartContext, others: OtherParts) {
@@ -53,7 +56,9 @@ export class LogStart implements Part<number> {
     const command = decodePartitionCommand(frame.payload);
     // A replica that skipped a command would differ from the others.
     if (!command.ok) throw unreadable(`the command at index ${frame.index}`, command);
-    this.#move(command.value.offset);
+    const { offset } = command.value;
+    this.#state.archive?.onDeleted(offset);
+    this.#move(offset);
   }
 
   save(): number {
@@ -66,7 +71,7 @@ export class LogStart implements Part<number> {
   }
 
   dropProposed(): void {
-    this.#expiredOffset = 0;
+    this.#expiredOffset = this.proposedOffset = 0;
     this.#retention = new RetentionWatch();
     for (const waiter of this.#waiters) waiter.onLost();
   }
@@ -82,26 +87,28 @@ export class LogStart implements Part<number> {
       const message = `the new leader of ${state.name} cannot confirm its bounds yet; retry`;
       throw new CodedError("OFFSET_NOT_AVAILABLE", message);
     }
-    const { log, highWatermark } = state;
+    const { highWatermark } = state;
     const offset = before === "end" ? highWatermark : before;
     if (offset < 0 || offset > highWatermark) throw offsetOutOfRange(state, offset);
-    if (offset > log.logStartOffset) {
+    if (offset > state.startOffset) {
       this.#proposeOrThrow(offset);
       await this.#waitUntilMoved(offset, timeoutMs);
     }
-    return log.logStartOffset;
+    return state.startOffset;
   }
 
   /** Proposes to delete the records below an offset. Returns whether it was proposed. */
   propose(offset: number): boolean {
     if (offset > this.#others.firstNeededOffset()) return false;
     const payload = encodePartitionCommand({ type: "log-start", offset });
-    return this.#state.replication.propose({ kind: "command", payload, span: 0 }).ok;
+    const { ok } = this.#state.replication.propose({ kind: "command", payload, span: 0 });
+    if (ok) this.proposedOffset = Math.max(this.proposedOffset, offset);
+    return ok;
   }
 
   /** Proposes to delete expired records. For the leader, every second. */
   expire(config: PartitionConfig): void {
-    const { log, highWatermark, name } = this.#state;
+    const { log, archive, startOffset, highWatermark, name } = this.#state;
     const firstKept = Math.min(this.#others.firstNeededOffset(), this.#others.firstHeldOffset());
     const now = {
       wallMs: this.#clock.wallMs(),
@@ -109,17 +116,18 @@ export class LogStart implements Part<number> {
       // Retention leaves needed records alone, as it does uncommitted ones.
       highWatermark: Math.min(highWatermark, firstKept),
     };
-    const { start, clockMovedMs } = this.#retention.check(log.segments(), config, now);
+    const segments = archive?.segments ?? log.segments();
+    const { start, clockMovedMs } = this.#retention.check(segments, config, now);
     if (clockMovedMs !== undefined) {
       const message = "the clock has jumped: expired records are checked again later";
       this.#logger.warn({ partition: name, clockMovedMs }, message);
     }
-    if (start === undefined || start <= Math.max(this.#expiredOffset, log.logStartOffset)) return;
+    if (start === undefined || start <= Math.max(this.#expiredOffset, startOffset)) return;
     // Once per offset: a lost proposal is repeated by the next leader or for the next segment.
     if (this.propose(start)) this.#expiredOffset = start;
   }
 
-  /** Deletes this replica's records below an offset ahead of the command, as far as it may. */
+  /** Drops records that are deleted or archived from this replica's disk, as far as it may. */
   forgetBelow(offset: number): void {
     // While a leader's snapshot is being stored, the log still ends below the high watermark.
     const { highWatermark, log } = this.#state;
@@ -128,12 +136,12 @@ export class LogStart implements Part<number> {
 
   #move(offset: number): void {
     const { log } = this.#state;
-    if (offset <= log.logStartOffset) return;
-    log.setLogStart(offset);
+    const isHigher = offset > log.logStartOffset;
+    if (isHigher) log.setLogStart(offset);
     for (const waiter of this.#waiters) {
-      if (waiter.offset <= offset) waiter.onMoved();
+      if (waiter.offset <= this.#state.startOffset) waiter.onMoved();
     }
-    this.#others.onMoved(offset);
+    if (isHigher) this.#others.onMoved(offset);
   }
 
   #proposeOrThrow(offset: number): void {

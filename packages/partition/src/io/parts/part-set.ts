@@ -60,7 +60,7 @@ export class PartSet {
     this.#state = state;
     this.producers = new Producers(context);
     this.logStart = new LogStart(context, {
-      firstNeededOffset: () => this.#firstNeededOffset(),
+      firstNeededOffset: () => this.firstNeededOffset(),
       firstHeldOffset: () =>
         Math.min(...this.#keyed.map(({ part }) => part.firstHeldOffset ?? Infinity)),
       onMoved: (offset) => this.#saveBeforeRemoval(offset),
@@ -94,6 +94,11 @@ export class PartSet {
   get refusal(): CodedError | undefined {
     for (const { part } of this.#keyed) if (part.refusal !== undefined) return part.refusal;
     return undefined;
+  }
+
+  /** Infinity when no part needs a record. */
+  firstNeededOffset(): number {
+    return Math.min(...this.#slots.map(({ part }) => part.firstNeededOffset ?? Infinity));
   }
 
   /** Gives a committed frame to the parts that lack it. Call it before the replica advances. */
@@ -209,10 +214,6 @@ export class PartSet {
       if (chunks !== undefined) parts.set(part.name, { index, chunks });
     }
     return parts.size === 0 ? undefined : parts;
-  }
-
-  #firstNeededOffset(): number {
-    return Math.min(...this.#slots.map(({ part }) => part.firstNeededOffset ?? Infinity));
   }
 
   #keepFramesAbove(stored: PartitionSnapshot): void {
