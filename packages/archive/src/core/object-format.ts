@@ -1,0 +1,107 @@
+// An object of records is a head (`sealed-json.ts`) that lists its blocks, then those blocks. A
+// block is whole batches, as readers get them, and is the unit of a download. It has a checksum of
+// its own, because that of a batch leaves out its offset.
+import { shape, type Shaped } from "@stratalog/base";
+import { crc32c } from "@stratalog/record-batch";
+import type { ArchivePlace, StoredObject } from "./object-name.ts";
+import { damagedObject, sealedBytesOf, sealJson, unsealJson } from "./sealed-json.ts";
+
+const count = shape.integer(0);
+const headShape = shape.object({
+  topicId: shape.text,
+  partition: count,
+  firstOffset: count,
+  blocks: shape.list(
+    shape.object({ endOffset: count, sizeBytes: count, maxTimestampMs: count, crc: count }),
+  ),
+  /** How far each queue had come, so that a restore does not run all jobs again. */
+  queues: shape.list(shape.object({ queue: count, doneOffset: count })),
+});
+type StoredHead = Shaped<typeof headShape>;
+
+export type QueueProgress = StoredHead["queues"];
+
+/** Where a block lies. It has the batches that end at or below `endOffset`, above the one before. */
+export interface BlockRow extends Readonly<StoredHead["blocks"][number]> {
+  readonly position: number;
+}
+
+export interface ObjectHead {
+  readonly blocks: readonly BlockRow[];
+  readonly queues: QueueProgress;
+}
+
+/** Gathers copies of batches into the blocks of one object. */
+export class ObjectBuilder {
+  sizeBytes = 0;
+  maxTimestampMs = 0;
+  readonly #blockBytes: number;
+  readonly #rows: StoredHead["blocks"][number][] = [];
+  readonly #parts: Uint8Array[] = [];
+  #open = { sizeBytes: 0, maxTimestampMs: 0, crc: 0 };
+
+  constructor(blockBytes: number) {
+    this.#blockBytes = blockBytes;
+  }
+
+  /** Adds batches that end at `endOffset`, with the largest timestamp among them. */
+  add(batches: readonly Uint8Array[], endOffset: number, maxTimestampMs: number): void {
+    const part = new Uint8Array(batches.reduce((sum, { length }) => sum + length, 0));
+    let position = 0;
+    for (const batch of batches) {
+      part.set(batch, position);
+      position += batch.length;
+    }
+    const open = this.#open;
+    this.#parts.push(part);
+    this.sizeBytes += part.length;
+    this.maxTimestampMs = Math.max(this.maxTimestampMs, maxTimestampMs);
+    open.sizeBytes += part.length;
+    open.maxTimestampMs = Math.max(open.maxTimestampMs, maxTimestampMs);
+    open.crc = crc32c(part, 0, part.length, open.crc);
+    if (open.sizeBytes >= this.#blockBytes) this.#closeBlock(endOffset);
+  }
+
+  /** The object's bytes. Offsets that end it without a batch may make an empty block. */
+  finish(
+    { topicId, partition }: ArchivePlace,
+    { firstOffset, endOffset }: Pick<StoredObject, "firstOffset" | "endOffset">,
+    queues: QueueProgress,
+  ): readonly Uint8Array[] {
+    if (this.#rows.at(-1)?.endOffset !== endOffset) this.#closeBlock(endOffset);
+    const head: StoredHead = { topicId, partition, firstOffset, blocks: this.#rows, queues };
+    return [sealJson(head), ...this.#parts];
+  }
+
+  #closeBlock(endOffset: number): void {
+    this.#rows.push({ ...this.#open, endOffset });
+    this.#open = { sizeBytes: 0, maxTimestampMs: 0, crc: 0 };
+  }
+}
+
+/** Reads the head from an object's first bytes. Throws STORAGE_DAMAGED. */
+export function decodeHead(
+  place: ArchivePlace,
+  object: StoredObject,
+  bytes: Uint8Array,
+): ObjectHead {
+  const head = unsealJson(object.name, bytes, headShape);
+  const isItself =
+    head.topicId === place.topicId &&
+    head.partition === place.partition &&
+    head.firstOffset === object.firstOffset &&
+    head.blocks.at(-1)?.endOffset === object.endOffset;
+  if (!isItself) throw damagedObject(object.name, "it has the records of another place");
+  let position = sealedBytesOf(bytes);
+  const blocks = head.blocks.map((row) => {
+    position += row.sizeBytes;
+    return Object.assign(row, { position: position - row.sizeBytes });
+  });
+  return { blocks, queues: head.queues };
+}
+
+/** Throws STORAGE_DAMAGED unless these are the bytes of the block. */
+export function checkBlock({ name }: StoredObject, row: BlockRow, bytes: Uint8Array): void {
+  if (bytes.length === row.sizeBytes && crc32c(bytes) === row.crc) return;
+  throw damagedObject(name, `the block at byte ${row.position} fails its checksum`);
+}

@@ -1,0 +1,46 @@
+import type { PartContext } from "@stratalog/partition";
+import type { ArchiveState } from "../core/archive-state.ts";
+import { marksPrefix } from "../core/marks.ts";
+import { type ArchivePlace, partitionFolder } from "../core/object-name.ts";
+import type { Bucket } from "./bucket.ts";
+import { Chore } from "./chore.ts";
+import { proposeToArchive } from "./archive-term.ts";
+import { removeObjects } from "./remove-objects.ts";
+
+/** A leader's work on an archive that was turned off: it empties the folders, and ends the turn. */
+export class ArchiveEnding {
+  readonly #replica: PartContext["state"];
+  readonly #bucket: Bucket | undefined;
+  readonly #signal: AbortSignal;
+  readonly #chore: Chore | undefined;
+  #isEmptied: boolean;
+
+  /** Without a bucket it only ends the turn, so that a store which is gone for good holds nothing up. */
+  constructor(replica: PartContext["state"], bucket: Bucket | undefined, signal: AbortSignal) {
+    this.#replica = replica;
+    this.#bucket = bucket;
+    this.#signal = signal;
+    this.#chore = bucket && new Chore(bucket.options);
+    this.#isEmptied = bucket === undefined;
+  }
+
+  get trouble(): string | undefined {
+    return this.#chore?.trouble;
+  }
+
+  /** For every second, once no replica needs the objects. */
+  step(place: ArchivePlace, { homes }: ArchiveState): void {
+    const bucket = this.#bucket;
+    if (this.#isEmptied) proposeToArchive(this.#replica, { type: "end" });
+    if (this.#isEmptied || bucket?.isVerified !== true) return;
+    const empty = async (): Promise<void> => {
+      for (const { clusterId } of homes) {
+        if (!bucket.mayDeleteUnder(clusterId)) continue;
+        await removeObjects(bucket.store, this.#signal, marksPrefix(clusterId, place));
+        await removeObjects(bucket.store, this.#signal, partitionFolder(clusterId, place));
+      }
+      this.#isEmptied = true;
+    };
+    this.#chore?.start(() => bucket.upkeep.run(empty));
+  }
+}

@@ -1,0 +1,115 @@
+import { type UploadBacklog, bytesBetween } from "../core/backlog.ts";
+import { floorOf } from "../core/archive-state.ts";
+import { Chore } from "./chore.ts";
+import type { ArchiveTerm } from "./archive-term.ts";
+import { findOtherFuture } from "./other-future.ts";
+import { Rebaser } from "./rebaser.ts";
+import { Sweeper } from "./sweeper.ts";
+import { Uploader } from "./uploader.ts";
+
+/** An upload begins after this share of the interval, so that it ends within it. */
+const INTERVAL_SHARE = 0.9;
+
+/** A leader's work on a running archive: it checks the store once, then uploads and deletes. */
+export class ArchiveLeader {
+  readonly #context: ArchiveTerm;
+  readonly #backlog: UploadBacklog;
+  readonly #isDiskShort: () => boolean;
+  readonly #check: Chore;
+  readonly #sweeper: Sweeper;
+  readonly #uploader: Uploader;
+  readonly #rebaser: Rebaser;
+  #isChecked = false;
+  #loggedTrouble = false;
+
+  constructor(context: ArchiveTerm, backlog: UploadBacklog, isDiskShort: () => boolean) {
+    this.#context = context;
+    this.#backlog = backlog;
+    this.#isDiskShort = isDiskShort;
+    this.#check = new Chore(context.bucket.options);
+    this.#sweeper = new Sweeper(context);
+    this.#uploader = new Uploader(context, (fromOffset) => this.#isDue(fromOffset));
+    this.#rebaser = new Rebaser(context);
+  }
+
+  get trouble(): string | undefined {
+    const chores = [this.#check, this.#uploader.chore, this.#sweeper.chore, this.#rebaser.chore];
+    return chores.find(({ trouble }) => trouble !== undefined)?.trouble;
+  }
+
+  get isRebasing(): boolean {
+    return this.#rebaser.chore.isRunning;
+  }
+
+  /** The listing of the oldest objects, while it is that of the present start. */
+  get oldest() {
+    const { oldest } = this.#sweeper;
+    return oldest?.startOffset === floorOf(this.#context.state()) ? oldest : undefined;
+  }
+
+  /** Bytes in the store; undefined until the oldest object is listed. */
+  get sizeBytes(): number | undefined {
+    const { base, startOffset, endOffset, totalBytes, homes } = this.#context.state();
+    if (startOffset >= endOffset) return 0;
+    if (base !== undefined && base.endOffset > startOffset) {
+      return base.sizeBytes + totalBytes - base.replacedBytes;
+    }
+    const deletedBytes = startOffset === homes[0]?.fromOffset ? 0 : this.oldest?.deletedBytes;
+    return deletedBytes === undefined ? undefined : Math.max(0, totalBytes - deletedBytes);
+  }
+
+  /** For every second. */
+  step(): void {
+    const { bucket } = this.#context;
+    this.#logTrouble();
+    if (!bucket.isVerified) return;
+    if (!this.#isChecked) {
+      this.#check.start(() => bucket.upkeep.run(() => this.#checkFuture()));
+      return;
+    }
+    const { isCompacted, isPaused } = this.#context.settings();
+    this.#sweeper.step(this.#rebaser.firstOpenAttempt);
+    this.#uploader.step();
+    if (isCompacted && !isPaused && this.#sweeper.hasMark) this.#rebaser.step(this.sizeBytes ?? 0);
+  }
+
+  async #checkFuture(): Promise<void> {
+    const foreign = await findOtherFuture(this.#context);
+    if (foreign !== undefined) {
+      throw new Error(
+        `the archive has records that this partition lacks, in ${foreign.name}. If the brokers ` +
+          "were put back from copies of their disks, stop them and run strata cluster recover",
+      );
+    }
+    this.#isChecked = true;
+    this.step();
+  }
+
+  #isDue(fromOffset: number): boolean {
+    const { replica, bucket } = this.#context;
+    const { isPaused, uploadIntervalMs } = this.#context.settings();
+    const { stableOffset } = replica;
+    if (isPaused || !bucket.isVerified || !this.#sweeper.hasMark) return false;
+    if (fromOffset >= stableOffset) return false;
+    const waitedMs = this.#backlog.waitedMs(fromOffset, bucket.options.clock.monotonicMs());
+    if (waitedMs >= uploadIntervalMs * INTERVAL_SHARE) return true;
+    const segments = replica.log.segments();
+    // Only whole segments leave a disk.
+    if (this.#isDiskShort() && fromOffset < (segments.at(-1)?.baseOffset ?? 0)) return true;
+    return bytesBetween(segments, fromOffset, stableOffset) >= bucket.limits.objectBytes;
+  }
+
+  #logTrouble(): void {
+    const { replica, bucket } = this.#context;
+    const { trouble } = this;
+    // The bucket has logged an outage, once for all partitions.
+    if (trouble !== undefined && !this.#loggedTrouble && bucket.isVerified) {
+      const fields = { partition: replica.name, reason: trouble };
+      bucket.options.logger.warn(
+        fields,
+        "the archive of a partition is held up; it is tried again",
+      );
+    }
+    this.#loggedTrouble = trouble !== undefined;
+  }
+}

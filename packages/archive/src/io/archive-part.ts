@@ -1,0 +1,146 @@
+import { encodeJson, present } from "@stratalog/base";
+import type { Frame } from "@stratalog/log-store";
+import {
+  type Chunks,
+  type KeyedPart,
+  type PartContext,
+  type PartitionReplica,
+} from "@stratalog/partition";
+import { type ArchiveSettings, NO_ARCHIVE } from "../core/archive-settings.ts";
+import {
+  applyArchiveCommand,
+  type ArchiveState,
+  decodeArchiveCommand,
+  decodeArchiveState,
+  isArchiveCommand,
+  withDeletion,
+} from "../core/archive-state.ts";
+import { proposeToArchive } from "./archive-term.ts";
+import { type ArchiveOptions, RunningArchive } from "./running-archive.ts";
+
+export const ARCHIVE_PART = "archive";
+const CHUNK = "state";
+
+type Replica = Pick<
+  PartitionReplica,
+  "proposedStartOffset" | "proposeLogStart" | "forgetBelow" | "announceRecords"
+>;
+
+/**
+ * The part that knows which of a partition's records are in the object store. The topic's settings
+ * turn it on and off. A partition without an archive has no state, timer or listener here.
+ */
+export class ArchivePart implements KeyedPart {
+  readonly name = ARCHIVE_PART;
+  readonly #context: PartContext;
+  readonly #options: ArchiveOptions;
+  #replica: Replica | undefined;
+  #settings = NO_ARCHIVE;
+  #state: ArchiveState | undefined;
+  #chunks: Chunks | undefined;
+  #running: RunningArchive | undefined;
+  #isBeginning = false;
+
+  constructor(context: PartContext, options: ArchiveOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  /** The committed state; undefined before the first command. */
+  get state(): ArchiveState | undefined {
+    return this.#state;
+  }
+
+  /** Retention deletes no record before it was in the store. */
+  get firstHeldOffset(): number | undefined {
+    const state = this.#state;
+    if (state?.isOn === true && state.turn >= this.#settings.turn) return state.endOffset;
+    return this.#settings.isOn ? 0 : undefined;
+  }
+
+  /** Compaction stops here, so that no value is removed for a successor that the store lacks. */
+  get compactableOffset(): number {
+    return this.#running?.isRebasing === true ? 0 : (this.firstHeldOffset ?? Infinity);
+  }
+
+  attach(replica: Replica): void {
+    this.#replica = replica;
+  }
+
+  /** Takes the topic's settings. None is on below feature level 3. */
+  update(settings: ArchiveSettings): void {
+    this.#settings = settings;
+  }
+
+  /** Call it every second. */
+  maintain(): void {
+    if (this.#settings.isOn) this.#begin();
+    this.#running?.maintain();
+  }
+
+  ownsCommand(payload: Uint8Array): boolean {
+    return isArchiveCommand(payload);
+  }
+
+  applyCommand({ payload, baseOffset }: Frame): void {
+    const command = decodeArchiveCommand(payload);
+    if (command.type === "begin") this.#isBeginning = false;
+    this.#set(applyArchiveCommand(this.#state, command, baseOffset));
+  }
+
+  save(): Chunks | undefined {
+    return (this.#chunks ??= this.#state && archiveChunks(this.#state));
+  }
+
+  restore(chunks: Chunks | undefined): void {
+    this.#set(chunks && decodeArchiveState(present(chunks.get(CHUNK), "the archive's state")));
+  }
+
+  dropProposed(): void {
+    this.#isBeginning = false;
+    this.#running?.stopLeading();
+  }
+
+  /** Begins the topic's turn, or adapts the running one to a new cluster id or a dropped index. */
+  #begin(): void {
+    const { state: replica, clock } = this.#context;
+    if (this.#isBeginning || !replica.isLeader || !replica.replication.isLeaderReady) return;
+    const { clusterId } = this.#options;
+    const { turn } = this.#settings;
+    const state = this.#state;
+    const isWhole = this.#settings.isWhole && (state?.isOn !== true || state.isWhole);
+    if (state?.isOn === true) {
+      const isCurrent = state.homes.at(-1)?.clusterId === clusterId && state.isWhole === isWhole;
+      if (isCurrent || state.turn !== turn) return;
+    } else if (state !== undefined && state.turn >= turn) return;
+    const { proposedStartOffset: startOffset } = present(this.#replica, "the replica");
+    const fields = { turn, clusterId, isWhole, startOffset, nowMs: Math.floor(clock.wallMs()) };
+    this.#isBeginning = proposeToArchive(replica, { type: "begin", ...fields });
+  }
+
+  #set(state: ArchiveState | undefined): void {
+    if (state === this.#state) return;
+    this.#state = state;
+    this.#chunks = undefined;
+    if (state?.isOn === true && this.#running?.state.turn === state.turn) {
+      this.#running.state = state;
+      return;
+    }
+    this.#running?.stopLeading();
+    this.#running = state?.isOn === true ? this.#run(state) : undefined;
+    this.#context.state.archive = this.#running;
+  }
+
+  #run(state: ArchiveState): RunningArchive {
+    return new RunningArchive(this.#context, this.#options, state, {
+      settings: () => this.#settings,
+      replica: () => present(this.#replica, "the replica"),
+      onDeleted: (offset) => this.#set(this.#state && withDeletion(this.#state, offset)),
+    });
+  }
+}
+
+/** The part's state in a partition's snapshot. */
+export function archiveChunks(state: ArchiveState): Chunks {
+  return new Map([[CHUNK, encodeJson(state)]]);
+}

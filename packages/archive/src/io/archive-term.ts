@@ -1,0 +1,37 @@
+import { CodedError } from "@stratalog/base";
+import type { PartContext } from "@stratalog/partition";
+import type { ArchiveSettings } from "../core/archive-settings.ts";
+import {
+  type ArchiveCommand,
+  type ArchiveState,
+  encodeArchiveCommand,
+} from "../core/archive-state.ts";
+import type { QueueProgress } from "../core/object-format.ts";
+import type { Bucket } from "./bucket.ts";
+import type { StoredPartition } from "./stored-partition.ts";
+
+/** What a leader's work on the archive has, for one term and one turn. */
+export interface ArchiveTerm {
+  readonly replica: PartContext["state"];
+  readonly bucket: Bucket;
+  readonly stored: StoredPartition;
+  /** Aborts with the leadership or the turn. */
+  readonly signal: AbortSignal;
+  /** The committed state. */
+  state(): ArchiveState;
+  settings(): ArchiveSettings;
+  queues(): QueueProgress;
+}
+
+/** A proposal is committed unless the leadership ends. */
+export function proposeToArchive({ replication }: PartContext["state"], command: ArchiveCommand) {
+  const payload = encodeArchiveCommand(command);
+  return replication.propose({ kind: "command", payload, span: 0 }).ok;
+}
+
+/** Throws unless the command is proposed in the context's term. */
+export function proposeOrThrow({ replica, signal }: ArchiveTerm, command: ArchiveCommand): void {
+  signal.throwIfAborted();
+  if (proposeToArchive(replica, command)) return;
+  throw new CodedError("THROTTLED", `${replica.name} takes no command at the moment`);
+}

@@ -1,0 +1,69 @@
+import { newestRecordMs, recordOfTime, type TimedOffset } from "@stratalog/log-store";
+import {
+  compressionTypeOf,
+  lacksMaxTimestamp,
+  loadCodec,
+  maxTimestampOf,
+} from "@stratalog/record-batch";
+import { type ArchiveState, homesOf } from "../core/archive-state.ts";
+import { partitionFolder } from "../core/object-name.ts";
+import type { ArchiveReader } from "./archive-reader.ts";
+
+/** The first archived record below `endOffset` with a timestamp at or after this one. */
+export async function findArchivedTime(
+  reader: ArchiveReader,
+  state: () => ArchiveState,
+  timestampMs: number,
+  endOffset: number,
+): Promise<TimedOffset | undefined> {
+  if (state().maxTimestampMs < timestampMs) return undefined;
+  const bisect = (): Promise<number> => firstCandidate(reader, state(), timestampMs);
+  let offset = await reader.retrying(state().startOffset, bisect);
+  const query = { timestampMs, nowMs: Infinity };
+  while ((offset = Math.max(offset, state().startOffset)) < endOffset) {
+    const range = { fromOffset: offset, endOffset };
+    const read = await reader.read({ ...range, maxBytes: Infinity });
+    if (read.kind !== "batches") continue;
+    for (const batch of read.batches) {
+      if (!lacksMaxTimestamp(batch) && maxTimestampOf(batch, 0) < timestampMs) continue;
+      const found = await recordOfTime(batch, query, range);
+      if (found !== undefined) return found;
+    }
+    offset = read.nextOffset;
+  }
+  return undefined;
+}
+
+/** An offset below which every record is older: a binary search over the names of the objects. */
+async function firstCandidate(
+  { stored }: ArchiveReader,
+  state: ArchiveState,
+  timestampMs: number,
+): Promise<number> {
+  let low = state.startOffset;
+  for (const { clusterId, endOffset } of homesOf(state, state.endOffset)) {
+    const folder = partitionFolder(clusterId, stored.place);
+    for (let high = endOffset; low < high; ) {
+      const middle = Math.floor((low + high) / 2);
+      const [object] = await stored.page(folder, middle, 1);
+      // Whatever the listing lacks, an answer that is too early only makes the scan longer.
+      if (object === undefined || object.endOffset > endOffset) high = middle;
+      else if (object.maxTimestampMs < timestampMs) low = object.endOffset;
+      else high = Math.min(middle, object.firstOffset);
+    }
+    if (low < endOffset) break;
+  }
+  return low;
+}
+
+/** The largest timestamp of some batches, at most `nowMs`; 0 without one. */
+export async function newestTimeIn(batches: readonly Uint8Array[], nowMs: number): Promise<number> {
+  let newestMs = 0;
+  for (const batch of batches) {
+    // Earlier releases stored batches whose headers lack the time.
+    const isUntold = lacksMaxTimestamp(batch);
+    if (isUntold) await loadCodec(compressionTypeOf(batch, 0) ?? "none");
+    newestMs = Math.max(newestMs, isUntold ? newestRecordMs(batch, 0) : maxTimestampOf(batch, 0));
+  }
+  return Math.min(newestMs, nowMs);
+}

@@ -1,0 +1,155 @@
+import { type Clock, type Deferred, deferred } from "@stratalog/base";
+import type { ArchivedBlock } from "../core/archived-block.ts";
+
+/** A download outlives the request that began it, and waits so long for the next one. */
+const UNREAD_MS = 30_000;
+/** A reader that is in the middle of a block is expected back within this time. */
+const READING_MS = 1_000;
+/** Memory is given back after this time without a reader. */
+const IDLE_MS = 120_000;
+/** With so many downloads under way, none is begun ahead of a reader. */
+const AHEAD_DOWNLOADS_MAX = 16;
+
+/** How to get a block. */
+export interface BlockSource {
+  readonly key: string;
+  readonly sizeBytes: number;
+  readonly endOffset: number;
+  download(): Promise<ArchivedBlock>;
+}
+
+interface Entry {
+  readonly source: BlockSource;
+  readonly loaded: Deferred<ArchivedBlock>;
+  block: ArchivedBlock | undefined;
+  /** It is not evicted before this time. */
+  keptUntilMs: number;
+  /** No reader has asked for it yet. */
+  isAhead: boolean;
+}
+
+/**
+ * The downloaded blocks of a broker, in memory. When it is full of blocks that wait for their
+ * readers, further readers wait: evicting those would download everything and serve nothing.
+ *
+ * Invariant: blocks and downloads take at most the limit, or one block if that is larger.
+ */
+export class BlockCache {
+  usedBytes = 0;
+  readonly #limitBytes: number;
+  readonly #clock: Clock;
+  /** The one that was used last is last. */
+  readonly #entries = new Map<string, Entry>();
+  readonly #waiting = new Map<string, Entry>();
+  #aheadBytes = 0;
+  #downloadCount = 0;
+
+  constructor(limitBytes: number, clock: Clock) {
+    this.#limitBytes = limitBytes;
+    this.#clock = clock;
+  }
+
+  /** Reads a block that is in memory; undefined when it is not. */
+  read({ key }: BlockSource, fromOffset: number, maxBytes: number) {
+    const entry = this.#entries.get(key);
+    if (entry?.block === undefined) return undefined;
+    const read = entry.block.read(fromOffset, maxBytes);
+    const isDone = read.nextOffset >= entry.block.endOffset;
+    entry.keptUntilMs = this.#clock.monotonicMs() + (isDone ? 0 : READING_MS);
+    this.#claim(entry);
+    this.#entries.delete(key);
+    this.#entries.set(key, entry);
+    if (isDone) this.#admit();
+    return read;
+  }
+
+  /** Downloads a block once there is room, unless it is there or on its way. */
+  load(source: BlockSource): Promise<ArchivedBlock> {
+    const entry = this.#entries.get(source.key) ?? this.#waiting.get(source.key);
+    if (entry !== undefined) {
+      this.#claim(entry);
+      return entry.loaded.promise;
+    }
+    const added = newEntry(source);
+    this.#waiting.set(source.key, added);
+    this.#admit();
+    return added.loaded.promise;
+  }
+
+  /** Downloads a block that a reader will want, if that holds up no other. False if it would. */
+  loadAhead(source: BlockSource): boolean {
+    if (this.#entries.has(source.key)) return true;
+    const isSpare =
+      this.#waiting.size === 0 &&
+      this.#downloadCount < AHEAD_DOWNLOADS_MAX &&
+      this.#aheadBytes + source.sizeBytes <= this.#limitBytes / 2;
+    if (!isSpare || !this.#makeRoom(source.sizeBytes)) return false;
+    this.#aheadBytes += source.sizeBytes;
+    void this.#download({ ...newEntry(source), isAhead: true });
+    return true;
+  }
+
+  /** For every second. */
+  maintain(): void {
+    const idleSinceMs = this.#clock.monotonicMs() - IDLE_MS;
+    for (const entry of this.#entries.values()) {
+      if (entry.keptUntilMs < idleSinceMs) this.#remove(entry);
+    }
+    this.#admit();
+  }
+
+  #admit(): void {
+    for (const entry of this.#waiting.values()) {
+      const { key, sizeBytes } = entry.source;
+      if (!this.#makeRoom(sizeBytes)) return;
+      this.#waiting.delete(key);
+      void this.#download(entry);
+    }
+  }
+
+  #makeRoom(sizeBytes: number): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    const fits = (): boolean => this.usedBytes + sizeBytes <= this.#limitBytes;
+    for (const entry of this.#entries.values()) {
+      if (fits()) return true;
+      if (entry.keptUntilMs <= nowMs) this.#remove(entry);
+    }
+    return fits() || this.usedBytes === 0;
+  }
+
+  async #download(entry: Entry): Promise<void> {
+    const { source, loaded } = entry;
+    this.#entries.set(source.key, entry);
+    this.usedBytes += source.sizeBytes;
+    this.#downloadCount++;
+    try {
+      entry.block = await source.download();
+      entry.keptUntilMs = this.#clock.monotonicMs() + UNREAD_MS;
+      loaded.resolve(entry.block);
+    } catch (error) {
+      this.#remove(entry);
+      loaded.reject(error);
+      this.#admit();
+    } finally {
+      this.#downloadCount--;
+    }
+  }
+
+  #claim(entry: Entry): void {
+    if (entry.isAhead) this.#aheadBytes -= entry.source.sizeBytes;
+    entry.isAhead = false;
+  }
+
+  #remove(entry: Entry): void {
+    this.#claim(entry);
+    this.#entries.delete(entry.source.key);
+    this.usedBytes -= entry.source.sizeBytes;
+  }
+}
+
+function newEntry(source: BlockSource): Entry {
+  const loaded = deferred<ArchivedBlock>();
+  // A download ahead may fail before a reader has asked for it.
+  loaded.promise.catch(() => {});
+  return { source, loaded, block: undefined, keptUntilMs: Infinity, isAhead: false };
+}

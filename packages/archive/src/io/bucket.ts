@@ -1,0 +1,135 @@
+import {
+  type Clock,
+  decodeUtf8,
+  encodeUtf8,
+  type Logger,
+  type Random,
+  type Timers,
+} from "@stratalog/base";
+import { Semaphore } from "@stratalog/log-store";
+import { type ObjectStore, StoreFailure } from "@stratalog/object-store";
+import { ARCHIVE_LIMITS, type ArchiveLimits } from "../core/archive-settings.ts";
+import { BlockCache } from "./block-cache.ts";
+
+const UPLOADS_MAX = 4;
+const UPKEEP_MAX = 8;
+const PROBE_MS = 15_000;
+const FAILED_PROBE_MS = 2_000;
+
+export interface BucketOptions {
+  readonly store: ObjectStore;
+  readonly clusterId: string;
+  readonly cacheBytes: number;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Whether this cluster may delete under the id of one that it was restored from. */
+  readonly hasTakenOver: (clusterId: string) => boolean;
+  readonly limits?: Partial<ArchiveLimits> | undefined;
+}
+
+/**
+ * A broker's object store, with what its partitions share. The object `id` shows that it is the
+ * right one: an unmounted directory takes uploads as readily, and loses them.
+ */
+export class Bucket {
+  readonly store: ObjectStore;
+  readonly clusterId: string;
+  readonly cache: BlockCache;
+  readonly limits: ArchiveLimits;
+  /** Each holds an object in memory. */
+  readonly uploads = new Semaphore(UPLOADS_MAX);
+  /** Listings and deletions, which thousands of new leaders want at once. */
+  readonly upkeep = new Semaphore(UPKEEP_MAX);
+  /** Uploads read the disk in turn, so that a backlog leaves the event loop to the producers. */
+  readonly logReads = new Semaphore(1);
+  readonly options: BucketOptions;
+  /** For metrics. */
+  readonly counts = { uploadedBytes: 0, downloadedBytes: 0 };
+  /** Whether the last look found the cluster's id. Nothing is uploaded or dropped without that. */
+  isVerified = false;
+  /** Why it did not. */
+  trouble: string | undefined;
+  #probeAtMs = -Infinity;
+
+  constructor(options: BucketOptions) {
+    this.options = options;
+    this.store = options.store;
+    this.clusterId = options.clusterId;
+    this.limits = { ...ARCHIVE_LIMITS, ...options.limits };
+    this.cache = new BlockCache(options.cacheBytes, options.clock);
+  }
+
+  mayDeleteUnder(clusterId: string): boolean {
+    return clusterId === this.clusterId || this.options.hasTakenOver(clusterId);
+  }
+
+  /** Writes the id. A cluster does that once, so that it notices another store afterwards. */
+  claim(): Promise<void> {
+    return this.store.put(this.#idName, [encodeUtf8(this.clusterId)]);
+  }
+
+  /** For every second, once the store is claimed. */
+  maintain(): void {
+    const { clock } = this.options;
+    this.cache.maintain();
+    if (clock.monotonicMs() < this.#probeAtMs) return;
+    this.#probeAtMs = Infinity;
+    this.verify().catch(() => {
+      // `trouble` has the reason.
+    });
+  }
+
+  /** Writes an object, and resolves once it is known to be in the right store. */
+  async put(name: string, parts: readonly Uint8Array[], signal?: AbortSignal): Promise<void> {
+    try {
+      await this.store.put(name, parts, signal);
+    } catch (error) {
+      // One probe tells all partitions of an outage.
+      if (error instanceof StoreFailure && this.#probeAtMs !== Infinity) this.#probeAtMs = 0;
+      throw error;
+    }
+    for (const { length } of parts) this.counts.uploadedBytes += length;
+    await this.verify();
+  }
+
+  /** Rejects with a `StoreFailure` unless the store answers, and has this cluster's id. */
+  async verify(): Promise<void> {
+    try {
+      const bytes = await this.store.get(this.#idName);
+      if (bytes === undefined || decodeUtf8(bytes) !== this.clusterId) throw this.#wrongStore();
+      this.#note(undefined);
+    } catch (error) {
+      this.#note(error instanceof Error ? error.message : String(error));
+      throw error;
+    }
+  }
+
+  get #idName(): string {
+    return `${this.clusterId}/id`;
+  }
+
+  #wrongStore(): StoreFailure {
+    const message =
+      `${this.store.url} lacks the object ${this.#idName}, which this cluster wrote: check that ` +
+      "every broker has the same bucket, or that the directory is mounted and shared";
+    return new StoreFailure("no-bucket", message);
+  }
+
+  #note(trouble: string | undefined): void {
+    const { clock, logger } = this.options;
+    const { url } = this.store;
+    if (trouble !== undefined && this.trouble === undefined) {
+      logger.warn(
+        { url, reason: trouble },
+        "the archive cannot be used; records stay on the disks",
+      );
+    } else if (trouble === undefined && this.trouble !== undefined) {
+      logger.info({ url }, "the archive works again");
+    }
+    this.trouble = trouble;
+    this.isVerified = trouble === undefined;
+    this.#probeAtMs = clock.monotonicMs() + (this.isVerified ? PROBE_MS : FAILED_PROBE_MS);
+  }
+}

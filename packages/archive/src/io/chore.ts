@@ -1,0 +1,53 @@
+import type { Clock, Random } from "@stratalog/base";
+
+const FIRST_PAUSE_MS = 500;
+const PAUSE_MS_MAX = 60_000;
+
+/** Work against the store that is tried again after a failure, ever more slowly. */
+export class Chore {
+  /** Why the last attempt has failed. */
+  trouble: string | undefined;
+  readonly #clock: Clock;
+  readonly #random: Random;
+  #runningCount = 0;
+  #failureCount = 0;
+  #notBeforeMs = -Infinity;
+
+  constructor({ clock, random }: { readonly clock: Clock; readonly random: Random }) {
+    this.#clock = clock;
+    this.#random = random;
+  }
+
+  get isRunning(): boolean {
+    return this.#runningCount > 0;
+  }
+
+  get isPausing(): boolean {
+    return this.#clock.monotonicMs() < this.#notBeforeMs;
+  }
+
+  /** Runs the work unless it is running, or pausing. */
+  start(work: () => Promise<void>): void {
+    if (!this.isRunning && !this.isPausing) void this.run(work);
+  }
+
+  /** Never rejects. */
+  async run(work: () => Promise<void>): Promise<void> {
+    this.#runningCount++;
+    try {
+      await work();
+      this.trouble = undefined;
+      this.#failureCount = 0;
+    } catch (error) {
+      this.trouble = error instanceof Error ? error.message : String(error);
+      const boundMs = Math.min(PAUSE_MS_MAX, FIRST_PAUSE_MS * 2 ** this.#failureCount++);
+      this.pause(boundMs * (0.5 + this.#random.fraction() / 2));
+    } finally {
+      this.#runningCount--;
+    }
+  }
+
+  pause(delayMs: number): void {
+    this.#notBeforeMs = this.#clock.monotonicMs() + delayMs;
+  }
+}

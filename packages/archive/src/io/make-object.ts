@@ -1,0 +1,63 @@
+import { settleBatch } from "@stratalog/log-store";
+import { crcOf, endOffsetOf } from "@stratalog/record-batch";
+import type { ArchiveTip } from "../core/archive-state.ts";
+import { writtenByMs } from "../core/backlog.ts";
+import { ObjectBuilder } from "../core/object-format.ts";
+import type { ObjectFacts } from "../core/object-name.ts";
+import { newestTimeIn } from "./archived-times.ts";
+import type { ArchiveTerm } from "./archive-term.ts";
+
+/** An object in memory. */
+export interface MadeObject {
+  readonly facts: ObjectFacts;
+  readonly parts: readonly Uint8Array[];
+  /** The totals with it. */
+  readonly tip: ArchiveTip;
+}
+
+/**
+ * Reads the log from `before.endOffset` towards `limitOffset`, which is at most the stable offset,
+ * until an object is full. Undefined when those records were deleted meanwhile.
+ */
+export async function makeObject(
+  context: ArchiveTerm,
+  before: ArchiveTip,
+  limitOffset: number,
+): Promise<MadeObject | undefined> {
+  const { replica, bucket, signal } = context;
+  const { log, transactions } = replica;
+  const { objectBytes, blockBytes, readBytes: maxBytes } = bucket.limits;
+  const { clock, timers } = bucket.options;
+  const builder = new ObjectBuilder(blockBytes);
+  const firstOffset = before.endOffset;
+  let [endOffset, lastCrc] = [firstOffset, 0];
+  while (endOffset < limitOffset && builder.sizeBytes < objectBytes) {
+    const { forgottenBelow } = transactions.aborted;
+    const read = await bucket.logReads.run(async () => {
+      await new Promise<void>((resolve) => timers.endOfTurn(resolve));
+      signal.throwIfAborted();
+      return await log.readBatches({ fromOffset: endOffset, endOffset: limitOffset, maxBytes });
+    });
+    if (read.kind !== "batches" || read.nextOffset <= endOffset) return undefined;
+    // What was read may have aborted batches whose ranges are forgotten by now.
+    if (transactions.aborted.forgottenBelow > Math.max(forgottenBelow, endOffset)) continue;
+    const settled = read.batches.flatMap((batch) => settleBatch(batch, transactions) ?? []);
+    endOffset = read.nextOffset;
+    lastCrc = crcEndingAt(read.batches, endOffset);
+    builder.add(settled, endOffset, await newestTimeIn(settled, clock.wallMs()));
+    read.release?.();
+  }
+  const parts = builder.finish(context.stored.place, { firstOffset, endOffset }, context.queues());
+  const maxTimestampMs = Math.floor(Math.max(before.maxTimestampMs, builder.maxTimestampMs));
+  const closedMs = Math.floor(writtenByMs(log.segments(), endOffset, clock.wallMs()));
+  const { totalBytes: bytesBefore } = before;
+  const totalBytes = parts.reduce((sum, { length }) => sum + length, bytesBefore);
+  const facts = { firstOffset, endOffset, bytesBefore, maxTimestampMs, closedMs, lastCrc };
+  return { facts, parts, tip: { endOffset, totalBytes, maxTimestampMs } };
+}
+
+/** The checksum of the last batch if it ends at the offset; else 0. */
+export function crcEndingAt(batches: readonly Uint8Array[], endOffset: number): number {
+  const last = batches.at(-1);
+  return last !== undefined && endOffsetOf(last, 0) === endOffset ? crcOf(last, 0) : 0;
+}

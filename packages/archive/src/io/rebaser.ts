@@ -1,0 +1,73 @@
+import type { ArchiveTip } from "../core/archive-state.ts";
+import { baseFolder } from "../core/marks.ts";
+import { objectName } from "../core/object-name.ts";
+import { Chore } from "./chore.ts";
+import { type ArchiveTerm, proposeOrThrow } from "./archive-term.ts";
+import { makeObject } from "./make-object.ts";
+
+/**
+ * Keeps the archive of a compacted partition small. Records are uploaded before they are compacted,
+ * so from time to time the compacted log goes to the store as a base, and replaces all before it.
+ */
+export class Rebaser {
+  readonly chore: Chore;
+  /** Folders of this term below this number are given up, unless one is the base. */
+  firstOpenAttempt = 0;
+  readonly #context: ArchiveTerm;
+  readonly #term: number;
+  #isProposed = false;
+
+  constructor(context: ArchiveTerm) {
+    this.#context = context;
+    this.#term = context.replica.replication.term;
+    this.chore = new Chore(context.bucket.options);
+  }
+
+  /** For every second. `storedBytes` is the size of the archive. */
+  step(storedBytes: number): void {
+    const { replica, bucket } = this.#context;
+    const { base, begunMs, startOffset, endOffset } = this.#context.state();
+    if (this.#isProposed) {
+      if (base?.term !== this.#term || base.attempt !== this.firstOpenAttempt) return;
+      this.#isProposed = false;
+      this.firstOpenAttempt++;
+    }
+    const { objectBytes, rebaseMs } = bucket.limits;
+    const isOld = bucket.options.clock.wallMs() - (base?.madeMs ?? begunMs) >= rebaseMs;
+    const isCleaner = (replica.log.agreedCleanOffset ?? 0) > (base?.cleanOffset ?? 0);
+    const isLarge = storedBytes >= 2 * Math.max(replica.log.sizeBytes, objectBytes);
+    if (startOffset >= endOffset || !(isLarge || (isOld && isCleaner))) return;
+    this.chore.start(async () => {
+      try {
+        await this.#rebase();
+      } finally {
+        if (!this.#isProposed) this.firstOpenAttempt++;
+      }
+    });
+  }
+
+  async #rebase(): Promise<void> {
+    const { replica, bucket, stored, signal } = this.#context;
+    const { log } = replica;
+    const { startOffset, endOffset, totalBytes: replacedBytes } = this.#context.state();
+    const { tombstonesRemovedBelow, agreedCleanOffset: cleanOffset = 0 } = log;
+    const id = { clusterId: bucket.clusterId, term: this.#term, attempt: this.firstOpenAttempt };
+    const folder = baseFolder(stored.place, id);
+    const uploadFrom = async (before: ArchiveTip): Promise<ArchiveTip | undefined> => {
+      const made = await makeObject(this.#context, before, endOffset);
+      if (made !== undefined) await bucket.put(objectName(folder, made.facts), made.parts, signal);
+      return made?.tip;
+    };
+    let tip: ArchiveTip | undefined = { endOffset: startOffset, totalBytes: 0, maxTimestampMs: 0 };
+    while (tip !== undefined && tip.endOffset < endOffset) {
+      const before: ArchiveTip = tip;
+      tip = await bucket.uploads.run(() => uploadFrom(before));
+    }
+    // The base may have a value whose tombstone was gone when the upload got there.
+    if (tip === undefined || log.tombstonesRemovedBelow !== tombstonesRemovedBelow) return;
+    const madeMs = Math.floor(bucket.options.clock.wallMs());
+    const facts = { endOffset, sizeBytes: tip.totalBytes, replacedBytes, cleanOffset, madeMs };
+    proposeOrThrow(this.#context, { type: "rebased", base: { ...id, ...facts } });
+    this.#isProposed = true;
+  }
+}

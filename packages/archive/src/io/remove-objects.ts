@@ -1,0 +1,20 @@
+import { listAll, type ListedObject, type ObjectStore } from "@stratalog/object-store";
+
+const PARALLEL_DELETES = 16;
+
+/** Deletes the objects under a prefix that `isObsolete` picks, in the order of their names. */
+export async function removeObjects(
+  store: ObjectStore,
+  signal: AbortSignal,
+  prefix: string,
+  isObsolete: (object: ListedObject) => boolean | "stop" = () => true,
+): Promise<void> {
+  const names: string[] = [];
+  const flush = () => Promise.all(names.splice(0).map((name) => store.delete(name, signal)));
+  for await (const object of listAll(store, prefix, { signal })) {
+    const verdict = isObsolete(object);
+    if (verdict === "stop") break;
+    if (verdict && names.push(object.name) === PARALLEL_DELETES) await flush();
+  }
+  await flush();
+}

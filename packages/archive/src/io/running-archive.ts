@@ -1,0 +1,214 @@
+import { CodedError } from "@stratalog/base";
+import type { BatchRange } from "@stratalog/log-store";
+import {
+  type ArchivedRecords,
+  type ArchiveStatus,
+  type PartContext,
+  type PartitionReplica,
+  retentionStart,
+} from "@stratalog/partition";
+import type { ArchiveSettings } from "../core/archive-settings.ts";
+import type { ArchiveState } from "../core/archive-state.ts";
+import { UploadBacklog, bytesBetween, shortDiskStart, writtenByMs } from "../core/backlog.ts";
+import type { QueueProgress } from "../core/object-format.ts";
+import type { ArchivePlace } from "../core/object-name.ts";
+import { ArchiveEnding } from "./archive-ending.ts";
+import { ArchiveLeader } from "./archive-leader.ts";
+import { ArchiveReader } from "./archive-reader.ts";
+import { findArchivedTime } from "./archived-times.ts";
+import type { Bucket } from "./bucket.ts";
+import { StoredPartition } from "./stored-partition.ts";
+
+const NO_STORE = "this broker has no remote.storage.url, and the topic is archived";
+/** A reader's listings are dropped after this time without a read. */
+const READER_IDLE_MS = 120_000;
+
+/** What the archive of a replica needs besides its partition. */
+export interface ArchiveOptions {
+  readonly clusterId: string;
+  readonly topicId: string;
+  /** Undefined on a broker without a store. */
+  readonly bucket: Bucket | undefined;
+  /** Whether archived records should leave the disk, whatever the topic would keep there. */
+  readonly isDiskShort: () => boolean;
+  readonly queues: () => QueueProgress;
+}
+
+interface ArchiveHost {
+  settings(): ArchiveSettings;
+  replica(): Pick<PartitionReplica, "proposeLogStart" | "forgetBelow" | "announceRecords">;
+  onDeleted(offset: number): void;
+}
+
+/** One turn of a replica's archive: its readers, its disk and, while it leads, the store. */
+export class RunningArchive implements ArchivedRecords {
+  state: ArchiveState;
+  readonly #context: PartContext;
+  readonly #options: ArchiveOptions;
+  readonly #host: ArchiveHost;
+  readonly #place: ArchivePlace;
+  readonly #backlog = new UploadBacklog();
+  #leading = new AbortController();
+  #leader: ArchiveLeader | undefined;
+  #ending: ArchiveEnding | undefined;
+  #reader: ArchiveReader | undefined;
+
+  constructor(
+    context: PartContext,
+    options: ArchiveOptions,
+    state: ArchiveState,
+    host: ArchiveHost,
+  ) {
+    this.#context = context;
+    this.#options = options;
+    this.state = state;
+    this.#host = host;
+    this.#place = {
+      topicId: options.topicId,
+      partition: context.state.partition,
+      turn: state.turn,
+    };
+  }
+
+  get startOffset(): number {
+    return this.state.startOffset;
+  }
+
+  get droppableOffset(): number {
+    const isSafe = !this.state.isWhole && this.#options.bucket?.isVerified === true;
+    return isSafe ? this.state.endOffset : 0;
+  }
+
+  get segments() {
+    if (this.state.isWhole || this.#isEnding) return undefined;
+    return this.#leader?.oldest?.segments(this.state, this.#pendingBytes) ?? [];
+  }
+
+  get isRebasing(): boolean {
+    return this.#leader?.isRebasing === true;
+  }
+
+  get status(): ArchiveStatus {
+    const { state: replica, clock } = this.#context;
+    const { endOffset } = this.state;
+    // The backlog forgets its times at a restart. Those of the segments last.
+    const writtenMs = writtenByMs(replica.log.segments(), endOffset + 1, clock.wallMs());
+    const waitedMs = this.#backlog.waitedMs(endOffset, clock.monotonicMs());
+    const own = this.#leader?.trouble ?? this.#ending?.trouble ?? this.#reader?.trouble;
+    return {
+      endOffset,
+      localStartOffset: replica.log.logStartOffset,
+      sizeBytes: this.#leader?.sizeBytes,
+      pendingBytes: this.#pendingBytes,
+      pendingMs: Math.round(Math.max(waitedMs, clock.wallMs() - writtenMs)),
+      trouble: this.#options.bucket === undefined ? NO_STORE : own,
+    };
+  }
+
+  peek(range: BatchRange) {
+    return this.#openReader().peek(range);
+  }
+
+  async read(range: BatchRange) {
+    return await this.#openReader().read(range);
+  }
+
+  async findByTimestamp(timestampMs: number, endOffset: number) {
+    return await findArchivedTime(this.#openReader(), () => this.state, timestampMs, endOffset);
+  }
+
+  async findNewest(sinceMs: number, endOffset: number) {
+    const { maxTimestampMs } = this.state;
+    if (maxTimestampMs < Math.max(1, sinceMs)) return undefined;
+    return await this.findByTimestamp(maxTimestampMs, endOffset);
+  }
+
+  onDeleted(offset: number): void {
+    this.#host.onDeleted(offset);
+  }
+
+  /** For every second. */
+  maintain(): void {
+    const { state: replica, clock } = this.#context;
+    const nowMs = clock.monotonicMs();
+    this.#backlog.observe(this.state.endOffset, replica.highWatermark, nowMs);
+    this.#reader?.maintain();
+    if (nowMs > (this.#reader?.usedAtMs ?? nowMs) + READER_IDLE_MS) this.#reader = undefined;
+    this.#trimLog();
+    if (!replica.isLeader || !replica.replication.isLeaderReady) return;
+    if (this.#isEnding) this.#end();
+    else this.#lead();
+  }
+
+  stopLeading(): void {
+    this.#leading.abort();
+    this.#leading = new AbortController();
+    this.#leader = this.#ending = undefined;
+  }
+
+  get #isEnding(): boolean {
+    return this.#host.settings().turn > this.state.turn;
+  }
+
+  get #pendingBytes(): number {
+    const { log, highWatermark } = this.#context.state;
+    return bytesBetween(log.segments(), this.state.endOffset, highWatermark);
+  }
+
+  /** Each replica decides for its own disk. A wrong clock costs nothing but a cold read. */
+  #trimLog(): void {
+    const { state: replica, clock } = this.#context;
+    const highWatermark = this.droppableOffset;
+    if (highWatermark <= replica.log.logStartOffset) return;
+    const segments = replica.log.segments();
+    const now = { wallMs: clock.wallMs(), highWatermark };
+    const byPolicy = retentionStart(segments, this.#host.settings().local, now) ?? 0;
+    const bySpace = this.#options.isDiskShort() ? shortDiskStart(segments, highWatermark) : 0;
+    this.#host.replica().forgetBelow(Math.max(byPolicy, bySpace));
+  }
+
+  #lead(): void {
+    const { bucket, clusterId, isDiskShort, queues } = this.#options;
+    const { isOn, turn } = this.#host.settings();
+    const isAtHome = this.state.homes.at(-1)?.clusterId === clusterId;
+    if (bucket === undefined || !isAtHome || !isOn || turn !== this.state.turn) return;
+    const { signal } = this.#leading;
+    this.#leader ??= new ArchiveLeader(
+      {
+        replica: this.#context.state,
+        bucket,
+        stored: new StoredPartition(bucket.store, this.#place, signal),
+        signal,
+        state: () => this.state,
+        settings: () => this.#host.settings(),
+        queues,
+      },
+      this.#backlog,
+      isDiskShort,
+    );
+    this.#leader.step();
+  }
+
+  #end(): void {
+    if (this.#leader !== undefined) this.stopLeading();
+    const { isWhole, startOffset, endOffset } = this.state;
+    // Each replica may have dropped any of the archived records.
+    if (!isWhole && startOffset < endOffset) {
+      this.#host.replica().proposeLogStart(endOffset);
+      return;
+    }
+    const { signal } = this.#leading;
+    this.#ending ??= new ArchiveEnding(this.#context.state, this.#options.bucket, signal);
+    this.#ending.step(this.#place, this.state);
+  }
+
+  #openReader(): ArchiveReader {
+    const { bucket } = this.#options;
+    if (bucket === undefined) throw new CodedError("STORAGE_DAMAGED", NO_STORE);
+    return (this.#reader ??= new ArchiveReader(bucket, this.#place, {
+      name: this.#context.state.name,
+      state: () => this.state,
+      announce: () => this.#host.replica().announceRecords(),
+    }));
+  }
+}

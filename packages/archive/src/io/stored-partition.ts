@@ -1,0 +1,149 @@
+// Reads what a store has of a partition. Nothing here needs a broker.
+import { CodedError } from "@stratalog/base";
+import { type ByteRange, listAll, type ObjectStore } from "@stratalog/object-store";
+import { type ArchiveState, archiveStateShape, floorOf, homesOf } from "../core/archive-state.ts";
+import { baseFolder, marksPrefix } from "../core/marks.ts";
+import { type BlockRow, checkBlock, decodeHead, type ObjectHead } from "../core/object-format.ts";
+import {
+  type ArchivePlace,
+  nameAfter,
+  parseObjectName,
+  partitionFolder,
+  type StoredObject,
+} from "../core/object-name.ts";
+import { ArchivedBlock } from "../core/archived-block.ts";
+import { damagedObject, sealedBytesOf, unsealJson } from "../core/sealed-json.ts";
+
+/** Enough for a head unless the topic has hundreds of queues. */
+const HEAD_BYTES = 8 * 1024;
+
+/** One partition's objects in a store. Calls reject with a `StoreFailure` or STORAGE_DAMAGED. */
+export class StoredPartition {
+  readonly place: ArchivePlace;
+  readonly #store: ObjectStore;
+  readonly #signal: AbortSignal | undefined;
+
+  constructor(store: ObjectStore, place: ArchivePlace, signal?: AbortSignal) {
+    this.#store = store;
+    this.place = place;
+    this.#signal = signal;
+  }
+
+  /**
+   * The state that a leader has last written under the first of these cluster ids that has any. Its
+   * `endOffset` is that of the time: objects may follow.
+   */
+  async mark(clusterIds: readonly string[]): Promise<ArchiveState | undefined> {
+    for (const clusterId of clusterIds) {
+      let name: string | undefined;
+      for await (const mark of this.names(marksPrefix(clusterId, this.place))) name = mark.name;
+      if (name !== undefined) return unsealJson(name, await this.#get(name), archiveStateShape);
+    }
+    return undefined;
+  }
+
+  /**
+   * Objects that follow each other from the state's start or base on, until one is missing or
+   * `endOffset` is reached. Each may begin before the end of the last.
+   */
+  async *chain(state: ArchiveState, endOffset = Infinity): AsyncGenerator<StoredObject> {
+    let offset = floorOf(state);
+    for (const home of homesOf(state, endOffset)) {
+      if (offset < home.fromOffset) return;
+      const folder = partitionFolder(home.clusterId, this.place);
+      for await (const object of this.#chainIn(folder, offset, home.endOffset)) {
+        offset = object.endOffset;
+        yield object;
+      }
+    }
+  }
+
+  /** The objects of the state's base, which come before those of `chain`. */
+  async *base({ base, startOffset }: ArchiveState): AsyncGenerator<StoredObject> {
+    if (base === undefined || base.endOffset <= startOffset) return;
+    const folder = baseFolder(this.place, base);
+    let offset = startOffset;
+    for await (const object of this.#chainIn(folder, offset, base.endOffset)) {
+      offset = object.endOffset;
+      yield object;
+    }
+    if (offset < base.endOffset) throw missingOffset(folder, offset);
+  }
+
+  /** The first objects of a folder that end above an offset. */
+  async page(folder: string, offset: number, limit: number): Promise<readonly StoredObject[]> {
+    const after = nameAfter(folder, offset);
+    const listed = await this.#store.list(folder, { after, limit }, this.#signal);
+    return listed.flatMap((each) => parseObjectName(folder, each) ?? []);
+  }
+
+  names(prefix: string, after?: string) {
+    const signal = this.#signal;
+    return listAll(this.#store, prefix, { ...(after && { after }), ...(signal && { signal }) });
+  }
+
+  async head(object: StoredObject): Promise<ObjectHead> {
+    const first = await this.#get(object.name, { start: 0, length: HEAD_BYTES });
+    const length = Math.min(sealedBytesOf(first), object.sizeBytes);
+    const bytes =
+      length > first.length ? await this.#get(object.name, { start: 0, length }) : first;
+    return decodeHead(this.place, object, bytes);
+  }
+
+  async block(object: StoredObject, row: BlockRow): Promise<ArchivedBlock> {
+    const range = { start: row.position, length: row.sizeBytes };
+    const bytes = row.sizeBytes === 0 ? new Uint8Array() : await this.#get(object.name, range);
+    checkBlock(object, row, bytes);
+    return new ArchivedBlock(bytes, row.endOffset);
+  }
+
+  /** All batches of an object, by one request. */
+  async whole(object: StoredObject): Promise<ArchivedBlock> {
+    const bytes = await this.#get(object.name);
+    const start = sealedBytesOf(bytes);
+    let end = start;
+    for (const row of decodeHead(this.place, object, bytes).blocks) {
+      end += row.sizeBytes;
+      checkBlock(object, row, bytes.subarray(row.position, end));
+    }
+    return new ArchivedBlock(bytes.subarray(start, end), object.endOffset);
+  }
+
+  /** Objects may overlap: a deposed leader cuts them elsewhere, and leaves holes between its own. */
+  async *#chainIn(folder: string, from: number, end: number): AsyncGenerator<StoredObject> {
+    let offset = from;
+    if (offset >= end) return;
+    for await (const listed of this.names(folder, nameAfter(folder, from))) {
+      const object = parseObjectName(folder, listed);
+      if (object === undefined) continue;
+      if (object.endOffset > end) return;
+      if (object.firstOffset > offset || object.endOffset <= offset) continue;
+      offset = object.endOffset;
+      yield object;
+    }
+  }
+
+  async #get(name: string, range?: ByteRange): Promise<Uint8Array> {
+    const bytes = await this.#store.get(name, range, this.#signal);
+    if (bytes === undefined) throw damagedObject(name, "it is missing");
+    return bytes;
+  }
+}
+
+export function missingOffset(folder: string, offset: number): CodedError {
+  const message = `the archive has no object with offset ${offset} in ${folder}`;
+  return new CodedError("STORAGE_DAMAGED", message, { details: { folder, offset } });
+}
+
+/** The state of a partition that is restored from its mark and the last object of its chain. */
+export function restoredState(mark: ArchiveState, last: StoredObject | undefined): ArchiveState {
+  const endOffset = last?.endOffset ?? floorOf(mark);
+  const totals = last && {
+    totalBytes: last.bytesBefore + last.sizeBytes,
+    maxTimestampMs: last.maxTimestampMs,
+  };
+  // What lies behind a hole is given up, with its homes.
+  const homes = mark.homes.filter(({ fromOffset }) => fromOffset <= endOffset);
+  const completeOffset = Math.min(mark.completeOffset, endOffset);
+  return { ...mark, ...totals, homes, endOffset, completeOffset };
+}

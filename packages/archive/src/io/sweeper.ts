@@ -1,0 +1,102 @@
+import { type ArchiveState, floorOf, homeOf } from "../core/archive-state.ts";
+import { baseFolder, basesPrefix, markName, marksPrefix } from "../core/marks.ts";
+import { parseObjectName, partitionFolder } from "../core/object-name.ts";
+import { OldestObjects } from "../core/oldest-objects.ts";
+import { sealJson } from "../core/sealed-json.ts";
+import { Chore } from "./chore.ts";
+import type { ArchiveTerm } from "./archive-term.ts";
+import { removeObjects } from "./remove-objects.ts";
+
+const LISTED_OBJECTS = 1_000;
+/** Between two listings for objects that the last one lacked. */
+const LOOK_PAUSE_MS = 2_000;
+
+/**
+ * Makes a partition's folders follow its committed state: it writes the mark, and then deletes what
+ * no state from this one on needs. So a deposed leader that sweeps late does no harm.
+ */
+export class Sweeper {
+  readonly chore: Chore;
+  /** Whether the store has a mark under this cluster's id. Objects without one restore nothing. */
+  hasMark = false;
+  oldest: OldestObjects | undefined;
+  readonly #context: ArchiveTerm;
+  readonly #term: number;
+  /** What the last sweep was for. */
+  #swept: string | undefined;
+  #resweepAtMs = Infinity;
+  #lookAtMs = 0;
+
+  constructor(context: ArchiveTerm) {
+    this.#context = context;
+    this.#term = context.replica.replication.term;
+    this.chore = new Chore(context.bucket.options);
+  }
+
+  /** For every second. Bases of this term from `firstOpenAttempt` on may still be completed. */
+  step(firstOpenAttempt: number): void {
+    const { bucket, stored } = this.#context;
+    const state = this.#context.state();
+    const nowMs = bucket.options.clock.monotonicMs();
+    const owned = state.homes.filter(({ clusterId }) => bucket.mayDeleteUnder(clusterId)).length;
+    const wanted = `${markName("", stored.place, state)} ${owned} ${firstOpenAttempt}`;
+    const inTurn = (work: () => Promise<void>): void =>
+      this.chore.start(() => bucket.upkeep.run(work));
+    if (wanted !== this.#swept || nowMs >= this.#resweepAtMs) {
+      inTurn(async () => {
+        await this.#sweep(state, firstOpenAttempt);
+        const isRepeated = wanted === this.#swept || floorOf(state) === 0;
+        this.#resweepAtMs = isRepeated ? Infinity : nowMs + bucket.limits.resweepMs;
+        this.#swept = wanted;
+      });
+    } else if (nowMs >= this.#lookAtMs && this.#lacksObjects(state)) {
+      inTurn(() => this.#look(state));
+    }
+  }
+
+  async #sweep(state: ArchiveState, firstOpenAttempt: number): Promise<void> {
+    const { bucket, stored, signal } = this.#context;
+    const { place } = stored;
+    const mark = markName(bucket.clusterId, place, state);
+    let hasIt = false;
+    for await (const { name } of stored.names(mark)) hasIt ||= name === mark;
+    if (!hasIt) await bucket.put(mark, [sealJson(state)], signal);
+    this.hasMark = true;
+    await this.#look(state);
+    const [floor, base] = [floorOf(state), state.base && baseFolder(place, state.base)];
+    const open = { clusterId: bucket.clusterId, term: this.#term, attempt: firstOpenAttempt };
+    for (const { clusterId } of state.homes) {
+      if (!bucket.mayDeleteUnder(clusterId)) continue;
+      const isOwn = clusterId === bucket.clusterId;
+      const folder = partitionFolder(clusterId, place);
+      const remove = removeObjects.bind(undefined, bucket.store, signal);
+      // Marks first: one without its objects would restore less than there is.
+      await remove(marksPrefix(clusterId, place), ({ name }) => !isOwn || name < mark);
+      await remove(folder, (listed) => {
+        const object = parseObjectName(folder, listed);
+        return object !== undefined && (object.endOffset <= floor || "stop");
+      });
+      if (!state.isWhole) continue;
+      await remove(basesPrefix(clusterId, place), ({ name }) => {
+        if (base !== undefined && name.startsWith(base)) return floor === state.startOffset;
+        return !isOwn || name < baseFolder(place, open);
+      });
+    }
+  }
+
+  #lacksObjects(state: ArchiveState): boolean {
+    if (state.base !== undefined || this.oldest === undefined) return false;
+    return this.oldest.lacks(homeOf(state, state.startOffset).endOffset);
+  }
+
+  async #look(state: ArchiveState): Promise<void> {
+    const { bucket, stored } = this.#context;
+    const floor = floorOf(state);
+    const { clusterId, endOffset } = homeOf(state, floor);
+    const folder = partitionFolder(clusterId, stored.place);
+    const listed = floor < endOffset ? await stored.page(folder, floor, LISTED_OBJECTS) : [];
+    const committed = listed.filter((object) => object.endOffset <= endOffset);
+    this.oldest = new OldestObjects(floor, committed);
+    this.#lookAtMs = bucket.options.clock.monotonicMs() + LOOK_PAUSE_MS;
+  }
+}

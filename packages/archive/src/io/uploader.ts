@@ -1,0 +1,86 @@
+import { deferred } from "@stratalog/base";
+import type { ArchiveTip } from "../core/archive-state.ts";
+import { objectName, partitionFolder } from "../core/object-name.ts";
+import { Chore } from "./chore.ts";
+import { type ArchiveTerm, proposeOrThrow } from "./archive-term.ts";
+import { type MadeObject, makeObject } from "./make-object.ts";
+
+/** Objects that continue each other. After a failure the next run begins at what was proposed. */
+interface Run {
+  tip: ArchiveTip;
+  /** Settles with the proposal of its last object. */
+  proposed: Promise<void>;
+}
+
+/**
+ * Uploads a leader's records. Objects are made one after the other and travel side by side. Each is
+ * proposed after the store has taken it, and after the one before it.
+ */
+export class Uploader {
+  readonly chore: Chore;
+  readonly #context: ArchiveTerm;
+  readonly #isDue: (fromOffset: number) => boolean;
+  #proposedTip: ArchiveTip | undefined;
+  #run: Run | undefined;
+  #isMaking = false;
+
+  /** `isDue` tells whether the records from an offset on are to be uploaded now. */
+  constructor(context: ArchiveTerm, isDue: (fromOffset: number) => boolean) {
+    this.#context = context;
+    this.#isDue = isDue;
+    this.chore = new Chore(context.bucket.options);
+  }
+
+  /** Begins an upload if one is due. */
+  step(): void {
+    const { bucket, signal } = this.#context;
+    if (this.#isMaking || this.chore.isPausing || signal.aborted) return;
+    if (!this.#isDue(this.#currentRun().tip.endOffset)) return;
+    this.#isMaking = true;
+    void this.chore.run(() => bucket.uploads.run(() => this.#upload()));
+  }
+
+  #currentRun(): Run {
+    const state = this.#context.state();
+    // A deletion moves the end too.
+    if (this.#run !== undefined && this.#run.tip.endOffset >= state.endOffset) return this.#run;
+    const proposed = this.#proposedTip;
+    const tip = proposed !== undefined && proposed.endOffset > state.endOffset ? proposed : state;
+    return (this.#run = { tip, proposed: Promise.resolve() });
+  }
+
+  async #upload(): Promise<void> {
+    const run = this.#currentRun();
+    const { stableOffset } = this.#context.replica;
+    let made: MadeObject | undefined;
+    try {
+      const hasRecords = run.tip.endOffset < stableOffset;
+      made = hasRecords ? await makeObject(this.#context, run.tip, stableOffset) : undefined;
+    } finally {
+      this.#isMaking = false;
+    }
+    if (made === undefined) return;
+    const earlier = run.proposed;
+    const own = deferred<void>();
+    own.promise.catch(() => {});
+    Object.assign(run, { tip: made.tip, proposed: own.promise });
+    this.step();
+    try {
+      await this.#store(made, earlier);
+      own.resolve();
+    } catch (error) {
+      if (this.#run === run) this.#run = undefined;
+      own.reject(error);
+      throw error;
+    }
+  }
+
+  async #store({ facts, parts, tip }: MadeObject, earlier: Promise<void>): Promise<void> {
+    const { bucket, stored, signal } = this.#context;
+    const folder = partitionFolder(bucket.clusterId, stored.place);
+    await bucket.put(objectName(folder, facts), parts, signal);
+    await earlier;
+    proposeOrThrow(this.#context, { type: "uploaded", firstOffset: facts.firstOffset, ...tip });
+    if (tip.endOffset > (this.#proposedTip?.endOffset ?? 0)) this.#proposedTip = tip;
+  }
+}
