@@ -27,7 +27,7 @@ import { BrokerStatus } from "./lifecycle/broker-status.ts";
 import { ClientPorts, type OpenClientPorts } from "./lifecycle/client-port.ts";
 import { ClusterGate } from "./lifecycle/cluster-gate.ts";
 import { warnOfExposure } from "./lifecycle/exposure-warning.ts";
-import { hostReplicas } from "./lifecycle/host-replicas.ts";
+import { type HostedReplicas, hostReplicas } from "./lifecycle/host-replicas.ts";
 import { createController, openUpgrade } from "./lifecycle/open-controller.ts";
 import { openHttpPort } from "./lifecycle/open-http-port.ts";
 import { openStorage, type Storage } from "./lifecycle/open-storage.ts";
@@ -219,11 +219,15 @@ class RunningBroker implements Broker {
     node.start();
     parts.access.awaitCatchUp(node);
     stops.add("announcement", () => node.announceStop());
-    return () => this.#register(parts, node, cluster.clusterId);
+    return () => this.#register({ ...parts, ...hosted }, node, cluster.clusterId);
   }
 
   /** Registers with the controller, and waits as long as there is none. */
-  async #register(parts: BrokerParts, node: ControllerNode, clusterId: ClusterId): Promise<void> {
+  async #register(
+    parts: BrokerParts & HostedReplicas,
+    node: ControllerNode,
+    clusterId: ClusterId,
+  ): Promise<void> {
     this.#status.enter("registering");
     // Peers recognise an outdated copy of a data directory by its low count of starts. A refused
     // start must not raise the count, so wait until a peer admits this broker or it is the
@@ -241,6 +245,7 @@ class RunningBroker implements Broker {
       if (CodedError.from(error).code === "INVALID_CONFIG") await this.#awaitRemoval();
       throw error;
     }
+    await parts.archive.announce();
     await parts.access.admitClients(node);
     await this.#clientPorts?.listening();
     this.#refuseAfterStop();

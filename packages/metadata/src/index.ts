@@ -2,6 +2,13 @@ export {
   defaultReplicationFactor,
   PARTITIONS_PER_TOPIC_MAX,
 } from "./core/commands/create-topic.ts";
+export {
+  ARCHIVE_TOPIC_CONFIG,
+  archiveFlag,
+  archiveNumbers,
+  isArchived,
+} from "./core/archive-topic-config.ts";
+export { staysWhole } from "./core/commands/change-archive.ts";
 export { markGrowingTopics } from "./core/commands/raise-feature-level.ts";
 export {
   CONTROLLER_RESPONSE_SHAPES,

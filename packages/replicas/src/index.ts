@@ -1,3 +1,4 @@
+export { BrokerArchive } from "./archive/broker-archive.ts";
 export { ReplicaAudits } from "./audit/replica-audits.ts";
 export { replicaCleaning } from "./cleaner/replica-cleaning.ts";
 export { type RunningCleaner, startCleaner } from "./cleaner/start-cleaner.ts";

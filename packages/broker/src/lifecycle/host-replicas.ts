@@ -4,6 +4,7 @@ import type { GroupCoordinators, TransactionCoordinators } from "@stratalog/coor
 import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
 import {
+  type BrokerArchive,
   FullDisks,
   LeaderGossip,
   LeadershipLog,
@@ -24,6 +25,7 @@ import {
 import { forgetState } from "../directory/forget-state.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+import { hostArchive } from "./host-archive.ts";
 import { hostCoordinators } from "./host-coordinators.ts";
 import { hostIndexes } from "./host-indexes.ts";
 import { hostQueues } from "./host-queues.ts";
@@ -43,6 +45,7 @@ export interface HostedReplicas {
   readonly repairs: Repairs;
   readonly queueLeaders: QueueLeaders;
   readonly health: ReplicaHealth;
+  readonly archive: BrokerArchive;
 }
 
 /**
@@ -66,6 +69,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const cleaner = openCleaner(parts);
   const queues = hostQueues(parts);
+  const archive = hostArchive(parts);
   const clients = partitionOpener({
     clock,
     deadlines,
@@ -78,6 +82,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     queues: queues.options,
     askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),
     indexes: hostIndexes(parts),
+    archives: archive,
     cleaning: (group) => replicaCleaning({ cleaner, logs: storage.logs, brokerId }, group),
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({
@@ -108,7 +113,8 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   health.start();
   stops.add("replica reports", () => health.stop());
   const queueLeaders = queues.serve(replicas);
-  return { replicas, coordinator, transactions, drains, elections, repairs, queueLeaders, health };
+  const upkeep = { drains, elections, repairs, health, archive };
+  return { replicas, coordinator, transactions, queueLeaders, ...upkeep };
 }
 
 /**

@@ -25,6 +25,7 @@ export const STOP_ORDER = [
   "cleaner",
   "copies",
   "replicas",
+  "archive",
   "queue recoder",
   "index threads",
   "controller",

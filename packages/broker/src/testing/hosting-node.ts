@@ -134,6 +134,7 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
   const inflate = (batch: Uint8Array) => batchTasks.recode(batch, Infinity);
   const shared = { timers, random: machineRandom, inflate };
   const opener = partitionOpener({
+    archives: { clusterId: "", bucket: undefined, isDiskShort: () => false },
     clock,
     deadlines,
     keyValue,

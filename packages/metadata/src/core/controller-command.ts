@@ -25,6 +25,7 @@ import { alterSettingsShape, handleAlterSettings } from "./commands/alter-settin
 import { alterTopicConfigShape, handleAlterTopicConfig } from "./commands/alter-topic-config.ts";
 import { handleReportKeyIndex, reportKeyIndexShape } from "./commands/build-key-index.ts";
 import { handleChangeAccess } from "./commands/change-access.ts";
+import { changeArchiveShape, handleChangeArchive } from "./commands/change-archive.ts";
 import {
   decommissionBrokersShape,
   handleDecommissionBrokers,
@@ -92,6 +93,7 @@ export const controllerCommandShape = shape.tagged({
   "alter-queue": alterQueueShape,
   "delete-queue": deleteQueueShape,
   "report-key-index": reportKeyIndexShape,
+  "change-archive": changeArchiveShape,
 });
 
 /** One request to the controller. */
@@ -122,6 +124,7 @@ export interface ControllerResponses {
   readonly "alter-queue": { readonly queue: QueueImage };
   readonly "delete-queue": Done;
   readonly "report-key-index": Done;
+  readonly "change-archive": Done;
 }
 
 /** The response to one command. */
@@ -170,6 +173,7 @@ export const CONTROLLER_RESPONSE_SHAPES: {
   "alter-queue": shape.object({ queue: queueImageShape }),
   "delete-queue": doneShape,
   "report-key-index": doneShape,
+  "change-archive": doneShape,
 };
 
 /** Returns the records that a command adds to this image, or a refusal. Changes nothing. */
@@ -227,6 +231,10 @@ export function handleControllerCommand(
       return handleDeleteQueue(image, command);
     case "report-key-index":
       return handleReportKeyIndex(image, command);
+    case "change-archive": {
+      const { type: _, ...change } = command;
+      return handleChangeArchive(image, change);
+    }
     default:
       return unreachable(command, "controller command");
   }

@@ -56,6 +56,8 @@ export const LEVEL = {
   queues: 3,
   /** Transactions: their coordinators and rights, and their state in partitions and groups. */
   transactions: 3,
+  /** The archive: its records in the metadata, and its commands and state in partitions. */
+  archive: 3,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -8,6 +8,7 @@ import {
   PersistentMap,
   type TopicId,
 } from "@stratalog/base";
+import type { ClusterArchive } from "./cluster-archive.ts";
 import { LEVEL } from "./feature-level.ts";
 import type { KeyIndexBuild } from "./key-index-build.ts";
 import type { QueueImage } from "./queue-image.ts";
@@ -93,6 +94,8 @@ export interface TopicImage {
   readonly queues?: readonly QueueImage[];
   readonly nextQueueNumber?: number;
   readonly keyIndexBuild?: KeyIndexBuild;
+  /** How often its archive was turned off. */
+  readonly archiveTurn?: number;
 }
 
 /**
@@ -120,6 +123,8 @@ export interface MetadataImage {
   /** The feature level of the cluster; see {@link LEVEL}. */
   readonly featureLevel: number;
   readonly access: AccessState;
+  /** Absent until a controller has had an object store. */
+  readonly archive?: ClusterArchive;
 }
 
 /**

@@ -4,15 +4,13 @@ const INTEGER_MAX = 2_147_483_647;
 const SAFE_MAX = Number.MAX_SAFE_INTEGER;
 
 const AS_PRODUCED = "Unused: batches are kept as the producer compressed them.";
-const NO_TIERS = "Unused: there is no remote storage.";
 const THROTTLED = "Replicas whose copies keep to the throttles of `kafka-reassign-partitions`.";
 const SYNCED = "Unused: a record is synced to disk before it is acknowledged.";
 
 /**
  * Kafka's topic settings that are only kept: no partition acts on them, and only copies read the
  * two lists of throttled replicas. Kafka's tools set them and read them back, so they are validated
- * as in Kafka, and stored. A value that promises missing behaviour, as `remote.storage.enable=true`
- * does, is refused.
+ * as in Kafka, and stored.
  */
 export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
   "compression.gzip.level": number("integer", -1, { min: 1, max: 9, unlimited: -1 }, AS_PRODUCED),
@@ -43,8 +41,6 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
     isUnlisted: true,
   },
   "leader.replication.throttled.replicas": replicas(),
-  "local.retention.bytes": number("long", -2, { min: -2 }, NO_TIERS),
-  "local.retention.ms": number("long", -2, { min: -2 }, NO_TIERS),
   "message.downconversion.enable": {
     kind: "choice",
     type: "boolean",
@@ -68,9 +64,6 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
       "majority is refused; 2 is taken for a single replica too, which then suffices, as in Kafka 4.",
   ),
   preallocate: flag("Unused: segments grow as they are written."),
-  "remote.log.copy.disable": flag(NO_TIERS),
-  "remote.log.delete.on.disable": flag(NO_TIERS),
-  "remote.storage.enable": flag("false: there is no remote storage.", "there is no remote storage"),
   "segment.index.bytes": number(
     "integer",
     10_485_760,
@@ -93,11 +86,9 @@ function number(
   return { kind: "number", type, default: fallback, max, ...range, meaning };
 }
 
-/** A boolean setting, false by default. With `because`, "true" is refused for that reason. */
-function flag(meaning: string, because?: string): TopicSettingRule {
-  const choice = { kind: "choice", type: "boolean", default: "false", meaning } as const;
-  if (because === undefined) return { ...choice, choices: ["true", "false"] };
-  return { ...choice, choices: ["false"], because };
+/** A boolean setting, false by default. */
+function flag(meaning: string): TopicSettingRule {
+  return { kind: "choice", type: "boolean", default: "false", choices: ["true", "false"], meaning };
 }
 
 function replicas(): TopicSettingRule {

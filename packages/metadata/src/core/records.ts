@@ -1,5 +1,6 @@
 import { accessRecordShape } from "@stratalog/access";
 import { type Shaped, shape } from "@stratalog/base";
+import { clusterArchiveShape } from "./cluster-archive.ts";
 import {
   brokerIdShape,
   clusterIdShape,
@@ -105,6 +106,9 @@ export const metadataRecordShape = shape.tagged({
     nextNumber: shape.integer(1),
   }),
   "key-index-build-changed": shape.exact({ topicId: topicIdShape, build: keyIndexBuildShape }),
+  "archive-changed": shape.exact({ archive: clusterArchiveShape }),
+  /** `turn` is the number of the topic's next archive. */
+  "topic-archive-ended": shape.exact({ topicId: topicIdShape, turn: shape.integer(1) }),
 });
 
 /** One change of the cluster's metadata. */

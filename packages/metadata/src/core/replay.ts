@@ -40,27 +40,14 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       return withFencing(image, record.brokerId, true);
     case "broker-unfenced":
       return withFencing(image, record.brokerId, false);
-    case "topic-created": {
-      const { type: _, ...topic } = record;
-      assert(!image.topicIds.has(topic.name), () => `topic ${topic.name} exists`);
-      return {
-        ...withPartitionCounters(image, topic.partitions),
-        topics: image.topics.with(topic.topicId, topic),
-        topicIds: image.topicIds.with(topic.name, topic.topicId),
-      };
-    }
+    case "topic-created":
+      return withNewTopic(image, record);
     case "partitions-added":
       return withPartitions(image, record);
     case "topic-config-changed":
       return withTopic(image, record.topicId, { config: record.config });
-    case "topic-deleted": {
-      const topic = topicOf(image.topics, record.topicId);
-      return {
-        ...image,
-        topics: image.topics.without(topic.topicId),
-        topicIds: image.topicIds.without(topic.name),
-      };
-    }
+    case "topic-deleted":
+      return withoutTopic(image, topicOf(image.topics, record.topicId));
     case "producer-ids-allocated":
       assert(record.nextProducerId >= image.nextProducerId, "producer ids only grow");
       return { ...image, nextProducerId: record.nextProducerId };
@@ -92,6 +79,10 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
     }
     case "key-index-build-changed":
       return withTopic(image, record.topicId, { keyIndexBuild: record.build });
+    case "archive-changed":
+      return { ...image, archive: record.archive };
+    case "topic-archive-ended":
+      return withTopic(image, record.topicId, { archiveTurn: record.turn });
     default:
       return unreachable(record, "metadata record");
   }
@@ -102,6 +93,21 @@ function withCluster(image: MetadataImage, record: RecordOf<"cluster-formed">): 
   const { clusterId, voters = [] } = record;
   const replicas = voters.map((brokerId) => ({ brokerId, replicaEpoch: 0 as ReplicaEpoch }));
   return { ...image, clusterId, controller: { replicas } };
+}
+
+function withNewTopic(image: MetadataImage, record: RecordOf<"topic-created">): MetadataImage {
+  const { type: _, ...topic } = record;
+  assert(!image.topicIds.has(topic.name), () => `topic ${topic.name} exists`);
+  return {
+    ...withPartitionCounters(image, topic.partitions),
+    topics: image.topics.with(topic.topicId, topic),
+    topicIds: image.topicIds.with(topic.name, topic.topicId),
+  };
+}
+
+function withoutTopic(image: MetadataImage, { topicId, name }: TopicImage): MetadataImage {
+  const topics = image.topics.without(topicId);
+  return { ...image, topics, topicIds: image.topicIds.without(name) };
 }
 
 function withPartitions(image: MetadataImage, record: RecordOf<"partitions-added">): MetadataImage {

@@ -36,17 +36,20 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
   for (const record of accessRecordsOf(image.access)) {
     records.push({ type: "access-changed", record });
   }
-  const { nextGroup, nextEpoch, nextProducerId } = image;
+  const { archive, nextGroup, nextEpoch, nextProducerId } = image;
+  if (archive !== undefined) records.push({ type: "archive-changed", archive });
   records.push({ type: "counters-raised", nextGroup, nextEpoch, nextProducerId });
   return records;
 }
 
 function* topicRecordsOf(image: TopicImage): Iterable<MetadataRecord> {
-  const { queues = [], nextQueueNumber: nextNumber, keyIndexBuild: build, ...topic } = image;
+  const { archiveTurn: turn, keyIndexBuild: build, ...withQueues } = image;
+  const { queues = [], nextQueueNumber: nextNumber, ...topic } = withQueues;
   const { topicId } = topic;
   yield { type: "topic-created", ...topic };
   if (nextNumber !== undefined) yield { type: "queues-changed", topicId, queues, nextNumber };
   if (build !== undefined) yield { type: "key-index-build-changed", topicId, build };
+  if (turn !== undefined) yield { type: "topic-archive-ended", topicId, turn };
 }
 
 /** The stored forms of metadata records and images. */

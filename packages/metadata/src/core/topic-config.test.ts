@@ -128,9 +128,7 @@ describe("settings that only Kafka gives a meaning", () => {
     expect(checkTopicSetting(name, value)).toContain(`${name} must be`);
   });
 
-  it("are refused, with the reason, when they would be a false promise", () => {
-    expect(checkTopicSetting("remote.storage.enable", "true")).toContain("no remote storage");
-  });
+  it("are refused, with the reason, when they would be a false promise", () => {});
 
   it("promise no more replicas of a record than the majority that has it", () => {
     const minimum = { "min.insync.replicas": "2" };

@@ -1,3 +1,4 @@
+import { ARCHIVE_TOPIC_CONFIG } from "./archive-topic-config.ts";
 import { KEPT_TOPIC_CONFIG } from "./kept-topic-config.ts";
 import { checkSetting, LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 
@@ -236,7 +237,7 @@ export const TOPIC_CONFIG_NAMES: readonly TopicConfigName[] =
   });
 
 const RULES: ReadonlyMap<string, TopicSettingRule> = new Map(
-  Object.entries({ ...TOPIC_CONFIG, ...KEPT_TOPIC_CONFIG }),
+  Object.entries({ ...TOPIC_CONFIG, ...ARCHIVE_TOPIC_CONFIG, ...KEPT_TOPIC_CONFIG }),
 );
 
 /** Names of all settings that a topic accepts, sorted. */

@@ -1,3 +1,4 @@
+import type { ArchivePart } from "@stratalog/archive";
 import { type BrokerId, type GroupNumber, type ReplicaEpoch, replicaNumber } from "@stratalog/base";
 import type { IndexPart } from "@stratalog/key-index";
 import type { LogStore } from "@stratalog/log-store";
@@ -7,6 +8,7 @@ import type { Cleaner, CompactionStatus, PartitionReplica } from "@stratalog/par
 interface CleanedParts {
   readonly replica: PartitionReplica;
   readonly keys: Pick<IndexPart, "compactableOffset">;
+  readonly archive: Pick<ArchivePart, "compactableOffset">;
 }
 
 /** The compaction of one replica, which follows its topic's settings. */
@@ -28,12 +30,13 @@ export function replicaCleaning(
   const replicaEpoch = logs.view(group).descriptor.replicaEpoch as ReplicaEpoch;
   const self = replicaNumber({ brokerId, replicaEpoch });
   return {
-    update: ({ replica, keys }, { compaction, retentionMs, segmentMs }, partition) => {
+    update: ({ replica, keys, archive }, { compaction, retentionMs, segmentMs }, partition) => {
       if (compaction === undefined) return cleaner.delete(group);
       const mergeSpanMs = retentionMs < 0 ? Infinity : Math.min(segmentMs, retentionMs);
       const policy = { ...compaction, mergeSpanMs };
       const placed = (): readonly number[] => placedReplicas(partition).map(replicaNumber);
-      const compactableOffset = (): number => keys.compactableOffset;
+      const compactableOffset = (): number =>
+        Math.min(keys.compactableOffset, archive.compactableOffset);
       cleaner.set(group, { self, placed, policy, log, replica, compactableOffset });
     },
     status: () => (cleaner.replicas.has(group) ? log.status() : undefined),

@@ -90,7 +90,7 @@ export class CopyAttempt {
     const { copy } = this.#options;
     const trimmed = offers.reduce((a, b) => (b.origin.firstIndex > a.origin.firstIndex ? b : a));
     // If retention at any source has passed the end of the copy, the copy starts over at that
-    // source's log start. The log start is replicated, so no replica needs the earlier records.
+    // source's log start. The earlier records are deleted or archived, so no replica needs them.
     const isPassed = trimmed.origin.firstIndex > copy.nextIndex;
     if (isPassed) await copy.discard();
     const offer = offers.find((each) => this.#isWorthCopying(each));
@@ -102,11 +102,13 @@ export class CopyAttempt {
     return true;
   }
 
-  #isWorthCopying({ extents, leftBytes }: Offer): boolean {
+  #isWorthCopying({ extents, leftBytes, isShortened }: Offer): boolean {
     // A log of several segments is copied however small it is. If Raft replicated it, the segments
     // would count as new, and their retention time would start over.
     const isFirst = this.#options.copy.sizeBytes === 0;
     if (isFirst && extents.length > 1) return true;
+    // Raft would send the archived records too.
+    if (isFirst && leftBytes > 0 && isShortened === true) return true;
     // Only a copy passes on that tombstones have expired.
     if (isFirst && leftBytes > 0 && this.#tombstonesRemovedBelow > 0) return true;
     // Raft would send each removed batch of a compacted segment as an entry.

@@ -41,6 +41,7 @@ const offerShape = shape.object({
   origin: shape.object({ firstIndex: shape.integer(1), firstOffset: count, termBefore: count }),
   extents: shape.list(shape.object({ ...range, createdMs: count })),
   leftBytes: count,
+  isShortened: shape.optional(shape.flag),
   tombstonesRemovedBelow: count,
   isLeader: shape.flag,
   load: shape.oneOf(LOADS),

@@ -13,7 +13,7 @@ import type { Load } from "./load-watch.ts";
 
 /** What a copy needs of a replica that runs here. */
 interface SourceReplica {
-  readonly replica: Pick<HostedReplica, "snapshotAt">;
+  readonly replica: Pick<HostedReplica, "snapshotAt" | "droppableOffset">;
   readonly group: Pick<RaftGroup, "role">;
 }
 
@@ -48,9 +48,17 @@ export function serveCopies(
     ) => NoInfer<Answer> | Promise<NoInfer<Answer>>,
   ): void =>
     call.serve(sources.calls, (request, from) => answer(request, find(sources, from, request)));
-  serve(OFFER, async ({ fromIndex }, { log, isLeader }) => {
-    const offer = { ...(await log.copySource.offer(fromIndex)), isLeader, load: hooks.load() };
-    return { ...offer, tombstonesRemovedBelow: log.tombstonesRemovedBelow };
+  serve(OFFER, async ({ fromIndex }, { log, replica, isLeader }) => {
+    // Only an archive makes a replica keep records that it could drop.
+    const droppable = replica.droppableOffset?.() ?? 0;
+    const fromOffset = droppable > log.logStartOffset ? droppable : 0;
+    const offer = await log.copySource.offer(fromIndex, fromOffset);
+    return {
+      ...offer,
+      isLeader,
+      load: hooks.load(),
+      tombstonesRemovedBelow: log.tombstonesRemovedBelow,
+    };
   });
   serve(LOAD, (_, { log }) => ({ load: hooks.load(), sizeBytes: log.sizeBytes }));
   serve(STATE, ({ group, index, nextOffset }, { log, replica }) => {

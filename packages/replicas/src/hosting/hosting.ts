@@ -49,10 +49,9 @@ export interface HostedReplica {
   settle?(producerId: number, decided?: TransactionStatus): Promise<void>;
   /** Does periodic work, such as retention. Called about once a second. */
   maintain?(): void;
-  /**
-   * Drops records below an offset. A leader has applied their removal, so it holds for every
-   * replica.
-   */
+  /** The records below it are deleted or archived, so no replica's disk must keep them. */
+  droppableOffset?(): number;
+  /** Drops records below the `droppableOffset` of a leader. */
   forgetBelow?(offset: number): void;
   /**
    * The encoded state for a new replica whose copied log ends at `end`; undefined until this

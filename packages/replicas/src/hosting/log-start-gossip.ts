@@ -14,8 +14,8 @@ interface LogStartHolder {
   };
   readonly group: { readonly role: string };
   readonly replica: {
-    /** Start of the records; absent for replicas of a state machine. */
-    readonly service?: { readonly logStartOffset: number };
+    /** Absent for replicas of a state machine. */
+    droppableOffset?(): number;
     /** Drops records before the replica reaches the command for it in the log. */
     forgetBelow?(offset: number): void;
   };
@@ -28,8 +28,8 @@ export interface LogStartHolders {
 }
 
 /**
- * Sends the log starts (first retained offsets) of the partitions led here to a broker with a full
- * disk, so that it can delete older records.
+ * Tells a broker with a full disk below which offsets the partitions led here are deleted or
+ * archived, so that it can drop those records.
  *
  * A follower normally learns a new log start from a command in the log. With a full disk it may
  * never get that command, because it has no room for the records before it. Bypassing the log is
@@ -56,7 +56,7 @@ export class LogStartGossip {
     const starts: GroupValue[] = [];
     for (const { wanted, group, replica } of this.#replicas.running()) {
       const { partition } = wanted;
-      const value = replica.service?.logStartOffset ?? 0;
+      const value = replica.droppableOffset?.() ?? 0;
       if (value === 0 || group.role !== "leader") continue;
       if (!partition.replicas.some(({ brokerId }) => brokerId === broker)) continue;
       starts.push({ group: partition.group, value });

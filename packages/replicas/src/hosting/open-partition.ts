@@ -1,3 +1,4 @@
+import type { ArchivePart } from "@stratalog/archive";
 import {
   type Clock,
   type GroupNumber,
@@ -7,7 +8,13 @@ import {
   type ReplicaIdentity,
 } from "@stratalog/base";
 import type { IndexPart } from "@stratalog/key-index";
-import { LEVEL, resolveTopicConfig, type TopicConfig, type TopicImage } from "@stratalog/metadata";
+import {
+  isArchived,
+  LEVEL,
+  resolveTopicConfig,
+  type TopicConfig,
+  type TopicImage,
+} from "@stratalog/metadata";
 import {
   type Deadlines,
   type PartContext,
@@ -23,6 +30,11 @@ import {
   STORED_RECORDS_MAX,
 } from "@stratalog/record-batch";
 import type { AskCoordinator } from "@stratalog/transactions";
+import {
+  archiveSettingsOf,
+  newArchivePart,
+  type ReplicaArchives,
+} from "../archive/replica-archives.ts";
 import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
 import { indexSettingsOf, type ReplicaIndexes } from "../indexes/replica-indexes.ts";
 import { topicQueuesOf } from "../queues/topic-queues.ts";
@@ -30,6 +42,8 @@ import type { HostedLog, ReplicaOpener } from "./hosting.ts";
 
 /** A very short `max.compaction.lag.ms` must not make a file of each write. */
 const LAG_SEGMENT_MS_MIN = 1_000;
+/** Only whole segments leave a disk, and a new replica copies up to one that is archived. */
+const ARCHIVED_SEGMENT_BYTES = 64 * 1024 * 1024;
 
 /** This broker's settings for topics that do not set their own. */
 interface LogDefaults {
@@ -54,6 +68,7 @@ export interface PartitionOpenerOptions {
   readonly featureLevel: () => number;
   readonly queues: QueueOptions;
   readonly indexes: ReplicaIndexes;
+  readonly archives: ReplicaArchives;
   /** How a partition asks about a transactional producer. Without it their batches are refused. */
   readonly askCoordinator?: (group: GroupNumber) => AskCoordinator;
   /** Without it no replica is compacted. */
@@ -69,7 +84,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
     let config = effectiveConfig(topic, defaults);
     const cleaning = options.cleaning?.(group);
     configureLog(place.log, config);
-    const { replica, queues, keys } = await openParts(options, place, {
+    const { replica, queues, keys, archive } = await openParts(options, place, {
       config,
       pressure: () => options.pressure(partition.replicas),
       compaction: () => cleaning?.status(),
@@ -77,7 +92,8 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
     const updateParts = (): void => {
       queues.update(topicQueuesOf(topic, number), config);
       keys.update(indexSettingsOf(topic));
-      cleaning?.update({ replica, keys }, config, partition);
+      archive.update(archiveSettingsOf(topic));
+      cleaning?.update({ replica, keys, archive }, config, partition);
     };
     return {
       listener: replica,
@@ -100,9 +116,11 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       maintain: () => {
         queues.maintain();
         indexes.maintain(keys, topic, number);
+        archive.maintain();
         replica.maintain();
       },
       settle: (producerId, decided) => replica.settle(producerId, decided),
+      droppableOffset: () => replica.droppableOffset(),
       forgetBelow: (offset) => replica.forgetBelow(offset),
       snapshotAt: (end) => replica.snapshotAt(end),
       close: async (reason) => {
@@ -121,6 +139,7 @@ async function openParts(
 ) {
   const { clock, deadlines, keyValue, logger, featureLevel } = options;
   let part: IndexPart | undefined;
+  let archivePart: ArchivePart | undefined;
   const replicaOptions = {
     ...changing,
     topic: topic.name,
@@ -134,12 +153,18 @@ async function openParts(
       featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
     askCoordinator: options.askCoordinator?.(group),
     snapshots: { store: keyValue, key: snapshotKey(group) },
-    parts: [(context: PartContext) => (part = options.indexes.newPart(group, context))],
+    parts: [
+      (context: PartContext) => (part = options.indexes.newPart(group, context)),
+      (context: PartContext): ArchivePart =>
+        (archivePart = newArchivePart(options.archives, topic, context, () => queues)),
+    ],
   };
   const { replica, queues } = await openWithQueues(replicaOptions, options.queues);
   const keys = present(part, "the index of an opened replica");
   keys.attach(replica);
-  return { replica, queues, keys };
+  const archive = present(archivePart, "the archive of an opened replica");
+  archive.attach(replica);
+  return { replica, queues, keys, archive };
 }
 
 /** Key of a partition's snapshot in the key-value store. */
@@ -154,8 +179,9 @@ export function forgetPartition(keyValue: KeyValueStore, group: GroupNumber): Pr
 
 /** A topic's configuration: its own settings, then those of this broker, then the defaults. */
 function effectiveConfig(topic: TopicImage, defaults: LogDefaults): TopicConfig {
+  const segmentBytesMax = isArchived(topic.config) ? ARCHIVED_SEGMENT_BYTES : Infinity;
   return resolveTopicConfig({
-    "segment.bytes": String(defaults.segmentBytes),
+    "segment.bytes": String(Math.min(defaults.segmentBytes, segmentBytesMax)),
     "segment.ms": String(defaults.segmentMs),
     "retention.ms": String(defaults.retentionMs),
     "retention.bytes": String(defaults.retentionBytes),

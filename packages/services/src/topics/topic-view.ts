@@ -110,10 +110,7 @@ export function describeTopic(
   };
 }
 
-/**
- * The "kept" settings that are set on a topic: Kafka settings that are stored and shown for
- * compatibility, but have no effect. `TOPIC_CONFIG_NAMES` lists those with an effect.
- */
+/** The settings that are shown only when they are set on a topic. */
 function keptSettingsOf(topic: TopicImage): readonly string[] {
   const applied: readonly string[] = TOPIC_CONFIG_NAMES;
   return Object.keys(topic.config).filter((name) => !applied.includes(name));

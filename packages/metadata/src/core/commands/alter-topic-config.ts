@@ -3,6 +3,7 @@ import { textMapShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
 import { hasCleanupPolicy, type TopicConfigOverrides } from "../topic-config.ts";
 import { beginKeyIndex } from "./build-key-index.ts";
+import { changeTopicArchive } from "./change-archive.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 import { refuseConfig } from "./create-topic.ts";
@@ -35,6 +36,8 @@ export function handleAlterTopicConfig(
       { name: "cleanup.policy" },
     );
   }
+  const archive = changeTopicArchive(image, topic, config);
+  if ("code" in archive) return archive;
   const changed = { type: "topic-config-changed", topicId: topic.topicId, config } as const;
-  return accept([...beginKeyIndex(topic, config), changed], { config });
+  return accept([...beginKeyIndex(topic, config), ...archive, changed], { config });
 }

@@ -13,6 +13,7 @@ import {
 } from "../topic-config.ts";
 import { checkClientTopicName, checkTopicName } from "../topic-name.ts";
 import { metricsTwinOf, partitionTotal } from "../topic-totals.ts";
+import { refuseNewArchive, withArchiveDefault } from "./change-archive.ts";
 import type { ControllerContext, CommandResult } from "./command-result.ts";
 import { namedReplicas, placementShape } from "./named-replicas.ts";
 import { partitionImages } from "./partition-images.ts";
@@ -64,7 +65,8 @@ export function handleCreateTopic(
   command: CreateTopic,
   context: ControllerContext,
 ): CommandResult<TopicCreated> {
-  const { topicId, name, kind = "clients", placement, config = {} } = command;
+  const { topicId, name, kind = "clients", placement, config: given = {} } = command;
+  const config = kind === "clients" ? withArchiveDefault(image, given) : given;
   const partitionCount = placement?.length ?? command.partitionCount ?? 1;
   const chosenFactor = placement?.[0]?.length ?? command.replicationFactor;
   const replicationFactor = chosenFactor ?? defaultReplicationFactor(image);
@@ -92,7 +94,8 @@ export function handleCreateTopic(
   const wanted = { firstPartition: 0, partitionCount, replicationFactor };
   const named = placement && namedReplicas(image, placement, wanted);
   if (named !== undefined && "code" in named) return named;
-  const wrongConfig = refuseConfig(image, config, replicationFactor);
+  const wrongConfig =
+    refuseConfig(image, config, replicationFactor) ?? refuseNewArchive(image, config);
   if (wrongConfig !== undefined) return wrongConfig;
 
   const { random } = context;

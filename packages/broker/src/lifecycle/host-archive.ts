@@ -1,0 +1,22 @@
+import { present } from "@stratalog/base";
+import { BrokerArchive } from "@stratalog/replicas";
+import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+
+/** Opens the broker's object store, if it has one. No request is made before the first second. */
+export function hostArchive(parts: JoinedParts): BrokerArchive {
+  const { environment, config, storage, stops, controller } = parts;
+  const { fileSystem, clock, steadyTime } = environment;
+  const archive = new BrokerArchive(localBrokerOf(parts), {
+    clusterId: present(storage.directory.identity.clusterId, "the cluster's id"),
+    configured: undefined,
+    controller: controller.node.client,
+    disk: { fileSystem, directory: config.dataDir, reserveBytes: config.storage.diskReserveBytes },
+    clock,
+    timers: steadyTime.timers,
+    random: environment.random.fork("archive"),
+    logger: environment.logger.child({ part: "archive" }),
+  });
+  archive.start();
+  stops.add("archive", () => archive.stop());
+  return archive;
+}

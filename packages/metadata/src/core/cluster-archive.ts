@@ -1,0 +1,14 @@
+import { shape, type Shaped } from "@stratalog/base";
+
+/** What all brokers must agree on about the object store. Its address is each broker's setting. */
+export const clusterArchiveShape = shape.exact({
+  /** Whether the controller has a store. */
+  isConfigured: shape.flag,
+  /** Whether new topics are archived. */
+  isDefault: shape.flag,
+  /** The cluster id whose object `id` is written. A recovery or restore gives the cluster another. */
+  claimedBy: shape.optional(shape.text),
+  /** The ids that this cluster had before, the latest first. Older objects lie under them. */
+  earlier: shape.list(shape.exact({ clusterId: shape.text, isTakenOver: shape.flag })),
+});
+export type ClusterArchive = Shaped<typeof clusterArchiveShape>;

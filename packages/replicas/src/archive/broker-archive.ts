@@ -1,0 +1,151 @@
+import { type ArchiveLimits, Bucket, Chore } from "@stratalog/archive";
+import {
+  afterPeriod,
+  type Clock,
+  type Logger,
+  type Random,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
+import type { FileSystem } from "@stratalog/log-store";
+import { LEVEL, type ControllerCommand } from "@stratalog/metadata";
+import type { ObjectStore } from "@stratalog/object-store";
+import type { Controller } from "@stratalog/services";
+import type { LocalBroker } from "../local-broker.ts";
+import type { ReplicaArchives } from "./replica-archives.ts";
+
+const TICK_MS = 1_000;
+const SUBMIT_TIMEOUT_MS = 5_000;
+/** Below this share of free space, archived records leave the disk. */
+const FREE_SHARE_MIN = 0.2;
+
+/** A broker's object store, with its settings. */
+export interface ConfiguredStore {
+  readonly store: ObjectStore;
+  readonly isDefault: boolean;
+  readonly cacheBytes: number;
+  readonly limits?: Partial<ArchiveLimits> | undefined;
+}
+
+export interface BrokerArchiveOptions {
+  readonly clusterId: string;
+  readonly configured: ConfiguredStore | undefined;
+  readonly controller: Pick<Controller, "submit">;
+  readonly disk: {
+    readonly fileSystem: Pick<FileSystem, "space">;
+    readonly directory: string;
+    /** Free bytes below which producers are refused. */
+    readonly reserveBytes: number;
+  };
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/**
+ * Watches a broker's object store and its disk. On the controller's leader it also keeps the
+ * metadata in step with the settings, and claims the store for the cluster.
+ */
+export class BrokerArchive implements ReplicaArchives {
+  readonly clusterId: string;
+  readonly bucket: Bucket | undefined;
+  readonly #local: LocalBroker;
+  readonly #options: BrokerArchiveOptions;
+  readonly #metadata: Chore;
+  readonly #space: Chore;
+  #isDiskShort = false;
+  #timer: Timer | undefined;
+
+  constructor(local: LocalBroker, options: BrokerArchiveOptions) {
+    this.#local = local;
+    this.#options = options;
+    this.clusterId = options.clusterId;
+    this.#metadata = new Chore(options);
+    this.#space = new Chore(options);
+    const hasTakenOver = (id: string): boolean =>
+      local.view.image.archive?.earlier.some((one) => one.clusterId === id && one.isTakenOver) ===
+      true;
+    const { configured } = options;
+    this.bucket = configured && new Bucket({ ...options, ...configured, hasTakenOver });
+  }
+
+  readonly isDiskShort = (): boolean => this.#isDiskShort;
+
+  /** Why this broker cannot use the store, as a sentence. */
+  get trouble(): string | undefined {
+    const isClaimed = this.#local.view.image.archive?.claimedBy === this.clusterId;
+    return isClaimed ? this.bucket?.trouble : this.#metadata.trouble;
+  }
+
+  start(): void {
+    this.#schedule();
+  }
+
+  /** Tells a new cluster of the store at once: its first topic may want it. Never rejects. */
+  async announce(): Promise<void> {
+    if (this.#local.view.image.archive !== undefined || !this.#differs()) return;
+    await this.#metadata.run(() => this.#publish());
+  }
+
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    await this.bucket?.store.close();
+  }
+
+  #schedule(): void {
+    this.#timer = afterPeriod(this.#options.timers, TICK_MS, () => {
+      this.#schedule();
+      this.#tick();
+    });
+  }
+
+  #tick(): void {
+    const { bucket } = this;
+    const { archive } = this.#local.view.image;
+    const leads = this.#local.controller.group?.role === "leader";
+    if (leads && this.#differs()) this.#metadata.start(() => this.#publish());
+    if (bucket === undefined || archive === undefined) return;
+    this.#space.start(() => this.#measureDisk());
+    if (archive.claimedBy === this.clusterId) bucket.maintain();
+    else if (leads) {
+      this.#metadata.start(async () => {
+        await bucket.claim();
+        await this.#submit({ claimedBy: this.clusterId });
+      });
+    }
+  }
+
+  #differs(): boolean {
+    const { archive, featureLevel } = this.#local.view.image;
+    const { isConfigured = false, isDefault = false } = archive ?? {};
+    const own = this.#own;
+    const isSame = own.isConfigured === isConfigured && own.isDefault === isDefault;
+    return !isSame && featureLevel >= LEVEL.archive;
+  }
+
+  get #own() {
+    const { configured } = this.#options;
+    return { isConfigured: configured !== undefined, isDefault: configured?.isDefault ?? false };
+  }
+
+  #publish(): Promise<void> {
+    return this.#submit(this.#own);
+  }
+
+  async #submit(change: Omit<Extract<ControllerCommand, { type: "change-archive" }>, "type">) {
+    const command = { type: "change-archive", ...change } as const;
+    await this.#options.controller.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS });
+  }
+
+  async #measureDisk(): Promise<void> {
+    const { fileSystem, directory, reserveBytes } = this.#options.disk;
+    const { freeBytes, totalBytes } = await fileSystem.space(directory);
+    // The reserve is not the log's to use.
+    const isShort = freeBytes - reserveBytes < FREE_SHARE_MIN * (totalBytes - reserveBytes);
+    if (isShort && !this.#isDiskShort) {
+      this.#options.logger.info({ freeBytes }, "the disk runs short: archived records leave it");
+    }
+    this.#isDiskShort = isShort;
+  }
+}
