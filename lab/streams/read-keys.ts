@@ -16,7 +16,7 @@ export async function compareKeys(log: Stratalog, topic: string): Promise<string
     byKey.set(key, { lines, revision: record.valueBytes === null ? "none" : record.offset });
     recordCount++;
   }
-  const stream = log.stream({ topic });
+  await using stream = log.stream({ topic });
   const left = byKey.entries();
   const readOn = async (): Promise<void> => {
     for (const [key, wanted] of left) {
@@ -27,6 +27,5 @@ export async function compareKeys(log: Stratalog, topic: string): Promise<string
     }
   };
   await Promise.all(Array.from({ length: PARALLEL_READS }, readOn));
-  await stream.close();
   return `${byKey.size} keys with ${recordCount} records are read as a replay has them`;
 }
