@@ -17,6 +17,7 @@ export function manualCluster(
     readonly logger?: Logger;
     /** The error that ends each stream right after it begins. */
     readonly streamEnd?: CodedError;
+    readonly onStream?: () => void;
   },
 ): Cluster {
   const { brokers, answer, requestTimeoutMs = 30_000, logger = silentLogger } = options;
@@ -31,6 +32,7 @@ export function manualCluster(
       }),
     open: (_service: string, _method: string, listener: StreamListener<unknown>) => {
       const { streamEnd = new CodedError("REQUEST_TIMED_OUT", "no streams here") } = options;
+      options.onStream?.();
       time.after(1, () => listener.onEnd(streamEnd));
       return { write: () => true, cancel: () => {} };
     },

@@ -49,11 +49,13 @@ const APPENDS_PER_MESSAGE = 1_024;
 
 /**
  * A produce stream to one broker. Combines the batches of a turn of the event loop into few
- * messages.
+ * messages. The first message opens it: only a failed batch causes a backoff, so a stream without
+ * one would be opened to a dead broker again and again.
  */
 export class ProducerStream {
   readonly window = new PartialWindow<PartitionQueue>();
-  readonly #stream: OutgoingStream<Input<ProduceStreamRequest>>;
+  readonly #open: () => OutgoingStream<Input<ProduceStreamRequest>>;
+  #stream: OutgoingStream<Input<ProduceStreamRequest>> | undefined;
   readonly #listener: ProducerStreamListener;
   readonly #messageBytes: number;
   /** By correlation: the number that the broker repeats in its answer to a batch. */
@@ -75,13 +77,14 @@ export class ProducerStream {
   ) {
     this.#listener = options.listener;
     this.#messageBytes = options.messageBytes;
-    this.#stream = connection.open("ProduceService", "produceStream", {
-      onMessage: ({ results, throttleMs }) => {
-        this.#setThrottle(throttleMs, options.clock.monotonicMs());
-        for (const result of results) this.#answer(result);
-      },
-      onEnd: (error) => this.#end(error),
-    });
+    this.#open = () =>
+      connection.open("ProduceService", "produceStream", {
+        onMessage: ({ results, throttleMs }) => {
+          this.#setThrottle(throttleMs, options.clock.monotonicMs());
+          for (const result of results) this.#answer(result);
+        },
+        onEnd: (error) => this.#end(error),
+      });
   }
 
   /** Whether the connection is congested; `onDrain` follows. */
@@ -120,6 +123,7 @@ export class ProducerStream {
     const appends = this.#gathered;
     this.#gathered = [];
     this.#gatheredBytes = 0;
+    this.#stream ??= this.#open();
     if (this.#stream.write({ appends }) || this.#isCongested) return;
     this.#isCongested = true;
     this.#stream.onDrain(() => {
@@ -139,7 +143,7 @@ export class ProducerStream {
 
   cancel(): void {
     this.#unanswered.clear();
-    this.#stream.cancel();
+    this.#stream?.cancel();
   }
 
   /** Each answer has the rest of the pause, so 0 ends a pause early. */

@@ -40,3 +40,20 @@ test("records whose streams are all refused are retried until the timeout", asyn
   await time.advanceAsync(7_000);
   expect(await failure).toMatchObject({ code: "REQUEST_TIMED_OUT", outcomeUnknown: true });
 });
+
+test("a record that lingers does not make the producer dial a dead broker over and over", async () => {
+  const time = new ManualTime();
+  let streamCount = 0;
+  const cluster = manualCluster(time, {
+    brokers: ["a:1"],
+    answer: (_address, method) => Promise.resolve(ANSWERS[method]),
+    streamEnd: new CodedError("BROKER_NOT_AVAILABLE", "connection refused"),
+    onStream: () => streamCount++,
+  });
+  const producer = new Producer(cluster, { lingerMs: 1_000 });
+  void producer.send({ topic: "t", value: "x" });
+  await time.advanceAsync(999);
+  expect(streamCount).toBe(0);
+  await time.advanceAsync(5);
+  expect(streamCount).toBe(1);
+});
