@@ -42,6 +42,9 @@ catalogs:
     '@types/pg-copy-streams':
       specifier: 1.2.5
       version: 1.2.5
+    aws4fetch:
+      specifier: 1.0.20
+      version: 1.0.20
     axe-core:
       specifier: 4.14.1
       version: 4.14.1
@@ -130,6 +133,9 @@ catalogs:
       specifier: 4.6.7
       version: 4.6.7
 
+overrides:
+  '@aws-sdk/credential-provider-node': '-'
+
 importers:
 
   .:
@@ -155,6 +161,9 @@ importers:
       '@stratalog/testing':
         specifier: file:packages/testing
         version: link:packages/testing
+      aws4fetch:
+        specifier: 1.0.20
+        version: 1.0.20
       cli-table3:
         specifier: 0.6.5
         version: 0.6.5
@@ -498,6 +507,9 @@ importers:
       '@grpc/reflection':
         specifier: 1.0.4
         version: 1.0.4(@grpc/grpc-js@1.14.7)
+      aws4fetch:
+        specifier: 1.0.20
+        version: 1.0.20
       cli-table3:
         specifier: 0.6.5
         version: 0.6.5
@@ -741,6 +753,9 @@ importers:
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
+      aws4fetch:
+        specifier: 'catalog:'
+        version: 1.0.20
 
   packages/partition:
     dependencies:
@@ -950,6 +965,9 @@ importers:
       '@grpc/reflection':
         specifier: 1.0.4
         version: 1.0.4(@grpc/grpc-js@1.14.7)
+      aws4fetch:
+        specifier: 1.0.20
+        version: 1.0.20
       grpc-health-check:
         specifier: 2.1.0
         version: 2.1.0
@@ -2435,6 +2453,9 @@ packages:
   avsc@5.7.9:
     resolution: {integrity: sha512-yOA4wFeI7ET3v32Di/sUybQ+ttP20JHSW3mxLuNGeO0uD6PPcvLrIQXSvy/rhJOWU5JrYh7U4OHplWMmtAtjMg==}
     engines: {node: '>=0.11'}
+
+  aws4fetch@1.0.20:
+    resolution: {integrity: sha512-/djoAN709iY65ETD6LKCtyyEI04XIBP5xVvfmNxsEP0uJB5tyaGBztSryRr4HqMStr9R06PisQE7m9zDTXKu6g==}
 
   axe-core@4.14.1:
     resolution: {integrity: sha512-FHfa+lmNjQZfJz1q8wKqIDwC6DExcHt/pkjNQb09a3NPjCKg2rhu5qb2S4r76ASyFNNtuFooJpZe37OgudVGtQ==}
@@ -4079,6 +4100,8 @@ snapshots:
   atomic-sleep@1.0.0: {}
 
   avsc@5.7.9: {}
+
+  aws4fetch@1.0.20: {}
 
   axe-core@4.14.1: {}
 

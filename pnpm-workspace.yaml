@@ -29,6 +29,10 @@ engineStrict: false
 onlyBuiltDependencies: []
 strictDepBuilds: false
 
+# pnpm would install this optional peer. Once loaded it asks a cloud's metadata address for keys, which no test may do.
+overrides:
+  "@aws-sdk/credential-provider-node": "-"
+
 # One exact version of each dependency for the whole workspace. ARCHITECTURE.md gives the reason for each.
 catalog:
   "@biomejs/biome": 2.6.8
@@ -44,6 +48,7 @@ catalog:
   "@types/pg-copy-streams": 1.2.5
   "@bokuweb/zstd-wasm": 0.0.27
   "@bomb.sh/tab": 0.0.22
+  aws4fetch: 1.0.20
   axe-core: 4.14.1
   bullmq: 6.9.0
   cli-table3: 0.6.5

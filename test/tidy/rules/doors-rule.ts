@@ -46,6 +46,7 @@ const DOORS: readonly Door[] = [
     allowed: [
       /^packages\/log-store\/src\/io\/node-file-system(?:\/[\w-]+)?\.ts$/,
       /^packages\/level-store\//,
+      /^packages\/object-store\/src\/(?:directory|s3)\//,
       /^packages\/broker\/src\/config\//,
       /^packages\/broker\/src\/node\//,
       /^packages\/protocol\/src\//,
@@ -59,6 +60,7 @@ const DOORS: readonly Door[] = [
     in: "import",
     allowed: [
       /^packages\/raft-host\/src\/node\//,
+      /^packages\/object-store\/src\/s3\//,
       /^packages\/broker\/src\/node\//,
       /^packages\/gateways\//,
       /^packages\/client\/src\/grpc\//,

@@ -7,8 +7,13 @@ import {
   type Violation,
 } from "../source-tree.ts";
 
-/** An entry of its own, because browsers cannot load the rest of that package. */
-const WEB_ENTRY = "@stratalog/access/scram-client";
+/** Entries beside a package's own and its `/testing`. */
+const OTHER_ENTRIES = [
+  // Browsers cannot load the rest of that package.
+  "@stratalog/access/scram-client",
+  // A broker without an archive must not load these.
+  "@stratalog/object-store/adapters",
+];
 
 type Layers = Readonly<Record<string, readonly string[]>>;
 
@@ -124,7 +129,7 @@ function checkImports(tree: SourceTree, layers: Layers): readonly Violation[] {
       const target = npmNames.get(root ?? "");
       if (target === undefined || target === from) return [];
       const rest = specifier.slice((root ?? "").length);
-      if (rest !== "" && rest !== "/testing" && specifier !== WEB_ENTRY) {
+      if (rest !== "" && rest !== "/testing" && !OTHER_ENTRIES.includes(specifier)) {
         return [
           {
             path: file.path,

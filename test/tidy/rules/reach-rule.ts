@@ -9,6 +9,7 @@ import {
 /** Files that are run or loaded by name rather than imported. */
 const ENTRIES = [
   /^packages\/[^/]+\/src\/(?:testing\/)?index\.ts$/,
+  /^packages\/object-store\/src\/adapters\.ts$/,
   /(?:^|\/)main\.tsx?$/,
   /-thread\.ts$/,
   /\.test\.ts$/,

@@ -7,9 +7,14 @@ export function isNameSegment(segment: string): boolean {
   return SEGMENT.test(segment) && segment !== "." && segment !== "..";
 }
 
+/** Whether the port can name this. Listings leave out what other programs stored under other names. */
+export function isObjectName(name: string): boolean {
+  return name.split("/").every(isNameSegment);
+}
+
 /** Refuses a name that an adapter would change, or that would leave the store's prefix. */
 export function checkObjectName(name: string): void {
-  if (name.split("/").every(isNameSegment)) return;
+  if (isObjectName(name)) return;
   throw new StoreFailure(
     "other",
     `${JSON.stringify(name)} is no name of an object: use letters, digits, ".", "_" and "-" between slashes.`,

@@ -1,0 +1,83 @@
+import { systemCode } from "../io/system-code.ts";
+import type { S3Address } from "../ports/store-address.ts";
+import { StoreFailure, type StoreTrouble } from "../ports/store-failure.ts";
+import type { WholeResponse } from "./http-exchange.ts";
+import { errorWord } from "./s3-xml.ts";
+
+type Diagnosis = readonly [trouble: StoreTrouble, advice: string];
+
+const KEYS: Diagnosis = ["refused", "check the keys"];
+const TOKEN: Diagnosis = ["refused", "renew the keys and their session token"];
+const RIGHTS: Diagnosis = [
+  "refused",
+  "check the keys, and that they may list the bucket and get, put and delete its objects",
+];
+const REGION: Diagnosis = ["wrong-region", "check the region and the endpoint"];
+const FULL: Diagnosis = ["full", "make room in the store or raise the bucket's quota"];
+const OVERLOADED: Diagnosis = ["overloaded", "check the store's load and its limits of requests"];
+const GATEWAY: Diagnosis = ["unreachable", "check the store behind that proxy"];
+
+const BY_CODE: ReadonlyMap<string | undefined, Diagnosis> = new Map([
+  ["NoSuchBucket", ["no-bucket", "create the bucket, or check its name"]],
+  ["InvalidAccessKeyId", KEYS],
+  ["SignatureDoesNotMatch", KEYS],
+  ["ExpiredToken", TOKEN],
+  ["InvalidToken", TOKEN],
+  ["TokenRefreshRequired", TOKEN],
+  ["RequestTimeTooSkewed", ["refused", "check the clocks of the broker and the store"]],
+  ["AuthorizationHeaderMalformed", REGION],
+  ["IllegalLocationConstraintException", REGION],
+  ["InvalidRegion", REGION],
+  ["QuotaExceeded", FULL],
+  ["XMinioAdminBucketQuotaExceeded", FULL],
+  ["RequestTimeout", ["slow", "check the network to the store"]],
+  ["BadDigest", ["other", "bytes changed on their way, so check the network and its proxies"]],
+  [
+    "InvalidObjectState",
+    ["other", "restore frozen objects, and remove the bucket's lifecycle rule"],
+  ],
+]);
+
+const BY_STATUS: ReadonlyMap<number, Diagnosis> = new Map([
+  [401, KEYS],
+  [403, RIGHTS],
+  [404, ["no-bucket", "check the bucket's name, the endpoint and the path style"]],
+  [429, OVERLOADED],
+  [502, GATEWAY],
+  [503, OVERLOADED],
+  [504, GATEWAY],
+  [507, FULL],
+]);
+
+/** The failure that an unwanted status stands for. */
+export function failureOfAnswer(address: S3Address, answer: WholeResponse): StoreFailure {
+  const { status, headers, body } = answer;
+  const code = errorWord(body, "Code");
+  const isRedirect = status >= 300 && status < 400;
+  const [trouble, advice] = BY_CODE.get(code) ??
+    (isRedirect ? REGION : BY_STATUS.get(status)) ?? ["other", "check the store's own log"];
+  const region = headers["x-amz-bucket-region"] ?? errorWord(body, "Region");
+  const hint = trouble === "wrong-region" && region ? `; the bucket is in ${String(region)}` : "";
+  const said = code === undefined ? status : `${status} ${code}`;
+  return new StoreFailure(trouble, `${placeOf(address)} answered ${said}: ${advice}${hint}.`);
+}
+
+/** The failure of a request that got no whole answer. */
+export function failureOfConnection(address: S3Address, error: unknown): StoreFailure {
+  const code = systemCode(error) ?? "no reason";
+  let advice = "check the endpoint, the network, and that the store runs";
+  if (/CERT|SIGNATURE|ISSUER/.test(code)) advice = "check its certificate and the CA file";
+  else if (/^(?:EPROTO$|ERR_SSL|HPE_)/.test(code)) advice = "check the endpoint's scheme and port";
+  const message = `The connection to ${placeOf(address)} failed (${code}): ${advice}.`;
+  return new StoreFailure("unreachable", message);
+}
+
+/** The failure of an answer whose status is good and whose content is not. */
+export function failureOfProtocol(address: S3Address, what: string): StoreFailure {
+  const advice = "check that the endpoint is an S3 store with ordinary buckets";
+  return new StoreFailure("other", `${placeOf(address)} ${what}: ${advice}.`);
+}
+
+function placeOf({ url, endpoint }: S3Address): string {
+  return `${url} at ${endpoint}`;
+}

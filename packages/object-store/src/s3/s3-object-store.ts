@@ -1,0 +1,155 @@
+import { CallDeadline, type DeadlineOptions, USUAL_OBJECT_BYTES } from "../io/call-deadline.ts";
+import { objectSizeBytes } from "../io/join-parts.ts";
+import { checkObjectName, isObjectName } from "../ports/object-names.ts";
+import {
+  type ByteRange,
+  type ListedObject,
+  type ListingOptions,
+  listingLimit,
+  type ObjectStore,
+} from "../ports/object-store.ts";
+import type { S3Address } from "../ports/store-address.ts";
+import type { WholeResponse } from "./http-exchange.ts";
+import { S3Client, type S3Request } from "./s3-client.ts";
+import { failureOfAnswer, failureOfProtocol } from "./s3-failures.ts";
+import { keysFrom } from "./s3-keys.ts";
+import { errorWord, type ListingPage, parseListing } from "./s3-xml.ts";
+
+/** The ports of an {@link S3ObjectStore}. */
+export interface S3StoreOptions extends DeadlineOptions {
+  /** The environment of the process, for keys from there. */
+  readonly variables: Readonly<Record<string, string | undefined>>;
+}
+
+/** Objects under a prefix of a bucket. It computes MD5 and TLS on the thread that calls it. */
+export class S3ObjectStore implements ObjectStore {
+  readonly url: string;
+  readonly #address: S3Address;
+  readonly #client: S3Client;
+  readonly #deadline: CallDeadline;
+
+  constructor(address: S3Address, options: S3StoreOptions) {
+    this.url = address.url;
+    this.#address = address;
+    this.#client = new S3Client(address, keysFrom(address.keys, options.variables));
+    const advice = `check the store at ${address.endpoint} and the network to it`;
+    this.#deadline = new CallDeadline(options, this.url, advice);
+  }
+
+  async put(name: string, parts: readonly Uint8Array[], signal?: AbortSignal): Promise<void> {
+    const request = { method: "PUT", key: this.#keyOf(name), body: parts } as const;
+    const answer = await this.#send(request, objectSizeBytes(parts), signal);
+    if (answer.status !== 200) throw failureOfAnswer(this.#address, answer);
+    // A web server that answers 200 to everything has stored nothing.
+    if (answer.headers.etag !== undefined) return;
+    throw failureOfProtocol(this.#address, "confirmed an upload without an ETag");
+  }
+
+  async get(
+    name: string,
+    range?: ByteRange,
+    signal?: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    // HTTP has no empty range.
+    const last = range && range.start + Math.max(range.length, 1) - 1;
+    const headers = range ? { range: `bytes=${range.start}-${last}` } : {};
+    const request = { method: "GET", key: this.#keyOf(name), headers } as const;
+    const answer = await this.#send(request, range?.length ?? USUAL_OBJECT_BYTES, signal);
+    const { status, body } = answer;
+    if (isNoSuchKey(answer)) return undefined;
+    // A store may ignore the range and send everything.
+    if (status === 200) return range ? body.slice(range.start, range.start + range.length) : body;
+    if (range && status === 416) return new Uint8Array(0);
+    if (!range || status !== 206) throw failureOfAnswer(this.#address, answer);
+    if (!hasRange(answer, range)) throw failureOfProtocol(this.#address, "sent another range");
+    return range.length === 0 ? new Uint8Array(0) : body;
+  }
+
+  list(
+    prefix: string,
+    options?: ListingOptions,
+    signal?: AbortSignal,
+  ): Promise<readonly ListedObject[]> {
+    return this.#deadline.run(0, signal, (ended) => this.#list(prefix, options, ended));
+  }
+
+  async delete(name: string, signal?: AbortSignal): Promise<void> {
+    const answer = await this.#send({ method: "DELETE", key: this.#keyOf(name) }, 0, signal);
+    if (answer.status === 204 || answer.status === 200 || isNoSuchKey(answer)) return;
+    throw failureOfAnswer(this.#address, answer);
+  }
+
+  async close(): Promise<void> {
+    this.#client.close();
+  }
+
+  /** A store may send a short page although more follows, so one listing can take several. */
+  async #list(
+    prefix: string,
+    options: ListingOptions | undefined,
+    signal: AbortSignal,
+  ): Promise<ListedObject[]> {
+    const root = this.#address.prefix;
+    const limit = listingLimit(options);
+    const listed: ListedObject[] = [];
+    const after = options?.after ?? "";
+    let query = listingQuery(root, prefix, after);
+    while (listed.length < limit) {
+      const page = await this.#page({ ...query, "max-keys": `${limit - listed.length}` }, signal);
+      for (const { name: key, sizeBytes } of page.objects) {
+        const name = key.slice(root.length);
+        if (!key.startsWith(root) || !isObjectName(name)) continue;
+        if (name > prefix && !name.startsWith(prefix)) return listed;
+        // All names of the prefix lie before `after`. The request has still checked the bucket.
+        if (after > prefix && !after.startsWith(prefix)) return listed;
+        if (name < prefix || name <= (listed.at(-1)?.name ?? after)) {
+          throw failureOfProtocol(this.#address, "lists objects out of order");
+        }
+        listed.push({ name, sizeBytes });
+      }
+      if (!page.isTruncated) break;
+      if (page.continuationToken === undefined) {
+        throw failureOfProtocol(this.#address, "cut a listing without a way to go on");
+      }
+      query = { ...query, "continuation-token": page.continuationToken };
+    }
+    return listed.slice(0, limit);
+  }
+
+  async #page(query: Record<string, string>, signal: AbortSignal): Promise<ListingPage> {
+    const request = { method: "GET", key: "", query: { "list-type": "2", ...query } } as const;
+    const answer = await this.#client.send(request, signal);
+    if (answer.status !== 200) throw failureOfAnswer(this.#address, answer);
+    const page = parseListing(answer.body);
+    if (page === undefined) throw failureOfProtocol(this.#address, "sent no listing");
+    return page;
+  }
+
+  #send(request: S3Request, sizeBytes: number, signal?: AbortSignal): Promise<WholeResponse> {
+    return this.#deadline.run(sizeBytes, signal, (ended) => this.#client.send(request, ended));
+  }
+
+  #keyOf(name: string): string {
+    checkObjectName(name);
+    return this.#address.prefix + name;
+  }
+}
+
+/** SeaweedFS heeds `start-after` only inside the prefix, and only if that ends in a slash. */
+function listingQuery(root: string, prefix: string, after: string): Record<string, string> {
+  if (after === "" || !after.startsWith(prefix)) return { prefix: root + prefix };
+  const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
+  return { prefix: root + folder, "start-after": root + after };
+}
+
+/** Any other 404 is about the bucket, or comes from a server that is no store. */
+function isNoSuchKey({ status, body }: WholeResponse): boolean {
+  return status === 404 && errorWord(body, "Code") === "NoSuchKey";
+}
+
+/** Whether a partial answer has all of the range that lies inside the object. */
+function hasRange({ headers, body }: WholeResponse, { start, length }: ByteRange): boolean {
+  const [, first, total] = /^bytes (\d+)-\d+\/(\d+)$/.exec(headers["content-range"] ?? "") ?? [];
+  const expectedBytes = Math.min(Math.max(length, 1), Number(total) - start);
+  return Number(first) === start && body.length === expectedBytes;
+}

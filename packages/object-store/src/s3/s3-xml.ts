@@ -1,0 +1,52 @@
+import { decodeUtf8 } from "@stratalog/base";
+import type { ListedObject } from "../ports/object-store.ts";
+
+/** One answer of ListObjectsV2. */
+export interface ListingPage {
+  /** With whole keys as names. */
+  readonly objects: readonly ListedObject[];
+  readonly isTruncated: boolean;
+  readonly continuationToken: string | undefined;
+}
+
+const ENTITIES: Readonly<Record<string, string>> = {
+  amp: "&",
+  lt: "<",
+  gt: ">",
+  quot: '"',
+  apos: "'",
+};
+
+/** Undefined when the body is no whole listing. */
+export function parseListing(body: Uint8Array): ListingPage | undefined {
+  const xml = decodeUtf8(body);
+  if (!/<\/ListBucketResult>\s*$/.test(xml)) return undefined;
+  const objects = Array.from(xml.matchAll(/<Contents>(.*?)<\/Contents>/gs), ([, row = ""]) => ({
+    name: textOf(row, "Key") ?? "",
+    sizeBytes: Number(textOf(row, "Size")),
+  }));
+  if (objects.some(({ name, sizeBytes }) => name === "" || !(sizeBytes >= 0))) return undefined;
+  return {
+    objects,
+    isTruncated: textOf(xml, "IsTruncated") === "true",
+    continuationToken: textOf(xml, "NextContinuationToken"),
+  };
+}
+
+/**
+ * A word of an error's body, such as its `Code`. The rest must never be shown: it may repeat the
+ * request with its key id and session token.
+ */
+export function errorWord(body: Uint8Array, element: "Code" | "Region"): string | undefined {
+  const word = textOf(decodeUtf8(body.subarray(0, 64 * 1024)), element);
+  return word !== undefined && /^[\w.-]{1,64}$/.test(word) ? word : undefined;
+}
+
+/** These documents are flat, and escape every "<" of a text, so they need no parser. */
+function textOf(xml: string, element: string): string | undefined {
+  const text = new RegExp(`<${element}>([^<]+)</${element}>`).exec(xml)?.[1];
+  return text?.replaceAll(/&(#x|#)?(\w+);/g, (whole, mark: string | undefined, word: string) => {
+    if (mark === undefined) return ENTITIES[word] ?? whole;
+    return String.fromCharCode(Number.parseInt(word, mark === "#x" ? 16 : 10));
+  });
+}
