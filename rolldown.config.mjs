@@ -31,6 +31,7 @@ const THREADS = {
   "recoder-thread": "../../broker/dist/node/recoder-thread",
   "run-thread": "../../broker/dist/node/run-thread",
   "sieve-thread": "../../broker/dist/node/sieve-thread",
+  "store-thread": "../../broker/dist/node/store-thread",
 };
 
 /** `entries` are modules of the package's `dist`, by the names that they get in `lib`. */

@@ -25,15 +25,22 @@ import { makeRun, type RunMaker } from "@stratalog/key-index";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { type FileSystem, NodeFileSystem, sieveOn, type Sieve } from "@stratalog/log-store";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
+import type { ObjectStore } from "@stratalog/object-store";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
 import type { BatchRecoder, TokenIssuer } from "@stratalog/services";
-import type { BrokerConfig, OAuthConfig, TlsConfig } from "./config/broker-config.ts";
+import type {
+  ArchiveConfig,
+  BrokerConfig,
+  OAuthConfig,
+  TlsConfig,
+} from "./config/broker-config.ts";
 import type { CertificatePurpose } from "./node/certificate-problems.ts";
 import { readConsoleFile } from "./node/console-files.ts";
 import { LogOutput } from "./node/log-output.ts";
 import { OAuthIssuer } from "./node/oauth-issuer.ts";
 import { createPinoLogger } from "./node/pino-logger.ts";
 import { readTextFile } from "./node/text-file.ts";
+import { openThreadedStore } from "./node/threaded-object-store.ts";
 import { ThreadedRecoder } from "./node/threaded-recoder.ts";
 import { threadedRunMaker } from "./node/threaded-run-maker.ts";
 import { ThreadedSieve } from "./node/threaded-sieve.ts";
@@ -93,6 +100,11 @@ export interface Environment {
   openSieve(fileSystem: FileSystem, keyBytes: number): Sieve & { stop?(): Promise<void> };
   /** Creates what writes the files of key indexes. */
   openRunMaker(fileSystem: FileSystem): RunMaker;
+  /**
+   * Creates the store of the archive, without a request to it. Throws INVALID_CONFIG when its keys
+   * or its authorities are missing.
+   */
+  openObjectStore(config: ArchiveConfig): ObjectStore;
   /** Reads a small file that a setting names. Throws INVALID_CONFIG, which calls the file `what`. */
   readTextFile(path: string, what: string): string;
   /** Creates what checks OAuth tokens. Throws INVALID_CONFIG for an unusable file of keys. */
@@ -199,6 +211,7 @@ export function nodeEnvironment(
       fileSystem instanceof NodeFileSystem
         ? threadedRunMaker(logger.child({ part: "indexes" }))
         : { makeRun: (job) => makeRun(fileSystem, job) },
+    openObjectStore: ({ store }) => openThreadedStore(store, logger.child({ part: "archive" })),
     readTextFile,
     openTokenIssuer: (oauth) =>
       new OAuthIssuer(oauth, machineTime.clock, logger.child({ part: "access" })),

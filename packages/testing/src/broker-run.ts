@@ -55,6 +55,11 @@ export class BrokerRun {
         this.#sockets.push({ close: () => port.stop() });
         return port;
       },
+      openObjectStore: (config) => {
+        const store = real.openObjectStore(config);
+        this.#sockets.push(store);
+        return store;
+      },
       onFatal: (reason, error) => {
         if (!this.#isOver) real.onFatal(reason, error);
       },

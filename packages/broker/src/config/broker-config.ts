@@ -1,4 +1,5 @@
 import type { Seed } from "@stratalog/controller";
+import type { StoreAddress } from "@stratalog/object-store";
 import type { RepairConfig } from "@stratalog/replicas";
 import type { ExplainedSetting } from "@stratalog/services";
 
@@ -165,6 +166,16 @@ export interface ConsoleConfig {
   readonly hosts: readonly string[];
 }
 
+/** The archive of a broker that has one. */
+export interface ArchiveConfig {
+  readonly store: StoreAddress;
+  /** Whether a new topic is archived unless it says otherwise. */
+  readonly isDefault: boolean;
+  readonly cacheBytes: number;
+  /** Time for which the objects of a deleted topic are kept. */
+  readonly deleteDelayMs: number;
+}
+
 /** The checked configuration of a broker. */
 export interface BrokerConfig {
   readonly nodeId: number;
@@ -198,6 +209,8 @@ export interface BrokerConfig {
   readonly leaderRebalance: LeaderRebalanceConfig;
   readonly cleaner: CleanerConfig;
   readonly repair: RepairConfig;
+  /** Undefined without `remote.storage.url`. */
+  readonly archive: ArchiveConfig | undefined;
   readonly groups: GroupsConfig;
   /** Longest timeout that a transactional producer may ask for. */
   readonly transactionTimeoutMsMax: number;

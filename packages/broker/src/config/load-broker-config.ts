@@ -1,6 +1,8 @@
 import { existsSync } from "node:fs";
 import { CodedError, nearestName, SUBCODE } from "@stratalog/base";
 import { accessConfigOf, accessProblems } from "./access-config.ts";
+import { archiveConfigOf, archiveProblems, archiveWarnings } from "./archive-config.ts";
+import { mayHoldKeys } from "./archive-settings.ts";
 import type { BrokerConfig, LimitsConfig } from "./broker-config.ts";
 import {
   type ConfigFile,
@@ -56,7 +58,7 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
   refuse(problems);
   const values = brokerSettings.parse(raw);
   refuse(contradictions(values));
-  warnings.push(...consoleWarnings(values));
+  warnings.push(...consoleWarnings(values), ...archiveWarnings(values));
   // Clients may read these. A secret must be the content of a file, never the value of a setting.
   const explained = SETTING_NAMES.map((name) => ({
     name,
@@ -92,10 +94,10 @@ function repeatedKeys(ofFile: readonly GivenValue[]): string[] {
   const keys = ofFile.map(({ key }) => key);
   return ofFile
     .filter(({ key }, at) => keys.indexOf(key) < at && keys.lastIndexOf(key) === at)
-    .map(
-      ({ key, value, written, origin }) =>
-        `${origin} has ${key} more than once; the last value holds: ${String(written ?? value)}`,
-    );
+    .map(({ key, value, written, origin }) => {
+      const last = mayHoldKeys(key) ? "" : `: ${String(written ?? value)}`;
+      return `${origin} has ${key} more than once; the last value holds${last}`;
+    });
 }
 
 /** Problems between settings whose values are each valid alone. */
@@ -138,7 +140,11 @@ function contradictions(values: SettingValues): string[] {
   }
   const ids = values.seeds.map((text) => parseSeed(text)?.brokerId);
   if (new Set(ids).size !== ids.length) problems.push("seeds names a broker twice");
-  problems.push(...listenerProblems(values), ...consoleProblems(values));
+  problems.push(
+    ...listenerProblems(values),
+    ...consoleProblems(values),
+    ...archiveProblems(values),
+  );
   return problems;
 }
 
@@ -194,6 +200,7 @@ function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained" |
       keepFilesMs: values["repair.keep.files.ms"],
       isBalancing: values["auto.replica.rebalance.enable"],
     },
+    archive: archiveConfigOf(values),
     groups: groupsOf(values),
     transactionTimeoutMsMax: values["transaction.max.timeout.ms"],
     access: accessConfigOf(values),

@@ -1,3 +1,4 @@
+import { mayHoldKeys } from "./archive-settings.ts";
 import { environmentName, type GivenValue } from "./config-sources.ts";
 import { settingRule } from "./setting-rules.ts";
 import { brokerSettings, type SettingName } from "./settings.ts";
@@ -23,7 +24,8 @@ export function readSetting(
       ? { value }
       : { problem: `${key} is missing; it must be ${settingRule(key).allowed}` };
   }
-  const subject = `${key} is ${JSON.stringify(value).slice(0, 80)} (${given.origin})`;
+  const shown = mayHoldKeys(key) ? "set" : JSON.stringify(value).slice(0, 80);
+  const subject = `${key} is ${shown} (${given.origin})`;
   const holdsVariable = typeof value === "string" && UNEXPANDED.test(value);
   const advice = `variables and ~ are not expanded: write the value out, or give it as ${environmentName(key)}`;
   if (!isValid) {

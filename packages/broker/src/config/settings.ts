@@ -1,5 +1,6 @@
 import { PARTITIONS_PER_TOPIC_MAX, TOPIC_CONFIG } from "@stratalog/metadata";
 import { z } from "zod";
+import { archiveSettings } from "./archive-settings.ts";
 import { cleanerSettings } from "./cleaner-settings.ts";
 import { consoleSettings } from "./console-settings.ts";
 import { limitSettings } from "./limit-settings.ts";
@@ -344,6 +345,7 @@ export const brokerSettings = z.object({
         "the readers of its partitions for that long.",
     ),
 
+  ...archiveSettings,
   ...accessSettings,
   ...limitSettings,
   "shutdown.timeout.ms": whole(100, 600_000)

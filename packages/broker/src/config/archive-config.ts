@@ -1,0 +1,92 @@
+import { assert } from "@stratalog/base";
+import { parseStoreUrl, type S3Address, type S3Location } from "@stratalog/object-store";
+import type { ArchiveConfig } from "./broker-config.ts";
+import { isLoopback } from "./listener-config.ts";
+import type { SettingValues } from "./settings.ts";
+
+/** The archive as configured; undefined without a URL. The settings must have no problems. */
+export function archiveConfigOf(values: SettingValues): ArchiveConfig | undefined {
+  const url = values["remote.storage.url"];
+  if (url === undefined) return undefined;
+  const location = parseStoreUrl(url);
+  assert(!("problem" in location), "remote.storage.url was checked");
+  return {
+    store: location.kind === "s3" ? s3AddressOf(location, values) : location,
+    isDefault: values["remote.storage.default"],
+    cacheBytes: values["remote.storage.cache.bytes"],
+    deleteDelayMs: values["remote.delete.delay.ms"],
+  };
+}
+
+/** Problems of the archive's settings, one line each. None quotes an address. */
+export function archiveProblems(values: SettingValues): string[] {
+  const url = values["remote.storage.url"];
+  const location = url === undefined ? undefined : parseStoreUrl(url);
+  if (location && "problem" in location) return [`remote.storage.url ${location.problem}`];
+  if (location?.kind === "s3") return s3Problems(location, values);
+  const problems = (["endpoint", "region", "path.style", "ca.file", "keys.file"] as const)
+    .filter((name) => values[`remote.storage.${name}`] !== undefined)
+    .map((name) => `remote.storage.${name} needs a remote.storage.url that begins with s3://`);
+  if (values["remote.storage.credentials"] === "aws") {
+    problems.push("remote.storage.credentials needs a remote.storage.url that begins with s3://");
+  }
+  if (location === undefined && values["remote.storage.default"]) {
+    problems.push("remote.storage.default needs remote.storage.url");
+  }
+  return problems;
+}
+
+/** What is valid in the archive's settings and may not be meant. They must have no problems. */
+export function archiveWarnings(values: SettingValues): string[] {
+  const endpoint = values["remote.storage.endpoint"];
+  if (endpoint === undefined || values.insecure) return [];
+  const { protocol, hostname } = new URL(endpoint);
+  if (protocol === "https:" || isLoopback(hostname.replaceAll(/[[\]]/g, ""))) return [];
+  return ["remote.storage.endpoint has no TLS: records and password verifiers travel unencrypted"];
+}
+
+function s3Problems(location: S3Location, values: SettingValues): string[] {
+  const given = values["remote.storage.endpoint"];
+  if (given !== undefined && !(/^https?:\/\/[^@?#]+$/i.test(given) && URL.canParse(given))) {
+    return [
+      "remote.storage.endpoint must be http://host:port or https://host:port, without user, password or query",
+    ];
+  }
+  const { bucket, endpoint, region, isPathStyle, caFile } = s3AddressOf(location, values);
+  if (!/^[\w-]+$/.test(region)) return ["remote.storage.region must be a name such as eu-west-1"];
+  const problems: string[] = [];
+  if (caFile !== undefined && endpoint.startsWith("http:")) {
+    problems.push("remote.storage.ca.file needs a remote.storage.endpoint with https://");
+  }
+  if (!isPathStyle && !URL.canParse(`http://${bucket}.${new URL(endpoint).host}`)) {
+    problems.push("remote.storage.path.style must be true for an endpoint that is an IP address");
+  }
+  if (!isPathStyle && bucket !== bucket.toLowerCase()) {
+    problems.push("remote.storage.path.style must be true for a bucket with capitals");
+  }
+  if (values["remote.storage.credentials"] === "aws" && values["remote.storage.keys.file"]) {
+    problems.push("remote.storage.credentials=aws reads no remote.storage.keys.file: set only one");
+  }
+  return problems;
+}
+
+function s3AddressOf(location: S3Location, values: SettingValues): S3Address {
+  const {
+    "remote.storage.endpoint": endpoint,
+    "remote.storage.region": region = "us-east-1",
+    "remote.storage.keys.file": keysFile,
+  } = values;
+  const amazon = `https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
+  const otherKeys = values["remote.storage.credentials"] === "aws" ? "aws" : "environment";
+  return {
+    ...location,
+    endpoint: endpoint === undefined ? amazon : new URL(endpoint).href.replace(/\/$/, ""),
+    region,
+    // Amazon's certificates cover one label before the endpoint, so none with a dot.
+    isPathStyle:
+      values["remote.storage.path.style"] ??
+      (endpoint !== undefined || !/^[a-z\d-]+$/.test(location.bucket)),
+    caFile: values["remote.storage.ca.file"],
+    keys: keysFile === undefined ? { from: otherKeys } : { from: "file", path: keysFile },
+  };
+}

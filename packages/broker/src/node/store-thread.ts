@@ -1,0 +1,50 @@
+// The thread of `openThreadedStore`.
+import { parentPort, workerData } from "node:worker_threads";
+import { machineRandom, machineTime, present } from "@stratalog/base";
+import { type ObjectStore, type StoreAddress, StoreFailure } from "@stratalog/object-store";
+import { DirectoryObjectStore, S3ObjectStore } from "@stratalog/object-store/adapters";
+import type { Numbered } from "./task-thread.ts";
+import type { StoreAnswer, StoreCall, StoreTask } from "./threaded-object-store.ts";
+
+const port = present(parentPort, "this module is the start of a thread");
+// The cast is safe: `ThreadedObjectStore` passes the address.
+const address = workerData as StoreAddress;
+const store: ObjectStore =
+  address.kind === "s3"
+    ? new S3ObjectStore(address, { ...machineTime, variables: process.env })
+    : new DirectoryObjectStore(address, { ...machineTime, random: machineRandom });
+const running = new Map<number, AbortController>();
+
+async function perform(call: StoreCall, signal: AbortSignal): Promise<StoreAnswer> {
+  if (call.method === "get") return { bytes: await store.get(call.name, call.range, signal) };
+  if (call.method === "list")
+    return { listed: await store.list(call.prefix, call.options, signal) };
+  if (call.method === "put") await store.put(call.name, [call.bytes], signal);
+  else await store.delete(call.name, signal);
+  return {};
+}
+
+async function execute({ callId, call }: StoreTask): Promise<StoreAnswer> {
+  if (call === "abort") {
+    running.get(callId)?.abort();
+    return {};
+  }
+  const aborter = new AbortController();
+  running.set(callId, aborter);
+  try {
+    return await perform(call, aborter.signal);
+  } catch (error) {
+    const trouble = error instanceof StoreFailure ? error.trouble : "other";
+    return { failure: { trouble, message: error instanceof Error ? error.message : "" } };
+  } finally {
+    running.delete(callId);
+  }
+}
+
+port.on("message", (task: Numbered<StoreTask>) => {
+  void execute(task).then((answer) => {
+    // The cast is safe: both adapters read into a plain buffer of its own.
+    const transferred = answer.bytes ? [answer.bytes.buffer as ArrayBuffer] : [];
+    port.postMessage({ ...answer, id: task.id }, transferred);
+  });
+});
