@@ -1,6 +1,7 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { CodedError, machineTime, silentLogger, type Time } from "@stratalog/base";
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { type ConnectOptions, connect, type Stratalog } from "@stratalog/client";
@@ -23,6 +24,11 @@ export interface TestClusterOptions {
    * Elections, sockets, disks and the timers of clients use the machine's clock either way.
    */
   readonly clock?: "real" | "virtual";
+  /**
+   * A directory for the archive, which new topics then use. It is created if need be, and stays
+   * when the cluster stops.
+   */
+  readonly archive?: string;
   /** More broker settings by name, for example `{ "num.partitions": 4 }`. */
   readonly settings?: Readonly<Record<string, string | number>>;
 }
@@ -238,7 +244,8 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
 }
 
 async function startOnce(options: TestClusterOptions): Promise<TestCluster> {
-  const { brokers: count = 1, storage = "memory", clock = "real", settings } = options;
+  const { brokers: count = 1, storage = "memory", clock = "real", archive } = options;
+  const settings = { ...(await archiveSettingsOf(archive)), ...options.settings };
   const directory =
     storage === "memory" ? "/data" : await mkdtemp(join(tmpdir(), "stratalog-test-"));
   const flags = await flagsOf(directory, count, settings);
@@ -250,6 +257,12 @@ async function startOnce(options: TestClusterOptions): Promise<TestCluster> {
     throw error;
   }
   return cluster;
+}
+
+async function archiveSettingsOf(directory: string | undefined): Promise<Record<string, string>> {
+  if (directory === undefined) return {};
+  await mkdir(directory, { recursive: true });
+  return { "remote.storage.url": pathToFileURL(directory).href, "remote.storage.default": "true" };
 }
 
 async function flagsOf(

@@ -8,6 +8,7 @@ Examples:
   strata dev                              three brokers over ./.stratalog, until Ctrl-C
   strata dev --brokers 1 --data ./mine    one broker over ./mine
   strata dev --brokers 3 --data ./mine    the same cluster, grown to three
+  strata dev --archive ./history          new topics are archived in ./history
   strata dev --tour                       the same as npm start: a tour of a minute, then it stays
   strata dev --tour --exit                ends after the tour: 0 only if every comparison held
   strata dev --tour --exit --events kafka.jsonl.gz`;
@@ -27,6 +28,7 @@ export function addDevCommand(program: Command, context: CliContext): void {
       wholeNumber(1, 9),
     )
     .option("--data <dir>", "data directory", DEV_DIRECTORY_NAME)
+    .option("--archive <dir>", "archive new topics in this directory; give it at every start")
     .option("--set <key=value>", "a setting for every broker; may be given again", collect, [])
     .option("--tour", "show what the cluster does, on real input, and check it")
     .option("--exit", "end after the tour instead of staying")
@@ -45,6 +47,7 @@ export function addDevCommand(program: Command, context: CliContext): void {
 export interface DevCommandOptions {
   readonly brokers?: number;
   readonly data: string;
+  readonly archive?: string;
   readonly set: readonly string[];
   readonly tour?: boolean;
   readonly exit?: boolean;

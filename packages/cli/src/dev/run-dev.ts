@@ -10,6 +10,7 @@ import { STRATA } from "../output/strata-command.ts";
 import { formatTable } from "../output/table.ts";
 import { brokerCommandLine } from "./broker-command-line.ts";
 import { describeEnd } from "./broker-process.ts";
+import { archiveFlags, createArchiveDirectory } from "./dev-archive.ts";
 import { DevCluster } from "./dev-cluster.ts";
 import { type ClusterPlan, DevDirectory, LOOPBACK } from "./dev-directory.ts";
 import { DEV_DIRECTORY_NAME } from "./dev-directory-name.ts";
@@ -35,19 +36,21 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     // With `--exit` the exit code is the verdict of the tour, which did not run.
     return options.exit === true ? EXIT.error : EXIT.ok;
   }
+  const settings = [...archiveFlags(options), ...options.set];
   // Validates the input before the cluster starts, with the listeners that its brokers will have.
-  const flags = ["node.id=1", `data.dir=${options.data}`, "listeners.kafka.port=0", ...options.set];
+  const flags = ["node.id=1", `data.dir=${options.data}`, "listeners.kafka.port=0", ...settings];
   const { webConsole, warnings } = loadBrokerConfig({ flags });
   for (const warning of warnings) output.note(warning);
   const tour = options.tour === true ? await import("../tour/run-tour.ts") : undefined;
   const history = await tour?.loadHistory(options.events);
+  if (options.archive !== undefined) await createArchiveDirectory(options.archive);
   let isUp = false;
   const endWait = noteWait(output, { text }, machineTimers);
   const cluster = await DevCluster.start({
     directory,
     brokerCount: options.brokers,
     avoidsUsualPorts: !(await claimUsualPorts()),
-    program: { args: [STRATA, "broker"], settings: options.set },
+    program: { args: [STRATA, "broker"], settings },
     signal: context.signal,
     onUnexpectedEnd: (id, end) => {
       // Until the cluster is up, `DevCluster.start` reports the failure by rejecting.
@@ -55,7 +58,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
       output.note(
         `broker ${id} stopped by itself${describeEnd(end)}; its log: ${directory.logPath(id)}`,
       );
-      const command = brokerCommandLine(directory, id, options.set);
+      const command = brokerCommandLine(directory, id, settings);
       output.note(`To start it again, in another terminal, in this directory:\n${command}`);
     },
     onDecommissioned: (id) =>

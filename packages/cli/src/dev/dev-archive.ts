@@ -1,0 +1,30 @@
+import { mkdir } from "node:fs/promises";
+import { pathToFileURL } from "node:url";
+import { CodedError } from "@stratalog/base";
+import type { DevCommandOptions } from "../commands/dev-command.ts";
+
+/** The settings that `--archive` stands for. Throws INVALID_CONFIG when `--set` names a store too. */
+export function archiveFlags({ archive, set }: DevCommandOptions): string[] {
+  if (archive === undefined) return [];
+  if (archive === "") throw new CodedError("INVALID_CONFIG", "--archive needs a directory");
+  if (set.some((flag) => /^\s*remote\.storage\.url\s*=/.test(flag))) {
+    const message = "--archive and --set remote.storage.url name two stores: give one of them";
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+  if (archive.includes("://")) {
+    const message = "--archive takes a directory; a URL goes to --set remote.storage.url=…";
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+  return [`remote.storage.url=${pathToFileURL(archive).href}`, "remote.storage.default=true"];
+}
+
+/** Brokers never create the directory of their archive. Rejects with DIRECTORY_UNUSABLE. */
+export async function createArchiveDirectory(path: string): Promise<void> {
+  try {
+    await mkdir(path, { recursive: true, mode: 0o700 });
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    const message = `cannot create the directory of --archive: ${reason}`;
+    throw new CodedError("DIRECTORY_UNUSABLE", message, { cause: error });
+  }
+}
