@@ -61,10 +61,15 @@ for (const [need, programs] of Object.entries(PROGRAMS)) {
   const missing = missingOf(programs);
   if (missing.length > 0) reasons.set(need, `install ${missing.join(" ")}`);
 }
+const seaweedfs = await runProgram([join(root, "scripts", "install-seaweedfs.mjs")], {
+  capture: false,
+  timeoutMs: INSTALL_MS_MAX,
+});
+if (seaweedfs.code !== 0) reasons.set("s3", "install micromamba, or SeaweedFS as `weed`");
 const engine = reasons.has("docker") ? undefined : await startEngine();
 if (engine?.problem !== undefined) reasons.set("docker", engine.problem);
 
-const required = Object.keys(PROGRAMS).filter((need) => !reasons.has(need));
+const required = [...Object.keys(PROGRAMS), "s3"].filter((need) => !reasons.has(need));
 const { code } = await runProgram([join(root, "scripts", "test.mjs"), ...process.argv.slice(2)], {
   capture: false,
   timeoutMs: TESTS_MS_MAX,

@@ -12,6 +12,7 @@ export type Need =
   | "docker"
   | "openssl"
   | "root"
+  | "s3"
   | "slow"
   | "python"
   | "release"
