@@ -1,9 +1,10 @@
 import { afterPeriod, type BrokerId, type Logger, sleep, type Timers } from "@stratalog/base";
 import { emptyImage, replayMetadata } from "@stratalog/metadata";
 import type { Calls } from "@stratalog/raft-host";
+import { feedParent } from "./feed-parent.ts";
 import { METADATA_FETCH, type MetadataDelta, type MetadataFeed } from "./metadata-feed.ts";
 
-/** How long a voter holds a fetch while it has no change (a long poll). */
+/** How long a broker holds a fetch while it has no change (a long poll). */
 const WAIT_MS = 5_000;
 const CALL_TIMEOUT_MS = 10_000;
 /**
@@ -29,8 +30,8 @@ export interface MetadataFollowerOptions {
 }
 
 /**
- * Fetches the metadata from any voter that answers. The voters that this broker knows may all be
- * gone, so each round also asks one other broker.
+ * Fetches the metadata from this broker's parent (`feedParent`), or from any voter that answers. The
+ * voters that this broker knows may all be gone, so each round also asks one other broker.
  */
 export class MetadataFollower {
   readonly #options: MetadataFollowerOptions;
@@ -55,6 +56,11 @@ export class MetadataFollower {
     return this.#isRunning && this.#options.isNeeded();
   }
 
+  get #parent(): BrokerId | undefined {
+    const { feed, self, peers } = this.#options;
+    return feedParent(feed.newest.image, self, peers());
+  }
+
   async #run(): Promise<void> {
     while (this.#isRunning) {
       const { timers } = this.#options;
@@ -64,20 +70,28 @@ export class MetadataFollower {
   }
 
   /**
-   * Fetches from each voter until it has no more changes. One voter is not enough: if it is cut off
-   * from the others, it reports no changes either. Resolves with whether a long poll ended without
-   * a change, in which case the next round needs no pause.
+   * Fetches from the parent, and then from each voter, until it has no more changes. One source is
+   * not enough: if it is cut off from the others, it reports no changes either. Resolves with
+   * whether the next round needs no pause, as after a long poll that ended without a change.
    */
   async #round(): Promise<boolean> {
     const { self, peers } = this.#options;
-    const voters = this.#options.voters().filter((voter) => voter !== self);
+    const parent = this.#parent;
+    const all = this.#options.voters().filter((voter) => voter !== self);
+    // Brokers that join have no parent yet, and must not all begin with the same voter.
+    const first = (self - 1) % all.length;
+    const voters = [...all.slice(first), ...all.slice(0, first)];
+    const isSource = (peer: BrokerId): boolean =>
+      this.#parent === parent && (peer === parent || this.#options.voters().includes(peer));
     let hasWaited = false;
-    for (const voter of voters) {
-      let outcome = await this.#fetch(voter, WAIT_MS);
-      while (outcome === "changed" && this.#options.voters().includes(voter)) {
-        outcome = await this.#fetch(voter, WAIT_MS);
-      }
-      hasWaited ||= outcome === "unchanged";
+    for (const source of new Set(parent === undefined ? voters : [parent, ...voters])) {
+      // Beside a parent, a voter is followed only if it has something that the parent lacks.
+      const waitMs = parent === undefined || source === parent ? WAIT_MS : 0;
+      let outcome = await this.#fetch(source, waitMs);
+      while (outcome === "changed" && isSource(source))
+        outcome = await this.#fetch(source, WAIT_MS);
+      if (this.#parent !== parent) return true;
+      hasWaited ||= outcome === "unchanged" && waitMs > 0;
     }
     const others = peers().filter((peer) => !voters.includes(peer));
     const other = others[this.#roundCount++ % others.length];
