@@ -238,6 +238,7 @@ export class Peers {
   #createConfirmations(logs: LogStore): ConfirmationGossip {
     const { hub, incarnation } = this;
     return new ConfirmationGossip({
+      self: brokerId(this.#config.nodeId),
       hub,
       witness: this.#witness,
       timers: this.#timers,

@@ -17,8 +17,11 @@ const messageShape = shape.object({
 });
 /** Pause between two confirmations of a busy broker. What it syncs in one has no witness yet. */
 const PAUSE_MS = 50;
+/** Marks of connected brokers that one broker passes on. Up to five brokers, these are all. */
+const NEIGHBOURS_MAX = 4;
 
 export interface ConfirmationGossipOptions {
+  readonly self: BrokerId;
   readonly hub: Pick<PeerHub, "gossip" | "listen" | "peersUp">;
   readonly witness: Witness;
   readonly timers: Timers;
@@ -31,13 +34,15 @@ export interface ConfirmationGossipOptions {
 
 /**
  * Tells the other brokers how far this one has synced, and hands what they tell to the witness. A
- * broker that connects gets all marks, because it may have been away when they were made.
+ * broker that connects gets the marks, because it may have been away when they were made.
  */
 export class ConfirmationGossip {
   readonly #options: ConfirmationGossipOptions;
   #state: "new" | "beginning" | "confirming" | "stopped" = "new";
   #pause: Timer | undefined;
   #hasNews = false;
+  #spreadPause: Timer | undefined;
+  #mustSpread = false;
 
   constructor(options: ConfirmationGossipOptions) {
     this.#options = options;
@@ -48,7 +53,7 @@ export class ConfirmationGossip {
       witness.forget(decoded.value.rolledBack ?? []);
       for (const mark of decoded.value.marks) witness.hear(from, mark);
     });
-    hub.listen({ onPeerUp: (peer) => this.#greet(peer) });
+    hub.listen({ onPeerUp: (peer) => this.#greet([peer]) });
   }
 
   /** Confirms what is synced now: at once, or at the end of the pause. */
@@ -65,25 +70,56 @@ export class ConfirmationGossip {
     });
   }
 
-  /** Tells all marks to all peers. */
+  /**
+   * Tells the marks to all peers. A broker that starts has a finding for each other one, so among
+   * many peers it pauses between two rounds.
+   */
   spread(): void {
-    for (const peer of this.#options.hub.peersUp().keys()) this.#greet(peer);
+    const { hub, timers } = this.#options;
+    this.#mustSpread = this.#spreadPause !== undefined;
+    if (this.#mustSpread || this.#state === "stopped") return;
+    this.#greet(hub.peersUp().keys());
+    if (hub.peersUp().size <= NEIGHBOURS_MAX) return;
+    this.#spreadPause = timers.after(PAUSE_MS, () => {
+      this.#spreadPause = undefined;
+      if (this.#mustSpread) this.spread();
+    });
   }
 
   stop(): void {
     this.#state = "stopped";
     this.#pause?.cancel();
+    this.#spreadPause?.cancel();
   }
 
-  #greet(peer: BrokerId): void {
+  #greet(peers: Iterable<BrokerId>): void {
     const { hub, witness } = this.#options;
     if (this.#state === "new") this.#maybeBegin();
     const marks = [
-      ...witness.marks,
+      ...this.#passedMarks(),
       ...(this.#state === "confirming" ? [this.#options.own()] : []),
     ];
     const { rolledBack } = witness;
-    if (marks.length > 0) hub.gossip.tell(peer, TOPIC, encodeJson({ marks, rolledBack }));
+    if (marks.length === 0) return;
+    const body = encodeJson({ marks, rolledBack });
+    for (const peer of peers) hub.gossip.tell(peer, TOPIC, body);
+  }
+
+  /**
+   * All marks of runs that are not connected. A connected run tells its own, so only the brokers
+   * that precede it in the ring of ids pass it on, for a peer that cannot reach it. If all did,
+   * each start would cost every broker the square of their number.
+   */
+  #passedMarks(): readonly Confirmation[] {
+    const { hub, witness, self } = this.#options;
+    const connected = new Set(Array.from(hub.peersUp().values(), (hello) => hello.incarnation));
+    const marks = witness.marks.toSorted(
+      (a, b) => Number(a.brokerId < self) - Number(b.brokerId < self) || a.brokerId - b.brokerId,
+    );
+    return [
+      ...marks.filter(({ incarnation }) => !connected.has(incarnation)),
+      ...marks.filter(({ incarnation }) => connected.has(incarnation)).slice(0, NEIGHBOURS_MAX),
+    ];
   }
 
   #maybeBegin(): void {
