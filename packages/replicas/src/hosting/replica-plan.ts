@@ -44,6 +44,19 @@ export function wantedReplicas(
   return wanted;
 }
 
+/** Whether the replicas have changed in a partition that a broker has, or had `before`. */
+export function hasMovesOn(
+  broker: BrokerId,
+  topic: TopicImage,
+  before: TopicImage | undefined,
+): boolean {
+  return topic.partitions.some((now, partition) => {
+    const earlier = before?.partitions[partition];
+    if (now === earlier || now.revision === undefined) return false;
+    return [now, earlier].some((set) => set !== undefined && replicaOn(set, broker) !== undefined);
+  });
+}
+
 /** Whether a replica is settled: it was created with its partition, or has finished joining. */
 export function isSettledReplica({ partition, self }: WantedReplica): boolean {
   return hasReplica(partition.replicas, self);

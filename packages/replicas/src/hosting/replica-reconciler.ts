@@ -4,6 +4,7 @@ import type { MetadataImage, TopicImage } from "@stratalog/metadata";
 import type { RunningReplica } from "./hosting.ts";
 import { IncomingCopies, type LogCopier } from "./incoming-copies.ts";
 import {
+  hasMovesOn,
   isDeletedGroup,
   isJoining,
   isObsoleteReplica,
@@ -40,8 +41,8 @@ const OPENINGS_MAX = 1_024;
 /**
  * Makes the replicas on this broker match an image of the metadata. It reconciles states instead of
  * handling events, so it works from any state. After a `reconcile` that left no work undone, the
- * next call covers only changed topics; otherwise the cost of each new topic would grow with the
- * number of topics.
+ * next call covers only changed topics; otherwise each new topic, and each move between other
+ * brokers, would cost as much as the cluster has partitions.
  */
 export class ReplicaReconciler {
   readonly running = new Map<GroupNumber, RunningReplica>();
@@ -74,15 +75,17 @@ export class ReplicaReconciler {
     let failures: number;
     if (changed === undefined) {
       failures = await this.#compareAll(image, isCurrent);
-      // A log newer than the metadata may belong to a topic that is deleted by the next image. Only
-      // a full comparison would notice that, so `#matchedTopics` stays unset.
-      if (logs.groups().some(({ group }) => group >= image.nextGroup)) return failures;
+      // A log newer than the metadata may be deleted or moved away by the next image. Only a full
+      // comparison would notice that, so `#matchedTopics` stays unset.
+      const isNewer = ({ group, replicaEpoch }: GroupDescriptor): boolean =>
+        group >= image.nextGroup || replicaEpoch >= image.nextEpoch;
+      if (logs.groups().some(({ descriptor }) => isNewer(descriptor))) return failures;
     } else {
       const wanted = wantedReplicas(image, broker, changed);
-      failures = await this.#runAll(
-        this.#openings(wanted, () => isCurrent),
-        OPENINGS_MAX,
-      );
+      // `#compareAll` has decided on the replicas that have a revision.
+      const mayOpen = ({ partition }: WantedReplica): boolean =>
+        isCurrent && partition.revision === undefined;
+      failures = await this.#runAll(this.#openings(wanted, mayOpen), OPENINGS_MAX);
     }
     const isMatched = failures === 0 && isCurrent && this.copies.all.size === 0;
     if (isMatched) this.#matchedTopics = image.topics;
@@ -93,10 +96,10 @@ export class ReplicaReconciler {
   #changedTopics(image: MetadataImage): readonly TopicImage[] | undefined {
     if (this.#matchedTopics === undefined) return undefined;
     const changed: TopicImage[] = [];
-    for (const [, topic] of image.topics.changesSince(this.#matchedTopics)) {
-      // The topic was deleted, or a partition's replicas have changed at some time (it has a
-      // revision). Replicas may have to be removed or copied, which only `#compareAll` does.
-      if (topic?.partitions.every(({ revision }) => revision === undefined) !== true)
+    for (const [topicId, topic] of image.topics.changesSince(this.#matchedTopics)) {
+      // Replicas may have to be removed or copied, which only `#compareAll` does.
+      if (topic === undefined) return undefined;
+      if (hasMovesOn(this.#options.broker, topic, this.#matchedTopics.get(topicId)))
         return undefined;
       changed.push(topic);
     }

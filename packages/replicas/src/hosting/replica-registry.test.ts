@@ -21,7 +21,7 @@ import {
 } from "@stratalog/metadata";
 import { openReplica } from "@stratalog/partition/testing";
 import type { RaftGroup } from "@stratalog/raft-host";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { HostedLog, HostedReplica } from "./hosting.ts";
 import { LeaderTable } from "./leader-table.ts";
 import { ReplicaRegistry } from "./replica-registry.ts";
@@ -48,7 +48,7 @@ function topic(name: string, groups: readonly number[], holder = SELF): TopicIma
 }
 
 function image(nextGroup: number, ...topics: readonly TopicImage[]): MetadataImage {
-  let built = { ...emptyImage(), nextGroup };
+  let built = { ...emptyImage(), nextGroup, nextEpoch: 8 };
   for (const one of topics) {
     built = {
       ...built,
@@ -361,6 +361,25 @@ describe("replicas that change", () => {
       true,
       false,
     ]);
+  });
+
+  it("between other brokers cause no look at the logs, and open no superseded replica", async () => {
+    const { registry, metadata, notes, stored } = await createFixture();
+    await registry.start();
+    const orders = topic("orders", [1, 2], brokerId(2));
+    const [first, second] = [orders.partitions[0]!, orders.partitions[1]!];
+    const superseded = { ...first, revision: 9, ...moving(on(2, 7), on(3, 9), on(1, 8)) };
+    const before = image(3, { ...orders, partitions: [superseded, second] });
+    await metadata.become({ ...before, nextEpoch: 10 });
+    const looks = vi.spyOn(stored, "values");
+    const moved = { ...second, revision: 10, ...moving(on(2, 7), on(3, 10)) };
+    const topics = before.topics.with(orders.topicId, {
+      ...orders,
+      partitions: [superseded, moved],
+    });
+    await metadata.become({ ...before, topics, nextEpoch: 11 });
+    expect(looks).not.toHaveBeenCalled();
+    expect(notes).toEqual([]);
   });
 
   it("are neither opened nor removed by metadata that is older than they are", async () => {
