@@ -91,6 +91,8 @@ function moveReplica(
   const brokers = brokersOf(placed.set.replicas);
   const [total, topic] = [loads.total.replicas, loads.ofTopic(placed).replicas];
   for (const from of brokers.toSorted((a, b) => total.of(b) - total.of(a))) {
+    // Most groups stay, and looking at every broker for each would cost partitions times brokers.
+    if (!isUneven(total, from, loads.emptiest ?? from)) break;
     const others = brokers.filter((id) => id !== from);
     const targets = loads.brokers.filter(
       (to) =>

@@ -49,6 +49,7 @@ export class BrokerLoads {
   readonly #topics = new Map<TopicImage | undefined, Counts>();
   /** Disk space that running and planned copies have yet to fill. */
   readonly #reservedBytes = new Tally();
+  #emptiest: BrokerId | undefined;
 
   constructor(image: MetadataImage, health: ClusterHealth, groups: readonly PlacedGroup[]) {
     this.image = image;
@@ -80,6 +81,13 @@ export class BrokerLoads {
     return this.#machines.mates(broker, brokers) * MACHINE_WEIGHT + rackMates.length;
   }
 
+  /** One of `brokers` with the fewest replicas. */
+  get emptiest(): BrokerId | undefined {
+    const { replicas } = this.total;
+    this.#emptiest ??= this.brokers.toSorted((a, b) => replicas.of(a) - replicas.of(b))[0];
+    return this.#emptiest;
+  }
+
   /** Whether a broker can begin to copy now. */
   isAvailable(broker: BrokerId): boolean {
     const { state } = this.health.brokerOf(broker);
@@ -107,6 +115,7 @@ export class BrokerLoads {
     const { placed, brokers } = change;
     this.#count(placed, brokersOf(targetReplicas(placed.set)), -1);
     this.#count(placed, brokers, 1);
+    this.#emptiest = undefined;
     this.#reservedBytes.add(receiversOf(change), this.neededBytes(placed));
   }
 
