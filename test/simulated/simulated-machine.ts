@@ -33,19 +33,22 @@ export interface MachineDisk {
 /** Configurations by their flags. Loading one costs as much as a hundred events. */
 const loaded = new Map<string, BrokerConfig>();
 
-/** Small files, so that a few records fill several of them. */
 function configOf(id: number, count: number, settings: readonly string[]): BrokerConfig {
   const all = Array.from({ length: count }, (_, at) => `${at + 1}@127.0.0.1:${9_100 + at}`);
   const flags = [
     `node.id=${id}`,
     `data.dir=${DATA_DIRECTORY}`,
     ...(count > 1 || id > count ? [`seeds=${all.join(",")}`] : []),
-    "segment.ms=1000",
     "disk.reserve.bytes=0",
     ...settings,
   ];
   const config = loaded.get(flags.join("\n")) ?? loadBrokerConfig({ flags });
   loaded.set(flags.join("\n"), config);
+  return config;
+}
+
+/** Small files, so that a few records fill several of them. */
+function withTinyFiles(config: BrokerConfig): BrokerConfig {
   const storage = {
     ...config.storage,
     walFileBytes: 6 * 1024,
@@ -78,6 +81,8 @@ export class SimulatedMachine {
   aheadMs = 0;
   /** Settings as `name=value`, from the next start on. */
   settings: readonly string[] = [];
+  /** False: files have the sizes of the settings, from the next start on. */
+  hasTinyFiles = true;
   /** When its key indexes write a run, from the next start on. */
   indexLimits: RunMaker["limits"];
   /** The texts of the files that settings name, by path. */
@@ -109,7 +114,10 @@ export class SimulatedMachine {
   /** The process begins on a disk. */
   boot(disk: MachineDisk): void {
     this.node.boot();
-    startBroker(this.#environment(disk), configOf(this.id, this.#founderCount, this.settings)).then(
+    const config = this.hasTinyFiles
+      ? withTinyFiles(configOf(this.id, this.#founderCount, ["segment.ms=1000", ...this.settings]))
+      : configOf(this.id, this.#founderCount, this.settings);
+    startBroker(this.#environment(disk), config).then(
       (broker) => this.#started(broker),
       (error: unknown) => this.#end(messageOf(error)),
     );

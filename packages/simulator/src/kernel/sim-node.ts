@@ -16,6 +16,8 @@ export class SimNode {
   readonly clock: Clock;
   /** What this machine's clocks show more than the kernel's. Set `monotonicMs` only while down. */
   readonly skew = { wallMs: 0, monotonicMs: 0 };
+  /** Called before each task of the process, for measurements. */
+  onTask: (() => void) | undefined;
   #random: Random;
   #state: SimNodeState = "down";
   #runNumber = 0;
@@ -87,7 +89,12 @@ export class SimNode {
   /** Runs `task` now, or when the process resumes: for input that has arrived. */
   scheduleNow(task: () => void): void {
     if (this.#state === "paused") this.#held.push(task);
-    else if (this.#state === "running") task();
+    else if (this.#state === "running") this.#run(task);
+  }
+
+  #run(task: () => void): void {
+    this.onTask?.();
+    task();
   }
 
   #scheduleHere(delayMs: number, task: () => void, order: "first" | "drawn"): void {
@@ -97,7 +104,7 @@ export class SimNode {
       () => {
         if (this.#runNumber !== runNumber || this.#state === "down") return;
         if (this.#state === "paused") this.#held.push(task);
-        else task();
+        else this.#run(task);
       },
       { order },
     );
