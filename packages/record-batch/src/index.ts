@@ -1,5 +1,6 @@
 import { installNativeCrc32c } from "./node/native-crc32c.ts";
 
+export { BareKeys } from "./core/bare-keys.ts";
 export { BatchBuilder, isTimestampMs, patchProducer } from "./core/batch-builder.ts";
 export {
   lacksMaxTimestamp,

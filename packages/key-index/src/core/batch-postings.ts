@@ -1,13 +1,14 @@
 import { encodeUtf8 } from "@stratalog/base";
 import {
+  BareKeys,
   MESSAGE_ID_HEADER,
   murmur2,
   partitionOfHash,
   type RecordCursor,
 } from "@stratalog/record-batch";
 import type { IndexSettings, MisplacedKey } from "./index-settings.ts";
-import type { KeyHasher } from "./key-hash.ts";
-import { postingOf } from "./posting.ts";
+import { type KeyHasher, viewOf } from "./key-hash.ts";
+import { offsetOfPosting, type Posting, postingOf } from "./posting.ts";
 import { PostingList } from "./posting-list.ts";
 
 const ID_NAME = encodeUtf8(MESSAGE_ID_HEADER);
@@ -30,38 +31,91 @@ export interface ScanRules {
   readonly trustsPlaces?: boolean;
 }
 
-/** Walks a batch's records. Undefined when they are malformed. */
+interface BatchFacts {
+  readonly baseOffset: number;
+  readonly span: number;
+  readonly isInTransaction: boolean;
+}
+
+/** Scans are synchronous, so all share it. */
+let bareKeys: BareKeys | undefined;
+
+/** Walks the records of an uncompressed batch. Undefined when they are malformed. */
 export function scanPostings(
-  batch: { readonly baseOffset: number; readonly span: number; readonly isInTransaction: boolean },
+  batch: BatchFacts,
   cursor: RecordCursor,
-  { settings, partition, hasher, trustsPlaces = false }: ScanRules,
+  rules: ScanRules,
 ): BatchPostings | undefined {
-  const { baseOffset, span, isInTransaction } = batch;
-  const found = new BatchPostings(Math.max(0, Math.min(span, FIRST_ROWS_MAX)));
-  const { bytes } = cursor;
-  const hasKeys = settings.keys !== "off";
-  const hasIds = settings.idWindowMs > 0;
-  let last = -1;
-  while (cursor.next()) {
-    const { keyStart, keyLength } = cursor;
-    const offset = cursor.offset - baseOffset;
-    if (offset <= last || offset >= span) return undefined;
-    last = offset;
-    if (hasKeys && keyLength >= 0) {
-      const keyEnd = keyStart + keyLength;
-      const rightPartition = trustsPlaces
-        ? partition
-        : partitionOfHash(murmur2(bytes, keyStart, keyEnd), settings.partitionCount);
-      const posting = postingOf(offset, cursor.valueLength < 0);
-      if (rightPartition === partition) {
-        found.add(hasher.hash("key", bytes, keyStart, keyEnd), posting);
-      } else if (found.misplacedCount++ === 0) {
-        const key = Uint8Array.from(bytes.subarray(keyStart, keyEnd));
-        found.misplaced = { offset, key, rightPartition };
-      }
-    }
-    const id = hasIds ? cursor.header(ID_NAME) : undefined;
-    if (id) found.add(hasher.hash("id", id), postingOf(offset, isInTransaction));
+  bareKeys ??= new BareKeys();
+  const count = bareKeys.scan(cursor.bytes);
+  const capacity = count ?? Math.max(0, Math.min(batch.span, FIRST_ROWS_MAX));
+  const scan = new BatchScan(batch, cursor.bytes, rules, new BatchPostings(capacity));
+  const isWhole = count === undefined ? scan.takeAll(cursor) : scan.takeBare(bareKeys, count);
+  return isWhole ? scan.found : undefined;
+}
+
+class BatchScan {
+  readonly found: BatchPostings;
+  readonly #batch: BatchFacts;
+  readonly #bytes: Uint8Array;
+  readonly #view: DataView;
+  readonly #rules: ScanRules;
+
+  constructor(batch: BatchFacts, bytes: Uint8Array, rules: ScanRules, found: BatchPostings) {
+    this.#batch = batch;
+    this.#bytes = bytes;
+    this.#view = viewOf(bytes);
+    this.#rules = rules;
+    this.found = found;
   }
-  return cursor.isCorrupt ? undefined : found;
+
+  takeBare({ offsetDeltas, keyStarts, keyLengths, tombstones }: BareKeys, count: number): boolean {
+    const { span } = this.#batch;
+    const hasKeys = this.#rules.settings.keys !== "off";
+    for (let record = 0, last = -1; record < count; record++) {
+      const offset = offsetDeltas[record] as number;
+      if (offset <= last || offset >= span) return false;
+      last = offset;
+      const keyStart = keyStarts[record] as number;
+      const keyEnd = keyStart + (keyLengths[record] as number);
+      if (!hasKeys || keyEnd < keyStart) continue;
+      this.#takeKey(keyStart, keyEnd, postingOf(offset, tombstones[record] === 1));
+    }
+    return true;
+  }
+
+  takeAll(cursor: RecordCursor): boolean {
+    const { baseOffset, span, isInTransaction } = this.#batch;
+    const { settings, hasher } = this.#rules;
+    for (let last = -1; cursor.next(); ) {
+      const { keyStart, keyLength } = cursor;
+      const offset = cursor.offset - baseOffset;
+      if (offset <= last || offset >= span) return false;
+      last = offset;
+      if (settings.keys !== "off" && keyLength >= 0) {
+        this.#takeKey(keyStart, keyStart + keyLength, postingOf(offset, cursor.valueLength < 0));
+      }
+      const id = settings.idWindowMs > 0 ? cursor.header(ID_NAME) : undefined;
+      if (!id) continue;
+      const start = id.byteOffset - this.#bytes.byteOffset;
+      const hash = hasher.hashPart("id", this.#view, start, start + id.length);
+      this.found.add(hash, postingOf(offset, isInTransaction));
+    }
+    return !cursor.isCorrupt;
+  }
+
+  #takeKey(start: number, end: number, posting: Posting): void {
+    const { found } = this;
+    const { settings, partition, hasher, trustsPlaces } = this.#rules;
+    const rightPartition =
+      trustsPlaces === true
+        ? partition
+        : partitionOfHash(murmur2(this.#bytes, start, end), settings.partitionCount);
+    if (rightPartition === partition) {
+      found.add(hasher.hashPart("key", this.#view, start, end), posting);
+    } else if (found.misplacedCount++ === 0) {
+      const key = Uint8Array.from(this.#bytes.subarray(start, end));
+      found.misplaced = { offset: offsetOfPosting(posting), key, rightPartition };
+    }
+  }
 }

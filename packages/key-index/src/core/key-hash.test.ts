@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import { isMessageId, KeyHasher } from "./key-hash.ts";
+import { isMessageId, KeyHasher, viewOf } from "./key-hash.ts";
 
 const hasher = new KeyHasher([0x03020100, 0x07060504]);
 
 it("begins like HalfSipHash-1-3's published vectors", () => {
-  const inputs = [[], [0], [0, 1]].map((bytes) => Uint8Array.from(bytes));
+  const inputs = [0, 1, 2, 4, 9].map((length) => Uint8Array.from({ length }, (_, at) => at));
   const firsts = inputs.map((bytes) => hasher.hash("key", bytes)[0]);
-  expect(firsts).toEqual([0x5814c896, 0xe7e864ca, 0xbc4b0e30]);
+  expect(firsts).toEqual([0x5814c896, 0xe7e864ca, 0xbc4b0e30, 0x7e059ea6, 0xc839caed]);
 });
 
 it("changes each of its bits for about half of the keys when their last bit changes", () => {
@@ -37,6 +37,6 @@ it("gives a part of an array the hash of those bytes alone", () => {
   const bytes = Uint8Array.from({ length: 20 }, (_, at) => 255 - at);
   for (let end = 3; end < bytes.length; end++) {
     const alone = hasher.hash("key", bytes.slice(3, end)).slice();
-    expect(hasher.hash("key", bytes, 3, end)).toEqual(alone);
+    expect(hasher.hashPart("key", viewOf(bytes), 3, end)).toEqual(alone);
   }
 });

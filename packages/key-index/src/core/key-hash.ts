@@ -35,16 +35,24 @@ export class KeyHasher {
     this.#seed = Int32Array.from(seed);
   }
 
-  /** The result is valid until the next call. One loop keeps the state in registers. */
-  hash(kind: "key" | "id", bytes: Uint8Array, start = 0, end = bytes.length): KeyHash {
+  /** The result is valid until the next call. */
+  hash(kind: "key" | "id", bytes: Uint8Array): KeyHash {
+    return this.hashPart(kind, viewOf(bytes), 0, bytes.length);
+  }
+
+  /** As `hash`, of some of the bytes. One loop keeps the state in registers. */
+  hashPart(kind: "key" | "id", view: DataView, start: number, end: number): KeyHash {
     let a = this.#seed[0] as number;
     let b = this.#seed[1] as number;
     let c = a ^ 0x6c796765;
     let d = b ^ 0x74656462;
-    const inCount = ((end - start) >> 2) + 1;
-    for (let step = 0; step < inCount + FINAL_ROUNDS; step++) {
-      const word = step < inCount ? wordAt(bytes, start + 4 * step, end, end - start) : 0;
-      if (step === inCount) c ^= 0xff;
+    const wholeCount = (end - start) >> 2;
+    const last = lastWord(view, start + 4 * wholeCount, end, end - start);
+    for (let step = 0; step <= wholeCount + FINAL_ROUNDS; step++) {
+      let word = 0;
+      if (step < wholeCount) word = view.getInt32(start + 4 * step, true);
+      else if (step === wholeCount) word = last;
+      else if (step === wholeCount + 1) c ^= 0xff;
       d ^= word;
       a = (a + b) | 0;
       b = rotate(b, 5) ^ a;
@@ -66,14 +74,14 @@ export class KeyHasher {
   }
 }
 
-/** Little-endian. The last word has the bytes that are left, and the length in its top byte. */
-function wordAt(bytes: Uint8Array, at: number, end: number, length: number): number {
-  if (at + 4 <= end) {
-    const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
-    return low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);
-  }
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** The bytes that fill no word, little-endian, and the length in the top byte. */
+function lastWord(view: DataView, start: number, end: number, length: number): number {
   let word = length << 24;
-  for (let rest = at; rest < end; rest++) word |= (bytes[rest] as number) << (8 * (rest - at));
+  for (let at = start; at < end; at++) word |= view.getUint8(at) << (8 * (at - start));
   return word;
 }
 

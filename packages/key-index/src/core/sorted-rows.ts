@@ -1,94 +1,122 @@
-import { compareHashes, HASH_WORDS } from "./key-hash.ts";
+import { HASH_WORDS } from "./key-hash.ts";
 import type { PostingCursor } from "./posting.ts";
 import type { PostingRows } from "./posting-table.ts";
 
-const DIGIT_BITS = 11;
-const DIGIT_MASK = 2 ** DIGIT_BITS - 1;
+const STEP_POSTINGS_MAX = 1_024;
+const BUCKET_BITS_MAX = 16;
+/** A bucket with more rows is not sorted by insertion. */
+const INSERTED_ROWS_MAX = 32;
 
-/** The rows of a table in the order of a run. */
+/**
+ * The rows of a table in the order of a run. Hashes are spread evenly, so one pass by their first
+ * bits leaves most buckets with a single hash. The others are sorted on arrival.
+ */
 export class SortedRows implements PostingCursor {
   readonly hash = new Uint32Array(HASH_WORDS);
   readonly postings: Float64Array;
-  start = 0;
+  readonly start = 0;
   end = 0;
   readonly #rows: PostingRows;
-  /** By the first word of the hash. Where different hashes share it, they are sorted on arrival. */
-  readonly #order: Uint32Array;
-  #sortedEnd = 0;
+  /** By bucket, and within one newest first. */
+  readonly #order: Int32Array;
+  /** Where each bucket ends in `#order`. */
+  readonly #ends: Int32Array;
+  #bucket = -1;
+  #bucketEnd = 0;
+  /** Whether the bucket has several hashes. */
+  #isMixed = false;
+  #at = 0;
 
   constructor(rows: PostingRows) {
+    const { length } = rows.postings;
+    const bits = Math.min(BUCKET_BITS_MAX, 32 - Math.clz32(length | 1));
     this.#rows = rows;
-    this.#order = byFirstWord(rows);
-    this.postings = new Float64Array(rows.postings.length);
+    this.postings = new Float64Array(Math.min(length, STEP_POSTINGS_MAX));
+    this.#order = new Int32Array(length);
+    this.#ends = new Int32Array(2 ** bits);
+    fillBuckets(rows.hashes, 32 - bits, this.#order, this.#ends);
   }
 
   next(): boolean {
+    if (this.#at === this.#order.length) return false;
+    if (this.#at === this.#bucketEnd) this.#openBucket();
+    const { hashes, postings } = this.#rows;
+    const { hash, postings: step } = this;
     const order = this.#order;
-    if (this.end === order.length) return false;
-    this.start = this.end;
-    this.#gather();
-    if (this.start >= this.#sortedEnd && this.#sharesFirstWord(this.end)) {
-      this.#sortedEnd = this.end;
-      while (this.#sharesFirstWord(this.#sortedEnd)) this.#sortedEnd++;
-      sortByHash(order.subarray(this.start, this.#sortedEnd), this.#rows.hashes);
-      this.#gather();
+    const first = order[this.#at] as number;
+    for (let word = 0; word < HASH_WORDS; word++) {
+      hash[word] = hashes[HASH_WORDS * first + word] as number;
     }
+    const countMax = Math.min(step.length, this.#bucketEnd - this.#at);
+    let count = 0;
+    for (; count < countMax; count++) {
+      const row = order[this.#at + count] as number;
+      if (this.#isMixed && compareRows(hashes, first, row) !== 0) break;
+      step[count] = postings[row] as number;
+    }
+    this.#at += count;
+    this.end = count;
     return true;
   }
 
-  /** Takes the row at `start`, and those after it with the same hash. */
-  #gather(): void {
-    const { hashes, postings } = this.#rows;
-    const { hash, postings: gathered } = this;
+  #openBucket(): void {
+    const { hashes } = this.#rows;
     const order = this.#order;
-    const first = HASH_WORDS * (order[this.start] as number);
-    for (let word = 0; word < HASH_WORDS; word++) hash[word] = hashes[first + word] as number;
-    let end = this.start;
-    for (; end < order.length; end++) {
-      const row = order[end] as number;
-      const at = HASH_WORDS * row;
-      if (hashes[at] !== hash[0] || hashes[at + 1] !== hash[1] || hashes[at + 2] !== hash[2]) break;
-      gathered[end] = postings[row] as number;
+    const start = this.#at;
+    let bucket = this.#bucket + 1;
+    while (this.#ends[bucket] === start) bucket++;
+    const end = this.#ends[bucket] as number;
+    const first = order[start] as number;
+    let same = start + 1;
+    while (same < end && compareRows(hashes, first, order[same] as number) === 0) same++;
+    this.#bucket = bucket;
+    this.#bucketEnd = end;
+    this.#isMixed = same < end;
+    if (this.#isMixed) sortByHash(hashes, order, start, end);
+  }
+}
+
+function fillBuckets(
+  hashes: Uint32Array,
+  shift: number,
+  order: Int32Array,
+  ends: Int32Array,
+): void {
+  for (let row = 0; row < order.length; row++) {
+    (ends[(hashes[HASH_WORDS * row] as number) >>> shift] as number)++;
+  }
+  // For now each has the start of its bucket. Filling moves it to the end.
+  for (let bucket = 0, start = 0; bucket < ends.length; bucket++) {
+    const count = ends[bucket] as number;
+    ends[bucket] = start;
+    start += count;
+  }
+  for (let row = order.length - 1; row >= 0; row--) {
+    order[(ends[(hashes[HASH_WORDS * row] as number) >>> shift] as number)++] = row;
+  }
+}
+
+/** Rows with the same hash stay newest first. */
+function sortByHash(hashes: Uint32Array, order: Int32Array, start: number, end: number): void {
+  if (end - start > INSERTED_ROWS_MAX) {
+    order.subarray(start, end).sort((a, b) => compareRows(hashes, a, b) || b - a);
+    return;
+  }
+  for (let next = start + 1; next < end; next++) {
+    const row = order[next] as number;
+    let at = next;
+    for (; at > start && compareRows(hashes, order[at - 1] as number, row) > 0; at--) {
+      order[at] = order[at - 1] as number;
     }
-    this.end = end;
-  }
-
-  #sharesFirstWord(at: number): boolean {
-    if (at === this.#order.length) return false;
-    return this.#rows.hashes[HASH_WORDS * (this.#order[at] as number)] === this.hash[0];
+    order[at] = row;
   }
 }
 
-/** A radix sort. It is stable, so rows with the same first word stay newest first. */
-function byFirstWord({ hashes, postings: { length } }: PostingRows): Uint32Array {
-  let [order, spare] = [new Uint32Array(length), new Uint32Array(length)];
-  const words = new Int32Array(length);
-  for (let row = 0; row < length; row++) {
-    words[row] = hashes[HASH_WORDS * row] as number;
-    order[row] = length - 1 - row;
+function compareRows(hashes: Uint32Array, a: number, b: number): number {
+  for (let word = 0; word < HASH_WORDS; word++) {
+    const one = hashes[HASH_WORDS * a + word] as number;
+    const other = hashes[HASH_WORDS * b + word] as number;
+    if (one !== other) return one < other ? -1 : 1;
   }
-  for (let shift = 0; shift < 32; shift += DIGIT_BITS) {
-    sortByDigit(words, shift, order, spare);
-    [order, spare] = [spare, order];
-  }
-  return order;
-}
-
-function sortByDigit(words: Int32Array, shift: number, from: Uint32Array, to: Uint32Array): void {
-  const ends = new Int32Array(DIGIT_MASK + 1);
-  for (let row = 0; row < words.length; row++) {
-    (ends[((words[row] as number) >>> shift) & DIGIT_MASK] as number)++;
-  }
-  for (let digit = 1; digit <= DIGIT_MASK; digit++) {
-    (ends[digit] as number) += ends[digit - 1] as number;
-  }
-  for (let at = from.length - 1; at >= 0; at--) {
-    const row = from[at] as number;
-    to[--(ends[((words[row] as number) >>> shift) & DIGIT_MASK] as number)] = row;
-  }
-}
-
-function sortByHash(rows: Uint32Array, hashes: Uint32Array): void {
-  const hashOf = (row: number): Uint32Array => hashes.subarray(HASH_WORDS * row);
-  rows.sort((a, b) => compareHashes(hashOf(a), hashOf(b)) || b - a);
+  return 0;
 }
