@@ -54,6 +54,12 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
     replace: "replica.stableOffset",
   },
   {
+    id: "runs outlive a lost one whose tombstones are compacted away",
+    path: `${SOURCES}/posting-store.ts`,
+    find: " < wanted.leastEndOffset) runs.length = 0;",
+    replace: " < 0) runs.length = 0;",
+  },
+  {
     id: "the index is ahead of the commit",
     path: `${SOURCES}/replica-index.ts`,
     find: "await this.store.flush(committedOffset,",

@@ -265,6 +265,23 @@ describe("an index", () => {
     }
   });
 
+  it("does not bring a key back when the run with its compacted tombstone is lost", async () => {
+    const index = await IndexHarness.open();
+    await index.append([a, ...others(8)]);
+    await index.append([{ key: "a", value: null }, ...others(8)]);
+    await index.append(others(8));
+    const { fileSystem, partition } = index;
+    const readBatches = partition.log.readBatches.bind(partition.log);
+    Object.assign(partition.log, {
+      agreedCleanOffset: 18,
+      readBatches: (range: Parameters<typeof readBatches>[0]) =>
+        readBatches({ ...range, fromOffset: Math.max(18, range.fromOffset) }),
+    });
+    const names = (await fileSystem.list(INDEX_DIRECTORY)).toSorted();
+    await fileSystem.remove(`${INDEX_DIRECTORY}/${names[1]}`);
+    expect(await (await reopen(index)).read("a")).toMatchObject({ revision: "none", offsets: [] });
+  });
+
   it("answers no read that began before it was made again", async () => {
     const index = await IndexHarness.open();
     await index.append([a]);

@@ -22,6 +22,8 @@ export interface RunPlace {
 export interface WantedRuns {
   /** Records below it need no postings. */
   readonly firstOffset: number;
+  /** Runs that together end below it are of no use. */
+  readonly leastEndOffset: number;
   /** Whether a run belongs to the log and the settings of today. */
   fits(origin: RunOrigin): boolean;
   onDamage(path: string, damage: IndexDamage): void;
@@ -77,6 +79,7 @@ export class PostingStore {
       if (String(run.facts.seed) !== String((runs[0] ?? run).facts.seed)) break;
       runs.push(run);
     }
+    if ((runs.at(-1)?.facts.endOffset ?? 0) < wanted.leastEndOffset) runs.length = 0;
     const kept = new Set(runs.map(({ facts }) => runName(facts)));
     for (const name of names) if (!kept.has(name)) await fileSystem.remove(join(directory, name));
     // A run of another log must not come back after a power cut, when this one has grown past it.

@@ -62,6 +62,9 @@ export class ReplicaIndex implements FollowerHost {
     const windowOffset = firstInWindow(context, settings, clock.wallMs());
     const store = await PostingStore.open(options, {
       firstOffset: settings.keys === "off" ? windowOffset : log.logStartOffset,
+      // The log may no longer have the tombstones of a lost run, and the runs before it would give
+      // their keys a revision again.
+      leastEndOffset: settings.keys === "off" ? 0 : (log.agreedCleanOffset ?? 0),
       fits: (run) =>
         run.keyBuild === keyBuild &&
         // A replica may have heard of the window only after the first records with ids.
