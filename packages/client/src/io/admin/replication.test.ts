@@ -7,7 +7,8 @@ it("writes IPv6 addresses in brackets", async () => {
   const broker = { brokerId: 1, host: "::1", port: 9105 };
   const asked: string[] = [];
   const answer = (address: string, method: string): Promise<object> => {
-    if (method !== "describeReplication") return Promise.resolve({ brokers: [broker] });
+    if (method !== "describeReplication")
+      return Promise.resolve({ brokers: [broker], machineRisks: [] });
     asked.push(address);
     return Promise.resolve({ partitions: [], damagedReplicaCount: 0 });
   };
