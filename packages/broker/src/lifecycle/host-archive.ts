@@ -8,7 +8,10 @@ export function hostArchive(parts: JoinedParts): BrokerArchive {
   const { fileSystem, clock, steadyTime } = environment;
   const archive = new BrokerArchive(localBrokerOf(parts), {
     clusterId: present(storage.directory.identity.clusterId, "the cluster's id"),
-    configured: undefined,
+    configured: config.archive && {
+      ...config.archive,
+      store: environment.openObjectStore(config.archive),
+    },
     controller: controller.node.client,
     disk: { fileSystem, directory: config.dataDir, reserveBytes: config.storage.diskReserveBytes },
     clock,
