@@ -428,6 +428,9 @@ importers:
       '@stratalog/coordinators':
         specifier: workspace:*
         version: link:../coordinators
+      '@stratalog/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@stratalog/gateways':
         specifier: workspace:*
         version: link:../gateways
@@ -641,6 +644,48 @@ importers:
       re2js:
         specifier: 'catalog:'
         version: 2.10.0
+
+  packages/data-directory:
+    dependencies:
+      '@stratalog/archive':
+        specifier: workspace:*
+        version: link:../archive
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/controller':
+        specifier: workspace:*
+        version: link:../controller
+      '@stratalog/coordinators':
+        specifier: workspace:*
+        version: link:../coordinators
+      '@stratalog/groups':
+        specifier: workspace:*
+        version: link:../groups
+      '@stratalog/level-store':
+        specifier: workspace:*
+        version: link:../level-store
+      '@stratalog/log-store':
+        specifier: workspace:*
+        version: link:../log-store
+      '@stratalog/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@stratalog/object-store':
+        specifier: workspace:*
+        version: link:../object-store
+      '@stratalog/raft-host':
+        specifier: workspace:*
+        version: link:../raft-host
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+      '@stratalog/replicas':
+        specifier: workspace:*
+        version: link:../replicas
+      '@stratalog/state-machine':
+        specifier: workspace:*
+        version: link:../state-machine
 
   packages/gateways:
     dependencies:

@@ -15,11 +15,11 @@ import {
   Formation,
   StoredMetadata,
 } from "@stratalog/controller";
+import { countStart } from "@stratalog/data-directory";
 import { HttpDoor } from "@stratalog/gateways";
 import { LeaderTable, type ReplicaRegistry } from "@stratalog/replicas";
 import { BrokerAccess } from "./access/broker-access.ts";
 import type { BrokerConfig } from "./config/broker-config.ts";
-import { countStart } from "./directory/start-count.ts";
 import type { Environment } from "./environment.ts";
 import { BrokerConsole } from "./http/broker-console.ts";
 import type { BrokerParts } from "./lifecycle/broker-parts.ts";

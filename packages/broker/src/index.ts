@@ -11,12 +11,14 @@ export {
 export { exportDataDirectory, inspectDataDirectory } from "./node/inspect-data-directory.ts";
 export { readConsoleFile } from "./node/console-files.ts";
 export { TlsFiles } from "./node/tls-files.ts";
-export { localDirectory } from "./node/local-directory.ts";
-export { decodeSurveys, encodeSurveys } from "./recover/directory-survey.ts";
 export {
+  decodeSurveys,
+  encodeSurveys,
+  localDirectory,
   recoverCluster,
+  type RecoveredLog,
+  type RecoveryReport,
   surveyDirectories,
-} from "./recover/recover-cluster.ts";
-export type { RecoveredLog, RecoveryReport } from "./recover/recovery-report.ts";
+} from "@stratalog/data-directory";
 export { readAdminFile } from "./access/admin-file.ts";
 export { isDecommissioned } from "./lifecycle/own-directory.ts";

@@ -1,6 +1,7 @@
 import { type BrokerId, CONTROLLER_GROUP, type DirectoryId } from "@stratalog/base";
 import type { OpenController } from "@stratalog/controller";
 import type { GroupCoordinators, TransactionCoordinators } from "@stratalog/coordinators";
+import { forgetState } from "@stratalog/data-directory";
 import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
 import {
@@ -22,7 +23,6 @@ import {
   type Repairs,
   underReplicatedCount,
 } from "@stratalog/services";
-import { forgetState } from "../directory/forget-state.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 import { hostArchive } from "./host-archive.ts";

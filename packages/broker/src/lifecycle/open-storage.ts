@@ -1,14 +1,13 @@
 import type { GroupNumber } from "@stratalog/base";
 import { EarlierRuns } from "@stratalog/controller";
+import { BrokerDirectory, endRecovery } from "@stratalog/data-directory";
 import { LogStore } from "@stratalog/log-store";
 import { LEVEL } from "@stratalog/metadata";
 import type { BrokerConfig } from "../config/broker-config.ts";
-import { BrokerDirectory } from "../directory/broker-directory.ts";
 import { DiskBallast } from "../directory/disk-ballast.ts";
 import { FreeSpace } from "../directory/free-space.ts";
 import { GuardedKeyValueStore } from "../directory/guarded-key-value-store.ts";
 import type { Environment } from "../environment.ts";
-import { endRecovery } from "../recover/recovery-note.ts";
 import type { StopStep } from "./stop-order.ts";
 import type { StopSequence } from "./stop-sequence.ts";
 

@@ -3,7 +3,7 @@ import { machineRandom, machineTime, silentLogger } from "@stratalog/base";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { NodeFileSystem } from "@stratalog/log-store";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
-import type { LocalDirectory } from "../recover/recover-cluster.ts";
+import type { LocalDirectory } from "./recover-cluster.ts";
 
 /** A data directory on this machine's disk, for a recovery. */
 export function localDirectory(path: string): LocalDirectory {

@@ -1,13 +1,25 @@
-import { CodedError, deferred } from "@stratalog/base";
+import {
+  type Clock,
+  CodedError,
+  deferred,
+  type KeyValueStore,
+  type Logger,
+  type Random,
+  type Timers,
+} from "@stratalog/base";
 import { type FileSystem, LogStore } from "@stratalog/log-store";
 import { BrokerDirectory } from "../directory/broker-directory.ts";
-import type { Environment } from "../environment.ts";
 
 /** The part of a broker's environment that opens its data directory. */
-export type DiskEnvironment = Pick<
-  Environment,
-  "fileSystem" | "openKeyValueStore" | "clock" | "timers" | "random" | "logger" | "featureLevels"
->;
+export interface DiskEnvironment {
+  readonly fileSystem: FileSystem;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly featureLevels: { readonly max: number };
+  openKeyValueStore(directory: string): Promise<KeyValueStore>;
+}
 
 /** The data directory of a stopped broker, locked while it is open. */
 export interface StoppedDirectory {
