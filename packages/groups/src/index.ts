@@ -21,7 +21,7 @@ export { type GroupCommand, type GroupResponse, handleGroupCommand } from "./cor
 export * from "./core/limits.ts";
 export * from "./core/partition-key.ts";
 export { pendingEpoch, pendingKeys } from "./core/pending-offsets.ts";
-export type { GroupRecord, OffsetFields } from "./core/records.ts";
+export { type GroupRecord, groupRecordShape, type OffsetFields } from "./core/records.ts";
 export { replayGroups } from "./core/replay.ts";
 export { groupsFormat, offsetFields, pendingRecordsOf } from "./core/snapshot.ts";
 export type { TopicsView } from "./core/topics-view.ts";

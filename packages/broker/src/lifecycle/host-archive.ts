@@ -1,9 +1,10 @@
 import { present } from "@stratalog/base";
+import type { GroupCoordinators } from "@stratalog/coordinators";
 import { BrokerArchive } from "@stratalog/replicas";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 
 /** Opens the broker's object store, if it has one. No request is made before the first second. */
-export function hostArchive(parts: JoinedParts): BrokerArchive {
+export function hostArchive(parts: JoinedParts, groups: GroupCoordinators): BrokerArchive {
   const { environment, config, storage, stops, controller } = parts;
   const { fileSystem, clock, steadyTime } = environment;
   const archive = new BrokerArchive(localBrokerOf(parts), {
@@ -13,6 +14,7 @@ export function hostArchive(parts: JoinedParts): BrokerArchive {
       store: environment.openObjectStore(config.archive),
     },
     controller: controller.node.client,
+    ledOffsets: () => groups.ledOffsets(),
     disk: { fileSystem, directory: config.dataDir, reserveBytes: config.storage.diskReserveBytes },
     clock,
     timers: steadyTime.timers,

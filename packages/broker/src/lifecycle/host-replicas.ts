@@ -69,7 +69,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const cleaner = openCleaner(parts);
   const queues = hostQueues(parts);
-  const archive = hostArchive(parts);
+  const archive = hostArchive(parts, coordinator);
   const clients = partitionOpener({
     clock,
     deadlines,

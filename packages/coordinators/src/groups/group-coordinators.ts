@@ -13,6 +13,7 @@ import type {
 } from "@stratalog/services";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import { classicAsGroup, classicDetails, classicListing } from "./classic-view.ts";
+import { backupOfGroups } from "./groups-backup.ts";
 import type { GroupsPartition, GroupsSettings } from "./groups-partition.ts";
 import { KafkaGroupRouter } from "./kafka-group-router.ts";
 import { CoordinatedSession } from "./member-session.ts";
@@ -42,6 +43,20 @@ export class GroupCoordinators implements GroupCoordinator {
   /** Groups that this broker coordinates, as last applied. */
   *ledGroups(): Generator<Group, void> {
     for (const { machine } of this.#host.leading().values()) yield* machine.state.groups.values();
+  }
+
+  /** The state of each partition that leads here, for its backup. */
+  ledOffsets() {
+    const ready = [...this.#host.leading()].filter(([, { machine }]) => machine.isLeaderReady);
+    const sourceOf = ({ machine }: GroupsPartition) => ({
+      term: machine.role.term,
+      get state(): GroupsState {
+        return machine.state;
+      },
+      confirm: () => machine.read(),
+      contentOf: backupOfGroups,
+    });
+    return new Map(ready.map(([partition, replica]) => [partition, sourceOf(replica)]));
   }
 
   /** Whether this broker coordinates the group. */

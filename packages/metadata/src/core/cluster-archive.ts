@@ -1,4 +1,5 @@
 import { shape, type Shaped } from "@stratalog/base";
+import { topicIdShape } from "./fields.ts";
 
 /** What all brokers must agree on about the object store. Its address is each broker's setting. */
 export const clusterArchiveShape = shape.exact({
@@ -12,3 +13,12 @@ export const clusterArchiveShape = shape.exact({
   earlier: shape.list(shape.exact({ clusterId: shape.text, isTakenOver: shape.flag })),
 });
 export type ClusterArchive = Shaped<typeof clusterArchiveShape>;
+
+/** A deleted topic that may still have objects. No other topic's folder is ever emptied. */
+export const deletedArchiveShape = shape.exact({
+  topicId: topicIdShape,
+  name: shape.text,
+  /** When the controller's leader first saw the deletion. */
+  sinceMs: shape.optional(shape.integer(0)),
+});
+export type DeletedArchive = Shaped<typeof deletedArchiveShape>;

@@ -8,7 +8,7 @@ import {
   PersistentMap,
   type TopicId,
 } from "@stratalog/base";
-import type { ClusterArchive } from "./cluster-archive.ts";
+import type { ClusterArchive, DeletedArchive } from "./cluster-archive.ts";
 import { LEVEL } from "./feature-level.ts";
 import type { KeyIndexBuild } from "./key-index-build.ts";
 import type { QueueImage } from "./queue-image.ts";
@@ -125,6 +125,7 @@ export interface MetadataImage {
   readonly access: AccessState;
   /** Absent until a controller has had an object store. */
   readonly archive?: ClusterArchive;
+  readonly deletedArchives: PersistentMap<TopicId, DeletedArchive>;
 }
 
 /**
@@ -145,6 +146,7 @@ export function emptyImage(): MetadataImage {
     nextProducerId: 1,
     featureLevel: LEVEL.firstRelease,
     access: OPEN_ACCESS,
+    deletedArchives: PersistentMap.empty(),
   };
 }
 

@@ -1,6 +1,6 @@
 import { accessRecordShape } from "@stratalog/access";
 import { type Shaped, shape } from "@stratalog/base";
-import { clusterArchiveShape } from "./cluster-archive.ts";
+import { clusterArchiveShape, deletedArchiveShape } from "./cluster-archive.ts";
 import {
   brokerIdShape,
   clusterIdShape,
@@ -109,6 +109,8 @@ export const metadataRecordShape = shape.tagged({
   "archive-changed": shape.exact({ archive: clusterArchiveShape }),
   /** `turn` is the number of the topic's next archive. */
   "topic-archive-ended": shape.exact({ topicId: topicIdShape, turn: shape.integer(1) }),
+  "deleted-archive-noted": shape.exact({ deleted: deletedArchiveShape }),
+  "deleted-archive-emptied": shape.exact({ topicId: topicIdShape }),
 });
 
 /** One change of the cluster's metadata. */

@@ -83,6 +83,12 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       return { ...image, archive: record.archive };
     case "topic-archive-ended":
       return withTopic(image, record.topicId, { archiveTurn: record.turn });
+    case "deleted-archive-noted": {
+      const { deleted } = record;
+      return { ...image, deletedArchives: image.deletedArchives.with(deleted.topicId, deleted) };
+    }
+    case "deleted-archive-emptied":
+      return { ...image, deletedArchives: image.deletedArchives.without(record.topicId) };
     default:
       return unreachable(record, "metadata record");
   }

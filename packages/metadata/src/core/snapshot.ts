@@ -38,6 +38,10 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
   }
   const { archive, nextGroup, nextEpoch, nextProducerId } = image;
   if (archive !== undefined) records.push({ type: "archive-changed", archive });
+  const deletions = [...image.deletedArchives.values()];
+  for (const deleted of deletions.toSorted((a, b) => (a.topicId < b.topicId ? -1 : 1))) {
+    records.push({ type: "deleted-archive-noted", deleted });
+  }
   records.push({ type: "counters-raised", nextGroup, nextEpoch, nextProducerId });
   return records;
 }

@@ -12,6 +12,8 @@ import { LEVEL, type ControllerCommand } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import type { Controller } from "@stratalog/services";
 import type { LocalBroker } from "../local-broker.ts";
+import { ArchiveDeletions } from "./archive-deletions.ts";
+import { ClusterBackups, type LedOffsets } from "./cluster-backups.ts";
 import type { ReplicaArchives } from "./replica-archives.ts";
 
 const TICK_MS = 1_000;
@@ -24,6 +26,8 @@ export interface ConfiguredStore {
   readonly store: ObjectStore;
   readonly isDefault: boolean;
   readonly cacheBytes: number;
+  /** For how long the objects of a deleted topic stay. */
+  readonly deleteDelayMs: number;
   readonly limits?: Partial<ArchiveLimits> | undefined;
 }
 
@@ -31,6 +35,7 @@ export interface BrokerArchiveOptions {
   readonly clusterId: string;
   readonly configured: ConfiguredStore | undefined;
   readonly controller: Pick<Controller, "submit">;
+  readonly ledOffsets: LedOffsets;
   readonly disk: {
     readonly fileSystem: Pick<FileSystem, "space">;
     readonly directory: string;
@@ -44,8 +49,9 @@ export interface BrokerArchiveOptions {
 }
 
 /**
- * Watches a broker's object store and its disk. On the controller's leader it also keeps the
- * metadata in step with the settings, and claims the store for the cluster.
+ * Watches a broker's object store and its disk, and backs up the state that the broker leads. On
+ * the controller's leader it also keeps the metadata in step with the settings, claims the store
+ * for the cluster, and removes deleted topics from it.
  */
 export class BrokerArchive implements ReplicaArchives {
   readonly clusterId: string;
@@ -54,6 +60,9 @@ export class BrokerArchive implements ReplicaArchives {
   readonly #options: BrokerArchiveOptions;
   readonly #metadata: Chore;
   readonly #space: Chore;
+  readonly #backups: ClusterBackups | undefined;
+  readonly #stopping = new AbortController();
+  #deletions: ArchiveDeletions | undefined;
   #isDiskShort = false;
   #timer: Timer | undefined;
 
@@ -68,6 +77,7 @@ export class BrokerArchive implements ReplicaArchives {
       true;
     const { configured } = options;
     this.bucket = configured && new Bucket({ ...options, ...configured, hasTakenOver });
+    this.#backups = this.bucket && new ClusterBackups(local, this.bucket, options.ledOffsets);
   }
 
   readonly isDiskShort = (): boolean => this.#isDiskShort;
@@ -75,7 +85,8 @@ export class BrokerArchive implements ReplicaArchives {
   /** Why this broker cannot use the store, as a sentence. */
   get trouble(): string | undefined {
     const isClaimed = this.#local.view.image.archive?.claimedBy === this.clusterId;
-    return isClaimed ? this.bucket?.trouble : this.#metadata.trouble;
+    if (!isClaimed) return this.#metadata.trouble;
+    return this.bucket?.trouble ?? this.#backups?.trouble ?? this.#deletions?.trouble;
   }
 
   start(): void {
@@ -90,6 +101,7 @@ export class BrokerArchive implements ReplicaArchives {
 
   async stop(): Promise<void> {
     this.#timer?.cancel();
+    this.#stopping.abort();
     await this.bucket?.store.close();
   }
 
@@ -114,6 +126,19 @@ export class BrokerArchive implements ReplicaArchives {
         await this.#submit({ claimedBy: this.clusterId });
       });
     }
+    if (!bucket.isVerified) return;
+    this.#backups?.step();
+    this.#deletions = leads ? (this.#deletions ?? this.#openDeletions(bucket)) : undefined;
+    this.#deletions?.step(this.#local.view.image, this.#backups?.oldestMs ?? Infinity);
+  }
+
+  #openDeletions(bucket: Bucket): ArchiveDeletions {
+    return new ArchiveDeletions({
+      bucket,
+      delayMs: this.#options.configured?.deleteDelayMs ?? Infinity,
+      signal: this.#stopping.signal,
+      submit: (change) => this.#submit(change),
+    });
   }
 
   #differs(): boolean {

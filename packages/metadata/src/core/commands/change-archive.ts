@@ -1,5 +1,6 @@
 import { accept, type Done, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
 import { archiveFlag, isArchived } from "../archive-topic-config.ts";
+import { topicIdShape } from "../fields.ts";
 import { LEVEL } from "../feature-level.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
@@ -13,16 +14,41 @@ export const changeArchiveShape = shape.object({
   isConfigured: shape.optional(shape.flag),
   isDefault: shape.optional(shape.flag),
   claimedBy: shape.optional(shape.text),
+  /** Lets the cluster delete under all its earlier ids. */
+  takesOver: shape.optional(shape.flag),
+  /** The time for the deleted topics that have none yet. */
+  deletedMs: shape.optional(shape.integer(0)),
+  /** A deleted topic whose objects are gone. */
+  emptied: shape.optional(topicIdShape),
 });
 export type ChangeArchive = Shaped<typeof changeArchiveShape>;
 
 export function handleChangeArchive(
   image: MetadataImage,
-  change: ChangeArchive,
+  { takesOver, deletedMs, emptied, ...change }: ChangeArchive,
 ): CommandResult<Done> {
   if (image.featureLevel < LEVEL.archive) return refuse("UNSUPPORTED_VERSION", tooEarly(image));
   const before = image.archive ?? { isConfigured: false, isDefault: false, earlier: [] };
-  return accept([{ type: "archive-changed", archive: { ...before, ...change } }], {});
+  const earlier = before.earlier.map(({ clusterId, isTakenOver }) => {
+    return { clusterId, isTakenOver: isTakenOver || takesOver === true };
+  });
+  const archive = { ...before, ...change, earlier };
+  const records: MetadataRecord[] = [{ type: "archive-changed", archive }];
+  for (const deleted of image.deletedArchives.values()) {
+    if (deleted.topicId === emptied) {
+      records.push({ type: "deleted-archive-emptied", topicId: emptied });
+    } else if (deleted.sinceMs === undefined && deletedMs !== undefined) {
+      records.push({ type: "deleted-archive-noted", deleted: { ...deleted, sinceMs: deletedMs } });
+    }
+  }
+  return accept(records, {});
+}
+
+/** What the deletion of a topic leaves behind, if it was ever archived. */
+export function noteDeletedArchive(topic: TopicImage): readonly MetadataRecord[] {
+  const { topicId, name, config, archiveTurn } = topic;
+  const hasObjects = isArchived(config) || archiveTurn !== undefined;
+  return hasObjects ? [{ type: "deleted-archive-noted", deleted: { topicId, name } }] : [];
 }
 
 /** A new topic's settings with the cluster's default. It is stored, so that it stays what it was. */

@@ -1,5 +1,6 @@
 import { accept, refuse, shape, type Shaped, type TopicId } from "@stratalog/base";
 import type { MetadataImage } from "../image.ts";
+import { noteDeletedArchive } from "./change-archive.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 
@@ -29,5 +30,5 @@ export function handleDeleteTopic(
       { topic: name, topicId },
     );
   }
-  return accept([{ type: "topic-deleted", topicId }], { topicId });
+  return accept([{ type: "topic-deleted", topicId }, ...noteDeletedArchive(topic)], { topicId });
 }

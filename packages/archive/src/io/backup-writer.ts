@@ -1,0 +1,100 @@
+import {
+  type Backup,
+  type BackupSeries,
+  expiredBackups,
+  namedBackup,
+  seriesPrefix,
+} from "../core/backup-name.ts";
+import { sealJson } from "../core/sealed-json.ts";
+import type { Bucket } from "./bucket.ts";
+import { Chore } from "./chore.ts";
+import { listBackups } from "./stored-backups.ts";
+
+/** A late upload of the leader before has come by then. */
+const FIRST_REVIEW_MS = 60_000;
+const REVIEW_MS = 3_600_000;
+
+/** A replicated state that this broker leads. */
+export interface BackupSource<State = unknown> {
+  readonly term: number;
+  /** Immutable: a change makes another object. */
+  readonly state: State;
+  /** Resolves once a quorum has confirmed the leadership. `state` then has all earlier commits. */
+  confirm(): Promise<unknown>;
+  /** What a restore needs of a state, as JSON. */
+  contentOf(state: State): object;
+}
+
+/** Writes one series of backups for one term, and deletes those that have expired. */
+export class BackupWriter<State> {
+  readonly chore: Chore;
+  readonly term: number;
+  /** The state that the newest backup stands for. */
+  saved: State | undefined;
+  /** When the series began, as of the last review. */
+  oldestMs = Infinity;
+  readonly #bucket: Bucket;
+  readonly #series: BackupSeries;
+  #newest: Backup | undefined;
+  #savedText: string | undefined;
+  #savedAtMs = -Infinity;
+  #reviewAtMs = -Infinity;
+
+  constructor(bucket: Bucket, series: BackupSeries, term: number) {
+    this.#bucket = bucket;
+    this.#series = series;
+    this.term = term;
+    this.chore = new Chore(bucket.options);
+  }
+
+  /** For every second. A changed state is written once `pauseMs` have passed since the last one. */
+  step(source: BackupSource<State>, pauseMs: number): void {
+    const { options, upkeep } = this.#bucket;
+    const nowMs = options.clock.monotonicMs();
+    const isDue = (): boolean =>
+      this.saved === undefined ||
+      (source.state !== this.saved && nowMs >= this.#savedAtMs + pauseMs);
+    if (nowMs < this.#reviewAtMs && !isDue()) return;
+    this.chore.start(() =>
+      upkeep.run(async () => {
+        const expired = nowMs >= this.#reviewAtMs ? await this.#review(nowMs) : [];
+        if (isDue()) await this.#write(source);
+        // Last, so that a store which refuses deletions still gets backups.
+        for (const { name } of expired) await this.#bucket.store.delete(name);
+      }),
+    );
+  }
+
+  /** Returns the expired backups. A newest one of another writer must be followed by an own one. */
+  async #review(nowMs: number): Promise<readonly Backup[]> {
+    const { store, clusterId, options } = this.#bucket;
+    const backups = await listBackups(store, clusterId, this.#series);
+    const newest = backups.at(-1);
+    if (newest !== undefined && newest.name > (this.#newest?.name ?? "")) {
+      this.#newest = newest;
+      this.saved = this.#savedText = undefined;
+    }
+    this.oldestMs = backups[0]?.takenMs ?? Infinity;
+    this.#reviewAtMs = nowMs + (this.#reviewAtMs === -Infinity ? FIRST_REVIEW_MS : REVIEW_MS);
+    return expiredBackups(backups, options.clock.wallMs());
+  }
+
+  async #write(source: BackupSource<State>): Promise<void> {
+    const { clusterId, options } = this.#bucket;
+    const [takenMs, begunMs] = [Math.floor(options.clock.wallMs()), options.clock.monotonicMs()];
+    // A deposed leader would put an old state behind the backups of its successor.
+    await source.confirm();
+    const { state } = source;
+    const content = source.contentOf(state);
+    const text = JSON.stringify(content);
+    if (text !== this.#savedText) {
+      const facts = { number: (this.#newest?.number ?? 0) + 1, term: this.term, takenMs };
+      const backup = namedBackup(seriesPrefix(clusterId, this.#series), facts);
+      // An upload that fails may still arrive.
+      this.#savedText = undefined;
+      await this.#bucket.put(backup.name, [sealJson(content)]);
+      this.#newest = backup;
+    }
+    [this.saved, this.#savedText, this.#savedAtMs] = [state, text, begunMs];
+  }
+}

@@ -1,0 +1,48 @@
+// Reads the backups in a store. Calls reject with a `StoreFailure` or STORAGE_DAMAGED.
+import type { Shape } from "@stratalog/base";
+import { listAll, type ObjectStore } from "@stratalog/object-store";
+import {
+  type Backup,
+  type BackupSeries,
+  parseBackupName,
+  seriesPrefix,
+} from "../core/backup-name.ts";
+import { damagedObject, unsealJson } from "../core/sealed-json.ts";
+
+/** Sorts behind all that a cluster writes into its folder. */
+const LAST_NAME = "zzzz";
+
+/** The oldest first. */
+export async function listBackups(
+  store: ObjectStore,
+  clusterId: string,
+  series: BackupSeries,
+): Promise<readonly Backup[]> {
+  const prefix = seriesPrefix(clusterId, series);
+  const backups: Backup[] = [];
+  for await (const { name } of listAll(store, prefix)) {
+    const backup = parseBackupName(prefix, name);
+    if (backup !== undefined) backups.push(backup);
+  }
+  return backups;
+}
+
+export async function readBackup<T>(store: ObjectStore, name: string, of: Shape<T>): Promise<T> {
+  const bytes = await store.get(name);
+  if (bytes === undefined) throw damagedObject(name, "it is missing");
+  return unsealJson(name, bytes, of);
+}
+
+/** The folders at the top of a store, by one short listing each. Each cluster id has one. */
+export async function* topFolders(store: ObjectStore): AsyncGenerator<string> {
+  let after: string | undefined;
+  let last: string | undefined;
+  for (;;) {
+    const [next] = await store.list("", { limit: 1, ...(after && { after }) });
+    if (next === undefined) return;
+    const [folder = "", ...rest] = next.name.split("/");
+    const end = `${folder}/${LAST_NAME}`;
+    after = rest.length > 0 && end > next.name ? end : next.name;
+    if (rest.length > 0 && folder !== last) yield (last = folder);
+  }
+}

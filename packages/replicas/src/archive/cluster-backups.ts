@@ -1,0 +1,93 @@
+import { type BackupSource, BackupWriter, type Bucket } from "@stratalog/archive";
+import { archiveNumbers, isArchived, type MetadataImage, recordsOf } from "@stratalog/metadata";
+import type { LocalBroker } from "../local-broker.ts";
+
+/** Leaves half a minute for the upload. */
+const METADATA_PAUSE_MS_MAX = 30_000;
+
+/** The committed offsets that this broker coordinates, by partition of the groups' topic. */
+export type LedOffsets = () => ReadonlyMap<number, BackupSource>;
+
+/** Backs up what this broker leads of the metadata and of the groups' offsets. */
+export class ClusterBackups {
+  readonly #local: Pick<LocalBroker, "view" | "controller">;
+  readonly #bucket: Bucket;
+  readonly #ledOffsets: LedOffsets;
+  #metadata: BackupWriter<MetadataImage> | undefined;
+  #groups = new Map<number, BackupWriter<unknown>>();
+  #interval: { readonly topics: MetadataImage["topics"]; readonly ms: number } | undefined;
+
+  constructor(
+    local: Pick<LocalBroker, "view" | "controller">,
+    bucket: Bucket,
+    ledOffsets: LedOffsets,
+  ) {
+    this.#local = local;
+    this.#bucket = bucket;
+    this.#ledOffsets = ledOffsets;
+  }
+
+  get trouble(): string | undefined {
+    const metadata = this.#metadata?.chore.trouble;
+    if (metadata !== undefined) return `the backup of the metadata fails: ${metadata}`;
+    const [groups] = [...this.#groups.values()].flatMap(({ chore }) => chore.trouble ?? []);
+    return groups && `the backup of the groups' offsets fails: ${groups}`;
+  }
+
+  /** The time of the oldest backup of the metadata; Infinity unless this broker has listed them. */
+  get oldestMs(): number {
+    return this.#metadata?.oldestMs ?? Infinity;
+  }
+
+  /** For every second, while the store is verified. */
+  step(): void {
+    this.#stepMetadata();
+    const before = this.#groups;
+    this.#groups = new Map();
+    for (const [partition, source] of this.#ledOffsets()) {
+      let writer = before.get(partition);
+      if (writer?.term !== source.term) {
+        writer = new BackupWriter(this.#bucket, `groups-${partition}`, source.term);
+      }
+      this.#groups.set(partition, writer);
+      writer.step(source, this.#intervalMs);
+    }
+  }
+
+  #stepMetadata(): void {
+    const { view, controller } = this.#local;
+    const { group } = controller;
+    if (group?.isLeaderReady !== true) {
+      this.#metadata = undefined;
+      return;
+    }
+    const { term } = group;
+    if (this.#metadata?.term !== term) {
+      this.#metadata = new BackupWriter(this.#bucket, "metadata", term);
+    }
+    const source: BackupSource<MetadataImage> = {
+      term,
+      get state() {
+        return view.image;
+      },
+      confirm: () => group.confirmLeadership(),
+      contentOf: (image) => ({ records: recordsOf(image) }),
+    };
+    const { saved } = this.#metadata;
+    // The objects of a topic that no backup knows restore nothing.
+    const isUrgent = (["topicIds", "access"] as const).some((of) => saved?.[of] !== view.image[of]);
+    this.#metadata.step(source, isUrgent ? 0 : Math.min(METADATA_PAUSE_MS_MAX, this.#intervalMs));
+  }
+
+  /** The shortest upload interval of any topic, and at most the default. */
+  get #intervalMs(): number {
+    const { topics } = this.#local.view.image;
+    if (this.#interval?.topics === topics) return this.#interval.ms;
+    let ms = archiveNumbers({}).uploadIntervalMs;
+    for (const { config } of topics.values()) {
+      if (isArchived(config)) ms = Math.min(ms, archiveNumbers(config).uploadIntervalMs);
+    }
+    this.#interval = { topics, ms };
+    return ms;
+  }
+}
