@@ -92,3 +92,17 @@ describe.each([
     expect(absent).toEqual([]);
   });
 });
+
+it("compose.archive.yml gives all brokers one bucket and its keys, and publishes no store", () => {
+  const services = composeServices("docker-compose.yml", "cluster/compose.archive.yml");
+  expect(services["s3"]?.ports).toEqual([]);
+  expect(services["s3"]?.healthcheck?.test.join()).toContain("/buckets/stratalog/");
+  for (const name of BROKERS) {
+    const environment = { STRATALOG_DATA_DIR: "/data", ...services[name]?.environment };
+    expect(environment).toMatchObject({ ...services["s3"]?.environment });
+    expect(loadBrokerConfig({ environment })).toMatchObject({
+      archive: { isDefault: true, store: { bucket: "stratalog", endpoint: "http://s3:8333" } },
+      warnings: [],
+    });
+  }
+});

@@ -38,7 +38,7 @@ const OTHER_VARIABLES = new Set(
     // The repository's tests
     ["SKIPS", "REQUIRE", "SOAK_SECONDS", "SOAK_SEED", "RAFT_VECTORS", "CHROMIUM"],
     // docker-compose.yml and its companion files
-    ["IMAGE", "BUILD_NETWORK", "REGISTRY", "BASE_IMAGE", "NPM_REGISTRY", "CERTS"],
+    ["IMAGE", "BUILD_NETWORK", "REGISTRY", "BASE_IMAGE", "NPM_REGISTRY", "CERTS", "S3_IMAGE"],
     ["PORT_1", "PORT_2", "PORT_3", "KAFKA_PORT_1", "KAFKA_PORT_2", "KAFKA_PORT_3"],
     ["HTTP_PORT_1", "HTTP_PORT_2", "HTTP_PORT_3"],
     ["PROMETHEUS_IMAGE", "PROMETHEUS_PORT", "GRAFANA_IMAGE", "GRAFANA_PORT"],
