@@ -50,7 +50,7 @@ export class S3Server implements AsyncDisposable {
     this.#ports = ports;
   }
 
-  /** Resolves when an object can be written. Its data is in a new folder of `parent`. */
+  /** Resolves when objects can be written, after 20 seconds. Its data is in a new folder of `parent`. */
   static async start(parent = tmpdir()): Promise<S3Server> {
     const directory = await mkdtemp(join(parent, "stratalog-s3-"));
     const server = new S3Server(directory, await freePorts(PORT_FLAGS.length));
@@ -95,9 +95,8 @@ export class S3Server implements AsyncDisposable {
     const log = openSync(logPath, "a");
     const child = spawn(WEED ?? "weed", this.#arguments(), {
       cwd: this.#directory,
-      // No variable of this machine may give it keys or a proxy. A second volume would be made
-      // only 15 seconds after the start, and writes would wait for it.
-      env: { HOME: this.#directory, WEED_MASTER_VOLUME_GROWTH_COPY_1: "1" },
+      // No variable of this machine may give it keys or a proxy.
+      env: { HOME: this.#directory },
       stdio: ["ignore", log, log],
     });
     closeSync(log);
@@ -139,8 +138,6 @@ export class S3Server implements AsyncDisposable {
       `-ip.bind=${LOOPBACK}`,
       ...PORT_FLAGS.map((flag, index) => `-${flag}=${this.#ports[index]}`),
       "-master.telemetry=false",
-      "-master.peers=none",
-      "-master.electionTimeout=1s",
       "-master.volumeSizeLimitMB=1024",
       "-volume.max=100",
       "-volume.minFreeSpace=64MiB",
@@ -153,7 +150,7 @@ export class S3Server implements AsyncDisposable {
   /** Makes the bucket, which is a folder of the filer, and writes to it. */
   async #probe(): Promise<void> {
     const filer = `http://${LOOPBACK}:${this.#ports[PORT_FLAGS.indexOf("filer.port")]}`;
-    const signal = AbortSignal.timeout(10_000);
+    const signal = AbortSignal.timeout(30_000);
     await (await fetch(`${filer}/buckets/${BUCKET}/`, { method: "POST", signal })).text();
     const store = new S3ObjectStore(
       {
@@ -170,8 +167,10 @@ export class S3Server implements AsyncDisposable {
       { ...machineTime, variables: {} },
     );
     try {
+      // The first write passes at once. Later ones wait until the master has run for 15 seconds.
       await store.put("probe", [new Uint8Array(4096)], signal);
       await store.get("probe", undefined, signal);
+      await store.put("probe", [new Uint8Array(4096)], signal);
       await store.delete("probe", signal);
     } finally {
       await store.close();

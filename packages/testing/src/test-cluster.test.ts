@@ -42,6 +42,17 @@ describe("startTestCluster", () => {
     },
   );
 
+  it("makes the directory of its archive, writes to it and leaves it", async () => {
+    const archive = join(scratch, "old", "logs");
+    const cluster = await startTestCluster({ archive });
+    const log = cluster.connect();
+    await log.admin().createTopic({ name: "orders" });
+    await expect.poll(() => readdirSync(archive, { recursive: true }).join()).toMatch(/\/id\b/);
+    await log.close();
+    await cluster.stop();
+    expect(readdirSync(archive)).not.toEqual([]);
+  });
+
   it("starts a broker again as soon as it has stopped", async () => {
     await using cluster = await startTestCluster();
     const stopped = cluster.stopBroker(1);
