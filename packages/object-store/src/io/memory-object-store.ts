@@ -8,7 +8,10 @@ import {
 } from "../ports/object-store.ts";
 import { joinParts } from "./join-parts.ts";
 
-/** Objects in a map. It stays usable after `close`, so that several brokers can share one. */
+/**
+ * Objects in a map. It stays usable after `close`, so that several brokers can share one.
+ * @internal Only tests and simulations keep an archive in memory.
+ */
 export class MemoryObjectStore implements ObjectStore {
   readonly url = "memory:";
   /** The stored bytes themselves, for tests that read, damage or remove an object. */
