@@ -1,9 +1,11 @@
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Scanner;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.ObjIntConsumer;
@@ -16,49 +18,65 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** The load program for Kafka's Java client; load-client.ts says what it reads and prints. */
-public record JavaLoad(String bootstrap, String topic, int valueBytes, int recordCount) {
+/** The load program for Kafka's Java client; step.ts says what it reads and prints. */
+public record JavaLoad(
+    String bootstrap, String topic, int valueBytes, int amount, String codec, int partitionCount,
+    int batchBytes) {
   private static final long NS_PER_MS = 1_000_000;
+  /** The client takes a whole batch of it for each partition, and more for those in flight. */
+  private static final int BUFFER_BYTES = 64 * 1024 * 1024;
   private static final byte[][] KEYS =
       IntStream.range(0, 10_000).mapToObj(n -> ("customer-" + n).getBytes()).toArray(byte[][]::new);
+  private static final String[] WORDS =
+      {"kettle", "lantern", "copper", "harbour", "orchard", "saddle", "meadow", "thimble"};
 
   public static void main(String[] args) {
     var words = new Scanner(System.in);
     while (words.hasNext()) {
       var phase = words.next();
-      var load = new JavaLoad(words.next(), words.next(), words.nextInt(), words.nextInt());
-      var timesMs = switch (phase) {
-        case "produce" -> load.produce();
-        case "replay" -> load.replay();
+      var load = new JavaLoad(
+          words.next(), words.next(), words.nextInt(), words.nextInt(), words.next(),
+          words.nextInt(), words.nextInt());
+      var answer = switch (phase) {
+        case "send", "sendBatch" -> load.produce();
+        case "replay", "group" -> load.read(phase.equals("group"), (value, at) -> {});
         default -> load.latency();
       };
-      System.out.println(Arrays.toString(timesMs));
+      System.out.println(Arrays.toString(answer));
     }
   }
 
   private double[] produce() {
-    // Nothing is compressed, so the content of a value does not matter.
-    var values = new byte[1_000][valueBytes];
-    Arrays.stream(values).forEach(new Random(1)::nextBytes);
-    try (var producer = openProducer(5)) {
+    var values = IntStream.range(0, 1_000).mapToObj(this::document).toArray(byte[][]::new);
+    // With many partitions a batch needs longer to fill.
+    try (var producer = openProducer(partitionCount > 100 ? 100 : 5)) {
       long startNs = System.nanoTime();
-      for (int at = 0; at < recordCount; at++) send(producer, at, values[at % values.length]);
+      int at = 0;
+      do {
+        for (int end = at + 500; at < end; at++) send(producer, at, values[at % values.length]);
+      } while (msSince(startNs) < amount);
       producer.flush();
-      return new double[] {msSince(startNs)};
+      return new double[] {msSince(startNs), at};
     }
   }
 
-  private double[] replay() {
-    return read((value, at) -> {});
+  /** The same bytes as `recordPool` of ../canonical/records.ts has. */
+  private byte[] document(int number) {
+    var text = new StringBuilder("{\"order\":" + number + ",\"state\":\"placed\"");
+    text.append(",\"amount\":").append(number * 7919 % 100_000).append(",\"note\":\"");
+    for (int at = number; text.length() < valueBytes; at = (at * 31 + 7) % 1_000_003) {
+      text.append(WORDS[at % WORDS.length]).append(' ');
+    }
+    return (text.substring(0, valueBytes - 2) + "\"}").getBytes();
   }
 
   private double[] latency() {
-    var timesMs = new double[recordCount];
+    var timesMs = new double[amount];
     var reading = CompletableFuture.runAsync(
-        () -> read((value, at) -> timesMs[at] = msSince(ByteBuffer.wrap(value).getLong())));
+        () -> read(false, (value, at) -> timesMs[at] = msSince(ByteBuffer.wrap(value).getLong())));
     try (var producer = openProducer(0)) {
       long startNs = System.nanoTime();
-      for (int at = 0; at < recordCount; at++) {
+      for (int at = 0; at < amount; at++) {
         LockSupport.parkNanos(startNs + at * NS_PER_MS - System.nanoTime());
         send(producer, at, ByteBuffer.allocate(valueBytes).putLong(System.nanoTime()).array());
       }
@@ -68,9 +86,12 @@ public record JavaLoad(String bootstrap, String topic, int valueBytes, int recor
   }
 
   private KafkaProducer<byte[], byte[]> openProducer(int lingerMs) {
+    // Without linger batches stay small, and large buffers would only cost time.
+    int sizeBytes = lingerMs == 0 ? 16 * 1024 : BUFFER_BYTES / (2 * partitionCount);
     var settings = Map.<String, Object>of(
-        "bootstrap.servers", bootstrap, "acks", "all", "batch.size", 256 * 1024,
-        "linger.ms", lingerMs);
+        "bootstrap.servers", bootstrap, "acks", "all", "linger.ms", lingerMs,
+        "batch.size", Math.min(batchBytes, sizeBytes), "buffer.memory", BUFFER_BYTES,
+        "max.request.size", 8 * 1024 * 1024, "compression.type", codec);
     var bytes = new ByteArraySerializer();
     var producer = new KafkaProducer<>(settings, bytes, bytes);
     producer.partitionsFor(topic);
@@ -85,22 +106,26 @@ public record JavaLoad(String bootstrap, String topic, int valueBytes, int recor
     });
   }
 
-  /** Reads every record of the topic. Returns the elapsed time in ms. */
-  private double[] read(ObjIntConsumer<byte[]> onValue) {
-    var settings =
-        Map.<String, Object>of("bootstrap.servers", bootstrap, "auto.offset.reset", "earliest");
+  /** Reads every record of the topic. A group's time begins with its first records. */
+  private double[] read(boolean isGroup, ObjIntConsumer<byte[]> onValue) {
+    var settings = new HashMap<String, Object>(
+        Map.of("bootstrap.servers", bootstrap, "auto.offset.reset", "earliest"));
+    if (isGroup) settings.put("group.id", UUID.randomUUID().toString());
     var bytes = new ByteArrayDeserializer();
     try (var consumer = new KafkaConsumer<>(settings, bytes, bytes)) {
       var numbers = IntStream.range(0, consumer.partitionsFor(topic).size());
-      consumer.assign(numbers.mapToObj(number -> new TopicPartition(topic, number)).toList());
+      if (isGroup) consumer.subscribe(List.of(topic));
+      else consumer.assign(numbers.mapToObj(number -> new TopicPartition(topic, number)).toList());
       long startNs = System.nanoTime();
-      for (int at = 0; at < recordCount; ) {
-        for (var found : consumer.poll(Duration.ofSeconds(1))) onValue.accept(found.value(), at++);
+      for (int at = 0; at < amount; ) {
+        var records = consumer.poll(Duration.ofSeconds(1));
+        if (isGroup && at == 0) startNs = System.nanoTime();
+        for (var found : records) onValue.accept(found.value(), at++);
       }
-      var timesMs = new double[] {msSince(startNs)};
+      var answer = new double[] {msSince(startNs), amount};
       // A plain close waits half a second for the last fetch.
       consumer.close(CloseOptions.timeout(Duration.ZERO));
-      return timesMs;
+      return answer;
     }
   }
 

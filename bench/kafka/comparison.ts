@@ -17,12 +17,17 @@ export function comparison(samples: readonly Sample[]): string {
       return cell(own.flatMap(({ measured }) => measured[figure] ?? []));
     });
   };
-  const head = [
-    ["figure", ...targets],
-    ["---", ...targets.map(() => "---:")],
-  ];
-  const rows = [...head, ...figures.map((figure) => [figure].concat(cellsOf(figure)))];
-  return rows.map((cells) => `| ${cells.join(" | ")} |\n`).join("");
+  const rows = figures.map((figure) => [figure].concat(cellsOf(figure)));
+  return markdownTable(["figure", ...targets], rows);
+}
+
+/** The first column has names, and the others numbers. */
+export function markdownTable(
+  head: readonly string[],
+  rows: readonly (readonly string[])[],
+): string {
+  const rule = head.map((_, at) => (at === 0 ? "---" : "---:"));
+  return [head, rule, ...rows].map((cells) => `| ${cells.join(" | ")} |\n`).join("");
 }
 
 function cell(values: readonly number[]): string {

@@ -2,47 +2,55 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 
-/** One step of the workload. A load program reads it as one line of words, in this order. */
-export interface Step {
-  readonly phase: "produce" | "replay" | "latency";
-  readonly bootstrap: string;
-  readonly topic: string;
-  readonly valueBytes: number;
-  readonly recordCount: number;
-}
-
 const STEP_MS_MAX = 180_000;
 
+interface Running {
+  readonly child: ChildProcessByStdio<Writable, Readable, null>;
+  readonly lines: AsyncIterator<string>;
+}
+
 /**
- * A process that runs steps through one of Kafka's clients. It serves every run and every cluster,
- * so that its code is compiled once.
+ * A process that runs steps through a client library. It serves every run and every cluster, so
+ * that its code is compiled once. After a failed step the next one starts it again.
  */
 export class LoadClient implements Disposable {
-  readonly #child: ChildProcessByStdio<Writable, Readable, null>;
-  readonly #lines: AsyncIterator<string>;
+  readonly #program: string;
+  readonly #args: readonly string[];
+  #running: Running | undefined;
 
   constructor(program: string, args: readonly string[]) {
-    this.#child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
-    this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
+    this.#program = program;
+    this.#args = args;
+    this.#start();
   }
 
-  /** Returns milliseconds: those of each record for `latency`, else those of the whole step. */
-  run({ phase, bootstrap, topic, valueBytes, recordCount }: Step): Promise<number[]> {
-    return this.ask(phase, bootstrap, topic, valueBytes, recordCount);
+  get pid(): number | undefined {
+    return (this.#running ?? this.#start()).child.pid;
   }
 
   /** Writes one line of words, and returns the numbers of the answer. */
   async ask(...words: readonly (string | number)[]): Promise<number[]> {
+    const { child, lines } = this.#running ?? this.#start();
     const step = words.join(" ");
-    this.#child.stdin.write(`${step}\n`);
-    const timer = setTimeout(() => this.#child.kill("SIGKILL"), STEP_MS_MAX);
-    const line = await this.#lines.next();
+    child.stdin.write(`${step}\n`);
+    const timer = setTimeout(() => child.kill("SIGKILL"), STEP_MS_MAX);
+    const line = await lines.next();
     clearTimeout(timer);
-    if (line.done === true) throw new Error(`the load process ended during: ${step}`);
-    return JSON.parse(line.value) as number[];
+    if (line.done !== true) return JSON.parse(line.value) as number[];
+    this.#running = undefined;
+    throw new Error(`the load process ended during: ${step}`);
   }
 
   [Symbol.dispose](): void {
-    this.#child.kill("SIGKILL");
+    this.#running?.child.kill("SIGKILL");
+  }
+
+  #start(): Running {
+    const child = spawn(this.#program, this.#args, { stdio: ["pipe", "pipe", "inherit"] });
+    // The end of its output reports a process that has ended.
+    child.stdin.on("error", () => {});
+    const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+    this.#running = { child, lines };
+    return this.#running;
   }
 }

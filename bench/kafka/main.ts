@@ -13,14 +13,27 @@ import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
 import { describeMachine, machine } from "../report/machine.ts";
 import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "./clusters.ts";
 import { comparison, type Sample } from "./comparison.ts";
-import { measureLatency, measureRates } from "./workload.ts";
+import { PARTITION_COUNT, temporaryTopic } from "./target.ts";
+import { figuresOf, type Measured, measureLatency, measureWork, type Pairing } from "./workload.ts";
 
-/** Records of 1 KiB and of 100 B, which each client produces in about two seconds. */
-const CLIENTS = [
-  { name: "java", largeCount: 250_000, smallCount: 1_000_000 },
-  { name: "kafkajs", largeCount: 50_000, smallCount: 80_000 },
-  { name: "platformatic", largeCount: 80_000, smallCount: 120_000 },
-];
+const CLIENTS = ["java", "kafkajs", "platformatic"];
+const SEND_MS = 2_000;
+const BATCH_BYTES = 256 * 1024;
+
+async function measureRates(pairing: Pairing): Promise<Measured> {
+  const measured: Measured = {};
+  for (const valueBytes of [1_024, 100]) {
+    await using topic = await temporaryTopic(pairing.target);
+    const work = { valueBytes, codec: "none", partitionCount: PARTITION_COUNT } as const;
+    const both = { ...work, phase: "sendBatch", reads: ["replay"] } as const;
+    const costs = await measureWork(pairing, topic.name, both, SEND_MS);
+    for (const [phase, cost] of Object.entries(costs)) {
+      const title = `${phase === "replay" ? phase : "produce"} ${valueBytes} B`;
+      Object.assign(measured, figuresOf(title, cost));
+    }
+  }
+  return measured;
+}
 
 const options = toolOptions({
   runs: 5,
@@ -32,7 +45,7 @@ const options = toolOptions({
 const where = machine();
 const jars = spawnSync("mvn", ["--version"]).status === 0 ? await kafkaJars() : undefined;
 if (jars === undefined) console.error("no Maven: Apache Kafka and the Java client are left out");
-const clients = CLIENTS.filter(({ name }) => {
+const clients = CLIENTS.filter((name) => {
   return name === (options.client ?? name) && (name !== "java" || jars !== undefined);
 });
 if (clients.length === 0) throw new Error(`there is no client "${options.client}"; see --help`);
@@ -41,7 +54,7 @@ await using kafka = jars === undefined || options.alone ? undefined : await star
 const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
 const targets = targetsOf(stratalog, kafka);
-for (const [at, { name, largeCount, smallCount }] of clients.entries()) {
+for (const [at, name] of clients.entries()) {
   using client = startClient(name, jars);
   const samples: Sample[] = [];
   /** Runs below 1 only compile code. */
@@ -49,22 +62,17 @@ for (const [at, { name, largeCount, smallCount }] of clients.entries()) {
     console.error(JSON.stringify({ run, client: name, ...sample }));
     if (run >= 1) samples.push(sample);
   };
-  const large = { valueBytes: 1_024, recordCount: largeCount };
-  const small = { valueBytes: 100, recordCount: smallCount };
   // The brokers are warm after the first client.
   const warmCount = at === 0 ? options["warm-runs"] : 1;
   for (let run = 1 - warmCount; run <= options.runs; run++) {
     for (const target of run % 2 === 0 ? targets.toReversed() : targets) {
-      const measured = {
-        ...(await measureRates(client, target, large)),
-        ...(await measureRates(client, target, small)),
-      };
+      const measured = await measureRates({ client, target, batchBytes: BATCH_BYTES });
       note(run, { target: target.name, measured });
     }
   }
-  const paced = { ...large, recordCount: 2 * options["latency-seconds"] * 1_000 };
-  for (const target of paced.recordCount > 0 ? targets : []) {
-    const measured = await measureLatency(client, target, paced);
+  const pacedCount = 2 * options["latency-seconds"] * 1_000;
+  for (const target of pacedCount > 0 ? targets : []) {
+    const measured = await measureLatency({ client, target, batchBytes: BATCH_BYTES }, pacedCount);
     note(1, { target: target.name, measured });
   }
   console.log(`${name}: ${describeMachine(where)}, ${options.runs} runs\n\n${comparison(samples)}`);

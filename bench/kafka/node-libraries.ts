@@ -1,33 +1,12 @@
 import { randomUUID } from "node:crypto";
 import { Consumer, Producer } from "@platformatic/kafka";
 import kafkajs from "kafkajs";
+import type { Step } from "./step.ts";
+import { COMMIT_INTERVAL_MS, FETCH_WAIT_MS, type TopicClient } from "./topic-client.ts";
 
-/** Both libraries wait for their last fetch when they close, by default for 5 s. */
-const FETCH_WAIT_MS = 100;
-/** As in the Java client. By default both libraries commit after every fetch. */
-const COMMIT_INTERVAL_MS = 5_000;
-
-/** A record as both libraries take it. */
-export interface Message {
-  readonly topic: string;
-  readonly key: Buffer;
-  readonly value: Buffer;
-}
-
-interface Sender extends AsyncDisposable {
-  /** Resolves when all records are acknowledged with `acks=all`. */
-  send(messages: Message[]): Promise<unknown>;
-}
-
-/** One topic through a client library. */
-export interface TopicClient {
-  producer(): Promise<Sender>;
-  /** Resolves when it has joined a new group, which reads from the first record. */
-  consumer(onValue: (value: Buffer | null) => void): Promise<AsyncDisposable>;
-}
-
-/** A topic through kafkajs. */
-export function kafkajsClient(brokers: string[], topic: string): TopicClient {
+/** A topic through kafkajs, without compression. */
+export function kafkajsClient({ bootstrap, topic }: Step): TopicClient {
+  const brokers = bootstrap.split(",");
   const kafka = new kafkajs.Kafka({ brokers, logLevel: kafkajs.logLevel.NOTHING });
   return {
     async producer() {
@@ -55,11 +34,11 @@ export function kafkajsClient(brokers: string[], topic: string): TopicClient {
 }
 
 /** A topic through @platformatic/kafka. */
-export function platformaticClient(bootstrapBrokers: string[], topic: string): TopicClient {
-  const connection = { clientId: "bench", bootstrapBrokers };
+export function platformaticClient({ bootstrap, topic, codec }: Step): TopicClient {
+  const connection = { clientId: "bench", bootstrapBrokers: bootstrap.split(",") };
   return {
     async producer() {
-      const producer = new Producer({ ...connection, acks: -1 });
+      const producer = new Producer({ ...connection, acks: -1, compression: codec });
       await producer.metadata({ topics: [topic] });
       return {
         send: (messages) => producer.send({ messages }),

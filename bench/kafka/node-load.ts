@@ -1,83 +1,77 @@
-// The load program for Kafka's clients for Node; load-client.ts says what it reads and prints.
-import { EventEmitter, once } from "node:events";
+// The load program for Kafka's clients for Node; step.ts says what it reads and prints.
 import process from "node:process";
-import { createInterface } from "node:readline";
+import { deferred } from "@stratalog/base";
 import { openLoop } from "../canonical/open-loop.ts";
 import { windowCountOf } from "../canonical/produce-load.ts";
 import { recordPool } from "../canonical/records.ts";
-import type { Step } from "./load-client.ts";
-import {
-  kafkajsClient,
-  platformaticClient,
-  type Message,
-  type TopicClient,
-} from "./node-libraries.ts";
+import { confluentClient } from "./confluent.ts";
+import { kafkajsClient, platformaticClient } from "./node-libraries.ts";
+import { type Step, serveSteps } from "./step.ts";
+import { timedLoad, timedRead } from "./timed-load.ts";
+import type { Message } from "./topic-client.ts";
 
-type Load = Pick<Step, "topic" | "valueBytes" | "recordCount">;
+const LIBRARIES = {
+  kafkajs: kafkajsClient,
+  platformatic: platformaticClient,
+  confluent: confluentClient,
+};
+const clientOf = LIBRARIES[process.argv[2] as keyof typeof LIBRARIES];
 
 const EMPTY = Buffer.alloc(0);
-/**
- * Neither library merges calls, so a call is as large as the Java client's batches: 256 KiB for
- * each of 12 partitions with records of 1 KiB.
- */
-const CALL_COUNT = 3_000;
+/** A key and the framing of a record. */
+const RECORD_OVERHEAD_BYTES = 25;
+/** Keys do not spread evenly, and a broker refuses a batch above its limit. */
+const BATCH_FILL = 0.85;
 
-async function produce(client: TopicClient, load: Load): Promise<number[]> {
-  const { topic, valueBytes, recordCount } = load;
-  const pool = recordPool(valueBytes);
+/** A call that fills a batch for each partition. Two such calls must fit into the window. */
+function callCountOf({ valueBytes, partitionCount, batchBytes }: Step): number {
+  const batchCount = (BATCH_FILL * batchBytes) / (valueBytes + RECORD_OVERHEAD_BYTES);
+  return Math.floor(Math.min(partitionCount * batchCount, windowCountOf(valueBytes) / 2));
+}
+
+async function produce(step: Step): Promise<number[]> {
+  const { topic } = step;
+  const pool = recordPool(step.valueBytes);
   const keys = pool.keys.map((key) => Buffer.from(key));
   const values = pool.values.map((value) => Buffer.from(value));
-  await using producer = await client.producer();
-  let sentCount = 0;
-  const nextMessage = () => {
-    const at = sentCount++;
-    return {
-      topic,
-      key: keys[at % keys.length] ?? EMPTY,
-      value: values[at % values.length] ?? EMPTY,
-    };
-  };
-  const sendInTurn = async (): Promise<void> => {
-    for (;;) {
-      const length = Math.min(CALL_COUNT, recordCount - sentCount);
-      if (length === 0) return;
-      await producer.send(Array.from({ length }, nextMessage));
+  await using producer = await clientOf(step).producer();
+  const callCount = producer.callCount ?? callCountOf(step);
+  return await timedLoad(step, callCount, (first, placed) => {
+    const messages: Message[] = [];
+    for (let at = first; at < first + callCount; at++) {
+      const key = keys[at % keys.length] ?? EMPTY;
+      messages.push({ topic, key, value: values[at % values.length] ?? EMPTY });
     }
-  };
-  const startMs = performance.now();
-  await Promise.all(Array.from({ length: windowCountOf(valueBytes) / CALL_COUNT }, sendInTurn));
-  return [performance.now() - startMs];
-}
-
-async function replay(client: TopicClient, { recordCount }: Load): Promise<number[]> {
-  const progress = new EventEmitter();
-  const done = once(progress, "done");
-  let readCount = 0;
-  await using _consumer = await client.consumer(() => {
-    if (++readCount === recordCount) progress.emit("done");
+    void producer.send(messages).then(() => placed(callCount));
   });
-  const startMs = performance.now();
-  await done;
-  return [performance.now() - startMs];
 }
 
-async function latency(client: TopicClient, load: Load): Promise<number[]> {
-  const { topic, valueBytes, recordCount } = load;
-  const progress = new EventEmitter();
-  const done = once(progress, "done");
+async function read(step: Step): Promise<number[]> {
+  const { answer, onRecord } = timedRead(step.amount);
+  await using _consumer = await clientOf(step).consumer(onRecord);
+  return await answer;
+}
+
+async function latency(step: Step): Promise<number[]> {
+  const { topic, valueBytes, amount: count } = step;
+  const client = clientOf(step);
+  const done = deferred<void>();
   const timesMs: number[] = [];
   await using _consumer = await client.consumer((value) => {
     timesMs.push(performance.now() - (value ?? EMPTY).readDoubleLE());
-    if (timesMs.length === recordCount) progress.emit("done");
+    if (timesMs.length === count) done.resolve();
   });
   await using producer = await client.producer();
-  const send = gathering((messages) => producer.send(messages));
-  await openLoop({ count: recordCount, perSecond: 1_000 }, (at) => {
+  const send =
+    producer.callCount === undefined
+      ? gathering((messages) => producer.send(messages))
+      : (message: Message) => producer.send([message]);
+  await openLoop({ count, perSecond: 1_000 }, (at) => {
     const value = Buffer.alloc(valueBytes);
     value.writeDoubleLE(performance.now());
     return send({ topic, key: Buffer.from(`customer-${at}`), value });
   });
-  await done;
+  await done.promise;
   return timesMs;
 }
 
@@ -96,10 +90,4 @@ function gathering(
   };
 }
 
-const clientOf = process.argv[2] === "kafkajs" ? kafkajsClient : platformaticClient;
-for await (const line of createInterface({ input: process.stdin })) {
-  const [phase, bootstrap = "", topic = "", valueBytes, recordCount] = line.split(" ");
-  const load = { topic, valueBytes: Number(valueBytes), recordCount: Number(recordCount) };
-  const run = { produce, replay, latency }[phase as Step["phase"]];
-  console.log(JSON.stringify(await run(clientOf(bootstrap.split(","), topic), load)));
-}
+await serveSteps({ sendBatch: produce, send: produce, replay: read, group: read, latency });

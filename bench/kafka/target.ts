@@ -13,8 +13,8 @@ export interface Target {
   readonly topicSettings: Readonly<Record<string, string>>;
 }
 
-const PARTITIONS = 12;
-const LEADERS_MS_MAX = 30_000;
+export const PARTITION_COUNT = 12;
+const LEADERS_MS_MAX = 120_000;
 
 const QUIET = { windowMs: 200, windowsMax: 15, busyCores: 0.4 };
 
@@ -32,6 +32,7 @@ export async function quietMachine(): Promise<void> {
 /** Creates a topic whose leaders serve. Disposing deletes it. */
 export async function temporaryTopic(
   target: Target,
+  partitionCount = PARTITION_COUNT,
 ): Promise<AsyncDisposable & { readonly name: string }> {
   const brokers = target.bootstrap.split(",");
   const admin = new kafkajs.Kafka({ brokers, logLevel: kafkajs.logLevel.NOTHING }).admin();
@@ -41,8 +42,9 @@ export async function temporaryTopic(
   });
   await admin.connect();
   await admin.createTopics({
-    topics: [{ topic, numPartitions: PARTITIONS, replicationFactor: 3, configEntries }],
+    topics: [{ topic, numPartitions: partitionCount, replicationFactor: 3, configEntries }],
     waitForLeaders: false,
+    timeout: LEADERS_MS_MAX,
   });
   await leadersServe(admin, topic);
   await quietMachine();

@@ -1,56 +1,138 @@
 /**
- * Stratalog with its SDK beside Apache Kafka with its Java client, kafkajs and @platformatic/kafka:
- * `npm run bench -- versus-kafka`. It needs Java 17, Maven and Linux. Progress goes to standard
- * error, and the table for docs/performance.md to standard output.
+ * Stratalog with its SDK beside Apache Kafka with its clients for Java and Node:
+ * `npm run bench -- versus-kafka`. It needs Java 17, Maven and Linux, and takes about eleven
+ * minutes. Progress goes to standard error, and the tables for docs/performance.md to standard
+ * output. The exit code is 1 when a row has failed.
  *
- *   --minutes 11        no run begins that would end later; the first one always does
- *   --runs 5            at most
- *   --warm-seconds 150  load on Kafka alone, before one run of all sides that does not count
- *   --scale 1           multiplies the numbers of records; 0.01 shows whether the program works
+ *   --rows LIST   with commas between; by default all
+ *       batch-1k, batch-100  `sendBatch`, then a replay and a consumer group
+ *       send-1k, send-100    `send`
+ *       lz4-1k, zstd-1k      `sendBatch`, compressed
+ *       lz4-100, zstd-100    `send`, compressed
+ *       partitions           `sendBatch` of 1 KiB to 1,000 partitions, by key
+ *       latency              end to end, at 1,000 records a second
+ *   --sides LIST  by default all that are there but kafkajs
+ *       sdk, java, platformatic, kafkajs
+ *       synced               Java with `flush.messages=1`; the rows batch-* and latency
+ *       confluent            where NODE_PATH leads to @confluentinc/kafka-javascript
+ *   --runs 2               that count
+ *   --warm-seconds 60      load on Kafka, before a short run of each other side; 0 for neither
+ *   --batch-bytes 1000000  the largest batch of Kafka's clients
+ *   --scale 1              multiplies the times; 0.01 shows whether the program works
  */
 import { join } from "node:path";
 import process from "node:process";
-import { toolOptions } from "../../scripts/tool-options.ts";
+import { chosen, toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
 import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
 import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "../kafka/clusters.ts";
+import type { Sample } from "../kafka/comparison.ts";
+import { hasConfluent } from "../kafka/confluent.ts";
 import { LoadClient } from "../kafka/load-client.ts";
-import { type Counts, PAUSE_SETTINGS, side, whilePaused } from "./sides.ts";
-import { compareInTurns, warmUp } from "./turns.ts";
+import { type Target, temporaryTopic } from "../kafka/target.ts";
+import { describeMachine, machine } from "../report/machine.ts";
+import { COLUMNS, type Column } from "./columns.ts";
+import { Contestant } from "./contestant.ts";
+import { ROW_NAMES, type RowName, WORKS } from "./rows.ts";
+import { PAUSE_SETTINGS, type Side, whilePaused } from "./sides.ts";
+import { tablesOf } from "./tables.ts";
+import { runInTurn, runSides, warmUp } from "./turns.ts";
 
-/** The canonical volumes, and smaller ones that take the libraries for Node about as long. */
-const FULL: Counts = { large: 390_000, small: 1_500_000, paced: 8_000 };
-const LIBRARY: Counts = { large: 100_000, small: 250_000, paced: 8_000 };
+/** Enough for Node to compile one of Kafka's libraries. */
+const LIBRARY_WARM_ROWS: readonly RowName[] = ["batch-100"];
 
-const options = toolOptions({ minutes: 11, runs: 5, "warm-seconds": 150, scale: 1 });
-const scaled = ({ large, small, paced }: Counts): Counts => ({
-  large: Math.ceil(large * options.scale),
-  small: Math.ceil(small * options.scale),
-  paced: Math.ceil(paced * options.scale),
+const options = toolOptions({
+  rows: String,
+  sides: String,
+  runs: 2,
+  "warm-seconds": 60,
+  "batch-bytes": 1_000_000,
+  scale: 1,
+});
+const { runs, scale } = options;
+const isWarmed = options["warm-seconds"] > 0;
+const rows = chosen(ROW_NAMES, options.rows?.split(","));
+const columns: readonly Column[] = chosen(
+  Object.keys(COLUMNS) as (keyof typeof COLUMNS)[],
+  options.sides?.split(","),
+).flatMap((name) => {
+  if (name === "kafkajs" && options.sides === undefined) return [];
+  if (name !== "confluent" || hasConfluent()) return [COLUMNS[name]];
+  console.log("@confluentinc/kafka-javascript is left out: Node cannot load it\n");
+  return [];
 });
 
-const jars = await kafkaJars();
-await using kafka = await startKafka(jars, PAUSE_SETTINGS);
+const jars = columns.some(({ client }) => client !== "sdk") ? await kafkaJars() : undefined;
+await using kafka = jars === undefined ? undefined : await startKafka(jars, PAUSE_SETTINGS);
 const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
 const [ours, synced, notSynced] = targetsOf(stratalog, kafka);
-if (!ours || !synced || !notSynced) throw new Error("a cluster is missing");
 
-const program = join(import.meta.dirname, "sdk-load.ts");
-using sdk = new LoadClient(process.execPath, ["--import", "tsx", program, ...stratalog.addresses]);
-using java = startClient("java", jars);
-using kafkajs = startClient("kafkajs");
-using platformatic = startClient("platformatic");
+const clients = new Map<Column["client"], LoadClient>();
+using _clients = {
+  [Symbol.dispose]: () => {
+    for (const client of clients.values()) client[Symbol.dispose]();
+  },
+};
 
-const sdkSide = whilePaused(kafka.brokers, side("Stratalog, SDK", sdk, ours, scaled(FULL)));
-const javaSide = side("Kafka, Java", java, notSynced, scaled(FULL));
-const sides = [
-  sdkSide,
-  side("Kafka synced, Java", java, synced, scaled(FULL)),
-  javaSide,
-  side("Kafka, kafkajs", kafkajs, notSynced, scaled(LIBRARY)),
-  side("Kafka, @platformatic/kafka", platformatic, notSynced, scaled(LIBRARY)),
-];
+const contestants = columns.map((column) => {
+  const target = { stratalog: ours, synced, kafka: notSynced }[column.cluster];
+  if (target === undefined) throw new Error("a cluster is missing");
+  const sdk = ["--import", "tsx", join(import.meta.dirname, "sdk-load.ts"), ...stratalog.addresses];
+  const client =
+    clients.get(column.client) ??
+    (column.client === "sdk"
+      ? new LoadClient(process.execPath, sdk)
+      : startClient(column.client, jars));
+  clients.set(column.client, client);
+  return new Contestant(column, { client, target, batchBytes: options["batch-bytes"] });
+});
 
-await warmUp(javaSide, options["warm-seconds"], [sdkSide, ...sides]);
-console.log(await compareInTurns(sides, options));
+function sideOf(one: Contestant, names: readonly RowName[], share = 1, topic?: string): Side {
+  const side = { name: one.column.name, measure: () => one.measure(names, share * scale, topic) };
+  return one.column.cluster === "stratalog" ? whilePaused(kafka?.brokers ?? [], side) : side;
+}
+
+async function measureOnNewTopics(names: readonly RowName[]): Promise<readonly Sample[]> {
+  const heater = contestants.find(({ column }) => column.cluster !== "stratalog");
+  const others = contestants.flatMap((one) => {
+    if (one.column.client === "sdk") return sideOf(one, names, 0.6);
+    return one.column.client === "java" ? [] : sideOf(one, LIBRARY_WARM_ROWS);
+  });
+  if (isWarmed && heater === undefined) await runSides(0, others);
+  else if (isWarmed && heater !== undefined) {
+    await warmUp(sideOf(heater, names), options["warm-seconds"], others);
+  }
+  const sides = contestants.map((one) => sideOf(one, names));
+  return await runInTurn(sides, { runs });
+}
+
+/** These topics take long to make and would burden the other rows, so they come last and stay. */
+async function measureOnWideTopics(): Promise<readonly Sample[]> {
+  const topics = new Map<Target, string>();
+  const sides: Side[] = [];
+  for (const one of contestants.filter(({ column }) => column.rows.includes("partitions"))) {
+    const { target } = one.pairing;
+    const topic =
+      topics.get(target) ?? (await temporaryTopic(target, WORKS.partitions.partitionCount)).name;
+    const side = sideOf(one, ["partitions"], 1, topic);
+    // The first records to a partition open its files.
+    if (isWarmed && !topics.has(target)) await runSides(0, [side, side]);
+    topics.set(target, topic);
+    sides.push(side);
+  }
+  return await runInTurn(sides, { runs });
+}
+
+const samples: Sample[] = [];
+const narrow = rows.filter((row) => row !== "partitions");
+try {
+  if (narrow.length > 0) samples.push(...(await measureOnNewTopics(narrow)));
+  if (rows.includes("partitions")) samples.push(...(await measureOnWideTopics()));
+} finally {
+  console.log(`${describeMachine(machine())}, ${runs} runs\n\n${tablesOf(samples, columns)}`);
+}
+for (const failure of contestants.flatMap(({ failures }) => [...failures])) {
+  console.log(`FAILED ${failure}`);
+  process.exitCode = 1;
+}

@@ -11,27 +11,34 @@ export async function warmUp(kafka: Side, seconds: number, others: readonly Side
   await runSides(0, others);
 }
 
-/**
- * Measures the sides in turn, in reverse order every second run, and resolves with their table. No
- * run but the first begins that would end more than `minutes` after the start of the process.
- */
-export async function compareInTurns(
-  sides: readonly Side[],
-  { runs, minutes }: { readonly runs: number; readonly minutes: number },
-): Promise<string> {
+interface Turns {
+  readonly runs: number;
+  /** No run but the first begins that would end later after the start of the process. */
+  readonly minutes?: number;
+}
+
+/** Measures the sides in turn, in reverse order every second run. */
+export async function runInTurn(sides: readonly Side[], turns: Turns): Promise<Sample[]> {
+  const { runs, minutes = Infinity } = turns;
   const samples: Sample[] = [];
-  let runCount = 0;
-  while (runCount < runs) {
+  for (let run = 1; run <= runs; run++) {
     const startSeconds = process.uptime();
-    runCount++;
-    samples.push(...(await runSides(runCount, runCount % 2 === 0 ? sides.toReversed() : sides)));
+    samples.push(...(await runSides(run, run % 2 === 0 ? sides.toReversed() : sides)));
     const runSeconds = process.uptime() - startSeconds;
     if (process.uptime() + runSeconds > minutes * 60) break;
   }
+  return samples;
+}
+
+/** As `runInTurn`, and resolves with the table. */
+export async function compareInTurns(sides: readonly Side[], turns: Turns): Promise<string> {
+  const samples = await runInTurn(sides, turns);
+  const runCount = samples.length / sides.length;
   return `${describeMachine(machine())}, ${runCount} runs\n\n${comparison(samples)}`;
 }
 
-async function runSides(run: number, sides: readonly Side[]): Promise<Sample[]> {
+/** Measures each side once, and prints it as progress. Run 0 does not count. */
+export async function runSides(run: number, sides: readonly Side[]): Promise<Sample[]> {
   const samples: Sample[] = [];
   for (const { name, measure } of sides) {
     const measured = await measure();

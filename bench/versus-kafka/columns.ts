@@ -1,0 +1,39 @@
+import zlib from "node:zlib";
+import type { Step } from "../kafka/step.ts";
+import { ROW_NAMES, type RowName } from "./rows.ts";
+
+/** A client on a cluster, and what it can do. */
+export interface Column {
+  readonly name: string;
+  readonly client: "sdk" | "java" | "confluent" | "platformatic" | "kafkajs";
+  readonly cluster: "stratalog" | "kafka" | "synced";
+  readonly rows: readonly RowName[];
+  /** Phases that are the same work as another one for this client, and take its figures. */
+  readonly twins: Partial<Record<Step["phase"], Step["phase"]>>;
+}
+
+const BASIC_ROWS: readonly RowName[] = ["batch-1k", "batch-100", "latency"];
+/** Kafka's clients have one fast way to send, and those for Node read only in groups. */
+const JAVA = { client: "java", twins: { send: "sendBatch" } } as const;
+const NODE = { cluster: "kafka", twins: { send: "sendBatch", replay: "group" } } as const;
+
+/** The columns by their names on the command line. */
+export const COLUMNS = {
+  sdk: { name: "Stratalog, SDK", client: "sdk", cluster: "stratalog", rows: ROW_NAMES, twins: {} },
+  java: { ...JAVA, name: "Kafka, Java", cluster: "kafka", rows: ROW_NAMES },
+  synced: { ...JAVA, name: "Kafka synced, Java", cluster: "synced", rows: BASIC_ROWS },
+  confluent: {
+    ...NODE,
+    name: "Kafka, @confluentinc/kafka-javascript",
+    client: "confluent",
+    rows: ROW_NAMES,
+  },
+  platformatic: {
+    ...NODE,
+    name: "Kafka, @platformatic/kafka",
+    client: "platformatic",
+    // It takes zstd from Node, which has it from version 22 on.
+    rows: ROW_NAMES.filter((row) => !row.startsWith("zstd") || "zstdCompressSync" in zlib),
+  },
+  kafkajs: { ...NODE, name: "Kafka, kafkajs", client: "kafkajs", rows: BASIC_ROWS },
+} satisfies Record<string, Column>;
