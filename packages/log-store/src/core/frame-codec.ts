@@ -123,7 +123,7 @@ export function createFrame(fields: FrameFields): LogFrame {
       batchMatchesFrame(fields),
       () => `batch of frame ${fields.index} differs from its frame`,
     );
-  } else {
+  } else if (fields.kind !== "gap") {
     assert(fields.span === 0, () => `a ${fields.kind} frame takes no offsets`);
   }
   return new LogFrame(fields);

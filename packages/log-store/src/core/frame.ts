@@ -22,7 +22,8 @@ export interface Frame {
 
 /**
  * data: a record batch; noop: the first entry of a new leader; config: a membership change;
- * command: input of a state machine; gap: entries that compaction has removed (`gap-frame.ts`).
+ * command: input of a state machine; gap: entries that compaction has removed (`gap-frame.ts`), or
+ * offsets that an import has passed.
  */
 export type FrameKind = "data" | "noop" | "config" | "command" | "gap";
 

@@ -9,7 +9,7 @@ import { StoreFixture } from "../testing/store-fixture.ts";
 
 const density = { killEvery: 90, failedSyncEvery: 40, nestedEvery: 4 };
 
-test.each([26])(
+test.each([27])(
   "a crash at any call leaves a prefix that holds everything acknowledged (seed %i)",
   async (seed) => {
     const { failures, points, states, tally, counts } = await crashEverywhere({

@@ -19,10 +19,15 @@ interface Draft {
 
 /** A record batch or other frame of random size that continues a draft. */
 function randomFrame(random: Random, draft: Draft): Frame {
-  const kinds: readonly FrameKind[] = ["data", "data", "data", "noop", "command", "config"];
+  const kinds: readonly FrameKind[] = ["data", "data", "data", "noop", "command", "config", "gap"];
   const kind = kinds[random.below(kinds.length)] ?? "data";
   const base = { kind, term: draft.term, index: draft.index, baseOffset: draft.offset } as const;
   const bytes = random.bytes(8 + random.below(300));
+  if (kind === "gap") {
+    // An import passes a few offsets, or so many that a segment's index cannot count them.
+    const span = random.below(3) === 0 ? 0x7fff_ffff : 1 + random.below(5);
+    return createFrame({ ...base, span, payload: bytes.slice(0, 0) });
+  }
   if (kind !== "data") {
     return createFrame({ ...base, span: 0, payload: kind === "noop" ? bytes.slice(0, 0) : bytes });
   }

@@ -73,11 +73,11 @@ export class Leadership {
   propose({ kind, payload, span }: Proposal): ProposalResult {
     if (!this.isHeld) return { ok: false, reason: "not-leader" };
     const { codec, budgets, node, group } = this.#options;
-    // `span` is the number of offsets that the entry takes: some for data, none for a command.
-    assert((kind === "data") === span > 0, () => `${kind} of span ${span}`);
+    // `span` is the number of offsets that the entry takes: none for a command.
+    assert((kind === "command") === (span === 0), () => `${kind} of span ${span}`);
     const [term, index, baseOffset] = [this.#term, node.lastIndex + 1, this.#nextOffset];
     const frame = codec.create({ kind, term, index, baseOffset, span, payload });
-    const budget = budgets[kind];
+    const budget = kind === "command" ? budgets.command : budgets.data;
     if (!budget.hasRoom(group, frame.byteLength)) return { ok: false, reason: "overloaded" };
     const result = node.propose(frame);
     if (!result.accepted) return { ok: false, reason: refusalReason(result.reason) };
@@ -91,7 +91,7 @@ export class Leadership {
   settle({ kind, term, byteLength }: Frame): void {
     if (term !== this.#term) return;
     const { budgets, group } = this.#options;
-    if (kind === "data") budgets.data.settle(group, byteLength);
+    if (kind === "data" || kind === "gap") budgets.data.settle(group, byteLength);
     else if (kind === "command") budgets.command.settle(group, byteLength);
   }
 }
@@ -100,7 +100,7 @@ export class Leadership {
  * Records and commands have a budget each. Producers fill theirs whenever they are faster than the
  * disks, and would otherwise starve the commands of their partition and of every other group.
  */
-export type ProposalBudgets = Readonly<Record<Proposal["kind"], ProposalBudget>>;
+export type ProposalBudgets = Readonly<Record<"data" | "command", ProposalBudget>>;
 
 interface BudgetLimits {
   readonly uncommittedBytesMax: number;

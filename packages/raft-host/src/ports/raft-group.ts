@@ -94,7 +94,8 @@ export interface AddGroupOptions {
 
 /** An entry to replicate. */
 export interface Proposal {
-  readonly kind: "data" | "command";
+  /** A gap takes offsets and has no payload. */
+  readonly kind: "data" | "command" | "gap";
   readonly payload: Uint8Array;
   /** Number of offsets that the entry takes: 0 for commands. */
   readonly span: number;
