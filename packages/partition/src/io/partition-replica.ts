@@ -34,8 +34,10 @@ import type {
   ProducerStatus,
   PartitionReadRequest,
   RecordDeletion,
+  RecordImport,
 } from "../ports/partition-service.ts";
 import { Appender } from "./appender.ts";
+import { type ImportContext, importRecords } from "./import-records.ts";
 import { PartSet } from "./parts/part-set.ts";
 import { PartStore } from "./parts/part-store.ts";
 import { checkLeader } from "./partition-errors.ts";
@@ -55,6 +57,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
   readonly #parts: PartSet;
   readonly #appender: Appender;
   readonly #reader: Reader;
+  readonly #importing: ImportContext;
   readonly #compaction: PartitionReplicaOptions["compaction"];
   readonly #availableCallbacks = new Set<() => void>();
   /** Term in which this replica leads, according to the last `onRole`; 0 when it does not. */
@@ -91,6 +94,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
       ...shared,
     });
     this.#reader = new Reader({ transactions, ...shared });
+    this.#importing = { ...shared, pressure, onAvailable: (call) => this.onAvailable(call) };
   }
 
   /** Loads the newest snapshot. The Raft group then replays the entries after it. */
@@ -170,6 +174,10 @@ export class PartitionReplica implements PartitionService, GroupListener {
     return new Promise((resolve) => {
       this.#parts.transactions.hold(request, (refusal) => resolve(this.#append(request, refusal)));
     });
+  }
+
+  importRecords(range: RecordImport): Promise<void> {
+    return importRecords(this.#importing, range);
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Acks, CodedError } from "@stratalog/base";
 import type { CompactionStatus } from "@stratalog/log-store";
+import type { ImportedRange } from "../core/import-plan.ts";
 
 /**
  * A partition as the broker's services use it; implemented by `PartitionReplica`. Every rejection
@@ -18,6 +19,8 @@ export interface PartitionService {
   /** What a read would report now. */
   readonly bounds: PartitionBounds;
   produce(request: ProduceRequest): Promise<ProduceResult>;
+  /** Appends batches of another log at their own offsets. A failed call may have stored a prefix. */
+  importRecords(range: RecordImport): Promise<void>;
   /** Waits up to `maxWaitMs` for `minBytes`, then returns the available batches, if any. */
   fetch(request: FetchRequest): Promise<FetchResult>;
   /**
@@ -79,6 +82,10 @@ export interface ProduceRequest {
   readonly leaderEpoch?: number | undefined;
   readonly timeoutMs: number;
   readonly guard?: ProposalGuard;
+}
+
+export interface RecordImport extends ImportedRange {
+  readonly timeoutMs: number;
 }
 
 /** Calls in the turn of a batch's proposal. Neither is made for a retry of a known batch. */

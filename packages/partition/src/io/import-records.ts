@@ -1,0 +1,69 @@
+import { CodedError } from "@stratalog/base";
+import { patchLeaderEpoch } from "@stratalog/record-batch";
+import { planImport } from "../core/import-plan.ts";
+import type { RecordImport } from "../ports/partition-service.ts";
+import type { StoragePressure } from "./appender.ts";
+import { checkReadyLeader, notLeader } from "./partition-errors.ts";
+import type { PartContext } from "./parts/part.ts";
+
+/** This partition gets no event when the disk or other partitions catch up. */
+const POLL_MS = 10;
+
+export interface ImportContext extends Pick<PartContext, "state" | "clock" | "deadlines"> {
+  readonly pressure: (() => StoragePressure) | undefined;
+  readonly onAvailable: (callback: () => void) => () => void;
+}
+
+/**
+ * Appends batches at their own offsets, and resolves once all is committed. Each entry is proposed
+ * on condition of the log's end, so a failed call leaves a prefix, and two calls cannot mix.
+ */
+export async function importRecords(context: ImportContext, request: RecordImport): Promise<void> {
+  const { state, clock, pressure = () => "none" } = context;
+  checkReadyLeader(state, undefined);
+  const { name, replication } = state;
+  const { term } = replication;
+  const entries = planImport(name, request);
+  const dueMs = clock.monotonicMs() + request.timeoutMs;
+  const wait = async (): Promise<void> => {
+    if (clock.monotonicMs() >= dueMs) {
+      const message = `${name} did not store the import within ${request.timeoutMs} ms`;
+      throw new CodedError("REQUEST_TIMED_OUT", `${message}; it may still store a part of it`);
+    }
+    await nextChange(context);
+    if (!state.isLeader || replication.term !== term) throw notLeader(state).withOutcomeUnknown();
+  };
+  let expectedOffset = request.expectedOffset;
+  const checkEnd = (): void => {
+    const actualOffset = replication.nextOffset;
+    if (actualOffset === expectedOffset) return;
+    const message = `${name} ends at ${actualOffset}, not at ${expectedOffset}`;
+    const details = { expectedOffset, actualOffset };
+    throw new CodedError("WRONG_EXPECTED_OFFSET", message, { details });
+  };
+  checkEnd();
+  for (const entry of entries) {
+    if (entry.kind === "data") patchLeaderEpoch(entry.payload, 0, term);
+    while (pressure() !== "none" || !replication.propose(entry).ok) {
+      if (pressure() === "full") {
+        throw new CodedError("STORAGE_FULL", "the broker's disk is full: it takes no more records");
+      }
+      await wait();
+      checkEnd();
+    }
+    expectedOffset += entry.span;
+  }
+  while (state.highWatermark < expectedOffset) await wait();
+}
+
+function nextChange({ deadlines, onAvailable }: ImportContext): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      stopListening();
+      deadlines.remove(deadline);
+      resolve();
+    };
+    const stopListening = onAvailable(end);
+    const deadline = deadlines.add(POLL_MS, end);
+  });
+}
