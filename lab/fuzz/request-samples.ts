@@ -27,6 +27,9 @@ const SETTLEMENT = { token: 1, offset: 0, action: "JOB_ACTION_RETRY", delayMs: 5
 /** Requests by method; a method without one is asked with an empty message. */
 const REQUESTS: Readonly<Record<string, readonly (readonly [string, object])[]>> = {
   ProduceStream: [["ProduceStreamRequest", { appends: [append(1), append(2)] }]],
+  ImportBatches: [
+    ["ImportBatchesRequest", { topic: "noise", batches: [append(1).batch], nextOffset: 9 }],
+  ],
   Produce: [
     [
       "ProduceRequest",

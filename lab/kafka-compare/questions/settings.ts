@@ -9,7 +9,14 @@ import { ask, type Question } from "../question.ts";
 import { TOPICS } from "../side.ts";
 
 /** Kafka has none of these. */
-const OWN_SETTINGS = ["remove.done", "hold.max.bytes", "index.keys", "message.id.window.ms"];
+const OWN_SETTINGS = [
+  "remove.done",
+  "hold.max.bytes",
+  "index.keys",
+  "message.id.window.ms",
+  "remote.upload.interval.ms",
+  "import.source",
+];
 
 const [TOPIC, BROKER, GROUP] = [2, 4, 32];
 const [SET, RESET, APPEND, SUBTRACT] = [0, 1, 2, 3];

@@ -25,6 +25,6 @@ export const SUBCODE = {
   queueFull: "queue-full",
   /** WRONG_PARTITION on a produce stream, for the same reason. */
   wrongPartition: "wrong-partition",
-  /** The topic lacks the setting that an expected revision or a message id needs. */
+  /** The topic's settings, as the leader knows them, do not allow this append. */
   settingMissing: "setting-missing",
 } as const;

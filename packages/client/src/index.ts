@@ -1,3 +1,4 @@
+export type { BatchImport } from "./io/admin/import-batches.ts";
 export { CodedError, type ErrorCode } from "@stratalog/base";
 export type { Acks } from "@stratalog/base";
 export type { Compression, RecordHeader } from "@stratalog/record-batch";

@@ -20,6 +20,7 @@ export function grpcRows(subject: Subject): GrpcRows {
   return {
     ProduceService: {
       produce: [["write", { topic, records: [{}] }]],
+      importBatches: [["manageTopic", { topic }, { meets: "INVALID_REQUEST" }]],
       produceStream: [["write", [{ appends: [{ correlation: 1, topic, batch: oneRecord() }] }]]],
     },
     FetchService: {

@@ -37,6 +37,7 @@ const TABLE = {
   createTopic: need("manage", "topic"),
   alterTopic: need("manage", "topic"),
   deleteRecords: need("manage", "topic"),
+  importRecords: need("manage", "topic", ["requests", "produce"]),
   deleteTopic: need("manage", "topic"),
 
   findCoordinator: need("describe", "group", NEVER_SLOWED),

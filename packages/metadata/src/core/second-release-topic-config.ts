@@ -42,6 +42,7 @@ function wasAccepted(name: string, value: string): boolean {
     case "replicas":
       return value.length <= 1_024 && /^(\*|\d+:\d+(,\d+:\d+)*)?$/.test(value);
     case "version":
+    case "text":
       return false;
   }
 }

@@ -18,6 +18,7 @@ describe("topic configuration", () => {
       maxMessageBytes: 1_048_576,
       compaction: undefined,
       hasLogAppendTime: false,
+      isImporting: false,
       timestampBounds: undefined,
     });
   });

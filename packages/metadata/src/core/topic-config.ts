@@ -46,6 +46,8 @@ export interface TopicConfig {
   readonly hasLogAppendTime: boolean;
   /** Undefined when every timestamp is accepted. */
   readonly timestampBounds: TimestampBounds | undefined;
+  /** An import fills the topic. Nothing else adds or removes records meanwhile. */
+  readonly isImporting: boolean;
 }
 
 const YEARS_100_MS = 3_155_760_000_000;
@@ -219,6 +221,15 @@ export const TOPIC_CONFIG = {
       "Milliseconds for which a message id is not stored again, and its record is not removed. " +
       "0: records with an id are refused.",
   },
+  "import.source": {
+    kind: "text",
+    type: "text",
+    default: "",
+    isUnlisted: true,
+    meaning:
+      "Set by `strata import` while it fills a new topic. Producers are refused meanwhile, and " +
+      "retention and compaction rest.",
+  },
 } as const satisfies Record<string, TopicSettingRule>;
 
 function timestampBound(meaning: string) {
@@ -313,6 +324,10 @@ export function wantsKeyIndex(overrides: TopicConfigOverrides): boolean {
   return flagSetting(overrides, "index.keys");
 }
 
+export function isImporting(overrides: TopicConfigOverrides): boolean {
+  return topicSetting(overrides, "import.source") !== "";
+}
+
 /** For how long a topic knows a message id; 0 when it takes none. */
 export function idWindowMsOf(overrides: TopicConfigOverrides): number {
   return numberSetting(overrides, "message.id.window.ms");
@@ -359,7 +374,9 @@ function timestampBounds(overrides: TopicConfigOverrides): TimestampBounds | und
 
 /** All settings of a topic, including defaults. The overrides were validated when they were set. */
 export function resolveTopicConfig(overrides: TopicConfigOverrides): TopicConfig {
-  const hasRetention = hasCleanupPolicy(overrides, "delete");
+  const importing = isImporting(overrides);
+  const hasRetention = !importing && hasCleanupPolicy(overrides, "delete");
+  const isCompacted = !importing && hasCleanupPolicy(overrides, "compact");
   const hasLogAppendTime =
     topicSetting(overrides, "message.timestamp.type").trim() === "LogAppendTime";
   const number = (name: TopicConfigName): number => numberSetting(overrides, name);
@@ -371,8 +388,9 @@ export function resolveTopicConfig(overrides: TopicConfigOverrides): TopicConfig
     segmentMs: Math.max(number("segment.ms"), TOPIC_CONFIG["segment.ms"].min),
     // A larger batch could be stored, but no released SDK could read it.
     maxMessageBytes: Math.min(number("max.message.bytes"), TOPIC_CONFIG["max.message.bytes"].max),
-    compaction: hasCleanupPolicy(overrides, "compact") ? compactionConfig(overrides) : undefined,
+    compaction: isCompacted ? compactionConfig(overrides) : undefined,
     hasLogAppendTime,
     timestampBounds: hasLogAppendTime ? undefined : timestampBounds(overrides),
+    isImporting: importing,
   };
 }

@@ -43,12 +43,20 @@ interface VersionRule extends Rule {
   readonly default: string;
 }
 
+/** Any short text. */
+interface TextRule extends Rule {
+  readonly kind: "text";
+  readonly type: "text";
+  readonly default: string;
+}
+
 /** What a setting accepts, and its default. */
-export type TopicSettingRule = NumberRule | ChoiceRule | ReplicaListRule | VersionRule;
+export type TopicSettingRule = NumberRule | ChoiceRule | ReplicaListRule | VersionRule | TextRule;
 
 /** The largest 64-bit number. In Kafka it means "never" or "no limit". */
 export const LONG_MAX = "9223372036854775807";
 
+const TEXT_LENGTH_MAX = 255;
 const WHOLE = /^[-+]?\d{1,64}$/;
 /** Java writes small numbers with an exponent: 0.0001 is "1.0E-4". */
 const DOUBLE = /^[-+]?(\d{1,64}(\.\d{0,64})?|\.\d{1,64})(e[-+]?\d{1,3})?$/i;
@@ -83,6 +91,8 @@ export function allowedValues(rule: TopicSettingRule): string {
       return "* or a list of partition:broker";
     case "version":
       return "a version of Kafka";
+    case "text":
+      return `a text of at most ${TEXT_LENGTH_MAX} characters`;
   }
 }
 
@@ -102,6 +112,8 @@ function isAllowed(rule: TopicSettingRule, value: string): boolean {
       return value === "*" || itemsOf(value).every((item) => /^(\d+:\d+)?$/.test(item));
     case "version":
       return VERSION.test(value);
+    case "text":
+      return value.length <= TEXT_LENGTH_MAX;
   }
 }
 

@@ -23,6 +23,12 @@ export interface ProduceService {
    * the records twice, unless expected_offset is given.
    */
   readonly produce: UnaryMethod<ProduceRequest, ProduceResponse>;
+  /**
+   * Appends batches of another log at their own offsets, to a topic with the setting import.source.
+   * Answers once all is committed. A call that fails may have stored its beginning. Brokers before
+   * 0.3.0 do not have this method.
+   */
+  readonly importBatches: UnaryMethod<ImportBatchesRequest, ImportBatchesResponse>;
 }
 
 /** When an append counts as done. */
@@ -190,4 +196,25 @@ export interface ProduceResponse {
   readonly leaderEpoch: number;
   /** Offset of the earliest remaining record. */
   readonly logStartOffset: number;
+}
+
+/** A range of offsets of one partition. Those without a record become holes. */
+export interface ImportBatchesRequest {
+  /** Name of the topic. */
+  readonly topic: string;
+  /** Number of the partition, from 0. */
+  readonly partition: number;
+  /** Where the partition must end; otherwise WRONG_EXPECTED_OFFSET with the actual end. */
+  readonly expectedOffset: number;
+  /**
+   * Whole RecordBatch v2 batches by ascending offsets, each with a record and without a producer
+   * id. They may be compressed or compacted, and keep their times. At most 100,000.
+   */
+  readonly batches: readonly Uint8Array[];
+  /** Where the partition ends afterwards. */
+  readonly nextOffset: number;
+}
+
+/** The range is stored. */
+export interface ImportBatchesResponse {
 }

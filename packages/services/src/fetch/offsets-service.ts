@@ -1,7 +1,7 @@
 import type { Operation } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import type { IndexStatus } from "@stratalog/key-index";
-import { idWindowMsOf } from "@stratalog/metadata";
+import { idWindowMsOf, isImporting } from "@stratalog/metadata";
 import type {
   EpochEnd,
   EpochQuery,
@@ -98,7 +98,10 @@ export class OffsetsService {
     const access = { operation: "deleteRecords", principal } as const;
     return this.#each(deletions, access, ({ replica }, { topic, before }) => {
       // The oldest record of a compacted topic is as current as the newest.
-      if (!this.#finder.hasPolicy(topic, "delete")) {
+      if (
+        !this.#finder.hasPolicy(topic, "delete") &&
+        !isImporting(this.#finder.settingsOf(topic))
+      ) {
         throw new CodedError(
           "INVALID_REQUEST",
           `topic ${topic} keeps the last record of each key; set cleanup.policy=compact,delete ` +

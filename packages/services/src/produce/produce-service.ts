@@ -1,11 +1,11 @@
-import { type Acks, type ByteBudget, type Clock, CodedError } from "@stratalog/base";
+import { type Acks, type ByteBudget, type Clock, CodedError, SUBCODE } from "@stratalog/base";
 import type { KeyedRequest } from "@stratalog/key-index";
 import {
   resolveTopicConfig,
   type TopicConfig,
   type TopicConfigOverrides,
 } from "@stratalog/metadata";
-import type { ProduceRequest, ProduceResult } from "@stratalog/partition";
+import type { ProduceRequest, ProduceResult, RecordImport } from "@stratalog/partition";
 import {
   BATCH_HEADER_BYTES,
   BatchBuilder,
@@ -16,6 +16,7 @@ import {
 } from "@stratalog/record-batch";
 import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
+import type { Call } from "../call.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import { refuseIds, refuseKeys } from "../streams/index-refusals.ts";
@@ -91,6 +92,7 @@ export class ProduceService {
     this.budget.take(bytes);
     try {
       const { replica, keys = replica } = this.#finder.findParts(request, "produce", principal);
+      if (this.#configOf(request.topic).isImporting) throw stillImporting(request.topic);
       const guarded = this.#withIndexCheck(
         this.#withTransactionCheck(request, principal),
         principal,
@@ -117,6 +119,24 @@ export class ProduceService {
     const builder = new BatchBuilder();
     for (const record of records) builder.append(record);
     return await this.append({ ...options, batch: builder.build() }, principal);
+  }
+
+  /** Appends batches of another log at their own offsets. Rejects with a CodedError. */
+  async import(
+    range: PartitionName & Omit<RecordImport, "timeoutMs">,
+    { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
+  ): Promise<void> {
+    const { topic, batches } = range;
+    const replica = this.#finder.find(range, "importRecords", principal);
+    if (!this.#configOf(topic).isImporting) {
+      const message = `topic ${topic} takes no import: it lacks the setting import.source`;
+      throw new CodedError("INVALID_REQUEST", message, { details: { topic } });
+    }
+    const bytes = batches.reduce((sum, { length }) => sum + length, 0);
+    const startMs = this.#clock.monotonicMs();
+    this.quotas.charge(principal, "produce", bytes);
+    await replica.importRecords({ ...range, timeoutMs });
+    if (bytes > 0) this.#metrics.appended(bytes, this.#clock.monotonicMs() - startMs);
   }
 
   /** A batch names no transactional id, so the right is checked once its partition knows it. */
@@ -170,4 +190,11 @@ export class ProduceService {
     this.#configs.set(settings, config);
     return config;
   }
+}
+
+/** The subcode makes the SDK ask again: this broker may be the last to hear that it has finished. */
+function stillImporting(topic: string): CodedError {
+  const message = `topic ${topic} is being imported, and takes producers after strata import kafka finish`;
+  const details = { topic, subcode: SUBCODE.settingMissing };
+  return new CodedError("INVALID_REQUEST", message, { details });
 }

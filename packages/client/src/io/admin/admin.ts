@@ -34,6 +34,7 @@ import {
   type DescribeCompactionOptions,
   type PartitionCompaction,
 } from "./compaction.ts";
+import { type BatchImport, importBatches } from "./import-batches.ts";
 import { deleteRecords } from "./delete-records.ts";
 import { changeDrain, describeDrain } from "./drain.ts";
 import { groupLag, planReset, refuseMembers } from "./group-offsets.ts";
@@ -246,6 +247,14 @@ export class Admin extends TransactionAdmin {
     options: DeleteRecordsOptions,
   ): Promise<readonly PartitionOffset[]> {
     return await deleteRecords(this.#cluster, topic, options);
+  }
+
+  /**
+   * Appends batches of another log at their own offsets, as `strata import` does. After a failure
+   * the beginning may be stored: WRONG_EXPECTED_OFFSET tells where the partition ends.
+   */
+  importBatches(range: BatchImport, options: AdminCallOptions = {}): Promise<void> {
+    return importBatches(this.#cluster, range, options.signal);
   }
 
   /** How far each partition is compacted; empty for a topic without the policy "compact". */

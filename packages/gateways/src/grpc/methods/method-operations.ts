@@ -8,6 +8,7 @@ export const METHOD_OPERATIONS: {
   ProduceService: {
     produceStream: "produce",
     produce: "produce",
+    importBatches: "importRecords",
   },
   FetchService: {
     consume: "fetch",

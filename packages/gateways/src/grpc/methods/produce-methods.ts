@@ -31,6 +31,7 @@ export const APPEND_TIMEOUT_MS = { name: "timeout_ms", absent: 30_000, min: 1, m
 /** Batches of a message up to this size are never copied; see `ownBytes`. */
 const SMALL_MESSAGE_BYTES = 16 * 1024;
 const APPENDS = { name: "appends", min: 1, max: 1_024 };
+const IMPORTED_BATCHES = { name: "batches", min: 0, max: 100_000 };
 const RECORDS = { name: "records", min: 1, max: 10_000 };
 
 /** The methods of stratalog.v1.ProduceService. */
@@ -67,6 +68,13 @@ export function produceMethods(
         onEnd: () => session.end(),
         onClose: () => session.close(),
       };
+    }),
+    importBatches: unary(async ({ topic, partition, batches, ...offsets }, call) => {
+      checkCount(batches, IMPORTED_BATCHES);
+      const expectedOffset = offsetFromWire(offsets.expectedOffset, "expected_offset");
+      const nextOffset = offsetFromWire(offsets.nextOffset, "next_offset");
+      await produce.import({ topic, partition, expectedOffset, batches, nextOffset }, call);
+      return {};
     }),
     produce: unary(async (request, call) => {
       checkCount(request.records, RECORDS);

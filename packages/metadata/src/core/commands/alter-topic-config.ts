@@ -1,7 +1,7 @@
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
 import { textMapShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
-import { hasCleanupPolicy, type TopicConfigOverrides } from "../topic-config.ts";
+import { hasCleanupPolicy, isImporting, type TopicConfigOverrides } from "../topic-config.ts";
 import { beginKeyIndex } from "./build-key-index.ts";
 import { changeTopicArchive } from "./change-archive.ts";
 import { changeableTopic } from "./change-topic.ts";
@@ -35,6 +35,10 @@ export function handleAlterTopicConfig(
         "delete its queues first",
       { name: "cleanup.policy" },
     );
+  }
+  if (isImporting(config) && config["import.source"] !== topic.config["import.source"]) {
+    const message = `import.source is set only when a topic is created, and ${topic.name} exists`;
+    return refuse("INVALID_CONFIG", message, { name: "import.source" });
   }
   const archive = changeTopicArchive(image, topic, config);
   if ("code" in archive) return archive;

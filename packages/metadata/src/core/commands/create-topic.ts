@@ -10,6 +10,8 @@ import {
   checkReplicaMinimum,
   checkTopicSetting,
   hasCleanupPolicy,
+  isImporting,
+  wantsKeyIndex,
 } from "../topic-config.ts";
 import { checkClientTopicName, checkTopicName } from "../topic-name.ts";
 import { metricsTwinOf, partitionTotal } from "../topic-totals.ts";
@@ -198,6 +200,10 @@ export function refuseConfig(
         `${featureLevel}: finish the upgrade first`,
       { name: "cleanup.policy" },
     );
+  }
+  if (isImporting(config) && wantsKeyIndex(config)) {
+    const message = "an import does not check where keys lie: set index.keys after it has finished";
+    return refuse("INVALID_CONFIG", message, { name: "index.keys" });
   }
   const impossible = checkReplicaMinimum(config, replicationFactor) ?? checkCompactionLags(config);
   if (impossible !== undefined) return refuse("INVALID_CONFIG", impossible);

@@ -1,0 +1,49 @@
+import { CodedError } from "@stratalog/base";
+import { LEADER_BACKOFF } from "../../core/backoff.ts";
+import { fromPublicOffset } from "../../core/public-offset.ts";
+import { forgetLeader } from "../ask-leaders.ts";
+import type { Cluster } from "../cluster.ts";
+import { retryUntil } from "../retry-until.ts";
+
+/** Batches of another log for one partition of a topic with `import.source`. */
+export interface BatchImport {
+  /** Name of the topic. */
+  readonly topic: string;
+  /** Number of the partition, from 0. */
+  readonly partition: number;
+  /** Where the partition must end. */
+  readonly expectedOffset: bigint | number;
+  /** Whole RecordBatch v2 batches with records and without a producer id, by ascending offsets. */
+  readonly batches: readonly Uint8Array[];
+  /** Where the partition ends afterwards. */
+  readonly nextOffset: bigint | number;
+}
+
+/** A retry is safe: after an attempt that stored something, the partition has another end. */
+export async function importBatches(
+  cluster: Cluster,
+  range: BatchImport,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const { topic, partition, batches } = range;
+  const expectedOffset = fromPublicOffset(range.expectedOffset, "expectedOffset");
+  const nextOffset = fromPublicOffset(range.nextOffset, "nextOffset");
+  const leftMs = cluster.timeLeft();
+  await retryUntil(cluster, { backoff: LEADER_BACKOFF, leftMs, signal }, async (attempt) => {
+    if (attempt > 1) await cluster.refresh([topic], signal);
+    const leader = await cluster.leader(topic, partition, { leftMs, signal });
+    const request = { topic, partition, expectedOffset, batches, nextOffset };
+    try {
+      const limits = { timeoutMs: Math.max(1, leftMs()), signal };
+      return {
+        ok: true,
+        value: await leader.call("ProduceService", "importBatches", request, limits),
+      };
+    } catch (thrown) {
+      const error = CodedError.from(thrown);
+      if (!error.retriable) throw error;
+      forgetLeader(cluster, range, error);
+      return { ok: false, error };
+    }
+  });
+}
