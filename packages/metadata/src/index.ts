@@ -6,6 +6,7 @@ export {
   ARCHIVE_TOPIC_CONFIG,
   archiveFlag,
   archiveNumbers,
+  defaultSegmentBytes,
   isArchived,
 } from "./core/archive-topic-config.ts";
 export { staysWhole } from "./core/commands/change-archive.ts";

@@ -1,6 +1,8 @@
 import type { TopicSettingRule } from "./topic-setting-rule.ts";
 
 const AS_RETENTION = -2;
+/** Only whole segments leave a disk, and a new replica copies up to one that is archived. */
+const ARCHIVED_SEGMENT_BYTES = 64 * 1024 * 1024;
 
 /** The settings of a topic's archive. All but the interval have Kafka's names. */
 export const ARCHIVE_TOPIC_CONFIG = {
@@ -36,6 +38,11 @@ export function archiveFlag(
 
 export function isArchived(overrides: Overrides): boolean {
   return archiveFlag(overrides, "remote.storage.enable");
+}
+
+/** `segment.bytes` of a topic that sets none, where other topics have `otherBytes`. */
+export function defaultSegmentBytes(overrides: Overrides, otherBytes: number): number {
+  return isArchived(overrides) ? Math.min(otherBytes, ARCHIVED_SEGMENT_BYTES) : otherBytes;
 }
 
 /** The numbers of an archived topic; −1 keeps all. */

@@ -6,6 +6,7 @@ import {
   type TopicSettingType,
   topicSettingRule,
 } from "@stratalog/metadata";
+import { defaultOf } from "./topic-view.ts";
 
 /** Where a value comes from: the topic, the configuration of the broker that answers, or neither. */
 export type SettingSource = "topic" | "broker" | "default";
@@ -36,12 +37,14 @@ export function topicSettings(
     const { type, meaning } = rule;
     // Raft commits on a majority, so that is the default of `min.insync.replicas`.
     const builtIn =
-      name === "min.insync.replicas" ? majorityOf(topic.replicationFactor) : rule.default;
+      name === "min.insync.replicas"
+        ? majorityOf(topic.replicationFactor)
+        : defaultOf(topic.config, name);
     const last: SettingValue = { value: String(builtIn), source: "default" };
     const others: SettingValue[] = [];
     const onTopic = topic.config[name];
     if (onTopic !== undefined) others.push({ value: onTopic, source: "topic" });
-    const onBroker = defaults[name];
+    const onBroker = defaults[name] && defaultOf(topic.config, name, defaults[name]);
     if (onBroker !== undefined && onBroker !== last.value) {
       others.push({ value: onBroker, source: "broker" });
     }

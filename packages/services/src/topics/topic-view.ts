@@ -2,6 +2,7 @@ import type { BrokerId, TopicId } from "@stratalog/base";
 import {
   brokersOf,
   type ChangeReason,
+  defaultSegmentBytes,
   keyIndexState,
   type KeyIndexState,
   type MisplacedKeyImage,
@@ -102,12 +103,18 @@ export function describeTopic(
     }),
     config: [...TOPIC_CONFIG_NAMES, ...keptSettingsOf(topic)].map((name) => {
       const set = topic.config[name];
-      const value = set ?? defaults[name] ?? String(topicSettingRule(name)?.default);
+      const value = set ?? defaultOf(topic.config, name, defaults[name]);
       return { name, value, source: set === undefined ? "default" : "topic" };
     }),
     keyIndex: keyIndexState(topic),
     misplacedKey: topic.keyIndexBuild?.misplaced,
   };
+}
+
+/** The value of a setting that a topic does not set: the broker's, or else the built-in one. */
+export function defaultOf(config: TopicConfigOverrides, name: string, onBroker?: string): string {
+  const value = onBroker ?? String(topicSettingRule(name)?.default);
+  return name === "segment.bytes" ? String(defaultSegmentBytes(config, Number(value))) : value;
 }
 
 /** The settings that are shown only when they are set on a topic. */
