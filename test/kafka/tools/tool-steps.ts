@@ -12,7 +12,6 @@ export interface ToolStep {
 
 const READERS = "--entity-type groups --entity-name readers";
 const REASSIGN = "kafka-reassign-partitions --reassignment-json-file {moves}";
-const NO_TIERS = "ListOffsets is served up to version 7, before tiered storage";
 
 /** Commands about topics, settings, records and disks, also mistaken ones. */
 export const TOOL_STEPS: readonly ToolStep[] = [
@@ -102,8 +101,8 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   { command: "kafka-get-offsets --topic one --time 0" },
   { command: "kafka-get-offsets --topic orders --time max-timestamp" },
   { command: "kafka-get-offsets --topic nothing" },
-  { command: "kafka-get-offsets --topic one --time earliest-local", difference: NO_TIERS },
-  { command: "kafka-get-offsets --topic one --time latest-tiered", difference: NO_TIERS },
+  { command: "kafka-get-offsets --topic one --time earliest-local" },
+  { command: "kafka-get-offsets --topic one --time latest-tiered" },
   { command: "kafka-delete-records --offset-json-file {offsets}" },
   { command: "kafka-get-offsets --topic one --time earliest" },
 

@@ -5,7 +5,7 @@ import { array, int16, int32, int64, int8, string } from "../schema/kinds.ts";
 export const listOffsetsApi = api({
   name: "ListOffsets",
   key: 2,
-  versions: [1, 7],
+  versions: [1, 9],
   flexibleSince: 6,
   request: {
     replicaId: int32,

@@ -6,15 +6,16 @@ import { type KafkaCall, kafkaHandler } from "../handler.ts";
 import { readsCommitted } from "./isolation-level.ts";
 
 type Partition = ResponseTo<typeof listOffsetsApi>["topics"][number]["partitions"][number];
+type Target = OffsetTarget | "earliest-local" | "latest-tiered";
 
 /** Kafka's special timestamps, which name a position instead of a time. */
-const TARGETS: Readonly<Record<number, OffsetTarget>> = {
-  [-1]: "latest",
-  [-2]: "earliest",
-  [-3]: "newest",
+const TARGETS: Readonly<Record<number, { readonly target: Target; readonly since: number }>> = {
+  [-1]: { target: "latest", since: 0 },
+  [-2]: { target: "earliest", since: 0 },
+  [-3]: { target: "newest", since: 7 },
+  [-4]: { target: "earliest-local", since: 8 },
+  [-5]: { target: "latest-tiered", since: 9 },
 };
-/** First version that may ask for "newest": the record with the largest timestamp. */
-const NEWEST_SINCE = 7;
 /** First version that knows OFFSET_NOT_AVAILABLE. */
 const NOT_AVAILABLE_SINCE = 5;
 
@@ -28,12 +29,14 @@ export const listOffsetsHandler = kafkaHandler(
     const topics = named.map(async ({ name, partitions }) => {
       const answers = partitions.map(async (asked): Promise<Partition> => {
         const { partitionIndex, timestamp, currentLeaderEpoch: leaderEpoch } = asked;
-        const target = timestamp >= 0 ? { timestampMs: timestamp } : TARGETS[timestamp];
+        const { target, since = 0 } =
+          timestamp >= 0 ? { target: { timestampMs: timestamp } } : (TARGETS[timestamp] ?? {});
         const at = target === "latest" && isCommitted ? "stable" : target;
-        if (at === undefined || (at === "newest" && call.version < NEWEST_SINCE)) {
+        if (at === undefined || call.version < since) {
           return { partitionIndex, errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION };
         }
-        const query = { topic: name, partition: partitionIndex, at, leaderEpoch };
+        const listed = at === "earliest-local" || at === "latest-tiered" ? "earliest" : at;
+        const query = { topic: name, partition: partitionIndex, at: listed, leaderEpoch };
         const [answer] = await call.services.offsets.list([query], call.principal);
         return { partitionIndex, ...answerToWire(answer, { at, isCommitted }, call) };
       });
@@ -45,12 +48,17 @@ export const listOffsetsHandler = kafkaHandler(
 
 function answerToWire(
   answer: OffsetAnswer | undefined,
-  { at, isCommitted }: { readonly at: OffsetTarget; readonly isCommitted: boolean },
+  { at, isCommitted }: { readonly at: Target; readonly isCommitted: boolean },
   call: KafkaCall,
 ): Omit<Partition, "partitionIndex"> {
   if (answer?.ok !== true) return { errorCode: errorOf(answer?.error, call) };
   const { offset, stableOffset, timestampMs = -1, recordEpoch: leaderEpoch } = answer.listed;
   const errorCode = KAFKA_ERRORS.NONE;
+  const { localStartOffset = offset, endOffset = offset } = answer.status.archive ?? {};
+  // Kafka names the last archived record, not the end. Epochs of these two offsets stay unknown.
+  if (at === "latest-tiered") return { errorCode, offset: endOffset > offset ? endOffset - 1 : -1 };
+  if (at === "earliest-local" && localStartOffset > offset)
+    return { errorCode, offset: localStartOffset };
   // A search for a record that finds none has no timestamp. The answer then leaves out the offset,
   // which is sent as -1.
   const isRecord = typeof at === "object" || at === "newest";
