@@ -93,6 +93,8 @@ const REQUESTS: Readonly<Record<string, readonly (readonly [string, object])[]>>
   ListTopics: [["ListTopicsRequest", { prefix: "n", pageSize: 10 }]],
   AddPartitions: [["AddPartitionsRequest", { name: "nowhere", partitionCount: 3 }]],
   AlterTopicConfig: [["AlterTopicConfigRequest", { name: "nowhere", reset: ["retention.ms"] }]],
+  DescribeArchive: [["DescribeArchiveRequest", { topic: "noise" }]],
+  VerifyArchive: [["VerifyArchiveRequest", { topic: "noise", fromOffset: 3, deep: true }]],
   GroupSession: [
     [
       "GroupSessionRequest",

@@ -69,7 +69,7 @@ export const ERROR_CODES = {
   WRONG_EXPECTED_OFFSET: no("The partition does not end at the expected offset."),
   STORAGE_FULL: again("The broker's disk is at its reserve."),
   STORAGE_DAMAGED: again(
-    "Stored bytes are missing or fail their checksum; another replica may have them.",
+    "Stored bytes are missing or fail their checksum, or the archive cannot be read now.",
   ),
   BUFFER_FULL: again("The producer's memory is full and stayed so for max.block.ms."),
   // Fetch

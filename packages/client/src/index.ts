@@ -30,6 +30,7 @@ export type * from "./io/access/access-types.ts";
 export type { ClientAuth, PasswordAuth, TokenAuth } from "./io/auth/client-auth.ts";
 export { Admin } from "./io/admin/admin.ts";
 export type * from "./io/admin/admin-types.ts";
+export type * from "./io/admin/archive-types.ts";
 export type { DescribeCompactionOptions, PartitionCompaction } from "./io/admin/compaction.ts";
 export type { KeyIndexDescription } from "./io/admin/key-index.ts";
 export type * from "./io/admin/repair-types.ts";

@@ -1,4 +1,5 @@
 export type * from "./ports/partition-service.ts";
+export type * from "./ports/archive-checks.ts";
 export type { ArchivedRecords } from "./ports/archived-records.ts";
 export type { ReplicaLog } from "./ports/replica-log.ts";
 export type { StoragePressure } from "./io/appender.ts";

@@ -11,6 +11,7 @@ export {
 export { createServiceClient } from "./dial.ts";
 export type * from "./gen/access.ts";
 export type * from "./gen/admin.ts";
+export type * from "./gen/archive.ts";
 export type * from "./gen/error.ts";
 export type * from "./gen/fetch.ts";
 export type * from "./gen/groups.ts";

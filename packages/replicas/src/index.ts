@@ -26,3 +26,4 @@ export { openQueueLeaders } from "./queues/queue-leaders.ts";
 export { restartedQueues } from "./queues/restarted-queues.ts";
 export type { RepairConfig } from "./repair/repair-config.ts";
 export { type RunningRepairs, startRepairs } from "./repair/start-repairs.ts";
+export { ownStoreOf } from "./archive/own-store.ts";

@@ -7,6 +7,7 @@ import {
   type Timers,
 } from "@stratalog/base";
 import { type AccessControl, createAccessControl } from "./access/access-control.ts";
+import { ArchiveService } from "./cluster/archive-service.ts";
 import { BrokerService } from "./cluster/broker-service.ts";
 import { ClusterService } from "./cluster/cluster-service.ts";
 import { ConnectedClients } from "./cluster/connected-clients.ts";
@@ -99,6 +100,7 @@ export interface Services extends AccessControl {
   /** For what a gateway refuses before it can ask a service. */
   readonly topicRefusals: TopicRefusals;
   readonly cluster: ClusterService;
+  readonly archive: ArchiveService;
   readonly drains: DrainService;
   readonly elections: ElectionService;
   readonly settings: SettingsService;
@@ -164,6 +166,7 @@ export function createServices(options: ServicesOptions): Services {
       access,
       producerIds: new ProducerIds(brokerId, controller),
     }),
+    archive: new ArchiveService({ ...options, access, finder }),
     drains: new DrainService({ brokerId, access, drains: options.drains }),
     elections: new ElectionService({ ...options, access }),
     settings: new SettingsService({ ...options, access, facts: options.brokerFacts }),

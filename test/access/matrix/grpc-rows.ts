@@ -73,6 +73,8 @@ function adminRows({ name, topicId }: Subject): GrpcRows["AdminService"] {
     describeUpgrade: [["seeCluster", {}]],
     describeDrain: [["seeCluster", { brokerId: 1 }]],
     describeRepairs: [["seeCluster", {}]],
+    describeArchive: [["seeCluster", {}]],
+    verifyArchive: [["manageTopic", { topic }, { meets: "INVALID_REQUEST" }]],
     changeUpgrade: [["administer", { action: "UPGRADE_ACTION_RESUME" }]],
     changeDrain: [["administer", { brokerId: 1 }]],
     repairNow: [["administer", {}]],

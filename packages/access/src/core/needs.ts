@@ -39,6 +39,8 @@ const TABLE = {
   deleteRecords: need("manage", "topic"),
   importRecords: need("manage", "topic", ["requests", "produce"]),
   deleteTopic: need("manage", "topic"),
+  /** A deep check downloads the whole archive, which no quota counts. */
+  verifyArchive: need("manage", "topic"),
 
   findCoordinator: need("describe", "group", NEVER_SLOWED),
   /** Also heartbeats and leaving. Each subscribed topic needs `fetch` besides. */

@@ -1,10 +1,14 @@
-import { encodeJson, present } from "@stratalog/base";
+import { CodedError, encodeJson, present } from "@stratalog/base";
 import type { Frame } from "@stratalog/log-store";
 import {
+  type ArchiveChecks,
+  type ArchiveStatus,
   type Chunks,
   type KeyedPart,
   type PartContext,
   type PartitionReplica,
+  type VerifiedStep,
+  type VerifyRequest,
 } from "@stratalog/partition";
 import { type ArchiveSettings, NO_ARCHIVE } from "../core/archive-settings.ts";
 import {
@@ -30,7 +34,7 @@ type Replica = Pick<
  * The part that knows which of a partition's records are in the object store. The topic's settings
  * turn it on and off. A partition without an archive has no state, timer or listener here.
  */
-export class ArchivePart implements KeyedPart {
+export class ArchivePart implements KeyedPart, ArchiveChecks {
   readonly name = ARCHIVE_PART;
   readonly #context: PartContext;
   readonly #options: ArchiveOptions;
@@ -61,6 +65,16 @@ export class ArchivePart implements KeyedPart {
   /** Compaction stops here, so that no value is removed for a successor that the store lacks. */
   get compactableOffset(): number {
     return this.#running?.isRebasing === true ? 0 : (this.firstHeldOffset ?? Infinity);
+  }
+
+  get status(): ArchiveStatus | undefined {
+    return this.#running?.status;
+  }
+
+  async verify(request: VerifyRequest): Promise<VerifiedStep> {
+    if (this.#running !== undefined) return await this.#running.verify(request);
+    const message = `the archive of ${this.#context.state.name} has not begun yet`;
+    throw new CodedError("LEADER_NOT_AVAILABLE", message);
   }
 
   attach(replica: Replica): void {

@@ -13,6 +13,7 @@ import { BlockCache } from "./block-cache.ts";
 
 const UPLOADS_MAX = 4;
 const UPKEEP_MAX = 8;
+const CHECKS_MAX = 2;
 const PROBE_MS = 15_000;
 const FAILED_PROBE_MS = 2_000;
 
@@ -44,6 +45,8 @@ export class Bucket {
   readonly upkeep = new Semaphore(UPKEEP_MAX);
   /** Uploads read the disk in turn, so that a backlog leaves the event loop to the producers. */
   readonly logReads = new Semaphore(1);
+  /** Steps of operators' checks. A deep one holds an object in memory. */
+  readonly checks = new Semaphore(CHECKS_MAX);
   readonly options: BucketOptions;
   /** For metrics. */
   readonly counts = { uploadedBytes: 0, downloadedBytes: 0 };
@@ -52,6 +55,7 @@ export class Bucket {
   /** Why it did not. */
   trouble: string | undefined;
   #probeAtMs = -Infinity;
+  #probe = { startMs: 0, endMs: 0 };
 
   constructor(options: BucketOptions) {
     this.options = options;
@@ -59,6 +63,12 @@ export class Bucket {
     this.clusterId = options.clusterId;
     this.limits = { ...ARCHIVE_LIMITS, ...options.limits };
     this.cache = new BlockCache(options.cacheBytes, options.clock);
+  }
+
+  /** How long the last probe took, or has taken so far. */
+  get answerMs(): number {
+    const { startMs, endMs } = this.#probe;
+    return Math.round(Math.min(endMs, this.options.clock.monotonicMs()) - startMs);
   }
 
   mayDeleteUnder(clusterId: string): boolean {
@@ -76,9 +86,10 @@ export class Bucket {
     this.cache.maintain();
     if (clock.monotonicMs() < this.#probeAtMs) return;
     this.#probeAtMs = Infinity;
-    this.verify().catch(() => {
-      // `trouble` has the reason.
-    });
+    const probe = (this.#probe = { startMs: clock.monotonicMs(), endMs: Infinity });
+    // `trouble` has the reason of a failure.
+    const end = (): void => void (probe.endMs = clock.monotonicMs());
+    this.verify().then(end, end);
   }
 
   /** Writes an object, and resolves once it is known to be in the right store. */

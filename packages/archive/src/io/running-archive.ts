@@ -6,6 +6,8 @@ import {
   type PartContext,
   type PartitionReplica,
   retentionStart,
+  type VerifiedStep,
+  type VerifyRequest,
 } from "@stratalog/partition";
 import type { ArchiveSettings } from "../core/archive-settings.ts";
 import type { ArchiveState } from "../core/archive-state.ts";
@@ -18,10 +20,13 @@ import { ArchiveReader } from "./archive-reader.ts";
 import { findArchivedTime } from "./archived-times.ts";
 import type { Bucket } from "./bucket.ts";
 import { StoredPartition } from "./stored-partition.ts";
+import { uncheckedStep, ArchiveVerifier } from "./archive-verifier.ts";
 
 const NO_STORE = "this broker has no remote.storage.url, and the topic is archived";
 /** A reader's listings are dropped after this time without a read. */
 const READER_IDLE_MS = 120_000;
+/** An upload is overdue this long after its interval: an election or a retry takes less. */
+const OVERDUE_MS = 60_000;
 
 /** What the archive of a replica needs besides its partition. */
 export interface ArchiveOptions {
@@ -52,6 +57,7 @@ export class RunningArchive implements ArchivedRecords {
   #leader: ArchiveLeader | undefined;
   #ending: ArchiveEnding | undefined;
   #reader: ArchiveReader | undefined;
+  #verifier: ArchiveVerifier | undefined;
 
   constructor(
     context: PartContext,
@@ -90,18 +96,25 @@ export class RunningArchive implements ArchivedRecords {
 
   get status(): ArchiveStatus {
     const { state: replica, clock } = this.#context;
-    const { endOffset } = this.state;
+    const { endOffset, isWhole, begunMs } = this.state;
+    const { isPaused, uploadIntervalMs } = this.#host.settings();
     // The backlog forgets its times at a restart. Those of the segments last.
     const writtenMs = writtenByMs(replica.log.segments(), endOffset + 1, clock.wallMs());
     const waitedMs = this.#backlog.waitedMs(endOffset, clock.monotonicMs());
     const own = this.#leader?.trouble ?? this.#ending?.trouble ?? this.#reader?.trouble;
+    const pendingMs = Math.round(Math.max(waitedMs, clock.wallMs() - writtenMs));
+    // Records from before the archive began have not waited for it since they were written.
+    const dueMs = Math.min(pendingMs, clock.wallMs() - begunMs) - uploadIntervalMs;
     return {
       endOffset,
       localStartOffset: replica.log.logStartOffset,
       sizeBytes: this.#leader?.sizeBytes,
       pendingBytes: this.#pendingBytes,
-      pendingMs: Math.round(Math.max(waitedMs, clock.wallMs() - writtenMs)),
-      trouble: this.#options.bucket === undefined ? NO_STORE : own,
+      pendingMs,
+      isOverdue: !isPaused && dueMs > OVERDUE_MS,
+      isPaused,
+      isWhole,
+      trouble: this.#options.bucket === undefined ? NO_STORE : (own ?? this.#verifier?.trouble),
     };
   }
 
@@ -121,6 +134,13 @@ export class RunningArchive implements ArchivedRecords {
     const { maxTimestampMs } = this.state;
     if (maxTimestampMs < Math.max(1, sinceMs)) return undefined;
     return await this.findByTimestamp(maxTimestampMs, endOffset);
+  }
+
+  async verify(request: VerifyRequest): Promise<VerifiedStep> {
+    const { bucket } = this.#options;
+    if (bucket === undefined) return uncheckedStep(this.state, request, NO_STORE);
+    this.#verifier ??= new ArchiveVerifier(this.#context.state, this.#place, () => this.state);
+    return await this.#verifier.step(bucket, request);
   }
 
   onDeleted(offset: number): void {

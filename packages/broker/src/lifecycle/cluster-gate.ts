@@ -166,6 +166,7 @@ function healthGate(current: () => Health | undefined): Health {
     isConnected: (broker) => current()?.isConnected(broker) ?? false,
     mayHaveController: () => current()?.mayHaveController() ?? false,
     ownTroubles: () => current()?.ownTroubles() ?? none,
+    ownStore: () => current()?.ownStore(),
   };
 }
 

@@ -6,6 +6,7 @@ import type { LogStore } from "@stratalog/log-store";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
 import {
   type BrokerArchive,
+  ownStoreOf,
   FullDisks,
   LeaderGossip,
   LeadershipLog,
@@ -23,6 +24,7 @@ import {
   type Repairs,
   underReplicatedCount,
 } from "@stratalog/services";
+import { addArchiveMetrics } from "../telemetry/archive-metrics.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 import { hostArchive } from "./host-archive.ts";
@@ -106,10 +108,12 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   logStarts.start();
   const announceLeaders = await publishLeaders(parts, replicas);
   addGauges(parts, { replicas, coordinator });
+  addArchiveMetrics(parts.metrics, archive, replicas);
   stops.add("replicas", () => replicas.stop());
   const { drains, elections } = moveLeaderships(parts, { replicas, fullDisks });
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
-  const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner);
+  const ownStore = () => ownStoreOf(archive, config.archive);
+  const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, ownStore);
   health.start();
   stops.add("replica reports", () => health.stop());
   const queueLeaders = queues.serve(replicas);

@@ -18,6 +18,7 @@ export interface FoundOffset
     | "agreedCleanOffset"
     | "compaction"
     | "index"
+    | "archive"
     | "stableOffset"
     | "openTransaction"
     | "abortedTransactionCount"

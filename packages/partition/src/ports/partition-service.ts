@@ -250,6 +250,11 @@ export interface ArchiveStatus {
   readonly pendingBytes: number;
   /** For how long the oldest of them has waited; 0 without any. */
   readonly pendingMs: number;
+  /** That is well beyond the topic's interval, and uploads are not paused. */
+  readonly isOverdue: boolean;
+  readonly isPaused: boolean;
+  /** The disks keep all records too. */
+  readonly isWhole: boolean;
   /** Why the leader cannot upload, delete or read, as a sentence. */
   readonly trouble: string | undefined;
 }

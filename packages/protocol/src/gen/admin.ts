@@ -1,6 +1,7 @@
 // Generated from proto/stratalog/v1/admin.proto by scripts/generate.ts.
 // Do not edit; a test compares.
 import type { UnaryMethod } from "../method.ts";
+import type { DescribeArchiveRequest, DescribeArchiveResponse, PartitionArchive, VerifyArchiveRequest, VerifyArchiveResponse } from "./archive.ts";
 import type { Latest, OffsetAnswer } from "./fetch.ts";
 import type { KeyIndexState } from "./metadata.ts";
 import type { AlterReplicationFactorRequest, AlterReplicationFactorResponse, CancelMoveRequest, CancelMoveResponse, DecommissionBrokersRequest, DecommissionBrokersResponse, DescribeRepairsRequest, DescribeRepairsResponse, MovePartitionRequest, MovePartitionResponse, RebalanceRequest, RebalanceResponse, RepairNowRequest, RepairNowResponse, ReplaceBrokerRequest, ReplaceBrokerResponse } from "./repairs.ts";
@@ -66,6 +67,13 @@ export interface AdminService {
    * gets none back. A restart ends it too. Only the broker itself answers.
    */
   readonly changeDrain: UnaryMethod<ChangeDrainRequest, ChangeDrainResponse>;
+  /**
+   * The object store of the answering broker, and the archived partitions that it leads. For all,
+   * ask every broker. This method and the next answer UNSUPPORTED_VERSION below feature level 3.
+   */
+  readonly describeArchive: UnaryMethod<DescribeArchiveRequest, DescribeArchiveResponse>;
+  /** Checks some of a partition's objects in the store. Only its leader answers. */
+  readonly verifyArchive: UnaryMethod<VerifyArchiveRequest, VerifyArchiveResponse>;
   /**
    * Which replicas move, which wait, and why. This method and the next seven answer
    * UNSUPPORTED_VERSION below feature level 2. Those that change replicas answer before these have moved.
@@ -479,6 +487,8 @@ export interface DescribeReplicationResponse {
    * "controller", and partitions of internal topics.
    */
   readonly underReplicatedInternal: readonly string[];
+  /** Why it cannot use its object store, as a sentence; otherwise absent. */
+  readonly storeTrouble?: string;
 }
 
 /** A partition as its leader sees it. */
@@ -505,6 +515,8 @@ export interface LedPartition {
   readonly sizeBytes: number;
   /** True when the topic is compacted, so that it may have fewer records than offsets. */
   readonly compacted: boolean;
+  /** Present when the topic is archived. */
+  readonly archive: PartitionArchive | null;
 }
 
 /** Progress of one replica. */

@@ -1,6 +1,7 @@
 // Generated from proto/stratalog/v1/fetch.proto by scripts/generate.ts.
 // Do not edit; a test compares.
 import type { BidiMethod, UnaryMethod } from "../method.ts";
+import type { PartitionArchive } from "./archive.ts";
 import type { WireError } from "./error.ts";
 import type { WireRecord } from "./record.ts";
 
@@ -375,12 +376,14 @@ export interface OffsetAnswer {
   /** Present while a transaction is open in the partition. */
   readonly openTransaction: OpenTransaction | null;
   /**
-   * Aborted transactions that may still have records in the partition. With 0, only compaction
-   * leaves offsets without a record.
+   * Aborted transactions that may still have records in the partition. With 0, offsets lack a record
+   * only after compaction, or below the end of the archive, which keeps no aborted records.
    */
   readonly abortedTransactionCount: number;
   /** Present when the topic has a key index or a window of message ids. */
   readonly index: IndexStatus | null;
+  /** Present when the topic is archived. */
+  readonly archive: PartitionArchive | null;
 }
 
 /** The index of keys and message ids at the leader of a partition. */

@@ -2,7 +2,7 @@ import type { BrokerId, GroupNumber } from "@stratalog/base";
 import { LEVEL } from "@stratalog/metadata";
 import type { Cleaner } from "@stratalog/partition";
 import type { RaftGroup } from "@stratalog/raft-host";
-import type { Health, OwnTroubles } from "@stratalog/services";
+import type { Health, OwnStore, OwnTroubles } from "@stratalog/services";
 import { laggingFollowers } from "../hosting/follower-progress.ts";
 import { isSettledReplica, nameOf } from "../hosting/replica-plan.ts";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
@@ -11,17 +11,24 @@ import { ReplicaReports, type ReportedReplica } from "./replica-reports.ts";
 
 /** The condition of the cluster's replicas, from those on this broker and the others' reports. */
 export class ReplicaHealth implements Health {
+  readonly ownStore: () => OwnStore | undefined;
   readonly #local: LocalBroker;
   readonly #replicas: ReplicaRegistry;
   readonly #cleaner: Cleaner;
   readonly #reports: ReplicaReports;
   #hasCaughtUp = false;
 
-  constructor(local: LocalBroker, replicas: ReplicaRegistry, cleaner: Cleaner) {
+  constructor(
+    local: LocalBroker,
+    replicas: ReplicaRegistry,
+    cleaner: Cleaner,
+    ownStore: Health["ownStore"],
+  ) {
     const { view, leaders, gossip, steadyTime } = local;
     this.#local = local;
     this.#replicas = replicas;
     this.#cleaner = cleaner;
+    this.ownStore = ownStore;
     this.#reports = new ReplicaReports({
       channel: gossip,
       timers: steadyTime.timers,

@@ -2,7 +2,7 @@ import type { GroupNumber } from "@stratalog/base";
 import type { PartitionKeys } from "@stratalog/key-index";
 import type { GroupDescriptor, RecoveredGroup } from "@stratalog/log-store";
 import type { PartitionImage, TopicImage } from "@stratalog/metadata";
-import type { PartitionService, ReplicaLog } from "@stratalog/partition";
+import type { ArchiveChecks, PartitionService, ReplicaLog } from "@stratalog/partition";
 import type { PartitionQueues } from "@stratalog/queues";
 import type { GroupListener, RaftGroup } from "@stratalog/raft-host";
 import type { TransactionStatus } from "@stratalog/transactions";
@@ -42,6 +42,7 @@ export interface HostedReplica {
   readonly service?: PartitionService;
   readonly queues?: PartitionQueues;
   readonly keys?: PartitionKeys;
+  readonly archive?: ArchiveChecks;
   attach(group: RaftGroup): void;
   /** Applies a changed configuration of the topic. */
   updateTopic?(topic: TopicImage): void;

@@ -9,7 +9,7 @@ import {
 } from "@stratalog/base";
 import type { IndexPart } from "@stratalog/key-index";
 import {
-  isArchived,
+  defaultSegmentBytes,
   LEVEL,
   resolveTopicConfig,
   type TopicConfig,
@@ -42,8 +42,6 @@ import type { HostedLog, ReplicaOpener } from "./hosting.ts";
 
 /** A very short `max.compaction.lag.ms` must not make a file of each write. */
 const LAG_SEGMENT_MS_MIN = 1_000;
-/** Only whole segments leave a disk, and a new replica copies up to one that is archived. */
-const ARCHIVED_SEGMENT_BYTES = 64 * 1024 * 1024;
 
 /** This broker's settings for topics that do not set their own. */
 interface LogDefaults {
@@ -101,6 +99,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       service: replica,
       queues,
       keys,
+      archive,
       attach: (raftGroup) => {
         replica.attach(raftGroup);
         updateParts();
@@ -179,9 +178,8 @@ export function forgetPartition(keyValue: KeyValueStore, group: GroupNumber): Pr
 
 /** A topic's configuration: its own settings, then those of this broker, then the defaults. */
 function effectiveConfig(topic: TopicImage, defaults: LogDefaults): TopicConfig {
-  const segmentBytesMax = isArchived(topic.config) ? ARCHIVED_SEGMENT_BYTES : Infinity;
   return resolveTopicConfig({
-    "segment.bytes": String(Math.min(defaults.segmentBytes, segmentBytesMax)),
+    "segment.bytes": String(defaultSegmentBytes(topic.config, defaults.segmentBytes)),
     "segment.ms": String(defaults.segmentMs),
     "retention.ms": String(defaults.retentionMs),
     "retention.bytes": String(defaults.retentionBytes),

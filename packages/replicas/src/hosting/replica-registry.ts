@@ -105,7 +105,8 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     if (image === undefined) return { kind: "unknown" };
     const hosted = this.#running.get(image.group)?.replica;
     if (hosted?.service !== undefined) {
-      return { kind: "local", replica: hosted.service, queues: hosted.queues, keys: hosted.keys };
+      const { service: replica, queues, keys, archive } = hosted;
+      return { kind: "local", replica, queues, keys, archive };
     }
     const known = this.#options.leaders.leaderOf(image.group);
     return { kind: "elsewhere", leader: known?.leader, leaderEpoch: known?.term };

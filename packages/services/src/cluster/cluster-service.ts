@@ -183,10 +183,15 @@ export class ClusterService {
   }
 
   /** Progress of the followers of all partitions that this broker leads, and its own troubles. */
-  replication({ principal }: Pick<Call, "principal">): ReplicationView & OwnTroubles {
+  replication({
+    principal,
+  }: Pick<Call, "principal">): ReplicationView &
+    OwnTroubles & { readonly storeTrouble: string | undefined } {
     this.#options.access.demand(principal, "describeCluster");
     checkFormed(this.#options.metadata);
-    return { ...replicationView(this.#options), ...this.#options.health.ownTroubles() };
+    const { health } = this.#options;
+    const storeTrouble = health.ownStore()?.trouble;
+    return { ...replicationView(this.#options), ...health.ownTroubles(), storeTrouble };
   }
 
   /** The cluster's feature level, and what prevents raising it. */

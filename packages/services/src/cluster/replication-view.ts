@@ -13,7 +13,7 @@ interface FollowerView {
 
 type LogExtent = Pick<
   PartitionStatus,
-  "logStartOffset" | "highWatermark" | "sizeBytes" | "compaction"
+  "logStartOffset" | "highWatermark" | "sizeBytes" | "compaction" | "archive"
 >;
 
 /** A partition that this broker leads. */
@@ -62,8 +62,9 @@ export function replicationView(sources: ReplicationSources): ReplicationView {
 function extentOf({ replicas }: ReplicationSources, { topic, partition }: LedPartition): LogExtent {
   const place = replicas.lookup(topic, partition);
   if (place.kind !== "local") return { logStartOffset: 0, highWatermark: 0, sizeBytes: 0 };
-  const { logStartOffset, highWatermark, sizeBytes, compaction } = place.replica.describe();
-  return { logStartOffset, highWatermark, sizeBytes, compaction };
+  const { logStartOffset, highWatermark, sizeBytes, compaction, archive } =
+    place.replica.describe();
+  return { logStartOffset, highWatermark, sizeBytes, compaction, archive };
 }
 
 /** Number of partitions led here with a replica that is not in sync. */

@@ -10,6 +10,19 @@ export interface OwnTroubles {
   readonly underReplicatedInternal: readonly string[];
 }
 
+/** This broker's object store. */
+export interface OwnStore {
+  /** Without keys. */
+  readonly url: string;
+  /** Whether it has last answered with this cluster's id. */
+  readonly isUsable: boolean;
+  readonly trouble: string | undefined;
+  /** How long its last answer took, or an open one has taken. */
+  readonly answerMs: number;
+  /** For how long the objects of a deleted topic stay. */
+  readonly deleteDelayMs: number;
+}
+
 /** The condition of replicas and brokers as this broker sees it now. Nothing of it is stored. */
 export interface Health {
   /**
@@ -24,4 +37,6 @@ export interface Health {
   /** False when this broker sees that no controller can be in office, whatever was last reported. */
   mayHaveController(): boolean;
   ownTroubles(): OwnTroubles;
+  /** Undefined without `remote.storage.url`. */
+  ownStore(): OwnStore | undefined;
 }

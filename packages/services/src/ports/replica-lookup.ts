@@ -1,6 +1,6 @@
 import type { BrokerId } from "@stratalog/base";
 import type { PartitionKeys } from "@stratalog/key-index";
-import type { PartitionService } from "@stratalog/partition";
+import type { ArchiveChecks, PartitionService } from "@stratalog/partition";
 import type { PartitionQueues } from "@stratalog/queues";
 
 /**
@@ -15,6 +15,7 @@ export type ReplicaPlace =
       readonly replica: PartitionService;
       readonly queues?: PartitionQueues | undefined;
       readonly keys?: PartitionKeys | undefined;
+      readonly archive?: ArchiveChecks | undefined;
     }
   | {
       readonly kind: "elsewhere";

@@ -213,6 +213,10 @@ export class FakeCluster
     return { isDiskFull: false, failingCompactionCount: 0, underReplicatedInternal: [] };
   }
 
+  ownStore(): undefined {
+    return undefined;
+  }
+
   currentLeaderOf(group: GroupNumber): GroupLeader | undefined {
     return this.leaderOf(group);
   }

@@ -28,6 +28,14 @@ import type {
   UpgradeAction,
   UpgradeDescription,
 } from "./admin-types.ts";
+import type {
+  ArchiveDescription,
+  ArchiveVerification,
+  DescribeArchiveOptions,
+  DescribeTopicArchiveOptions,
+  PartitionArchive,
+  VerifyArchiveOptions,
+} from "./archive-types.ts";
 import { takeOptions } from "../take-options.ts";
 import {
   describeCompaction,
@@ -36,6 +44,7 @@ import {
 } from "./compaction.ts";
 import { type BatchImport, importBatches } from "./import-batches.ts";
 import { deleteRecords } from "./delete-records.ts";
+import { describeArchive, describeTopicArchive } from "./describe-archive.ts";
 import { changeDrain, describeDrain } from "./drain.ts";
 import { groupLag, planReset, refuseMembers } from "./group-offsets.ts";
 import { describeKeyIndex, type KeyIndexDescription } from "./key-index.ts";
@@ -44,6 +53,7 @@ import { replicationOf, type ReplicationDescription } from "./replication.ts";
 import { listTopicClients } from "./topic-clients.ts";
 import { TransactionAdmin } from "./transaction-admin.ts";
 import { changeUpgrade, describeUpgrade } from "./upgrade.ts";
+import { verifyArchive } from "./verify-archive.ts";
 import { brokerDescription, groupDescription, topicDescription } from "./describe.ts";
 
 const BROKER_TIMEOUT_MS = 2_000;
@@ -268,6 +278,34 @@ export class Admin extends TransactionAdmin {
   /** The state of a topic's key index, with the progress of its build and its size. */
   describeKeyIndex(topic: string, options: AdminCallOptions = {}): Promise<KeyIndexDescription> {
     return describeKeyIndex(this.#cluster, topic, options.signal);
+  }
+
+  /** Local and archived bytes of each partition; empty for a topic without an archive. */
+  async describeTopicArchive(
+    topic: string,
+    options: DescribeTopicArchiveOptions = {},
+  ): Promise<readonly PartitionArchive[]> {
+    return await describeTopicArchive(this.#cluster, topic, options);
+  }
+
+  /**
+   * Whether each broker can use the object store, and how far the archived topics are in it. A
+   * broker that does not answer within two seconds is listed in `silentBrokers`. Rejects with
+   * UNSUPPORTED_VERSION below feature level 3.
+   */
+  async describeArchive(options: DescribeArchiveOptions = {}): Promise<ArchiveDescription> {
+    return await describeArchive(this.#cluster, options);
+  }
+
+  /**
+   * Lets the brokers check that the store has an object for every archived offset of a topic. It
+   * changes nothing. Rejects with INVALID_REQUEST for a topic without an archive.
+   */
+  async verifyArchive(
+    topic: string,
+    options: VerifyArchiveOptions = {},
+  ): Promise<ArchiveVerification> {
+    return await verifyArchive(this.#cluster, topic, options);
   }
 
   /** The groups of all brokers that answer, by name. */

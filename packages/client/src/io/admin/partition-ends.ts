@@ -21,7 +21,10 @@ export async function describeEnds(
       endOffset: toPublicOffset(end.offset),
       stableOffset: toPublicOffset(stableOffsetAt(end)),
       heldBy: holderAt(end),
-      hasAborted: end.abortedTransactionCount > 0,
+      // The archive keeps neither aborted records nor a count of them.
+      hasAborted:
+        end.abortedTransactionCount > 0 ||
+        (end.archive?.endOffset ?? 0) > (end.archive?.startOffset ?? 0),
     }),
   );
 }

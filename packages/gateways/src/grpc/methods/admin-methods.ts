@@ -22,6 +22,7 @@ import {
   type TopicCreation,
   type TopicDetails,
 } from "@stratalog/services";
+import { archiveMethods, archiveToWire } from "./archive-methods.ts";
 import { drainMethods } from "./drain-methods.ts";
 import { brokerToWire, keyIndexToWire, partitionToWire } from "./metadata-methods.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
@@ -79,6 +80,7 @@ export function adminMethods(
       };
     }),
     ...upgradeMethods(cluster),
+    ...archiveMethods(environment),
     ...drainMethods(services.drains),
     ...repairMethods(services.repairs),
     listTopicClients: unary(({ topic }, call) => ({
@@ -120,6 +122,7 @@ function progressToWire(led: LedPartitionView): Input<LedPartition> {
   return {
     compacted: compaction !== undefined,
     ...partition,
+    archive: archiveToWire(led),
     followers: followers.map(({ isInSync: inSync, ...follower }) => ({ ...follower, inSync })),
   };
 }

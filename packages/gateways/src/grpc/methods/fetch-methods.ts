@@ -16,6 +16,7 @@ import {
   toWireError,
 } from "@stratalog/protocol";
 import type { Call, OffsetAnswer, RecordsFetch } from "@stratalog/services";
+import { archiveToWire } from "./archive-methods.ts";
 import { ConsumeCall } from "./consume-call.ts";
 import {
   localized,
@@ -110,7 +111,8 @@ function answerOf(environment: MethodEnvironment, answer: OffsetAnswer): Input<W
   if (!answer.ok) return { offset: -1, error: toWireError(localized(environment, answer.error)) };
   const { compaction, sizeBytes, abortedTransactionCount } = answer.status;
   const { listed, oldestOpen: openTransaction, index } = answer;
-  const found = { ...listed, openTransaction, abortedTransactionCount, index };
+  const archive = archiveToWire(answer.status);
+  const found = { ...listed, openTransaction, abortedTransactionCount, index, archive };
   if (compaction === undefined) return found;
   const { progress, ...figures } = compaction;
   const progressPercent = progress === undefined ? undefined : Math.floor(100 * progress);

@@ -35,6 +35,8 @@ export const METHOD_OPERATIONS: {
     describeUpgrade: "describeCluster",
     describeDrain: "describeCluster",
     describeRepairs: "describeCluster",
+    describeArchive: "describeCluster",
+    verifyArchive: "verifyArchive",
     changeUpgrade: "manageCluster",
     changeDrain: "manageCluster",
     repairNow: "manageCluster",

@@ -1,0 +1,112 @@
+import { type Clock, CodedError } from "@stratalog/base";
+import type { ObjectFault, VerifiedStep, VerifyRequest } from "@stratalog/partition";
+import { type ArchiveState, homeOf } from "../core/archive-state.ts";
+import { baseFolder, marksPrefix } from "../core/marks.ts";
+import { fixedHex, partitionFolder, type StoredObject } from "../core/object-name.ts";
+import type { StoredPartition } from "./stored-partition.ts";
+
+const LISTED_OBJECTS = 1_000;
+/** A deep step begins no further download after so many bytes, or after this time. */
+const DEEP_BYTES = 64 * 1024 * 1024;
+const DEEP_MS = 1_000;
+
+/** The offsets up to `endOffset` whose objects lie in one folder. */
+interface Stretch {
+  readonly folder: string;
+  readonly endOffset: number;
+}
+
+/**
+ * Checks some objects from an offset on, and with the first of them the mark. It takes the objects
+ * that a reader would take. Rejects with a `StoreFailure`.
+ */
+export async function verifyStep(
+  stored: StoredPartition,
+  state: ArchiveState,
+  request: VerifyRequest,
+  clock: Clock,
+): Promise<VerifiedStep> {
+  const { startOffset, endOffset } = state;
+  let offset = Math.max(request.fromOffset, startOffset);
+  let [objectCount, sizeBytes] = [0, 0];
+  const faults: ObjectFault[] = [];
+  const result = (): VerifiedStep => {
+    return { startOffset, endOffset, nextOffset: offset, objectCount, sizeBytes, faults };
+  };
+  if (offset >= endOffset) return result();
+  if (offset === startOffset) faults.push(...(await markFaults(stored, state)));
+  const deadlineMs = clock.monotonicMs() + DEEP_MS;
+  const stretch = stretchOf(stored, state, offset);
+  const page = await stored.page(stretch.folder, offset, LISTED_OBJECTS);
+  const objects = page.filter((object) => object.endOffset <= stretch.endOffset);
+  const hasMore = objects.length === LISTED_OBJECTS;
+  const listedAt = offset;
+  const has = (one: StoredObject): boolean => one.firstOffset <= offset && offset < one.endOffset;
+  while (offset < stretch.endOffset) {
+    const object = objects.find(has);
+    if (object === undefined) {
+      // The next listing may have it.
+      if (hasMore && offset > listedAt) break;
+      const hole = holeAt(offset, stretch, objects);
+      faults.push(hole);
+      offset = hole.endOffset;
+      continue;
+    }
+    const message = request.isDeep ? await damageOf(() => stored.whole(object)) : undefined;
+    if (message !== undefined) {
+      const range = { fromOffset: offset, endOffset: object.endOffset };
+      faults.push({ object: object.name, isMissing: false, isMark: false, ...range, message });
+    }
+    offset = object.endOffset;
+    objectCount++;
+    sizeBytes += object.sizeBytes;
+    if (request.isDeep && (sizeBytes >= DEEP_BYTES || clock.monotonicMs() >= deadlineMs)) break;
+  }
+  return result();
+}
+
+function stretchOf({ place }: StoredPartition, state: ArchiveState, offset: number): Stretch {
+  const { base } = state;
+  if (base !== undefined && offset < base.endOffset) {
+    return { folder: baseFolder(place, base), endOffset: base.endOffset };
+  }
+  const { clusterId, endOffset } = homeOf(state, offset);
+  return { folder: partitionFolder(clusterId, place), endOffset };
+}
+
+function holeAt(fromOffset: number, stretch: Stretch, objects: readonly StoredObject[]) {
+  const starts = objects.map(({ firstOffset }) => firstOffset).filter((at) => at > fromOffset);
+  const endOffset = Math.min(stretch.endOffset, ...starts);
+  const object = `${stretch.folder}${fixedHex(endOffset)}-`;
+  const message = `the archive has no object with offsets ${fromOffset} to ${endOffset - 1} in ${stretch.folder}`;
+  return { object, isMissing: true, isMark: false, fromOffset, endOffset, message };
+}
+
+async function markFaults(
+  stored: StoredPartition,
+  state: ArchiveState,
+): Promise<readonly ObjectFault[]> {
+  const clusterIds = state.homes.map(({ clusterId }) => clusterId).toReversed();
+  const prefix = marksPrefix(clusterIds[0] ?? "", stored.place);
+  const found = { isMissing: false };
+  const damage = await damageOf(async () => {
+    found.isMissing = (await stored.mark(clusterIds)) === undefined;
+  });
+  if (damage === undefined && !found.isMissing) return [];
+  const message = damage ?? `the archive has no object whose name begins with ${prefix}`;
+  const range = { fromOffset: state.startOffset, endOffset: state.startOffset };
+  return [{ object: prefix, ...found, isMark: true, ...range, message }];
+}
+
+/** Reads twice before it reports damage: the fault may have been the network's. */
+async function damageOf(read: () => Promise<unknown>): Promise<string | undefined> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await read();
+      return undefined;
+    } catch (error) {
+      if (!CodedError.is(error) || error.code !== "STORAGE_DAMAGED") throw error;
+      if (attempt === 2) return error.message;
+    }
+  }
+}

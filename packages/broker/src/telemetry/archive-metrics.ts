@@ -1,0 +1,48 @@
+import type { ArchiveStatus } from "@stratalog/partition";
+import type { BrokerArchive, ReplicaRegistry } from "@stratalog/replicas";
+import type { BrokerMetrics } from "./broker-metrics.ts";
+
+/** Adds the metrics of the object store, and of the archived partitions that are led here. */
+export function addArchiveMetrics(
+  metrics: BrokerMetrics,
+  archive: Pick<BrokerArchive, "bucket" | "trouble">,
+  replicas: Pick<ReplicaRegistry, "running">,
+): void {
+  const { bucket } = archive;
+  const gauge = (name: string, help: string, read: () => number): void =>
+    metrics.addGauge({ name: `archive_${name}`, help, read });
+  const counter = (name: string, help: string, read: () => number | undefined): void =>
+    metrics.addCounter({ name: `archive_${name}`, help, read: () => read() ?? 0 });
+  const led = (): readonly ArchiveStatus[] =>
+    [...replicas.running()].flatMap(({ replica, group }) => {
+      return (group.role === "leader" ? replica.archive?.status : undefined) ?? [];
+    });
+  const sum = (figure: (status: ArchiveStatus) => number | boolean) => (): number =>
+    led().reduce((total, status) => total + Number(figure(status)), 0);
+  const here = "of the partitions led from here";
+  counter("uploaded_bytes", "Bytes written to the store.", () => bucket?.counts.uploadedBytes);
+  counter("downloaded_bytes", "Bytes read from the store.", () => bucket?.counts.downloadedBytes);
+  gauge("cache_bytes", "Bytes of archived records in memory.", () => bucket?.cache.usedBytes ?? 0);
+  gauge("store_failing", "1 while this broker has a store, and cannot use it.", () => {
+    return Number(archive.trouble !== undefined);
+  });
+  const stored = sum(({ sizeBytes }) => sizeBytes ?? 0);
+  gauge("stored_bytes", `Bytes in the store, ${here}.`, stored);
+  const pending = sum(({ pendingBytes }) => pendingBytes);
+  gauge("pending_bytes", `Bytes that are not in the store yet, ${here}.`, pending);
+  gauge("oldest_pending_seconds", `Age of the oldest record not in the store, ${here}.`, () => {
+    return led().reduce((oldest, { pendingMs }) => Math.max(oldest, pendingMs), 0) / 1_000;
+  });
+  const late = "Partitions led from here whose uploads are a minute behind their interval.";
+  gauge(
+    "overdue_partitions",
+    late,
+    sum(({ isOverdue }) => isOverdue),
+  );
+  const troubled = "Partitions led from here that cannot upload, delete or read an object.";
+  gauge(
+    "troubled_partitions",
+    troubled,
+    sum(({ trouble }) => trouble !== undefined),
+  );
+}

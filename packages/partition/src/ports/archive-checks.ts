@@ -1,0 +1,41 @@
+import type { ArchiveStatus } from "./partition-service.ts";
+
+/** What operators ask of a partition's archive. */
+export interface ArchiveChecks {
+  /** Undefined while the partition has no archive. */
+  readonly status: ArchiveStatus | undefined;
+  /** Checks a bounded number of objects. For the leader only. */
+  verify(request: VerifyRequest): Promise<VerifiedStep>;
+}
+
+/** Where a step of a check begins. */
+export interface VerifyRequest {
+  readonly fromOffset: number;
+  /** Downloads the objects too, and compares their checksums. */
+  readonly isDeep: boolean;
+  readonly signal?: AbortSignal;
+}
+
+/** What a step has found below `nextOffset`. The archive reaches from `startOffset` to `endOffset`. */
+export interface VerifiedStep {
+  readonly startOffset: number;
+  readonly endOffset: number;
+  readonly nextOffset: number;
+  readonly objectCount: number;
+  readonly sizeBytes: number;
+  readonly faults: readonly ObjectFault[];
+  /** Why the store could not be asked. */
+  readonly trouble?: string | undefined;
+}
+
+/** A missing or damaged object, and the offsets that cannot be read from the store for it. */
+export interface ObjectFault {
+  /** Its name, or what is known of the name's beginning. */
+  readonly object: string;
+  readonly isMissing: boolean;
+  /** The mark has no records, so its range is empty. */
+  readonly isMark: boolean;
+  readonly fromOffset: number;
+  readonly endOffset: number;
+  readonly message: string;
+}

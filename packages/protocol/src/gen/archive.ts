@@ -1,0 +1,120 @@
+// Generated from proto/stratalog/v1/archive.proto by scripts/generate.ts.
+// Do not edit; a test compares.
+
+/** How far a partition is in the object store, as its leader sees it. */
+export interface PartitionArchive {
+  /** First offset of the partition. */
+  readonly startOffset: number;
+  /** The records from start_offset to here are in the store. */
+  readonly endOffset: number;
+  /** First offset on the leader's disk. */
+  readonly localStartOffset: number;
+  /** Size of the leader's replica, in bytes. */
+  readonly localBytes: number;
+  /** Bytes in the store; absent until a new leader has listed its objects. */
+  readonly archivedBytes?: number;
+  /** About so many committed bytes are not in the store yet. */
+  readonly pendingBytes: number;
+  /** For how long the oldest of them has waited, in milliseconds; 0 without any. */
+  readonly pendingMs: number;
+  /**
+   * True when that is a minute more than remote.upload.interval.ms allows, and uploads are not paused.
+   */
+  readonly overdue: boolean;
+  /** True with remote.log.copy.disable. */
+  readonly paused: boolean;
+  /** True when the disks keep all records too: the topic is compacted or indexed. */
+  readonly whole: boolean;
+  /** Why the leader cannot upload, delete or read, as a sentence; otherwise absent. */
+  readonly trouble?: string;
+}
+
+/** Asks a broker about its object store. */
+export interface DescribeArchiveRequest {
+  /** Name of a topic; empty for all. */
+  readonly topic: string;
+}
+
+/** The archive according to one broker. */
+export interface DescribeArchiveResponse {
+  /** The store's URL, without keys; absent when this broker has none. */
+  readonly url?: string;
+  /** True when the store has last answered with this cluster's id. */
+  readonly usable: boolean;
+  /**
+   * What is wrong with the store or with the cluster's backups, as a sentence; otherwise absent.
+   */
+  readonly trouble?: string;
+  /** Milliseconds that the store took for its last answer, or has taken for an open one. */
+  readonly answerMs: number;
+  /** remote.delete.delay.ms of this broker; absent without a store. */
+  readonly deleteDelayMs?: number;
+  /** The archived topics, by name. */
+  readonly topics: readonly ArchivedTopic[];
+}
+
+/** A topic with remote.storage.enable. */
+export interface ArchivedTopic {
+  /** Name of the topic. */
+  readonly name: string;
+  /** Number of all its partitions. */
+  readonly partitionCount: number;
+  /** Those that the answering broker leads, and whose archive has begun. */
+  readonly led: readonly LedArchive[];
+}
+
+/** The archive of a partition that the answering broker leads. */
+export interface LedArchive {
+  /** Number of the partition, from 0. */
+  readonly partition: number;
+  /** Epoch in which the broker leads it. */
+  readonly leaderEpoch: number;
+  /** Its state. */
+  readonly archive: PartitionArchive | null;
+}
+
+/** Asks for one step of a check of a partition's objects. */
+export interface VerifyArchiveRequest {
+  /** Name of the topic. */
+  readonly topic: string;
+  /** Number of the partition, from 0. */
+  readonly partition: number;
+  /** 0 for the first step, then next_offset of the last one. */
+  readonly fromOffset: number;
+  /** Also downloads the objects, and compares their checksums. */
+  readonly deep: boolean;
+}
+
+/** What one step has found. It covers up to 1,000 objects, or about 64 MiB when it is deep. */
+export interface VerifyArchiveResponse {
+  /** First offset of the partition. */
+  readonly startOffset: number;
+  /** End of the archived records. The check is complete when next_offset has reached it. */
+  readonly endOffset: number;
+  /** The records below it are checked. */
+  readonly nextOffset: number;
+  /** Number of objects that this step has checked. */
+  readonly objectCount: number;
+  /** Their size, in bytes. */
+  readonly sizeBytes: number;
+  /** What is missing or damaged. */
+  readonly faults: readonly ArchiveFault[];
+  /** Why the store could not be asked, as a sentence. Nothing was checked then. */
+  readonly trouble?: string;
+}
+
+/** An object that is missing or damaged. */
+export interface ArchiveFault {
+  /** Its name below the store's URL. Of a missing one, what is known of the name's beginning. */
+  readonly object: string;
+  /** True when it is missing, false when it is damaged. */
+  readonly missing: boolean;
+  /** True for the mark, which has no records and tells a restore where the partition begins. */
+  readonly mark: boolean;
+  /** First offset that cannot be read from the store. */
+  readonly fromOffset: number;
+  /** End of these offsets. */
+  readonly endOffset: number;
+  /** What is wrong, as a sentence. */
+  readonly message: string;
+}
