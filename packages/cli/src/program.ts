@@ -1,5 +1,6 @@
 import { type Command, Help, type Option } from "commander";
 import { addAccessCommand } from "./commands/access-command.ts";
+import { addArchiveCommand } from "./commands/archive-command.ts";
 import { addBenchCommand } from "./commands/bench-command.ts";
 import { addBrokerCommand } from "./commands/broker-command.ts";
 import type { CliContext } from "./commands/cli-context.ts";
@@ -76,6 +77,7 @@ function createTree(context: CliContext): Command {
   addDlqCommand(program, context);
   addConsoleCommand(program, context);
   addClusterCommand(program, context);
+  addArchiveCommand(program, context);
   addAccessCommand(program, context);
   addUserCommand(program, context);
   addTokenCommand(program, context);

@@ -1,21 +1,17 @@
 import { CodedError, machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { Admin, ClusterDescription, Repair, ReplicationDescription } from "@stratalog/client";
+import { archiveFindings } from "../archive/archive-findings.ts";
 import { useClient } from "../commands/client-command.ts";
 import type { ClusterHealthOptions } from "../commands/cluster-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
+import { type Findings, NAMES_MAX, namesOf } from "./findings.ts";
 import { hasFullDisk } from "./full-disk.ts";
 import { machineWarnings } from "./machines.ts";
 import { optionalAnswer } from "./optional-answer.ts";
 
 const POLL_MS = 500;
-
-interface Findings {
-  readonly problems: readonly string[];
-  /** What works now, and so leaves the cluster healthy, but would not survive a loss. */
-  readonly warnings: readonly string[];
-}
 
 /** Runs `strata cluster health` and resolves to its exit code. */
 export async function checkHealth(
@@ -53,14 +49,26 @@ async function examine(
 ): Promise<Findings> {
   try {
     const status = await admin.describeCluster({ signal });
-    const problems = problemsOf(status, await admin.describeReplication({ signal }));
+    const [replication, archive] = await Promise.all([
+      admin.describeReplication({ signal }),
+      askArchive(admin, signal),
+    ]);
     const ofRepairs = status.controller === undefined ? [] : await askRepairs(admin, signal);
-    return { problems: [...problems, ...ofRepairs], warnings: machineWarnings(status) };
+    return {
+      problems: [...problemsOf(status, replication), ...ofRepairs, ...archive.problems],
+      warnings: [...machineWarnings(status), ...archive.warnings],
+    };
   } catch (error) {
     const coded = CodedError.from(error);
     if (isLast || !coded.retriable) throw coded;
     return { problems: [coded.message], warnings: [] };
   }
+}
+
+/** Without an answer there is no archive yet, or the brokers are reported as silent anyway. */
+async function askArchive(admin: Admin, signal: AbortSignal): Promise<Findings> {
+  const { value } = await optionalAnswer((call) => admin.describeArchive(call), signal);
+  return value === undefined ? { problems: [], warnings: [] } : archiveFindings(value);
 }
 
 async function askRepairs(admin: Admin, signal: AbortSignal): Promise<readonly string[]> {
@@ -123,12 +131,4 @@ export function repairProblemsOf(repairs: readonly Repair[]): readonly string[] 
     }),
     ...(healing.length > 0 ? [`the cluster repairs by itself: ${namesOf(healing)}`] : []),
   ];
-}
-
-const NAMES_MAX = 5;
-
-function namesOf(named: readonly { readonly name: string }[]): string {
-  const names = named.map(({ name }) => name).toSorted();
-  const rest = names.length - NAMES_MAX;
-  return names.slice(0, NAMES_MAX).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }

@@ -1,6 +1,7 @@
 import { formatBytes } from "@stratalog/base";
 import type {
   OffsetLookup,
+  PartitionArchive,
   PartitionCompaction,
   PartitionDescription,
   Stratalog,
@@ -8,6 +9,7 @@ import type {
   TopicDescription,
 } from "@stratalog/client";
 import type { Command } from "commander";
+import { partitionFacts } from "../archive/archive-text.ts";
 import { indexText } from "../stream/key-index-text.ts";
 import { printHolds } from "../transaction/hold-text.ts";
 import type { CliContext } from "./cli-context.ts";
@@ -17,7 +19,7 @@ import { type FormatOptions, printFacts, useClient, withFormatOptions } from "./
 export function addDescribeTopic(topic: Command, context: CliContext): void {
   withFormatOptions(topic.command("describe <topic>"))
     .description(
-      "Shows partitions, leaders, offsets, compaction, configuration, key index and queues of a topic.",
+      "Shows partitions, leaders, offsets, compaction, archive, configuration, key index and queues of a topic.",
     )
     .addHelpText(
       "after",
@@ -61,11 +63,12 @@ async function printTopic(
   });
   const isHeld = ends.some(({ heldBy }) => heldBy !== undefined);
   const compaction = await client.admin().describeCompaction(name, asked);
+  const archive = await client.admin().describeTopicArchive(name, asked);
   const clients = await client.admin().listTopicClients(name, { signal });
   const queues = await queuesOf(client, name, signal);
   const keyIndex = await client.admin().describeKeyIndex(name, { signal });
   await printFacts(context, options, {
-    json: { ...described, partitions, compaction, clients, queues, keyIndex },
+    json: { ...described, partitions, compaction, archive, clients, queues, keyIndex },
     headings: [
       "partition",
       "leader",
@@ -88,6 +91,7 @@ async function printTopic(
   if (options.output === "table") {
     printHolds(context.output, ends);
     await printCompaction(context, compaction);
+    await printArchive(context, archive);
     context.output.line("");
     await printConfig(context, options, described);
     if (keyIndex.state !== "off") context.output.line(`\nkey index: ${indexText(keyIndex)}`);
@@ -132,6 +136,17 @@ async function printCompaction(
 function lastCompactionText({ progressPercent, lastCleanedMs }: PartitionCompaction): string {
   if (progressPercent !== undefined) return `running, ${progressPercent}%`;
   return lastCleanedMs === undefined ? "never" : new Date(lastCleanedMs).toISOString();
+}
+
+async function printArchive(
+  context: CliContext,
+  partitions: readonly PartitionArchive[],
+): Promise<void> {
+  if (partitions.length === 0) return;
+  context.output.line("");
+  await printFacts(context, { output: "table" }, partitionFacts(partitions));
+  const troubles = new Set(partitions.flatMap(({ trouble }) => trouble ?? []));
+  for (const trouble of troubles) context.output.line(trouble);
 }
 
 async function printClients(context: CliContext, clients: readonly TopicClient[]): Promise<void> {

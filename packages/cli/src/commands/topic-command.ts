@@ -1,6 +1,8 @@
 import { machineClock, machineTimers } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { Command } from "commander";
+import { endingNotice, turnsArchiveOff } from "../archive/archive-text.ts";
+import { deletionNotice } from "../archive/deletion-notice.ts";
 import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "./change-options.ts";
 import {
   addDeletion,
@@ -44,8 +46,10 @@ Examples:
     example: "strata topic delete clicks",
     run: async (client, name, signal) => {
       const queues = await queuesOf(client, name, signal);
+      const ofArchive = await deletionNotice(client.admin(), name, signal);
       await client.admin().deleteTopic(name, { signal });
       for (const queue of queues) context.output.note(`its queue ${queue} is deleted too`);
+      if (ofArchive !== undefined) context.output.note(ofArchive);
     },
   });
   addDeleteRecords(topic, context);
@@ -67,6 +71,7 @@ interface CreateOptions extends ConnectionOptions, SettingOptions {
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly ifNotExists?: boolean;
+  readonly archive?: boolean;
 }
 
 function addCreate(topic: Command, context: CliContext): void {
@@ -76,6 +81,7 @@ function addCreate(topic: Command, context: CliContext): void {
     .option("-r, --replication-factor <count>", "replicas of each", replicaCount)
     .option("-c, --config <name=value>", "configuration; may be given again", collectSetting)
     .option("--set <name=value>", "the same as --config", collectSetting)
+    .option("--archive", "keep its history in the object store: remote.storage.enable=true")
     .option("--if-not-exists", "succeed when the topic exists already")
     .addHelpText(
       "after",
@@ -84,17 +90,23 @@ Examples:
   strata topic create orders --partitions 12
   strata topic create audit -r 3 -c retention.ms=604800000 -c max.message.bytes=2097152
   strata topic create prices -c cleanup.policy=compact
+  strata topic create history --archive -c local.retention.ms=86400000
   strata topic create accounts -c index.keys=true -c message.id.window.ms=604800000
 
 Configuration: segment.bytes, segment.ms, retention.ms, retention.bytes, max.message.bytes,
 cleanup.policy, min.compaction.lag.ms, max.compaction.lag.ms, delete.retention.ms,
 min.cleanable.dirty.ratio, message.timestamp.type, message.timestamp.before.max.ms,
-message.timestamp.after.max.ms, remove.done, hold.max.bytes, index.keys, message.id.window.ms.`,
+message.timestamp.after.max.ms, remove.done, hold.max.bytes, index.keys, message.id.window.ms,
+remote.storage.enable, local.retention.ms, local.retention.bytes, remote.upload.interval.ms.`,
     )
-    .action(async (name: string, options: CreateOptions) => {
+    .action(async (name: string, options: CreateOptions, command: Command) => {
+      const given = settingsOf(options);
+      if (options.archive === true && turnsArchiveOff({ set: given }))
+        command.error("error: --archive contradicts remote.storage.enable=false");
+      const config =
+        options.archive === true ? { "remote.storage.enable": "true", ...given } : given;
       await useClient(options, async (client) => {
         const { partitions, replicationFactor, ifNotExists = false } = options;
-        const config = settingsOf(options);
         if (turnsIndexOn(config)) context.output.note(indexNotice(name));
         const wanted = {
           name,
@@ -213,8 +225,10 @@ ${WAITING_HELP}`,
       }
       if (!hasSettings)
         command.error("error: name what to change with --set, --reset or --replication-factor");
-      if (options.dryRun === true && !turnsIndexOn(set))
-        command.error("error: --dry-run belongs to --replication-factor and index.keys=true");
+      if (options.dryRun === true && !turnsIndexOn(set) && !turnsArchiveOff({ set, reset }))
+        command.error(
+          "error: --dry-run belongs to --replication-factor, index.keys=true and remote.storage.enable=false",
+        );
       await useClient(options, (client) => alterSettings(client, name, options, context));
     });
 }
@@ -229,7 +243,14 @@ async function alterSettings(
   const set = settingsOf(options);
   const change = { ...(set && { set }), reset: options.reset };
   const alter = () => client.admin().alterConfig(name, change, { signal });
-  if (!turnsIndexOn(set)) return await printConfig(context, options, await alter());
+  if (turnsArchiveOff(change)) {
+    const partitions = await client.admin().describeTopicArchive(name, { signal });
+    if (partitions.length > 0) output.note(endingNotice(name, partitions));
+  }
+  if (!turnsIndexOn(set)) {
+    if (options.dryRun === true) return output.note("nothing was changed");
+    return await printConfig(context, options, await alter());
+  }
   const describe = () => client.admin().describeKeyIndex(name, { signal });
   const before = await describe();
   output.note(indexNotice(name));

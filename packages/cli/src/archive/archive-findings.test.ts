@@ -1,0 +1,53 @@
+import { expect, it } from "vitest";
+import { archiveFindings } from "./archive-findings.ts";
+
+const store = (brokerId, facts = {}) => {
+  return { brokerId, url: "s3://b", isUsable: true, answerMs: 5, ...facts };
+};
+const NONE = { url: undefined, isUsable: false };
+const findings = (brokers, ...partitions) =>
+  archiveFindings({
+    brokers,
+    silentBrokers: [],
+    topics: partitions.map((facts, at) => ({
+      name: `t${at}`,
+      partitionCount: 1,
+      partitions: [{ partition: 0, localBytes: 0, pendingBytes: 100, pendingMs: 6e5, ...facts }],
+    })),
+  });
+
+it("a cluster without an archive, or with a working one, has no finding", () => {
+  expect(findings([store(1, NONE)])).toEqual({ problems: [], warnings: [] });
+  expect(findings([store(1)], {})).toEqual({ problems: [], warnings: [] });
+});
+
+it("an outage is named once, with what waits", () => {
+  const down = { isUsable: false, trouble: "no answer" };
+  const failing = { trouble: "no answer", isOverdue: true };
+  expect(findings([store(1, down), store(2, down)], failing, failing).problems).toEqual([
+    "the archive fails on brokers 1, 2: no answer",
+    "uploads of t0/0, t1/0 are overdue: 200 B wait, for up to 10 min; they stay on the disks",
+  ]);
+});
+
+it("a failed backup does not hide a partition's trouble", () => {
+  const missing = { trouble: "the archive has no object with offset 4" };
+  expect(findings([store(1, { trouble: "no backup" })], missing).problems).toEqual([
+    "the archive fails on broker 1: no backup",
+    expect.stringMatching(/^t0\/0: .* offset 4; `strata archive verify t0 --deep`/),
+  ]);
+});
+
+it("a broker without a store holds up no rolling restart, until a topic is archived", () => {
+  const brokers = [store(1), store(2, NONE)];
+  const line = "no archive on broker 2: set remote.storage.url on every broker";
+  expect(findings(brokers)).toEqual({ problems: [], warnings: [line] });
+  expect(findings(brokers, {})).toEqual({ problems: [line], warnings: [] });
+});
+
+it("a slow store and paused uploads are warnings", () => {
+  expect(findings([store(1, { answerMs: 4_000 })], { isPaused: true })).toEqual({
+    problems: [],
+    warnings: [expect.stringContaining("slow, 4.0 s"), expect.stringContaining("t0 are paused")],
+  });
+});

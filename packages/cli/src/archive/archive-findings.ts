@@ -1,0 +1,106 @@
+import { formatBytes } from "@stratalog/base";
+import type { ArchiveDescription, BrokerStore, PartitionArchive } from "@stratalog/client";
+import type { Findings } from "../cluster/findings.ts";
+import { namesOf } from "../cluster/findings.ts";
+import { formatDuration, formatSpan } from "../output/figures.ts";
+
+/** The store's answer is one small object, which takes milliseconds. */
+const SLOW_MS = 2_000;
+const TROUBLES_MAX = 5;
+
+type NamedArchive = PartitionArchive & { readonly topic: string; readonly name: string };
+
+/** What is wrong with the archive and what to do about it, a line each. */
+export function archiveFindings({ brokers, topics }: ArchiveDescription): Findings {
+  const partitions = topics.flatMap(({ name: topic, partitions: own }) =>
+    own.map((each) => ({ ...each, topic, name: `${topic}/${each.partition}` })),
+  );
+  const without = brokers.filter(({ url }) => url === undefined);
+  const noStore = `no archive on ${brokersText(without)}: set remote.storage.url on every broker`;
+  const isNeeded = topics.length > 0;
+  // The setting reaches the brokers one restart at a time, with a check of health between.
+  const isUneven = !isNeeded && without.length < brokers.length;
+  const failing = [...groupBy(brokers, ({ trouble }) => trouble)];
+  const slow = brokers.filter(({ trouble, answerMs }) => !trouble && answerMs >= SLOW_MS);
+  const paused = topics.filter((topic) => topic.partitions.some(({ isPaused }) => isPaused));
+  // The partitions of a broker that cannot use the store only repeat that.
+  const isExplained = without.length > 0 || brokers.some((one) => !one.isUsable && one.trouble);
+  return {
+    problems: [
+      ...failing.map(([why, some]) => `the archive fails on ${brokersText(some)}: ${why}`),
+      ...(without.length > 0 && isNeeded ? [noStore] : []),
+      ...(isExplained ? [] : troubleLines(partitions)),
+      ...overdueLines(partitions, isExplained),
+    ],
+    warnings: [
+      ...(without.length > 0 && isUneven ? [noStore] : []),
+      ...(slow.length > 0 ? [slowLine(slow)] : []),
+      ...(paused.length > 0
+        ? [`uploads of ${namesOf(paused)} are paused, until remote.log.copy.disable is reset`]
+        : []),
+    ],
+  };
+}
+
+function slowLine(slow: readonly BrokerStore[]): string {
+  const time = formatDuration(Math.max(...slow.map(({ answerMs }) => answerMs)));
+  return `the archive is slow, ${time} for an answer to ${brokersText(slow)}: check the store and the network`;
+}
+
+function troubleLines(partitions: readonly NamedArchive[]): readonly string[] {
+  const groups = [...groupBy(partitions, ({ trouble }) => trouble)];
+  const lines = groups.slice(0, TROUBLES_MAX).map(([why, some]) => {
+    const isOfObject = /the archive has no object|the archive's object/.test(why);
+    const advice = isOfObject
+      ? `; \`strata archive verify ${some[0]?.topic} --deep\` tells what to do`
+      : "";
+    return `${namesOf(some)}: ${why}${advice}`;
+  });
+  const rest = groups.slice(TROUBLES_MAX).flatMap(([, some]) => some);
+  return rest.length === 0
+    ? lines
+    : [...lines, `also in trouble: ${namesOf(rest)}; \`strata topic describe\` tells why`];
+}
+
+function overdueLines(
+  partitions: readonly NamedArchive[],
+  isExplained: boolean,
+): readonly string[] {
+  const overdue = partitions.filter(({ isOverdue }) => isOverdue);
+  if (overdue.length === 0) return [];
+  const { pendingBytes, pendingMs } = totalsOf(overdue);
+  const advice =
+    isExplained || overdue.every(({ trouble }) => trouble !== undefined)
+      ? "they stay on the disks"
+      : "the store takes less than the producers send, or `strata transaction list` shows what holds them";
+  const waiting = `${formatBytes(pendingBytes)} wait, for up to ${formatSpan(pendingMs)}`;
+  return [`uploads of ${namesOf(overdue)} are overdue: ${waiting}; ${advice}`];
+}
+
+/** The figures of several partitions. Their archived bytes are unknown while those of one are. */
+export function totalsOf(partitions: readonly PartitionArchive[]) {
+  const sum = (figure: (each: PartitionArchive) => number): number =>
+    partitions.reduce((total, each) => total + figure(each), 0);
+  const archivedBytes = sum((each) => each.archivedBytes ?? NaN);
+  return {
+    localBytes: sum((each) => each.localBytes),
+    archivedBytes: Number.isNaN(archivedBytes) ? undefined : archivedBytes,
+    pendingBytes: sum((each) => each.pendingBytes),
+    pendingMs: partitions.reduce((oldest, each) => Math.max(oldest, each.pendingMs), 0),
+  };
+}
+
+function brokersText(brokers: readonly BrokerStore[]): string {
+  const ids = brokers.map(({ brokerId }) => brokerId).join(", ");
+  return `broker${brokers.length === 1 ? "" : "s"} ${ids}`;
+}
+
+/** Leaves out the items without a key. */
+function groupBy<T>(items: readonly T[], keyOf: (item: T) => string | undefined) {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (key !== undefined) groups.set(key, [...(groups.get(key) ?? []), item]);
+  }
+  return groups;
+}

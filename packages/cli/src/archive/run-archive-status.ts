@@ -1,0 +1,88 @@
+import { CodedError } from "@stratalog/base";
+import type { ArchiveDescription, BrokerStore, TopicArchive } from "@stratalog/client";
+import type { CliContext } from "../commands/cli-context.ts";
+import {
+  type Facts,
+  type FormatOptions,
+  printFacts,
+  useClient,
+} from "../commands/client-command.ts";
+import { EXIT } from "../output/exit-codes.ts";
+import { formatCounted, formatDuration } from "../output/figures.ts";
+import { archiveFindings } from "./archive-findings.ts";
+import { FIGURE_HEADINGS, figureCells, partitionFacts } from "./archive-text.ts";
+
+export const NO_TOPICS = "no topic is archived; remote.storage.enable=true archives one";
+
+/** Runs `strata archive status` and resolves to its exit code. */
+export async function runArchiveStatus(
+  topic: string | undefined,
+  options: FormatOptions,
+  context: CliContext,
+): Promise<number> {
+  const { output, signal } = context;
+  const described = await useClient(options, (client) =>
+    client.admin().describeArchive({ ...(topic !== undefined && { topic }), signal }),
+  );
+  const [first] = described.topics;
+  if (topic !== undefined && first === undefined) {
+    const message = `topic ${topic} has no archive; remote.storage.enable=true gives it one`;
+    throw new CodedError("INVALID_REQUEST", message);
+  }
+  const found = archiveFindings(described);
+  const problems = [...found.problems, ...gapsOf(described)];
+  const json = { ...described, problems, warnings: found.warnings };
+  const hasStore = described.brokers.some(({ url }) => url !== undefined);
+  if (options.output === "json" || hasStore || first !== undefined) {
+    await printFacts(context, options, { json, ...brokerTable(described) });
+  } else output.line("the cluster has no archive; remote.storage.url on every broker gives it one");
+  if (options.output === "table") {
+    if (first !== undefined) {
+      output.line("");
+      const facts =
+        topic === undefined ? topicFacts(described.topics) : partitionFacts(first.partitions);
+      await printFacts(context, options, facts);
+    } else if (hasStore) output.line(`\n${NO_TOPICS}`);
+    if (problems.length > 0) output.line(`\n${problems.join("\n")}`);
+    for (const warning of found.warnings) output.note(`warning: ${warning}`);
+  }
+  return problems.length === 0 ? EXIT.ok : EXIT.unhealthy;
+}
+
+/** What the figures leave out. */
+function gapsOf({ silentBrokers, topics }: ArchiveDescription): readonly string[] {
+  const count = topics.reduce((sum, one) => sum + one.partitionCount - one.partitions.length, 0);
+  return [
+    ...silentBrokers.map(({ brokerId, reason }) => `broker ${brokerId} does not answer: ${reason}`),
+    ...(count > 0
+      ? [`not counted: ${formatCounted(count, "partition")} without a leader, or about to begin`]
+      : []),
+  ];
+}
+
+function brokerTable({ brokers }: ArchiveDescription): Omit<Facts, "json"> {
+  return {
+    headings: ["broker", "store", "state"],
+    rows: brokers.map((each) => [each.brokerId, each.url ?? "none", storeState(each)]),
+  };
+}
+
+function storeState({ url, isUsable, trouble, answerMs }: BrokerStore): string {
+  if (url === undefined) return "-";
+  if (trouble !== undefined) return "failing";
+  return isUsable ? `ok, ${formatDuration(answerMs)}` : "starting";
+}
+
+function topicFacts(topics: readonly TopicArchive[]): Facts {
+  return {
+    json: topics,
+    headings: ["topic", "partitions", ...FIGURE_HEADINGS],
+    rows: topics.map(({ name, partitionCount, partitions }) => [
+      name,
+      partitions.length === partitionCount
+        ? partitionCount
+        : `${partitions.length} of ${partitionCount}`,
+      ...(partitions.length === 0 ? ["?", "?", "?", "unknown"] : figureCells(partitions)),
+    ]),
+  };
+}
