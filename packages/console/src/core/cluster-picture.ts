@@ -31,6 +31,7 @@ export interface ClusterPicture {
     readonly damagedCount: number;
     readonly isDiskFull: boolean;
     readonly failingCompactionCount: number;
+    readonly isStoreFailing: boolean;
     /** The cluster's own groups that it leads and that have a replica out of sync. */
     readonly laggingInternalCount: number;
   }[];
@@ -86,6 +87,7 @@ export function clusterPicture(
     damagedCount: reportOf.get(brokerId)?.damagedReplicaCount ?? 0,
     isDiskFull: reportOf.get(brokerId)?.diskFull ?? false,
     failingCompactionCount: reportOf.get(brokerId)?.failingCompactionCount ?? 0,
+    isStoreFailing: reportOf.get(brokerId)?.storeTrouble !== undefined,
     laggingInternalCount: reportOf.get(brokerId)?.underReplicatedInternal.length ?? 0,
   }));
   const partitions = new Map(all.map((each) => [partitionLabel(each), each]));
@@ -103,7 +105,10 @@ interface Kept {
   readonly recordCount: number;
   /** Stands before the count. The offsets of a compacted topic are only an upper bound. */
   readonly countPrefix: "" | "≤ ";
+  /** Each record counts once, whether it is on a disk, in the archive or in both. */
   readonly sizeBytes: number;
+  /** Of the leaders' replicas. */
+  readonly localBytes: number;
 }
 
 /** What the partitions keep. Undefined while one has no leader: a smaller sum would look like a loss. */
@@ -113,8 +118,14 @@ export function keptBy(partitions: readonly PartitionPicture[]): Kept | undefine
   return {
     recordCount: totalOf(reports, (led) => led.highWatermark - led.logStartOffset),
     countPrefix: reports.some((led) => led.compacted) ? "≤ " : "",
-    sizeBytes: totalOf(reports, (led) => led.sizeBytes),
+    sizeBytes: totalOf(reports, historyBytes),
+    localBytes: totalOf(reports, (led) => led.sizeBytes),
   };
+}
+
+function historyBytes({ sizeBytes, archive }: LedPartition): number {
+  if (!archive || archive.localStartOffset <= archive.startOffset) return sizeBytes;
+  return Math.max(sizeBytes, (archive.archivedBytes ?? 0) + archive.pendingBytes);
 }
 
 /** Records a second that the partitions have taken between an earlier picture and `atMs`. */

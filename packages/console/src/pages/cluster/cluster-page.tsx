@@ -67,6 +67,19 @@ function Health({ picture }: { picture: ClusterPicture }) {
     ["bad", totalOf(picture.brokers, (broker) => broker.damagedCount), "replica", "damaged"],
     ["bad", picture.brokers.filter(({ isDiskFull }) => isDiskFull).length, "disk", "full"],
     [
+      "bad",
+      picture.brokers.filter((each) => each.isStoreFailing).length,
+      "broker",
+      "failing to archive",
+    ],
+    [
+      "bad",
+      partitions.filter(({ led }) => led?.archive?.trouble !== undefined).length,
+      "archive",
+      "in trouble",
+    ],
+    ["warn", partitions.filter(({ led }) => led?.archive?.overdue).length, "archive", "overdue"],
+    [
       "warn",
       totalOf(picture.brokers, (each) => each.failingCompactionCount),
       "log",

@@ -29,7 +29,16 @@ export function PartitionPanel(props: { partition: PartitionPicture }) {
             "Last index": countText(led.lastIndex),
             "First offset": led.logStartOffset,
             "Next offset": led.highWatermark,
-            Size: formatBytes(led.sizeBytes),
+            ...(led.archive
+              ? {
+                  "Archived to": led.archive.endOffset,
+                  "Local size": formatBytes(led.sizeBytes),
+                  "Archived size":
+                    led.archive.archivedBytes === undefined
+                      ? "–"
+                      : formatBytes(led.archive.archivedBytes),
+                }
+              : { Size: formatBytes(led.sizeBytes) }),
           }}
         />
       )}

@@ -88,6 +88,12 @@ export function TopicSettingDialog({ topic, entry }: { topic: string; entry: Con
       {name.startsWith("retention.") && (
         <Callout tone="warn">Records beyond a lower limit are deleted for good.</Callout>
       )}
+      {name === "remote.storage.enable" && (
+        <Callout tone="warn">
+          Turning the archive off deletes the archived records for good, from the disks too. A
+          compacted or indexed topic loses only its backup.
+        </Callout>
+      )}
     </FormDialog>
   );
 }

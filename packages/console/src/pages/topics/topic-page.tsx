@@ -20,6 +20,7 @@ import { HistoryTab } from "../records/history-tab.tsx";
 import { RecordsTab } from "../records/records-tab.tsx";
 import { SendDialog } from "../records/send-dialog.tsx";
 import { HeldReaders } from "../transactions/held-readers.tsx";
+import { ArchiveTab, hasArchive } from "./archive-tab.tsx";
 import { CompactionTab } from "./compaction-tab.tsx";
 import { KeyIndexBadge, KeyIndexFailure } from "./key-index-state.tsx";
 import { DeleteTopicDialog, GrowTopicDialog, TopicSettingDialog } from "./topic-dialogs.tsx";
@@ -30,14 +31,17 @@ const TABS = {
   history: "Key history",
   partitions: "Partitions",
   compaction: "Compaction",
+  archive: "Archive",
   settings: "Settings",
 };
 
 function tabsOf(topic: TopicDescription | undefined): readonly [path: string, label: string][] {
   const policy = topic?.config.find(({ name }) => name === "cleanup.policy")?.value ?? "";
-  return Object.entries(TABS).filter(
-    ([path]) => path !== "compaction" || policy.includes("compact"),
-  );
+  const isShown: Record<string, boolean> = {
+    compaction: policy.includes("compact"),
+    archive: hasArchive(topic),
+  };
+  return Object.entries(TABS).filter(([path]) => isShown[path] ?? true);
 }
 
 async function loadTopic(name: string): Promise<TopicDescription> {
@@ -109,6 +113,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
       )}
       {topic && tab === "partitions" && <PartitionsTab topic={topic} />}
       {topic && tab === "compaction" && <CompactionTab topic={name} />}
+      {topic && tab === "archive" && <ArchiveTab topic={name} />}
       {topic && tab === "settings" && <SettingsTab topic={topic} />}
     </>
   );

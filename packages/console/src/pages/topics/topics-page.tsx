@@ -151,7 +151,16 @@ function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<Topi
       look: "number",
       cell: ({ partitions }) => {
         const kept = keptBy(partitions);
-        return kept && formatBytes(kept.sizeBytes);
+        if (kept === undefined) return undefined;
+        const { sizeBytes, localBytes } = kept;
+        return (
+          <>
+            {formatBytes(sizeBytes)}
+            {localBytes < sizeBytes && (
+              <span class="muted extra"> · {formatBytes(localBytes)} local</span>
+            )}
+          </>
+        );
       },
     },
     {
