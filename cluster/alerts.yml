@@ -116,6 +116,19 @@ groups:
         annotations:
           summary: a transaction stays open
           description: "Readers have waited for a transaction for {{ $value | humanizeDuration }}."
+      - alert: StratalogArchiveFails
+        expr: stratalog_archive_store_failing > 0 or stratalog_archive_troubled_partitions > 0
+        for: 5m
+        annotations:
+          summary: the archive fails
+          description: "{{ $labels.instance }} cannot use the object store, or an object in it."
+      - alert: StratalogArchiveBehind
+        # Over all brokers, so that the time goes on when another leads the partition.
+        expr: sum by (job) (stratalog_archive_overdue_partitions) > 0
+        for: 10m
+        annotations:
+          summary: the archive is behind
+          description: "{{ $value }} partitions have records that should be in the archive by now."
       - alert: StratalogLogInsFail
         expr: rate(stratalog_access_events_total{event="log-in-failed"}[5m]) > 0.1
         for: 10m

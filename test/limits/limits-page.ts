@@ -27,6 +27,7 @@ spread such writes over some seconds, or raise \`raft.election.ms\`.
 
 ## Without a bound of its own
 
+* A topic's [archive](archive.md): a broker's memory does not grow with it. What waits for the store is bounded by the disk.
 * Keys and headers in a batch: \`max.message.bytes\` bounds them together. A broker stores a batch
   without reading its records, unless its topic is compacted or bounds timestamps, or its header
   lacks the largest timestamp. A queue reads them after they are stored.
