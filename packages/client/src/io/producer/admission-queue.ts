@@ -4,8 +4,8 @@ import { CodedError, deferred, type Deferred } from "@stratalog/base";
 const WAITING_MAX = 100_000;
 
 interface Waiting {
-  /** Puts the records of one call into batches, waiting for metadata or memory if needed. */
-  readonly task: () => Promise<void>;
+  /** Puts the records of one call into batches. Returns a promise if it has to wait for that. */
+  readonly task: () => void | Promise<void>;
   readonly outcome: Deferred<void>;
 }
 
@@ -34,7 +34,7 @@ export class AdmissionQueue {
   }
 
   /** Runs `task` after the earlier ones of the same topic. Returns its outcome. */
-  admit(topic: string, task: () => Promise<void>): Promise<void> {
+  admit(topic: string, task: Waiting["task"]): Promise<void> {
     this.#waitingCount++;
     const waiting = { task, outcome: deferred<void>() };
     this.#newest.set(topic, waiting.outcome.promise);
@@ -53,16 +53,21 @@ export class AdmissionQueue {
   async #run(topic: string, first: Waiting): Promise<void> {
     let queue = [first];
     this.#queues.set(topic, queue);
+    // No task runs inside the call that admits it.
+    await Promise.resolve();
     while (queue.length > 0) {
       // Records that arrive while the taken ones are processed collect in a new array.
       const taken = queue;
       queue = [];
       this.#queues.set(topic, queue);
       for (const [index, { task, outcome }] of taken.entries()) {
-        const failure = await task().then(
-          () => undefined,
-          (error: unknown) => ({ error }),
-        );
+        let failure: { readonly error: unknown } | undefined;
+        try {
+          const waited = task();
+          if (waited !== undefined) await waited;
+        } catch (error) {
+          failure = { error };
+        }
         this.#waitingCount--;
         // The queue is removed before its last call settles, so that the caller's next record
         // need not wait.

@@ -196,9 +196,9 @@ export function checkFitsOneBatch(records: readonly RecordInput[]): void {
   );
 }
 
-/** Copies the bytes into new memory. `slice` would only return a view for a Buffer. */
+/** Small copies come from Buffer's pool, which is many times cheaper than memory of their own. */
 function copyBytes(bytes: Uint8Array | null): Uint8Array | null {
-  return bytes === null ? null : new Uint8Array(bytes);
+  return bytes === null ? null : Buffer.from(bytes);
 }
 
 /**

@@ -2,7 +2,6 @@ import { present } from "@stratalog/base";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import { hasPartition, type KnownTopic } from "../../core/metadata-cache.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
-import { meetsNeeds, type TopicNeeds } from "../../core/topic-needs.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { warnOnce } from "../warn-once.ts";
@@ -28,6 +27,7 @@ import type { AtomicAppend, SendBatch } from "./producer-requests.ts";
 import { ProducerTopic } from "./producer-topic.ts";
 import type { Sender } from "./sender.ts";
 import { TextScratch } from "./text-scratch.ts";
+import { type Finding, type Place, TopicFinder } from "./topic-finder.ts";
 import { TurnClock } from "./turn-clock.ts";
 
 export interface AccumulatorOptions<Key, Value> {
@@ -38,14 +38,6 @@ export interface AccumulatorOptions<Key, Value> {
   readonly memory: BufferMemory;
   readonly sender: Pick<Sender, "prepare" | "markDirty">;
 }
-
-/** The destination of records, and the `wait` through which their caller can abort. */
-interface Place extends TopicNeeds {
-  readonly topic: string;
-  readonly wait: AbortableWait | undefined;
-}
-
-type Finding = KnownTopic | Promise<KnownTopic>;
 
 /** A record that waits, in memory of its own; a promise while its serde has not answered. */
 type Kept = EncodedRecord | Promise<EncodedRecord>;
@@ -64,6 +56,7 @@ export class RecordAccumulator<Key, Value> {
   readonly #scratch = new TextScratch();
   #input = emptyInput();
   readonly #admission = new AdmissionQueue();
+  readonly #finder: TopicFinder;
   readonly #time: TurnClock;
   readonly #topics = new Map<string, ProducerTopic>();
   /** Waits for memory last at least until this time, so that none runs out behind a long list. */
@@ -75,6 +68,7 @@ export class RecordAccumulator<Key, Value> {
     this.#settings = options.settings;
     this.#memory = options.memory;
     this.#sender = options.sender;
+    this.#finder = new TopicFinder(options.cluster, options.scope);
     const { key, value } = options.serdes;
     this.#time = new TurnClock(options.cluster.environment.clock);
     const text = (each: string): Uint8Array => this.#scratch.encode(each);
@@ -113,7 +107,7 @@ export class RecordAccumulator<Key, Value> {
     results: BatchResults,
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
-    const known = this.#cached({ topic, wait });
+    const known = this.#finder.cached({ topic, wait });
     const promised =
       known !== undefined && !this.#admission.hasWaiting(topic)
         ? this.#appendWhilePossible(known, given, results, wait)
@@ -132,7 +126,7 @@ export class RecordAccumulator<Key, Value> {
       while (results.tag < records.length) {
         const place = nextPlace();
         const input = next instanceof Promise ? await this.#scope.race(next, wait?.signal) : next;
-        await this.#whenReady(place, finding ?? this.#find(place), dueMs, (found) => {
+        await this.#whenReady(place, finding ?? this.#finder.find(place), dueMs, (found) => {
           if (input !== undefined) {
             this.#append(found, input, place.partition, results);
             results.tag++;
@@ -248,10 +242,11 @@ export class RecordAccumulator<Key, Value> {
     content: Content | Promise<Content>,
     take: (known: KnownTopic, content: Content) => void,
   ): Promise<void> {
-    return this.#inTurn(queueName, place, async (finding, dueMs) => {
-      const ready =
-        content instanceof Promise ? await this.#scope.race(content, place.wait?.signal) : content;
-      await this.#whenReady(place, finding, dueMs, (known) => take(known, ready));
+    return this.#inTurn(queueName, place, (finding, dueMs) => {
+      const whenReady = (ready: Content): void | Promise<void> =>
+        this.#whenReady(place, finding, dueMs, (known) => take(known, ready));
+      if (!(content instanceof Promise)) return whenReady(content);
+      return this.#scope.race(content, place.wait?.signal).then(whenReady);
     });
   }
 
@@ -262,51 +257,38 @@ export class RecordAccumulator<Key, Value> {
   #inTurn(
     queueName: string,
     place: Place,
-    task: (finding: Finding, dueMs: number) => Promise<void>,
+    task: (finding: Finding, dueMs: number) => void | Promise<void>,
   ): Promise<void> {
     // Checked first, so that a refused record starts no metadata request.
     this.#admission.check();
     const dueMs = this.#memory.dueMs();
-    const finding = this.#find(place);
+    const finding = this.#finder.find(place);
     return this.#admission.admit(queueName, () => task(finding, dueMs));
   }
 
-  /** Calls `take` once the topic is found and there is room. */
-  async #whenReady(
+  /** Calls `take` once the topic is found and there is room; without a promise if that is now. */
+  #whenReady(
     place: Place,
     finding: Finding,
     dueMs: number,
     take: (known: KnownTopic) => void,
-  ): Promise<void> {
+  ): void | Promise<void> {
     const { wait } = place;
-    const known = await finding;
-    while (!this.#memory.hasRoom) {
-      await this.#memory.waitForRoom(wait?.signal, Math.max(dueMs, this.#listsDueMs));
-    }
-    // After close nothing is sent, so the record must be rejected here.
-    this.#scope.check(wait?.signal);
-    this.#time.update();
-    take(this.#cached(place) ?? known);
-    wait?.markTaken();
-  }
-
-  /** The cached metadata of a topic, if it has what the records need. */
-  #cached(place: Place): KnownTopic | undefined {
-    const known = this.#cluster.cache.topic(place.topic);
-    return known !== undefined && meetsNeeds(known, place) ? known : undefined;
-  }
-
-  /** A topic's metadata. A wait for it rejects at once when the producer closes. */
-  #find(place: Place): Finding {
-    // Without promises for a known topic: they would cost as much as the encoding.
-    const cached = this.#cached(place);
-    if (cached !== undefined) return cached;
-    const signal = place.wait?.signal;
-    const found = this.#scope.race(this.#cluster.topicWith(place.topic, place, signal), signal);
-    found.catch(() => {
-      // The admission's task reports the failure.
+    const enter = (known: KnownTopic): void => {
+      // After close nothing is sent, so the record must be rejected here.
+      this.#scope.check(wait?.signal);
+      this.#time.update();
+      take(known);
+      wait?.markTaken();
+    };
+    const cached = this.#finder.cached(place);
+    if (cached !== undefined && this.#memory.hasRoom) return enter(cached);
+    return Promise.resolve(finding).then(async (known) => {
+      while (!this.#memory.hasRoom) {
+        await this.#memory.waitForRoom(wait?.signal, Math.max(dueMs, this.#listsDueMs));
+      }
+      enter(this.#finder.cached(place) ?? known);
     });
-    return found;
   }
 
   #append(

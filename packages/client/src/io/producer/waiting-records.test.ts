@@ -3,6 +3,7 @@ import { decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { connect } from "../../grpc/connect.ts";
 import { delay, FakeOrders } from "../../testing/index.ts";
+import { Cluster } from "../cluster.ts";
 import type { Stratalog } from "../stratalog.ts";
 
 let orders: FakeOrders;
@@ -35,6 +36,19 @@ test("are stored as they were when they were sent", async () => {
   await Promise.all(sends);
   const numbers = Array.from({ length: 100 }, (_, number) => JSON.stringify({ number }));
   expect(stored().map(({ value }) => value)).toEqual([...numbers, "a"]);
+});
+
+test("share the search for their topic, unless they need different things of it", async () => {
+  const search = vi.spyOn(Cluster.prototype, "topicWith");
+  const producer = orders.log.producer();
+  const sends = Array.from({ length: 2_000 }, () => producer.send({ ...place, value: "a" }));
+  const lost = producer.send({ ...place, partition: 4, value: "b" });
+  const withId = producer.send({ ...place, id: "1", value: "c" });
+  await expect(lost).rejects.toMatchObject({ code: "UNKNOWN_TOPIC_OR_PARTITION" });
+  await expect(withId).rejects.toThrow("does not remember message ids");
+  expect((await Promise.all(sends)).at(-1)?.offset).toBe(1_999n);
+  expect(search.mock.calls.length).toBeLessThan(1_000);
+  search.mockRestore();
 });
 
 describe("of a topic that does not exist", () => {
