@@ -71,7 +71,7 @@ export {
 } from "./io/materialize/snapshot-store.ts";
 export { Producer } from "./io/producer/producer.ts";
 export type { AppendRequest, SendBatch, WaitOptions } from "./io/producer/producer-requests.ts";
-export type { SendResult } from "./io/producer/send-waiter.ts";
+export type { SendResult } from "./core/send-result.ts";
 export type { ProducerOptions } from "./io/producer/producer-options.ts";
 export type { HeadersInput, ProducerRecord, RecordContent } from "./io/producer/producer-record.ts";
 export type { JobError } from "./core/queue/job-error.ts";

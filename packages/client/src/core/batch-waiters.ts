@@ -2,13 +2,13 @@ import type { CodedError } from "@stratalog/base";
 
 /** Gets the outcome of each record that it was added with. */
 export interface RecordWaiter {
-  /** A 32-bit integer. It is read whenever a record is added, and given back with its place. */
+  /** A 32-bit integer. It is read whenever a record is added, and given back with its outcome. */
   readonly tag?: number;
   /** It stands for several records, some of which have no waiter. */
   readonly isPartial?: boolean;
   /** `isDuplicate`: the record's message id was known, and the place is that of the first. */
   onStored(partition: number, offset: number, tag: number, isDuplicate?: boolean): void;
-  onFailed(error: CodedError): void;
+  onFailed(error: CodedError, tag: number): void;
 }
 
 /** Consecutive records with the same waiter. They end before the record with the index `end`. */
@@ -63,7 +63,7 @@ export class BatchWaiters {
 
   /** Gives each waiter the error, once for each of its records. */
   reportFailed(error: CodedError): void {
-    for (const { waiter } of this) waiter?.onFailed(error);
+    for (const { waiter, tag } of this) waiter?.onFailed(error, tag);
   }
 
   /** The waiter and the tag of each record, in order. */

@@ -72,7 +72,7 @@ function withRepeats(first: WaitingRecord, repeats: readonly WaitingRecord[]): W
       for (const one of repeats) one.waiter?.onStored(partition, offset, one.tag, true);
     },
     onFailed: (error) => {
-      for (const one of [first, ...repeats]) one.waiter?.onFailed(error);
+      for (const one of [first, ...repeats]) one.waiter?.onFailed(error, one.tag);
     },
     isPartial: [first, ...repeats].some((one) => one.waiter === undefined),
   };

@@ -15,6 +15,9 @@ interface OpenBatchOptions {
   readonly isTransactional?: boolean | undefined;
 }
 
+/** A record's waiter, or a function that makes the one waiter of all such records of a batch. */
+export type Recipient = RecordWaiter | (() => RecordWaiter) | undefined;
+
 /**
  * The batch that collects records for one partition. Each record is encoded once, into the batch.
  */
@@ -23,6 +26,8 @@ export class OpenBatch {
   readonly #builder: BatchBuilder;
   readonly #maxBytes: number;
   readonly #waiters = new BatchWaiters();
+  /** Made by the first recipient that is a function. */
+  sharedWaiter: RecordWaiter | undefined;
   /** Called when the batch is stored or given up. */
   readonly settledListeners: (() => void)[] = [];
   /** Whether a record has a message id. */
@@ -46,15 +51,17 @@ export class OpenBatch {
   }
 
   /**
-   * Adds a record, whose outcome goes to `waiter`; false when the batch is full. An empty batch
+   * Adds a record, whose outcome goes to `recipient`; false when the batch is full. An empty batch
    * accepts a record of any size.
    */
-  tryAppend(record: RecordInput, waiter?: RecordWaiter, tag = waiter?.tag ?? 0): boolean {
+  tryAppend(record: RecordInput, recipient?: Recipient, tag?: number): boolean {
     const { recordCount } = this.#builder;
     if (recordCount >= BATCH_RECORDS_MAX) return false;
     const maxBytes = recordCount === 0 ? Number.MAX_SAFE_INTEGER : this.#maxBytes;
     if (!this.#builder.tryAppend(record, maxBytes)) return false;
-    this.#waiters.add(waiter, tag);
+    const waiter =
+      typeof recipient === "function" ? (this.sharedWaiter ??= recipient()) : recipient;
+    this.#waiters.add(waiter, tag ?? waiter?.tag ?? 0);
     return true;
   }
 

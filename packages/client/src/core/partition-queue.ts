@@ -1,9 +1,8 @@
 import type { ErrorCode } from "@stratalog/base";
 import { decodeBatch, type RecordInput } from "@stratalog/record-batch";
 import type { BatchBuffers } from "./batch-buffers.ts";
-import type { RecordWaiter } from "./batch-waiters.ts";
 import { type KnownIds, sortByKnownIds } from "./known-ids.ts";
-import { OpenBatch } from "./open-batch.ts";
+import { OpenBatch, type Recipient } from "./open-batch.ts";
 import type { AppendCondition, ProduceBatch } from "./produce-batch.ts";
 import { type LaneOptions, ProduceLane } from "./produce-lane.ts";
 import { isRefusedRecord } from "./refused-records.ts";
@@ -90,21 +89,21 @@ export class PartitionQueue {
   }
 
   /** Adds a record to the open batch. Returns the bytes that it takes; undefined without room. */
-  tryExtend(record: RecordInput, waiter: RecordWaiter | undefined): number | undefined {
+  tryExtend(record: RecordInput, recipient: Recipient): number | undefined {
     const open = this.#open;
     if (open === undefined) return undefined;
     const beforeBytes = open.sizeBytes;
-    return open.tryAppend(record, waiter) ? open.sizeBytes - beforeBytes : undefined;
+    return open.tryAppend(record, recipient) ? open.sizeBytes - beforeBytes : undefined;
   }
 
   /** Adds a record, closing the open batch first when it is full. */
-  append(record: RecordInput, nowMs: number, waiter: RecordWaiter | undefined): Appended {
-    const grownBytes = this.tryExtend(record, waiter);
+  append(record: RecordInput, nowMs: number, recipient: Recipient): Appended {
+    const grownBytes = this.tryExtend(record, recipient);
     if (grownBytes !== undefined) return { grownBytes, closed: undefined };
     const closed = this.closeOpen();
     const open = this.#openBatch(nowMs);
     // Cannot fail: an empty batch accepts a record of any size.
-    open.tryAppend(record, waiter);
+    open.tryAppend(record, recipient);
     return { grownBytes: open.sizeBytes, closed };
   }
 

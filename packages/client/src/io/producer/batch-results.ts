@@ -1,6 +1,6 @@
 import { type CodedError, type Deferred, deferred } from "@stratalog/base";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
-import { duplicateAt, type SendResult, StoredPlace } from "./send-waiter.ts";
+import { duplicateAt, type SendResult, StoredPlace } from "../../core/send-result.ts";
 
 /**
  * The waiter of all records that were sent together, with one promise for them. It holds no object

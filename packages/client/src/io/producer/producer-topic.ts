@@ -5,6 +5,7 @@ import { hasPartition, type KnownTopic, unknownPartition } from "../../core/meta
 import { PartitionQueue } from "../../core/partition-queue.ts";
 import { StickyPartitioner } from "../../core/partitioner.ts";
 import type { Cluster } from "../cluster.ts";
+import { BatchSends } from "./batch-sends.ts";
 import { BATCH_BYTES_MAX, type ProducerSettings } from "./producer-options.ts";
 
 /** A topic as a producer sees it: its partitioner and the queues of its partitions. */
@@ -16,6 +17,8 @@ export class ProducerTopic {
   readonly #queues: (PartitionQueue | undefined)[] = [];
   readonly #offsetQueues: (PartitionQueue | undefined)[] = [];
   readonly #keyLanes: (KeyLanes | undefined)[] = [];
+
+  readonly newSends = (): BatchSends => new BatchSends(this.name);
 
   constructor(name: string, cluster: Cluster, settings: ProducerSettings) {
     this.name = name;

@@ -42,6 +42,25 @@ describe("a producer", () => {
     expect(stored(1)).toEqual(["a", '{"b":1}']);
   });
 
+  test("settles sends in their order and before a flush, whether or not they waited", async () => {
+    const producer = log.producer({
+      value: { serialize: (value: string | Promise<string>) => value },
+    });
+    const settled: unknown[] = [];
+    const send = (value: string | Promise<string>): void =>
+      void producer
+        .send({ topic: "orders", partition: 0, value })
+        .then(({ offset }) => settled.push(offset));
+    await producer.send({ topic: "orders", partition: 1, value: "known" });
+    send("a");
+    send(Promise.resolve("b"));
+    await producer.enqueue({ topic: "orders", partition: 1, value: "behind b" });
+    send("c");
+    await producer.flush();
+    expect(cluster.partition("orders", 0).batches).toHaveLength(1);
+    expect(settled).toEqual([0n, 1n, 2n]);
+  });
+
   test("gathers records behind unanswered partial batches, but does not wait for those", async () => {
     cluster.createTopic("wide", 16);
     const producer = log.producer();

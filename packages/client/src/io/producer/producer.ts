@@ -3,6 +3,7 @@ import type { KnownRecord } from "../../core/known-ids.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
 import { fromPublicOffset } from "../../core/public-offset.ts";
+import type { SendResult } from "../../core/send-result.ts";
 import type { Cluster } from "../cluster.ts";
 import { Scope } from "../scope.ts";
 import { Transaction } from "../transaction/transaction.ts";
@@ -26,7 +27,6 @@ import type {
   WaitOptions,
 } from "./producer-requests.ts";
 import { RecordAccumulator } from "./record-accumulator.ts";
-import { type SendResult, SendWaiter } from "./send-waiter.ts";
 import { Sender } from "./sender.ts";
 
 /** Default timeout of `close`. */
@@ -101,14 +101,13 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   /** Sends a record and waits until it is stored. */
   send(record: ProducerRecord<Key, Value>, options: WaitOptions = {}): Promise<SendResult> {
     const wait = abortableWait(options.signal);
-    const result = new Promise<SendResult>((resolve, reject) => {
-      const waiter = new SendWaiter(record.topic, resolve, reject);
-      // An exception here rejects the promise.
+    try {
       this.#checkOpen(options.signal);
-      const admitted = this.#accumulator.add(record, waiter, wait);
-      if (admitted !== undefined) admitted.catch(reject);
-    });
-    return wait === undefined ? result : wait.race(result);
+      const result = this.#accumulator.send(record, wait);
+      return wait === undefined ? result : wait.race(result);
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   /**

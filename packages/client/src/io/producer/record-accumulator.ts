@@ -1,16 +1,18 @@
-import { present } from "@stratalog/base";
+import { deferred, present } from "@stratalog/base";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import { hasPartition, type KnownTopic } from "../../core/metadata-cache.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
+import type { SendResult } from "../../core/send-result.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { AbortableWait } from "./abortable-wait.ts";
 import { AdmissionQueue } from "./admission-queue.ts";
+import { BatchFiller, type FillerOptions } from "./batch-filler.ts";
 import type { BatchResults } from "./batch-results.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
 import { handled } from "./field-encoding.ts";
-import type { ProducerOptions, ProducerSettings } from "./producer-options.ts";
+import type { ProducerOptions } from "./producer-options.ts";
 import {
   checkFitsOneBatch,
   copyRecord,
@@ -24,19 +26,13 @@ import {
   type ReusedInput,
 } from "./producer-record.ts";
 import type { AtomicAppend, SendBatch } from "./producer-requests.ts";
-import { ProducerTopic } from "./producer-topic.ts";
-import type { Sender } from "./sender.ts";
 import { TextScratch } from "./text-scratch.ts";
-import { type Finding, type Place, TopicFinder } from "./topic-finder.ts";
+import { type FoundTopic, type Destination, TopicFinder } from "./topic-finder.ts";
 import { TurnClock } from "./turn-clock.ts";
 
-export interface AccumulatorOptions<Key, Value> {
-  readonly cluster: Cluster;
+export interface AccumulatorOptions<Key, Value> extends FillerOptions {
   readonly scope: Scope;
-  readonly settings: ProducerSettings;
   readonly serdes: Pick<ProducerOptions<Key, Value>, "key" | "value">;
-  readonly memory: BufferMemory;
-  readonly sender: Pick<Sender, "prepare" | "markDirty">;
 }
 
 /** A record that waits, in memory of its own; a promise while its serde has not answered. */
@@ -49,7 +45,6 @@ type Kept = EncodedRecord | Promise<EncodedRecord>;
 export class RecordAccumulator<Key, Value> {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
-  readonly #settings: ProducerSettings;
   readonly #memory: BufferMemory;
   readonly #sender: AccumulatorOptions<Key, Value>["sender"];
   readonly #encoding: RecordEncoding<Key, Value>;
@@ -58,19 +53,19 @@ export class RecordAccumulator<Key, Value> {
   readonly #admission = new AdmissionQueue();
   readonly #finder: TopicFinder;
   readonly #time: TurnClock;
-  readonly #topics = new Map<string, ProducerTopic>();
+  readonly #filler: BatchFiller;
   /** Waits for memory last at least until this time, so that none runs out behind a long list. */
   #listsDueMs = 0;
 
   constructor(options: AccumulatorOptions<Key, Value>) {
     this.#cluster = options.cluster;
     this.#scope = options.scope;
-    this.#settings = options.settings;
     this.#memory = options.memory;
     this.#sender = options.sender;
     this.#finder = new TopicFinder(options.cluster, options.scope);
     const { key, value } = options.serdes;
     this.#time = new TurnClock(options.cluster.environment.clock);
+    this.#filler = new BatchFiller(options, this.#time);
     const text = (each: string): Uint8Array => this.#scratch.encode(each);
     const warn = (each: string): void => warnOnce(options.cluster.environment.logger, {}, each);
     this.#encoding = { checksLeft: RECORDS_CHECKED, key, value, text, warn, time: this.#time };
@@ -84,18 +79,31 @@ export class RecordAccumulator<Key, Value> {
   ): void | Promise<void> {
     const { topic, partition } = record;
     const input = this.#encode(record);
-    const known = this.#cluster.cache.topic(topic);
-    const mayEnter = this.#memory.hasRoom && !this.#admission.hasWaiting(topic);
-    if (known !== undefined && mayEnter && takes(known, record) && !(input instanceof Promise)) {
-      this.#append(known, input, partition, waiter);
+    const known = this.#readyTopic(record);
+    if (known !== undefined && !(input instanceof Promise)) {
+      this.#filler.append(known, input, partition, waiter);
       wait?.markTaken();
       return;
     }
     const place = { topic, partition, idWindow: hasId(record), wait };
     const admitted = this.#admit(topic, place, this.#keep(input), (found, kept) => {
-      this.#append(found, kept, partition, waiter);
+      this.#filler.append(found, kept, partition, waiter);
     });
     return wait === undefined ? admitted : wait.race(admitted);
+  }
+
+  /** Adds a record to its batch, and promises its outcome. */
+  send(record: ProducerRecord<Key, Value>, wait: AbortableWait | undefined): Promise<SendResult> {
+    const { topic, partition } = record;
+    const input = this.#encode(record);
+    const known = this.#readyTopic(record);
+    if (known === undefined || input instanceof Promise) {
+      const place = { topic, partition, idWindow: hasId(record), wait };
+      return this.#sendLater(place, this.#keep(input));
+    }
+    const sends = this.#filler.appendSend(known, input, partition);
+    wait?.markTaken();
+    return sends.promise();
   }
 
   /**
@@ -115,20 +123,20 @@ export class RecordAccumulator<Key, Value> {
     if (results.tag === given.length) return;
     // The caller may use its list again.
     const records = [...given];
-    const nextPlace = (record = records[results.tag] ?? {}): Place => {
+    const nextPlace = (record = records[results.tag] ?? {}): Destination => {
       return { topic, partition: record.partition, idWindow: hasId(record), wait };
     };
     /** The record at `results.tag`, if its encoding has begun. */
     let next: Kept | undefined =
       promised ?? this.#keep(this.#encode(records[results.tag] as RecordContent<Key, Value>));
     const admitted = this.#inTurn(topic, nextPlace(), async (firstFinding, dueMs) => {
-      let finding: Finding | undefined = firstFinding;
+      let finding: FoundTopic | undefined = firstFinding;
       while (results.tag < records.length) {
         const place = nextPlace();
         const input = next instanceof Promise ? await this.#scope.race(next, wait?.signal) : next;
         await this.#whenReady(place, finding ?? this.#finder.find(place), dueMs, (found) => {
           if (input !== undefined) {
-            this.#append(found, input, place.partition, results);
+            this.#filler.append(found, input, place.partition, results);
             results.tag++;
           }
           next = this.#appendWhilePossible(found, records, results, wait);
@@ -151,7 +159,7 @@ export class RecordAccumulator<Key, Value> {
     const place = { topic, partition, ...needs, wait };
     // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
     return this.#admit(`${topic}/${partition}`, place, kept, (known, inputs) => {
-      const own = this.#topic(known);
+      const own = this.#filler.topic(known);
       const { queue, release } =
         condition.offset === undefined
           ? own.keyQueue(known, present(inputs[0]?.key, "the key of an append"))
@@ -175,7 +183,7 @@ export class RecordAccumulator<Key, Value> {
   }
 
   onBatchClosed(queue: PartitionQueue): void {
-    this.#topics.get(queue.topic)?.onBatchClosed(queue.partition);
+    this.#filler.onBatchClosed(queue);
   }
 
   /** Called when a turn of the event loop is over. */
@@ -183,6 +191,23 @@ export class RecordAccumulator<Key, Value> {
     this.#time.expire();
     // The input would keep the caller's last value in memory.
     this.#input = emptyInput();
+  }
+
+  /** The record's topic, if neither metadata, memory nor earlier records make it wait. */
+  #readyTopic(record: ProducerRecord<Key, Value>): KnownTopic | undefined {
+    const { topic } = record;
+    const known = this.#cluster.cache.topic(topic);
+    const mayEnter = this.#memory.hasRoom && !this.#admission.hasWaiting(topic);
+    return known !== undefined && mayEnter && takes(known, record) ? known : undefined;
+  }
+
+  #sendLater(place: Destination, kept: Kept): Promise<SendResult> {
+    const result = deferred<SendResult>();
+    const admitted = this.#admit(place.topic, place, kept, (known, input) => {
+      this.#filler.appendSend(known, input, place.partition).forward(result);
+    });
+    admitted.catch((error: unknown) => result.reject(error));
+    return result.promise;
   }
 
   /**
@@ -195,7 +220,7 @@ export class RecordAccumulator<Key, Value> {
     results: BatchResults,
     wait: AbortableWait | undefined,
   ): Promise<EncodedRecord> | undefined {
-    const topic = this.#topic(known);
+    const topic = this.#filler.topic(known);
     let promised: Promise<EncodedRecord> | undefined;
     while (results.tag < records.length && this.#memory.hasRoom) {
       const record = records[results.tag] as (typeof records)[number];
@@ -206,7 +231,7 @@ export class RecordAccumulator<Key, Value> {
         break;
       }
       const queue = topic.queueFor(known, input.key ?? input.id, record.partition);
-      this.#appendTo(queue, known, input, results);
+      this.#filler.appendTo(queue, known, input, results);
       results.tag++;
     }
     if (results.tag > 0) wait?.markTaken();
@@ -238,7 +263,7 @@ export class RecordAccumulator<Key, Value> {
   /** Calls `take` in its turn, once the content is there, the topic is found and there is room. */
   #admit<Content>(
     queueName: string,
-    place: Place,
+    place: Destination,
     content: Content | Promise<Content>,
     take: (known: KnownTopic, content: Content) => void,
   ): Promise<void> {
@@ -256,8 +281,8 @@ export class RecordAccumulator<Key, Value> {
    */
   #inTurn(
     queueName: string,
-    place: Place,
-    task: (finding: Finding, dueMs: number) => void | Promise<void>,
+    place: Destination,
+    task: (finding: FoundTopic, dueMs: number) => void | Promise<void>,
   ): Promise<void> {
     // Checked first, so that a refused record starts no metadata request.
     this.#admission.check();
@@ -268,8 +293,8 @@ export class RecordAccumulator<Key, Value> {
 
   /** Calls `take` once the topic is found and there is room; without a promise if that is now. */
   #whenReady(
-    place: Place,
-    finding: Finding,
+    place: Destination,
+    finding: FoundTopic,
     dueMs: number,
     take: (known: KnownTopic) => void,
   ): void | Promise<void> {
@@ -289,55 +314,6 @@ export class RecordAccumulator<Key, Value> {
       }
       enter(this.#finder.cached(place) ?? known);
     });
-  }
-
-  #append(
-    known: KnownTopic,
-    input: EncodedRecord,
-    partition: number | undefined,
-    waiter: RecordWaiter | undefined,
-  ): void {
-    const queue = this.#topic(known).queueFor(known, input.key ?? input.id, partition);
-    this.#appendTo(queue, known, input, waiter);
-  }
-
-  #appendTo(
-    queue: PartitionQueue,
-    known: KnownTopic,
-    input: EncodedRecord,
-    waiter: RecordWaiter | undefined,
-  ): void {
-    this.#memory.take(
-      queue.tryExtend(input, waiter) ?? this.#openBatch(queue, known, input, waiter),
-    );
-    if (input.id !== null) queue.noteId();
-    this.#sender.markDirty(queue);
-  }
-
-  /** Adds a record to a new batch. Returns the bytes that it takes. */
-  #openBatch(
-    queue: PartitionQueue,
-    known: KnownTopic,
-    input: EncodedRecord,
-    waiter: RecordWaiter | undefined,
-  ): number {
-    const { monotonicMs: nowMs } = this.#time;
-    this.#cluster.refreshIfOld(known, nowMs);
-    const { grownBytes, closed } = queue.append(input, nowMs, waiter);
-    if (closed !== undefined) {
-      this.#sender.prepare(queue, closed);
-      this.onBatchClosed(queue);
-    }
-    return grownBytes;
-  }
-
-  #topic({ name }: KnownTopic): ProducerTopic {
-    let topic = this.#topics.get(name);
-    if (topic === undefined) {
-      topic = new ProducerTopic(name, this.#cluster, this.#settings);
-      this.#topics.set(name, topic);
-    }
-    return topic;
   }
 }
 

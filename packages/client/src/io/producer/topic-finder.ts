@@ -6,13 +6,13 @@ import type { AbortableWait } from "./abortable-wait.ts";
 import { handled } from "./field-encoding.ts";
 
 /** The destination of records, and the `wait` through which their caller can abort. */
-export interface Place extends TopicNeeds {
+export interface Destination extends TopicNeeds {
   readonly topic: string;
   readonly wait: AbortableWait | undefined;
 }
 
 /** A topic's metadata, or its promise. */
-export type Finding = KnownTopic | Promise<KnownTopic>;
+export type FoundTopic = KnownTopic | Promise<KnownTopic>;
 
 /** Records join a search for this long, so each has nearly its own timeout. */
 const JOINING_MS = 10;
@@ -33,17 +33,17 @@ export class TopicFinder {
   }
 
   /** The cached metadata of a topic, if it has what the records need. */
-  cached(place: Place): KnownTopic | undefined {
+  cached(place: Destination): KnownTopic | undefined {
     const known = this.#cluster.cache.topic(place.topic);
     return known !== undefined && meetsNeeds(known, place) ? known : undefined;
   }
 
   /** A topic's metadata. A wait for it rejects at once when the producer closes. */
-  find(place: Place): Finding {
+  find(place: Destination): FoundTopic {
     return this.cached(place) ?? (place.wait ? this.#search(place) : this.#join(place));
   }
 
-  #join(place: Place): Promise<KnownTopic> {
+  #join(place: Destination): Promise<KnownTopic> {
     const { topic, partition, idWindow, keyIndex } = place;
     // Programs in JavaScript may pass anything, and each mistake has its own error.
     if (typeof topic !== "string" || typeof (partition ?? 0) !== "number") {
@@ -60,7 +60,7 @@ export class TopicFinder {
     return found;
   }
 
-  #search(place: Place): Promise<KnownTopic> {
+  #search(place: Destination): Promise<KnownTopic> {
     const signal = place.wait?.signal;
     return handled(this.#scope.race(this.#cluster.topicWith(place.topic, place, signal), signal));
   }

@@ -5,7 +5,7 @@ import type { Cluster } from "../cluster.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
-import type { SendResult } from "../producer/send-waiter.ts";
+import type { SendResult } from "../../core/send-result.ts";
 import { Scope } from "../scope.ts";
 import { takeOptions } from "../take-options.ts";
 import { warnOnce } from "../warn-once.ts";

@@ -6,7 +6,7 @@ import { handled } from "../producer/field-encoding.ts";
 import type { SendGate } from "../producer/producer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
 import type { EnqueueOptions, SendBatch } from "../producer/producer-requests.ts";
-import type { SendResult } from "../producer/send-waiter.ts";
+import type { SendResult } from "../../core/send-result.ts";
 import type { LinkLimits } from "./coordinator-link.ts";
 import { abortedBy } from "./endings.ts";
 import type { WriterSession } from "./writer-session.ts";

@@ -5,7 +5,7 @@ import type { Uninferred } from "../../core/uninferred.ts";
 import type { OffsetCommit } from "../consume/consumer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
 import type { SendBatch } from "../producer/producer-requests.ts";
-import type { SendResult } from "../producer/send-waiter.ts";
+import type { SendResult } from "../../core/send-result.ts";
 import type { OffsetClaim, RunningTransaction } from "./running-transaction.ts";
 
 /** A record, which stands for itself and all before it, or offsets. */

@@ -1,7 +1,5 @@
-import type { CodedError } from "@stratalog/base";
-import type { RecordWaiter } from "../../core/batch-waiters.ts";
-import { toPublicOffset } from "../../core/public-offset.ts";
-import { PublicResult, publicResult } from "../../core/public-result.ts";
+import { toPublicOffset } from "./public-offset.ts";
+import { PublicResult, publicResult } from "./public-result.ts";
 
 /** The place of a stored record. */
 export interface SendResult {
@@ -37,30 +35,4 @@ export class StoredPlace extends PublicResult implements SendResult {
 /** The result of a record whose message id was known. */
 export function duplicateAt(topic: string, partition: number, offset: number): SendResult {
   return publicResult({ topic, partition, offset: toPublicOffset(offset), duplicate: true });
-}
-
-/** Settles the promise of one record. */
-export class SendWaiter implements RecordWaiter {
-  readonly #topic: string;
-  readonly #resolve: (result: SendResult) => void;
-  readonly #reject: (error: unknown) => void;
-
-  constructor(
-    topic: string,
-    resolve: (result: SendResult) => void,
-    reject: (error: unknown) => void,
-  ) {
-    this.#topic = topic;
-    this.#resolve = resolve;
-    this.#reject = reject;
-  }
-
-  onStored(partition: number, offset: number, _tag: number, isDuplicate?: boolean): void {
-    if (isDuplicate === true) this.#resolve(duplicateAt(this.#topic, partition, offset));
-    else this.#resolve(new StoredPlace(this.#topic, partition, offset));
-  }
-
-  onFailed(error: CodedError): void {
-    this.#reject(error);
-  }
 }

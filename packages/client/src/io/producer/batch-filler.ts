@@ -1,0 +1,101 @@
+import type { RecordWaiter } from "../../core/batch-waiters.ts";
+import type { KnownTopic } from "../../core/metadata-cache.ts";
+import type { Recipient } from "../../core/open-batch.ts";
+import type { PartitionQueue } from "../../core/partition-queue.ts";
+import type { Cluster } from "../cluster.ts";
+import type { BatchSends } from "./batch-sends.ts";
+import type { BufferMemory } from "./buffer-memory.ts";
+import type { ProducerSettings } from "./producer-options.ts";
+import type { EncodedRecord } from "./producer-record.ts";
+import { ProducerTopic } from "./producer-topic.ts";
+import type { Sender } from "./sender.ts";
+import type { TurnClock } from "./turn-clock.ts";
+
+/** The parts of a producer that filling batches needs. */
+export interface FillerOptions {
+  readonly cluster: Cluster;
+  readonly settings: ProducerSettings;
+  readonly memory: BufferMemory;
+  readonly sender: Pick<Sender, "prepare" | "markDirty">;
+}
+
+/** Writes records that need not wait any more into the open batches of their partitions. */
+export class BatchFiller {
+  readonly #cluster: Cluster;
+  readonly #settings: ProducerSettings;
+  readonly #memory: BufferMemory;
+  readonly #sender: FillerOptions["sender"];
+  readonly #time: TurnClock;
+  readonly #topics = new Map<string, ProducerTopic>();
+
+  constructor(options: FillerOptions, time: TurnClock) {
+    this.#cluster = options.cluster;
+    this.#settings = options.settings;
+    this.#memory = options.memory;
+    this.#sender = options.sender;
+    this.#time = time;
+  }
+
+  onBatchClosed(queue: PartitionQueue): void {
+    this.#topics.get(queue.topic)?.onBatchClosed(queue.partition);
+  }
+
+  /** Adds a record to the queue that its key or partition chooses. */
+  append(
+    known: KnownTopic,
+    input: EncodedRecord,
+    partition: number | undefined,
+    waiter: RecordWaiter | undefined,
+  ): void {
+    const queue = this.topic(known).queueFor(known, input.key ?? input.id, partition);
+    this.appendTo(queue, known, input, waiter);
+  }
+
+  /** The same for the record of a `send`, whose promise the caller must take from the result. */
+  appendSend(known: KnownTopic, input: EncodedRecord, partition: number | undefined): BatchSends {
+    const topic = this.topic(known);
+    const queue = topic.queueFor(known, input.key ?? input.id, partition);
+    this.appendTo(queue, known, input, topic.newSends);
+    // No other function is a recipient.
+    return queue.open?.sharedWaiter as BatchSends;
+  }
+
+  appendTo(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    input: EncodedRecord,
+    recipient: Recipient,
+  ): void {
+    this.#memory.take(
+      queue.tryExtend(input, recipient) ?? this.#openBatch(queue, known, input, recipient),
+    );
+    if (input.id !== null) queue.noteId();
+    this.#sender.markDirty(queue);
+  }
+
+  /** Adds a record to a new batch. Returns the bytes that it takes. */
+  #openBatch(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    input: EncodedRecord,
+    recipient: Recipient,
+  ): number {
+    const { monotonicMs: nowMs } = this.#time;
+    this.#cluster.refreshIfOld(known, nowMs);
+    const { grownBytes, closed } = queue.append(input, nowMs, recipient);
+    if (closed !== undefined) {
+      this.#sender.prepare(queue, closed);
+      this.onBatchClosed(queue);
+    }
+    return grownBytes;
+  }
+
+  topic({ name }: KnownTopic): ProducerTopic {
+    let topic = this.#topics.get(name);
+    if (topic === undefined) {
+      topic = new ProducerTopic(name, this.#cluster, this.#settings);
+      this.#topics.set(name, topic);
+    }
+    return topic;
+  }
+}
