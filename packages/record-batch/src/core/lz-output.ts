@@ -1,5 +1,7 @@
 /** Shorter copies are faster in a loop. Most copies are short. */
 const LOOP_BYTES_MAX = 24;
+/** The same for a loop over words. */
+const WORDS_BYTES_MAX = 96;
 
 /**
  * Output of a decoder of the LZ77 family: literals from the input, and repetitions of earlier
@@ -9,12 +11,14 @@ export class LzOutput {
   /** Whether an append was refused because of the limit. */
   isTooLarge = false;
   #bytes: Uint8Array;
+  #words: DataView;
   #sizeBytes = 0;
   readonly #maxBytes: number;
 
   constructor(options: { readonly expectedBytes: number; readonly maxBytes: number }) {
     this.#maxBytes = options.maxBytes;
     this.#bytes = new Uint8Array(Math.min(options.expectedBytes, options.maxBytes));
+    this.#words = new DataView(this.#bytes.buffer);
   }
 
   get sizeBytes(): number {
@@ -41,8 +45,15 @@ export class LzOutput {
     const from = at - distance;
     if (distance === 0 || from < 0 || !this.#makeRoom(length)) return false;
     const bytes = this.#bytes;
-    if (length > LOOP_BYTES_MAX && distance >= length) bytes.copyWithin(at, from, from + length);
-    else for (let index = 0; index < length; index++) bytes[at + index] = bytes[from + index] ?? 0;
+    if (length > WORDS_BYTES_MAX && distance >= length) bytes.copyWithin(at, from, from + length);
+    else if (distance >= 4 && at + length + 4 <= bytes.length) {
+      // The last word may pass the end: the next append overwrites that.
+      const words = this.#words;
+      for (let index = 0; index < length; index += 4) {
+        words.setInt32(at + index, words.getInt32(from + index, true), true);
+      }
+    } else
+      for (let index = 0; index < length; index++) bytes[at + index] = bytes[from + index] ?? 0;
     return true;
   }
 
@@ -64,6 +75,7 @@ export class LzOutput {
       const larger = new Uint8Array(capacityBytes);
       larger.set(this.#bytes.subarray(0, this.#sizeBytes));
       this.#bytes = larger;
+      this.#words = new DataView(larger.buffer);
     }
     this.#sizeBytes = neededBytes;
     return true;
