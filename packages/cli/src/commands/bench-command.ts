@@ -13,7 +13,7 @@ interface BenchTopicOptions extends FormatOptions {
 /** Options of `strata bench produce`. */
 export interface BenchProduceOptions extends BenchTopicOptions {
   readonly records: number;
-  readonly compression: "none" | "gzip" | "zstd";
+  readonly compression: "none" | "gzip" | "lz4" | "zstd";
 }
 
 /** Options of `strata bench consume`. */
@@ -63,7 +63,7 @@ function addProduce(bench: Command, context: CliContext): void {
   withTopicOptions(bench.command("produce"))
     .description("Sends records as fast as they are acknowledged.")
     .option("--records <count>", "how many", wholeNumber(1, 1_000_000_000), 200_000)
-    .addOption(compression.choices(["none", "gzip", "zstd"]).default("none"))
+    .addOption(compression.choices(["none", "gzip", "lz4", "zstd"]).default("none"))
     .addHelpText(
       "after",
       `

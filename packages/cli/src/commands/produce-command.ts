@@ -24,7 +24,7 @@ export interface ProduceCommandOptions extends ConnectionOptions {
   readonly encoding?: string;
   readonly lines?: LineSet;
   readonly partition?: number;
-  readonly compression: "none" | "gzip" | "zstd";
+  readonly compression: "none" | "gzip" | "lz4" | "zstd";
 }
 
 const EXAMPLES = `
@@ -80,7 +80,7 @@ export function withInputOptions(command: Command): Command {
     .option("--partition <number>", "write to this partition only", wholeNumber(0, 9999))
     .addOption(
       new Option("--compression <codec>", "codec of batches")
-        .choices(["none", "gzip", "zstd"])
+        .choices(["none", "gzip", "lz4", "zstd"])
         .default("none"),
     )
     .hook("preAction", () => {

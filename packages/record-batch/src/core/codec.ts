@@ -26,6 +26,7 @@ export interface Decoder {
 
 /** A decoder that also compresses. */
 export interface Codec extends Decoder {
+  /** The result may be in memory that the next call overwrites. */
   compress(bytes: Uint8Array): Uint8Array;
 }
 

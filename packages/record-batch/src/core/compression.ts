@@ -1,4 +1,4 @@
-/** The codecs of the format. This package reads all of them, and compresses by gzip and zstd. */
+/** The codecs of the format. This package reads all of them, and writes all but snappy. */
 export type Compression = "none" | "gzip" | "snappy" | "lz4" | "zstd";
 
 /** The attribute bits with the number of the codec. */

@@ -1,8 +1,9 @@
 import type { LzOutput } from "./lz-output.ts";
 
 /** This value in a 4-bit length field means that the length continues in the following bytes. */
-const LONG_LENGTH = 15;
-const MATCH_BYTES_MIN = 4;
+export const LONG_LENGTH = 15;
+/** The shortest match. */
+export const MATCH_BYTES_MIN = 4;
 
 /**
  * Decodes the LZ4 block in `input[start, end)`. False when it is damaged or the output is at its

@@ -9,18 +9,23 @@ import { xxhash32 } from "./xxhash32.ts";
 //   1  flags                     4  dictionary id, optional      …  the block
 //   1  largest block             1  checksum of the header       4  checksum of the block, optional
 //                                                                4  checksum of the content, optional
-const MAGIC = 0x184d2204;
-const FLAG = {
+
+/** The first four bytes of a frame. */
+export const MAGIC = 0x184d2204;
+/** The bits of the flags. */
+export const FLAG = {
   version: 0xc0,
+  independentBlocks: 0x20,
   blockChecksum: 0x10,
   contentSize: 0x08,
   contentChecksum: 0x04,
   reserved: 0x02,
   dictionary: 0x01,
 } as const;
-const VERSION_1 = 0x40;
+/** The only version, in its bits of the flags. */
+export const VERSION_1 = 0x40;
 /** Set in the size of a block that is not compressed. */
-const PLAIN_BLOCK_BIT = 0x8000_0000;
+export const PLAIN_BLOCK_BIT = 0x8000_0000;
 /** Largest ratio of output to input: each length byte of a match adds at most 255 bytes. */
 const EXPANSION_MAX = 255;
 /** Usual size of the output in relation to the input. */
@@ -65,6 +70,11 @@ export function decodeLz4(
     : "damaged";
 }
 
+/** The second byte of the hash of the fields between the magic and `end`. */
+export function headerChecksum(frame: Uint8Array, end: number): number {
+  return (xxhash32(frame, 4, end) >>> 8) & 0xff;
+}
+
 function readHeader(bytes: Uint8Array): Lz4Frame | undefined {
   const flags = bytes[4] ?? 0;
   if (readUint32(bytes, 0) !== MAGIC || (flags & FLAG.version) !== VERSION_1) return undefined;
@@ -72,8 +82,7 @@ function readHeader(bytes: Uint8Array): Lz4Frame | undefined {
   if ((flags & (FLAG.reserved | FLAG.dictionary)) !== 0) return undefined;
   const hasContentSize = (flags & FLAG.contentSize) !== 0;
   const end = hasContentSize ? 14 : 6;
-  // The header's checksum is the second byte of the hash of the fields after the magic.
-  if (bytes[end] !== ((xxhash32(bytes, 4, end) >>> 8) & 0xff)) return undefined;
+  if (bytes[end] !== headerChecksum(bytes, end)) return undefined;
   // 4 to 7 stand for a largest block of 64 KiB, 256 KiB, 1 MiB and 4 MiB.
   const sizeNumber = (bytes[5] ?? 0) >>> 4;
   if (sizeNumber < 4 || sizeNumber > 7) return undefined;

@@ -117,10 +117,13 @@ export function emptiedBatch(batch: Uint8Array): Uint8Array {
   return replaceRecords(headerWith(batch, 0, -1), "none", NO_BYTES);
 }
 
-/** Snappy and lz4 have no encoder here. Gzip takes their place where the batch would grow. */
+/**
+ * Snappy has no encoder here, and that of lz4 may make more bytes than the producer's did. Gzip takes
+ * their place where the batch would grow.
+ */
 function compressionFor(batch: Uint8Array, recordBytes: number): Compression {
   const own = compressionTypeOf(batch, 0) ?? "none";
-  if (encoderOf(own) !== undefined) return own;
+  if (own !== "lz4" && encoderOf(own) !== undefined) return own;
   return BATCH_HEADER_BYTES + recordBytes <= batch.length ? "none" : "gzip";
 }
 

@@ -15,7 +15,7 @@ function zeros(sizeBytes: number): Uint8Array {
 }
 
 describe("codecs", () => {
-  test.each(["gzip", "zstd"] as const)("%s output stops at the cap", async (compression) => {
+  test.each(["gzip", "lz4", "zstd"] as const)("%s output stops at the cap", async (compression) => {
     await loadCodec(compression);
     const bomb = await compressBatch(zeros(4 * 1024 * 1024), compression);
     expect(bomb.length).toBeLessThan(32_768);
@@ -84,14 +84,11 @@ describe("codecs", () => {
     expect(() => [...decodeBatch(bytes)]).toThrow("an unknown codec");
   });
 
-  test.each(["snappy", "lz4"] as const)(
-    "compressing to %s is refused, not ignored",
-    async (compression) => {
-      await expect(compressBatch(zeros(10), compression)).rejects.toMatchObject({
-        code: "UNSUPPORTED_COMPRESSION",
-      });
-    },
-  );
+  test("compressing to snappy is refused, not ignored", async () => {
+    await expect(compressBatch(zeros(10), "snappy")).rejects.toMatchObject({
+      code: "UNSUPPORTED_COMPRESSION",
+    });
+  });
 
   test("gzip records under the header of their batch", () => {
     const plain = zeros(1000);

@@ -8,7 +8,7 @@ import {
 } from "../core/codec.ts";
 import type { Compression } from "../core/compression.ts";
 import { BATCH_HEADER_BYTES } from "../core/header.ts";
-import { lz4Decoder, snappyDecoder } from "../core/lz-decoders.ts";
+import { lz4Codec, snappyDecoder } from "../core/lz-decoders.ts";
 import type { RecordView } from "../core/record.ts";
 import { gzipCodec, gzipInBackground } from "./gzip.ts";
 import { builtInZstd, loadWasmZstd } from "./zstd.ts";
@@ -25,7 +25,7 @@ const BACKGROUND_BYTES_MIN = 32 * 1024;
 const codecs = new Map<Compression, Decoder | Codec>([
   ["gzip", gzipCodec],
   ["snappy", snappyDecoder],
-  ["lz4", lz4Decoder],
+  ["lz4", lz4Codec],
 ]);
 const builtIn = builtInZstd();
 if (builtIn !== undefined) codecs.set("zstd", builtIn);
@@ -59,7 +59,7 @@ export function encoderOf(compression: Compression): Codec | undefined {
 
 /**
  * Compresses a batch from `BatchBuilder.build`; returns it unchanged when compression does not make
- * it smaller. Rejects with UNSUPPORTED_COMPRESSION for snappy and lz4, which this package can only
+ * it smaller. Rejects with UNSUPPORTED_COMPRESSION for snappy, which this package can only
  * decompress, and when the codec cannot be loaded.
  */
 export async function compressBatch(

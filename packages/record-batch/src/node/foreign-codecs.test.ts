@@ -1,11 +1,12 @@
 // Compatibility with what other implementations compress, and with damaged forms of it.
 import { decodeUtf8 } from "@stratalog/base";
 import fc from "fast-check";
+import { randomBytes } from "node:crypto";
 import { createRequire } from "node:module";
 import { describe, expect, test } from "vitest";
 import { validateBatch } from "../core/batch-validation.ts";
 import { replaceRecords } from "../core/codec.ts";
-import { lz4Decoder, snappyDecoder } from "../core/lz-decoders.ts";
+import { lz4Codec, lz4Decoder, snappyDecoder } from "../core/lz-decoders.ts";
 import { FOREIGN_BATCHES } from "../testing/foreign-batches.ts";
 import { decodeBatch, openBatch } from "./codecs.ts";
 
@@ -16,6 +17,7 @@ const snappy = (
   }
 )();
 const lz4 = load("lz4-napi") as {
+  readonly decompressFrameSync: (frame: Buffer) => Uint8Array;
   readonly compressFrameSync: (
     bytes: Buffer,
     options: { readonly contentChecksum: boolean; readonly blockChecksums: boolean },
@@ -107,6 +109,38 @@ test("whatever lz4-napi writes is read", () => {
     }),
     { numRuns: 150 },
   );
+});
+
+/** Compresses, checks that both decoders give the content back, and returns the frame's size. */
+function writtenBytes(content: Buffer): number {
+  const frame = Buffer.from(lz4Codec.compress(content));
+  const result = lz4Decoder.decompress(frame, 1 << 26);
+  expect(result.ok && Buffer.compare(result.bytes, content)).toBe(0);
+  expect(Buffer.compare(lz4.decompressFrameSync(frame), content)).toBe(0);
+  return frame.length;
+}
+
+test("lz4-napi reads whatever we write", () => {
+  fc.assert(
+    fc.property(contentArbitrary, (content) => void writtenBytes(content)),
+    { numRuns: 150 },
+  );
+});
+
+test("lz4 is written for literals and matches of each length, and at the ends of blocks", () => {
+  const noise = randomBytes(140_000);
+  const aroundBlock = Array.from({ length: 30 }, (_, at) => 65_521 + at);
+  for (const length of [...Array(600).keys(), ...aroundBlock, noise.length]) {
+    const random = noise.subarray(0, length);
+    expect(writtenBytes(random)).toBeLessThanOrEqual(length + 31);
+    expect(writtenBytes(Buffer.alloc(length, 7))).toBeLessThan(length / 200 + 50);
+    writtenBytes(Buffer.concat([random, random, random.subarray(0, 20)]));
+  }
+});
+
+test("a block of lz4 ends in literals, as the reference decoder demands", () => {
+  const frame = lz4Codec.compress(Buffer.alloc(100, 7));
+  expect([...frame.subarray(-10)]).toEqual([0x50, 7, 7, 7, 7, 7, 0, 0, 0, 0]);
 });
 
 test("a wrong checksum inside of a frame is damage", () => {

@@ -17,7 +17,7 @@ import type { Serializer } from "../../core/serde.ts";
 
 /** How a producer sends. */
 export interface ProducerOptions<Key = unknown, Value = unknown> {
-  /** Codec of batches. Default "none". */
+  /** Codec of batches: "lz4" is the fastest, "zstd" makes the fewest bytes. Default "none". */
   readonly compression?: Compression;
   /** Whether retries never store a record twice. Default true; false when acks is not "all". */
   readonly idempotent?: boolean;
@@ -56,6 +56,7 @@ export interface ProducerOptions<Key = unknown, Value = unknown> {
   readonly value?: Serializer<Value>;
 }
 
+const WRITTEN_COMPRESSIONS: readonly Compression[] = ["none", "gzip", "lz4", "zstd"];
 const MIB = 1024 * 1024;
 /** Largest batch: a gRPC message is at most 16 MiB. */
 export const BATCH_BYTES_MAX = 15 * MIB;
@@ -69,7 +70,7 @@ export const PRODUCER_OPTIONS: OptionSetOf<ProducerOptions> = {
   rules: {
     // `producerSettings` checks the codec, because its error has another code.
     compression: {
-      kind: checkedLater('"none" or "gzip" or "zstd"'),
+      kind: checkedLater('"none" or "gzip" or "lz4" or "zstd"'),
       otherWords: ["compressionType"],
     },
     idempotent: { kind: flag, otherWords: ["enableIdempotence"] },
@@ -137,8 +138,8 @@ export function producerSettings(
     );
   }
   const compression = options.compression ?? "none";
-  if (compression !== "none" && compression !== "gzip" && compression !== "zstd") {
-    throw new CodedError("UNSUPPORTED_COMPRESSION", `${compression}: use none, gzip or zstd`);
+  if (!WRITTEN_COMPRESSIONS.includes(compression)) {
+    throw new CodedError("UNSUPPORTED_COMPRESSION", `${compression}: use none, gzip, lz4 or zstd`);
   }
   const settings = {
     compression,

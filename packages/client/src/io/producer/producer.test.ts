@@ -162,7 +162,7 @@ describe("a producer", () => {
     expect((await producer.send({ topic: "orders", partition: 0, value: "last" })).offset).toBe(1n);
   });
 
-  test.each(["none", "gzip"] as const)(
+  test.each(["none", "gzip", "lz4"] as const)(
     "stores together what the topic takes one by one, compressed with %s",
     async (compression) => {
       cluster.partition("orders", 0).maxMessageBytes = 2_000;
@@ -247,7 +247,7 @@ describe("a producer", () => {
     ).rejects.toMatchObject({ code: "REQUEST_TIMED_OUT" });
   });
 
-  test.each(["gzip", "zstd"] as const)("compresses with %s", async (compression) => {
+  test.each(["gzip", "lz4", "zstd"] as const)("compresses with %s", async (compression) => {
     const producer = log.producer({ compression });
     for (const value of numbers(2000)) {
       await producer.enqueue({ topic: "orders", partition: 0, value: value.padStart(50, "0") });

@@ -20,7 +20,10 @@ afterEach(async () => {
   await cluster.stop();
 });
 
-async function fill(count: number, compression: "none" | "gzip" | "zstd" = "none"): Promise<void> {
+async function fill(
+  count: number,
+  compression: "none" | "gzip" | "lz4" | "zstd" = "none",
+): Promise<void> {
   const producer = log.producer({ maxBatchBytes: 500, compression });
   for (let index = 0; index < count; index++) {
     await producer.enqueue({
@@ -50,7 +53,7 @@ const every3 = (from: number, to: number, first: number): readonly number[] =>
   Array.from({ length: to }, (_, index) => index).filter((i) => i >= from && i % 3 === first);
 
 describe("a replay", () => {
-  test.each(["none", "gzip", "zstd"] as const)(
+  test.each(["none", "gzip", "lz4", "zstd"] as const)(
     "reads everything in order and ends (%s)",
     async (compression) => {
       await fill(300, compression);
