@@ -330,7 +330,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
     if (hasOldestEnded) this.#reader.wakeAll();
     else this.#reader.onApplied();
     if (isMoreVisible || hasOldestEnded) this.#notifyAvailable();
-    this.#parts.saveIfDue();
+    this.#parts.onApplied();
   }
 
   onRole(change: GroupRole): void {

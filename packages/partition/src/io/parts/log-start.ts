@@ -43,6 +43,8 @@ export class LogStart implements Part<number> {
   /** The highest one that anything has proposed during this leadership. */
   proposedOffset = 0;
   #retention = new RetentionWatch();
+  /** Where the log began of the archived replica whose state this one has taken. */
+  #inheritedOffset = 0;
 
   constructor(context: PartContext, others: OtherParts) {
     this.#state = context.state;
@@ -62,12 +64,32 @@ export class LogStart implements Part<number> {
   }
 
   save(): number {
-    return this.#state.log.logStartOffset;
+    const { log, archive } = this.#state;
+    return Math.max(log.logStartOffset, archive === undefined ? 0 : this.#inheritedOffset);
   }
 
   /** The log start never decreases. */
   restore(offset: number | undefined): void {
-    if (offset !== undefined) this.#state.restoreLogStart(offset);
+    if (offset === undefined) return;
+    const { archive, highWatermark } = this.#state;
+    this.inherit(offset);
+    // An inherited start may lie above frames that were never committed.
+    this.#state.restoreLogStart(archive === undefined ? offset : Math.min(offset, highWatermark));
+  }
+
+  /**
+   * Another replica has forgotten the aborted transactions below its log, so this one must not
+   * serve those records from its own. With an archive no command moves the start there.
+   */
+  inherit(offset: number): void {
+    if (this.#state.archive === undefined) return;
+    this.#inheritedOffset = Math.max(this.#inheritedOffset, offset);
+  }
+
+  /** Follows an inherited start as the log grows. */
+  onApplied(): void {
+    const offset = this.#inheritedOffset;
+    if (offset > this.#state.log.logStartOffset) this.forgetBelow(offset);
   }
 
   dropProposed(): void {

@@ -121,7 +121,9 @@ export class PartSet {
     for (const { part } of this.#slots) part.dropProposed();
   }
 
-  saveIfDue(): void {
+  /** Call it after the replica has advanced over some frames. */
+  onApplied(): void {
+    this.logStart.onApplied();
     if (this.#snapshots.isDue) void this.save();
   }
 
@@ -156,6 +158,7 @@ export class PartSet {
       throw laterRelease("the leader's snapshot");
     }
     this.#restore(decoded, index);
+    this.logStart.inherit(decoded?.logStartOffset ?? 0);
     this.#state.restartAt(index, nextOffset);
     const isStored = await this.#snapshots.save(this.#snapshot(), { isSynced: true });
     // Without its producers a replica may store a retry twice; without a keyed part it is wrong.
