@@ -34,13 +34,23 @@ export class ArchiveEnding {
     if (this.#isEmptied) proposeToArchive(this.#replica, { type: "end" });
     if (this.#isEmptied || bucket?.isVerified !== true) return;
     const empty = async (): Promise<void> => {
-      for (const { clusterId } of homes) {
-        if (!bucket.mayDeleteUnder(clusterId)) continue;
-        await removeObjects(bucket.store, this.#signal, marksPrefix(clusterId, place));
-        await removeObjects(bucket.store, this.#signal, partitionFolder(clusterId, place));
-      }
+      await emptyTurn(bucket, this.#signal, place, homes);
       this.#isEmptied = true;
     };
     this.#chore?.start(() => bucket.upkeep.run(empty));
+  }
+}
+
+/** Deletes all objects of a turn, under those of its homes where this cluster may. */
+export async function emptyTurn(
+  bucket: Bucket,
+  signal: AbortSignal,
+  place: ArchivePlace,
+  homes: ArchiveState["homes"],
+): Promise<void> {
+  for (const { clusterId } of homes) {
+    if (!bucket.mayDeleteUnder(clusterId)) continue;
+    await removeObjects(bucket.store, signal, marksPrefix(clusterId, place));
+    await removeObjects(bucket.store, signal, partitionFolder(clusterId, place));
   }
 }

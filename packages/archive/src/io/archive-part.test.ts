@@ -3,6 +3,7 @@ import {
   batchEntry,
   encodeTransactionEnd,
   logStartEntry,
+  openReplica,
   PART_CONTRACT,
 } from "@stratalog/partition/testing";
 import { describe, expect, test } from "vitest";
@@ -221,6 +222,28 @@ describe("deletion", () => {
     expect(harness.status).toMatchObject({ endOffset: 16, localStartOffset: 12 });
     expect(await harness.replay(8)).toEqual(range(8, 16));
   });
+
+  test("a failed upload is no trouble once its records are deleted", async () => {
+    const harness = await archived(4);
+    harness.store.set("lost-answer");
+    harness.append(4);
+    await harness.run(2);
+    expect(harness.status.trouble).toBeDefined();
+    await harness.awaited(harness.partition.replica.deleteRecords({ before: 8, timeoutMs: 9_000 }));
+    harness.store.heal();
+    await harness.run(10);
+    expect(harness.status.trouble).toBeUndefined();
+  });
+
+  test("an upload that arrives after its turn's end goes too", async () => {
+    const harness = await archived(4, { archiveLimits: { resweepMs: 10_000 } });
+    const [{ name }] = harness.listed();
+    harness.update({ isOn: false, turn: 1 });
+    await harness.run(5);
+    await harness.objects.put(name, []);
+    await harness.run(12);
+    expect(harness.objects.names()).toEqual(["cluster/id"]);
+  });
 });
 
 test("under a new id it reads the old objects, and deletes them only after a take-over", async () => {
@@ -246,6 +269,25 @@ test("under a new id it reads the old objects, and deletes them only after a tak
   expect(harness.ranges("cluster")).toEqual(["8-12"]);
 });
 
+// The giver forgets the aborted transactions below its log, and no command moves the taker's start.
+test.each(["copy", "snapshot"])("a replica drops what the giver of its %s had", async (way) => {
+  const giver = (await archived(12)).partition;
+  const data = giver.replica.snapshotAt({ index: 0, nextOffset: 0 });
+  const snapshots = { store: new MemoryKeyValueStore(), key: "partition/1" };
+  if (way === "copy")
+    await snapshots.store.write([{ type: "put", key: snapshots.key, value: data }], { sync: true });
+  const options = { clusterId: "cluster", topicId: "topic", bucket: undefined };
+  const parts = [(context) => new ArchivePart(context, options)];
+  const { replica, log, raft } = await openReplica({ snapshots, parts });
+  if (way === "snapshot") await replica.onSnapshot({ index: 0, nextOffset: 0, data });
+  log.frames.push(...giver.log.frames);
+  raft.commit(giver.log.frames.find(({ baseOffset }) => baseOffset === 3).index);
+  expect(log.logStartOffset).toBe(4);
+  raft.commit();
+  expect(log.logStartOffset).toBe(8);
+  expect(replica.logStartOffset).toBe(0);
+});
+
 test("a base replaces the objects of a compacted log", async () => {
   const harness = await archived(24, { settings: { isWhole: true, isCompacted: true } });
   const { log } = harness.partition;
@@ -261,6 +303,12 @@ test("a base replaces the objects of a compacted log", async () => {
   }
   expect(offsets).toEqual([3]);
   expect(harness.status.sizeBytes).toBeLessThan(1_000);
+  // The size decides on the next base, so it must be known after a deletion of this one.
+  await harness.awaited(harness.partition.replica.deleteRecords({ before: 24, timeoutMs: 9_000 }));
+  await harness.run(2);
+  harness.append(4);
+  await harness.run(6);
+  expect(harness.status.sizeBytes).toBeGreaterThan(640);
 });
 
 describe("as a part", () => {

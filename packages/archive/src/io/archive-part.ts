@@ -20,6 +20,7 @@ import {
   withDeletion,
 } from "../core/archive-state.ts";
 import { proposeToArchive } from "./archive-term.ts";
+import { EndedTurns } from "./ended-turns.ts";
 import { type ArchiveOptions, RunningArchive } from "./running-archive.ts";
 
 export const ARCHIVE_PART = "archive";
@@ -43,6 +44,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
   #state: ArchiveState | undefined;
   #chunks: Chunks | undefined;
   #running: RunningArchive | undefined;
+  #endedTurns: EndedTurns | undefined;
   #isBeginning = false;
 
   constructor(context: PartContext, options: ArchiveOptions) {
@@ -90,6 +92,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
   maintain(): void {
     if (this.#settings.isOn) this.#begin();
     this.#running?.maintain();
+    if (this.#state !== undefined) this.#sweepEndedTurns(this.#state);
   }
 
   ownsCommand(payload: Uint8Array): boolean {
@@ -113,6 +116,15 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
   dropProposed(): void {
     this.#isBeginning = false;
     this.#running?.stopLeading();
+    this.#endedTurns?.stop();
+    this.#endedTurns = undefined;
+  }
+
+  #sweepEndedTurns(state: ArchiveState): void {
+    const { bucket, topicId } = this.#options;
+    const { isLeader, partition } = this.#context.state;
+    if (bucket === undefined || !isLeader || (state.isOn && state.turn === 0)) return;
+    (this.#endedTurns ??= new EndedTurns(bucket, { topicId, partition })).step(state);
   }
 
   /** Begins the topic's turn, or adapts the running one to a new cluster id or a dropped index. */

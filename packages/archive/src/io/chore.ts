@@ -47,6 +47,11 @@ export class Chore {
     }
   }
 
+  /** The work that has failed is no longer needed, so nothing will succeed in its place. */
+  forgetTrouble(): void {
+    if (!this.isRunning) this.trouble = undefined;
+  }
+
   pause(delayMs: number): void {
     this.#notBeforeMs = this.#clock.monotonicMs() + delayMs;
   }

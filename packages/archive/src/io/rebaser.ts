@@ -36,7 +36,9 @@ export class Rebaser {
     const isOld = bucket.options.clock.wallMs() - (base?.madeMs ?? begunMs) >= rebaseMs;
     const isCleaner = (replica.log.agreedCleanOffset ?? 0) > (base?.cleanOffset ?? 0);
     const isLarge = storedBytes >= 2 * Math.max(replica.log.sizeBytes, objectBytes);
-    if (startOffset >= endOffset || !(isLarge || (isOld && isCleaner))) return;
+    if (startOffset >= endOffset || !(isLarge || (isOld && isCleaner))) {
+      return this.chore.forgetTrouble();
+    }
     this.chore.start(async () => {
       try {
         await this.#rebase();

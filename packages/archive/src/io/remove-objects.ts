@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { listAll, type ListedObject, type ObjectStore } from "@stratalog/object-store";
 
 const PARALLEL_DELETES = 16;
@@ -9,6 +10,8 @@ export async function removeObjects(
   prefix: string,
   isObsolete: (object: ListedObject) => boolean | "stop" = () => true,
 ): Promise<void> {
+  // Each request listens, and Node warns of more than ten listeners.
+  setMaxListeners(0, signal);
   const names: string[] = [];
   const flush = () => Promise.all(names.splice(0).map((name) => store.delete(name, signal)));
   for await (const object of listAll(store, prefix, { signal })) {

@@ -45,13 +45,12 @@ export class Sweeper {
     if (wanted !== this.#swept || nowMs >= this.#resweepAtMs) {
       inTurn(async () => {
         await this.#sweep(state, firstOpenAttempt);
-        const isRepeated = wanted === this.#swept || floorOf(state) === 0;
+        const isRepeated = wanted === this.#swept;
         this.#resweepAtMs = isRepeated ? Infinity : nowMs + bucket.limits.resweepMs;
         this.#swept = wanted;
       });
-    } else if (nowMs >= this.#lookAtMs && this.#lacksObjects(state)) {
-      inTurn(() => this.#look(state));
-    }
+    } else if (!this.#lacksObjects(state)) this.chore.forgetTrouble();
+    else if (nowMs >= this.#lookAtMs) inTurn(() => this.#look(state));
   }
 
   async #sweep(state: ArchiveState, firstOpenAttempt: number): Promise<void> {
@@ -85,7 +84,7 @@ export class Sweeper {
   }
 
   #lacksObjects(state: ArchiveState): boolean {
-    if (state.base !== undefined || this.oldest === undefined) return false;
+    if (floorOf(state) > state.startOffset || this.oldest === undefined) return false;
     return this.oldest.lacks(homeOf(state, state.startOffset).endOffset);
   }
 

@@ -35,7 +35,7 @@ export class Uploader {
   step(): void {
     const { bucket, signal } = this.#context;
     if (this.#isMaking || this.chore.isPausing || signal.aborted) return;
-    if (!this.#isDue(this.#currentRun().tip.endOffset)) return;
+    if (!this.#isDue(this.#currentRun().tip.endOffset)) return this.chore.forgetTrouble();
     this.#isMaking = true;
     void this.chore.run(() => bucket.uploads.run(() => this.#upload()));
   }
