@@ -3,6 +3,7 @@ import {
   type CoreSimulationReport,
   type PartitionSimulationReport,
   type RaftSimulationReport,
+  runArchiveSimulation,
   runCoreSimulation,
   runPartitionSimulation,
   runQueueSimulation,
@@ -125,6 +126,28 @@ function queueLevel(): SimulationLevel {
   };
 }
 
+function archiveLevel(): SimulationLevel {
+  const sums = new CoverageSums();
+  const { dependsOn, chunkSeeds } = partitionLevel(false);
+  const own = ["archive/src", "object-store/src", "simulator/src/archive"];
+  return {
+    name: "archive",
+    flags: " --level archive",
+    chunkSeeds,
+    dependsOn: [...dependsOn, ...own.map((folder) => `packages/${folder}`)],
+    run: async (seed) => {
+      const { covered, eventCount, simulatedMs, digest, faults } = await runArchiveSimulation(seed);
+      sums.add(covered);
+      return (
+        `seed ${seed}: ${eventCount} events, ${(simulatedMs / 1000).toFixed(1)} s simulated, ` +
+        `${covered.get("record")} records, ${covered.get("object")} objects, ${digest} (${faults.join(" ")})`
+      );
+    },
+    covered: () => sums.lines(),
+    missed: () => sums.missed(),
+  };
+}
+
 /** Whole brokers take a second to load, which the other levels need not pay. */
 const BROKER_LEVELS = {
   transactions: {
@@ -172,9 +195,10 @@ export function levelOf(options: {
   if (name === "partition" && !isLogStore) return partitionLevel(changesMembers);
   if (name === "compaction" && !isLogStore) return compaction;
   if (name === "queues" && !isLogStore) return queueLevel();
+  if (name === "archive" && !isLogStore) return archiveLevel();
   if ((name === "transactions" || name === "streams") && !isLogStore) return brokerLevel(name);
   throw new RangeError(
-    "--level is core, host, partition, compaction, queues, transactions or streams, " +
+    "--level is core, host, partition, compaction, queues, archive, transactions or streams, " +
       "and --log-store goes with host",
   );
 }

@@ -9,6 +9,10 @@ export {
   runPartitionSimulation,
 } from "./partition/partition-simulation.ts";
 export { type QueueSimulationReport, runQueueSimulation } from "./queues/queue-simulation.ts";
+export {
+  type ArchiveSimulationReport,
+  runArchiveSimulation,
+} from "./archive/archive-simulation.ts";
 export { type CoreSimulationReport, runCoreSimulation } from "./raft-core/core-simulation.ts";
 export { SimulationFailure } from "./raft/simulation-failure.ts";
 export { must, Violation } from "./raft/violation.ts";

@@ -26,10 +26,14 @@ export type PartitionMember = SimMachine<PartitionProcess>;
 export interface ReplicaExtension {
   /** Settings of the Raft host, in place of the usual ones. */
   readonly hostOptions: Pick<SimHostOptions, "limits" | "electionMs" | "tickMs">;
+  /** A copy takes its segments and its state from different replicas. */
+  readonly mixesSources?: boolean;
   open(member: PartitionMember, options: PartitionReplicaOptions): Promise<PartitionReplica>;
   /** A replica is about to apply a committed entry. */
   onCommitted(frame: Frame): void;
   onApplied(replica: PartitionReplica): void;
+  /** Where compaction stops, besides the stable offset. */
+  compactableOffset?(replica: PartitionReplica): number;
 }
 
 /** Rare events in the life of replicas. */
@@ -134,7 +138,8 @@ export class PartitionProcess {
     const { compaction, extension, members } = world;
     if ((compaction ?? extension) === undefined || member.node.random.below(3) === 0) return;
     await member.disk.place(PARTITION_GROUP, undefined);
-    await simCopy({ member, store, self, sources: members.filter((each) => each !== member) });
+    const sources = members.filter((each) => each !== member);
+    await simCopy({ member, store, self, sources, mixesSources: extension?.mixesSources === true });
     if (store.group(PARTITION_GROUP) !== undefined) world.count("copy adopted");
   }
 
@@ -166,6 +171,7 @@ export class PartitionProcess {
       policy: present(world.compaction, "compaction").policy,
       log: store.openCleaner(PARTITION_GROUP),
       replica,
+      compactableOffset: () => world.extension?.compactableOffset?.(replica) ?? Infinity,
     });
   }
 

@@ -20,6 +20,8 @@ export interface SimCopyOptions {
   readonly store: LogStore;
   readonly self: number;
   readonly sources: readonly CopySource[];
+  /** The state may come from another source than the last segments. */
+  readonly mixesSources: boolean;
 }
 
 /**
@@ -31,12 +33,14 @@ export function simCopy(options: SimCopyOptions): Promise<void> {
   const { replicaEpoch } = replicaIdentity(self);
   const { random } = member.node;
   const descriptor = { group: PARTITION_GROUP, kind: "partition", replicaEpoch } as const;
+  const anySource = (): CopySource => present(sources[random.below(sources.length)], "source");
   return store.copies.fill(descriptor, async (copy) => {
     for (let count = 0; count < OFFERS_MAX; count++) {
-      const source = present(sources[random.below(sources.length)], "source");
+      const source = anySource();
       try {
         await pull(options, source, copy);
-        if (copy.sizeBytes > 0 && random.below(2) === 0) return await adopt(options, source, copy);
+        if (copy.sizeBytes === 0 || random.below(2) > 0) continue;
+        return await adopt(options, options.mixesSources ? anySource() : source, copy);
       } catch (error) {
         if (!CodedError.is(error) || copy.hasFailed) throw error;
       }
@@ -49,9 +53,11 @@ async function pull(
   source: CopySource,
   copy: LogCopy,
 ): Promise<void> {
-  const { origin, extents } = await simCall(member, source, (process) =>
-    process.logFor(self).copySource.offer(copy.nextIndex),
-  );
+  const { origin, extents } = await simCall(member, source, (process) => {
+    const log = process.logFor(self);
+    const droppable = process.replica?.droppableOffset() ?? 0;
+    return log.copySource.offer(copy.nextIndex, droppable > log.logStartOffset ? droppable : 0);
+  });
   if (origin.firstIndex > copy.nextIndex) await copy.begin(origin);
   for (const extent of extents) {
     const sink = copy.receive(extent);

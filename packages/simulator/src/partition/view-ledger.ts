@@ -19,7 +19,8 @@ export class ViewLedger {
   restore(frame: Frame): Frame {
     const original = this.#frames[frame.index - 1];
     if (original === undefined) this.#add(frame);
-    if (original?.kind !== "data") return frame;
+    // Compaction also removes the commands that end transactions.
+    if (original === undefined || (original.kind !== "data" && frame.kind !== "gap")) return frame;
     const { term, baseOffset, span } = original;
     const isSame = frame.term === term && frame.baseOffset === baseOffset && frame.span === span;
     must(isSame, `compaction keeps terms and offsets: index ${frame.index}`);

@@ -1,0 +1,54 @@
+import type { ArchivePlace, ArchiveSettings } from "@stratalog/archive";
+import type { ArchiveShape } from "./archive-shape.ts";
+
+/** What the metadata says at one time. */
+export interface TopicView {
+  readonly settings: ArchiveSettings;
+  /** Earlier cluster ids under which this cluster may delete. */
+  readonly takenOver: readonly string[];
+}
+
+export const TOPIC_ID = "topic";
+
+/** The metadata of a run. Each broker has a view of it, which may be old and never goes back. */
+export class ArchivedTopic {
+  /** The present one first. */
+  clusterIds: readonly string[] = ["cluster-1"];
+  newest: TopicView;
+  readonly #first: TopicView;
+  readonly #views = new Map<number, TopicView>();
+
+  constructor({ kind, isOnAtFirst, uploadIntervalMs, local }: ArchiveShape) {
+    const whole = { isWhole: kind !== "tiered", isCompacted: kind === "compacted" };
+    const settings = { isOn: isOnAtFirst, turn: 0, isPaused: false, uploadIntervalMs, local };
+    this.newest = this.#first = { settings: { ...settings, ...whole }, takenOver: [] };
+  }
+
+  get clusterId(): string {
+    return this.clusterIds[0] as string;
+  }
+
+  get place(): ArchivePlace {
+    return { topicId: TOPIC_ID, partition: 0, turn: this.newest.settings.turn };
+  }
+
+  viewOf(broker: number): TopicView {
+    return this.#views.get(broker) ?? this.#first;
+  }
+
+  inform(broker: number): void {
+    this.#views.set(broker, this.newest);
+  }
+
+  change(settings: Partial<ArchiveSettings>): void {
+    this.newest = { ...this.newest, settings: { ...this.newest.settings, ...settings } };
+  }
+
+  takeOver(): void {
+    this.newest = { ...this.newest, takenOver: this.clusterIds.slice(1) };
+  }
+
+  mayDeleteUnder(clusterId: string): boolean {
+    return clusterId === this.clusterId || this.newest.takenOver.includes(clusterId);
+  }
+}
