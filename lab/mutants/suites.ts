@@ -1,5 +1,6 @@
 import type { Mutant, MutantSuite } from "./mutant.ts";
 import { PLANTED_IN_ACCESS } from "./planted/access.ts";
+import { PLANTED_IN_ARCHIVE } from "./planted/archive.ts";
 import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
 import { PLANTED_IN_QUEUES } from "./planted/queues.ts";
@@ -103,6 +104,12 @@ export const SUITES: readonly MutantSuite[] = [
       ["tsx", "-C", "@stratalog/source", "lab/mutants/queues-check.ts"],
       check("queues/src/io/queue-part"),
     ],
+  },
+  {
+    name: "archive",
+    planted: PLANTED_IN_ARCHIVE,
+    dependsOn: [...packages("partition", "object-store", "archive", "simulator"), "lab/mutants"],
+    checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/archive-check.ts"]],
   },
   {
     name: "transactions",
