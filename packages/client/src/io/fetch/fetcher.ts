@@ -306,6 +306,10 @@ export class Fetcher {
       this.#fail(feed, error);
       return;
     }
+    // An election ends by itself. A missing object of the archive waits for an operator.
+    if (error.code === "STORAGE_DAMAGED") {
+      this.#cluster.waits.note(`records of ${feed.topic}/${feed.partition}`, error.message);
+    }
     this.#retry(feed, error);
   }
 
