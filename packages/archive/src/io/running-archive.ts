@@ -108,7 +108,7 @@ export class RunningArchive implements ArchivedRecords {
     return {
       endOffset,
       localStartOffset: replica.log.logStartOffset,
-      sizeBytes: this.#leader?.sizeBytes,
+      sizeBytes: this.startOffset >= endOffset ? 0 : this.#leader?.sizeBytes,
       pendingBytes: this.#pendingBytes,
       pendingMs,
       isOverdue: !isPaused && dueMs > OVERDUE_MS,

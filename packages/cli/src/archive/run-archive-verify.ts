@@ -75,9 +75,13 @@ async function printResult(
   }
 }
 
-function verdictOf({ faults, unchecked }: ArchiveVerification, isDeep: boolean): string {
+function verdictOf(
+  { faults, unchecked, objectCount }: ArchiveVerification,
+  isDeep: boolean,
+): string {
   if (faults.length > 0) return formatCounted(faults.length, "fault");
   if (unchecked.length > 0) return "incomplete";
+  if (objectCount === 0) return "nothing is archived yet";
   return isDeep ? "intact" : "none missing";
 }
 
