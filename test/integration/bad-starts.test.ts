@@ -38,6 +38,15 @@ describe("a broker ends with a clear error", () => {
     expect(unknown.said).toContain('did you mean "segment.bytes"');
     const exposed = await failingStart(settings({ "listeners.client.host": "0.0.0.0" }));
     expect(exposed.said).toContain("insecure");
+    const keyless = await failingStart(
+      settings({
+        "remote.storage.url": "s3://logs",
+        "remote.storage.endpoint": "http://127.0.0.1:9",
+        "remote.storage.keys.file": join(plan.directory, "no-keys"),
+      }),
+    );
+    expect(keyless.said).toContain("no-keys");
+    expect(keyless.said).not.toContain("cannot join");
 
     await expect(cluster.broker(1).get("/readyz")).resolves.toMatchObject({ status: 200 });
   });

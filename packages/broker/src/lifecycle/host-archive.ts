@@ -3,16 +3,13 @@ import type { GroupCoordinators } from "@stratalog/coordinators";
 import { BrokerArchive } from "@stratalog/replicas";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 
-/** Opens the broker's object store, if it has one. No request is made before the first second. */
+/** Watches the broker's object store, if it has one. No request is made before the first second. */
 export function hostArchive(parts: JoinedParts, groups: GroupCoordinators): BrokerArchive {
   const { environment, config, storage, stops, controller } = parts;
   const { fileSystem, clock, steadyTime } = environment;
   const archive = new BrokerArchive(localBrokerOf(parts), {
     clusterId: present(storage.directory.identity.clusterId, "the cluster's id"),
-    configured: config.archive && {
-      ...config.archive,
-      store: environment.openObjectStore(config.archive),
-    },
+    configured: config.archive && storage.objects && { ...config.archive, store: storage.objects },
     controller: controller.node.client,
     ledOffsets: () => groups.ledOffsets(),
     disk: { fileSystem, directory: config.dataDir, reserveBytes: config.storage.diskReserveBytes },

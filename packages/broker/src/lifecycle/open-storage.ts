@@ -3,6 +3,7 @@ import { EarlierRuns } from "@stratalog/controller";
 import { BrokerDirectory, endRecovery } from "@stratalog/data-directory";
 import { LogStore } from "@stratalog/log-store";
 import { LEVEL } from "@stratalog/metadata";
+import type { ObjectStore } from "@stratalog/object-store";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { DiskBallast } from "../directory/disk-ballast.ts";
 import { FreeSpace } from "../directory/free-space.ts";
@@ -17,12 +18,14 @@ export interface Storage {
   readonly logs: LogStore;
   readonly runs: EarlierRuns;
   readonly freeSpace: FreeSpace;
+  /** The archive's store. Nothing runs in it before its first call. */
+  readonly objects: ObjectStore | undefined;
 }
 
 /**
  * Locks the data directory and recovers the logs. Rejects with DIRECTORY_IN_USE,
  * DIRECTORY_UNUSABLE, STORAGE_DAMAGED or UNSUPPORTED_VERSION, and with INVALID_CONFIG when the disk
- * is too small for its reserve.
+ * is too small for its reserve, or the keys of the archive are missing.
  */
 export async function openStorage(
   environment: Environment,
@@ -31,6 +34,7 @@ export async function openStorage(
   onDamaged: (group: GroupNumber, reason: string) => void,
 ): Promise<Storage> {
   const { fileSystem, random, clock, timers, logger } = environment;
+  const objects = config.archive && environment.openObjectStore(config.archive);
   // The ballast is a file that is deleted to make room when the disk is completely full.
   const ballast = new DiskBallast({
     fileSystem,
@@ -92,7 +96,7 @@ export async function openStorage(
     timers: environment.steadyTime.timers,
   });
   stops.add("free space", () => freeSpace.stop());
-  return { directory, logs, runs, freeSpace };
+  return { directory, logs, runs, freeSpace, objects };
 }
 
 /** How far the last run came, for a store that was just opened. */
