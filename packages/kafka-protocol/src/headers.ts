@@ -57,6 +57,13 @@ export function hasFlexibleResponseHeader(api: Api, version: number): boolean {
   return api.isFlexible(version) && api.key !== apiVersionsApi.key;
 }
 
+/** Reads a response's header, as clients do, and returns its correlation id. */
+export function readResponseHeader(reader: MessageReader, api: Api, version: number): number {
+  const correlationId = reader.int32();
+  if (hasFlexibleResponseHeader(api, version)) taggedFieldsCodec.read(reader);
+  return correlationId;
+}
+
 /** A complete response with its length and header, in pieces. */
 export function encodeResponse(
   api: Api,

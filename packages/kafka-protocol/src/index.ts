@@ -12,6 +12,7 @@ export {
   encodeResponse,
   hasFlexibleResponseHeader,
   readRequestHeader,
+  readResponseHeader,
   type RequestHeader,
   writeRequestHeader,
 } from "./headers.ts";

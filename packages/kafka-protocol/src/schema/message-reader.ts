@@ -6,7 +6,7 @@ export class MalformedMessage extends Error {
 }
 
 /**
- * Most array elements in one message. It bounds memory: an element can take one byte on the wire
+ * Most array elements in one message, by default. It bounds memory: an element can take one byte on the wire
  * and about a hundred when decoded.
  */
 const ELEMENTS_MAX = 250_000;
@@ -16,10 +16,12 @@ const TWO_32 = 2 ** 32;
 export class MessageReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
+  readonly #elementsMax: number;
   #position = 0;
   #elementCount = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, elementsMax = ELEMENTS_MAX) {
+    this.#elementsMax = elementsMax;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
@@ -77,7 +79,7 @@ export class MessageReader {
   /** Called before an array is read. Throws when `count` elements exceed the message or limit. */
   expectElements(count: number): void {
     this.#elementCount += count;
-    if (count > this.remaining || this.#elementCount > ELEMENTS_MAX) {
+    if (count > this.remaining || this.#elementCount > this.#elementsMax) {
       throw new MalformedMessage(`an array of ${count} elements does not fit`);
     }
   }
