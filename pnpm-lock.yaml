@@ -738,6 +738,30 @@ importers:
         specifier: workspace:*
         version: link:../base
 
+  packages/kafka-import:
+    dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../access
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/client':
+        specifier: workspace:*
+        version: link:../client
+      '@stratalog/gateways':
+        specifier: workspace:*
+        version: link:../gateways
+      '@stratalog/kafka-protocol':
+        specifier: workspace:*
+        version: link:../kafka-protocol
+      '@stratalog/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+
   packages/kafka-protocol:
     dependencies:
       '@stratalog/base':
@@ -1119,6 +1143,9 @@ importers:
       '@stratalog/groups':
         specifier: workspace:*
         version: link:../packages/groups
+      '@stratalog/kafka-import':
+        specifier: workspace:*
+        version: link:../packages/kafka-import
       '@stratalog/kafka-protocol':
         specifier: workspace:*
         version: link:../packages/kafka-protocol

@@ -27,4 +27,6 @@ export const SUBCODE = {
   wrongPartition: "wrong-partition",
   /** The topic's settings, as the leader knows them, do not allow this append. */
   settingMissing: "setting-missing",
+  /** An import has failed over its source, or over how the two clusters differ. */
+  ofImport: "of-import",
 } as const;

@@ -12,6 +12,7 @@ import { addDevCommand } from "./commands/dev-command.ts";
 import { addDlqCommand } from "./commands/dlq-command.ts";
 import { EnvironmentCommand } from "./commands/environment-command.ts";
 import { addGroupCommand } from "./commands/group-command.ts";
+import { addImportCommand } from "./commands/import-command.ts";
 import { addLogCommand } from "./commands/log-command.ts";
 import { addProduceCommand } from "./commands/produce-command.ts";
 import { addProfileCommand } from "./commands/profile-command.ts";
@@ -78,6 +79,7 @@ function createTree(context: CliContext): Command {
   addConsoleCommand(program, context);
   addClusterCommand(program, context);
   addArchiveCommand(program, context);
+  addImportCommand(program, context);
   addAccessCommand(program, context);
   addUserCommand(program, context);
   addTokenCommand(program, context);

@@ -15,6 +15,8 @@ export {
   plain,
   type Site,
 } from "./http/http-listener.ts";
+export { ACL_ANY } from "./kafka/access/acl-codes.ts";
+export { refusedAcls } from "./kafka/access/refused-acls.ts";
 export { KAFKA_NAMES } from "./kafka/admin/broker-settings.ts";
 export {
   KafkaPort,

@@ -17,6 +17,8 @@ interface ApacheKafkaOptions {
   readonly brokers?: 1 | 3;
   /** Default: flags for a quick start, which cost speed later. */
   readonly jvmFlags?: readonly string[];
+  /** More listeners of a single broker, named by their protocol: `SSL://127.0.0.1:9093`. */
+  readonly listeners?: readonly string[];
   readonly settings?: Readonly<Record<string, string | number>>;
 }
 
@@ -49,8 +51,12 @@ export class ApacheKafka implements AsyncDisposable {
         "node.id": at + 1,
         "controller.quorum.voters": voters.join(","),
         "controller.listener.names": "CONTROLLER",
-        listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPorts[at]}`,
-        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+        listeners: [
+          `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPorts[at]}`,
+          ...(options.listeners ?? []),
+        ].join(","),
+        "listener.security.protocol.map":
+          "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL",
         "log.dirs": join(directory, `broker-${at + 1}`),
         "offsets.topic.replication.factor": count,
         "transaction.state.log.replication.factor": count,

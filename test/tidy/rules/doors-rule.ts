@@ -64,6 +64,7 @@ const DOORS: readonly Door[] = [
       /^packages\/broker\/src\/node\//,
       /^packages\/gateways\//,
       /^packages\/client\/src\/grpc\//,
+      /^packages\/kafka-import\/src\/kafka\//,
       /^packages\/cli\//,
     ],
     instead: "take the PeerLink port or a client",

@@ -55,7 +55,9 @@ function variableOf(path: readonly string[], option: Option): string | undefined
   if (command === undefined || option.long === undefined || option.long === null) return undefined;
   const flag = option.long.slice("--".length);
   if (LOG_IN_FLAGS.has(flag)) return undefined;
-  const isConnection = CONNECTION_FLAGS.has(flag) && !STARTING_COMMANDS.has(command);
+  const isOfSource = command === "import" && flag.startsWith("from");
+  const isConnection =
+    isOfSource || (CONNECTION_FLAGS.has(flag) && !STARTING_COMMANDS.has(command));
   const words = isConnection ? ["stratalog", flag] : ["strata", ...path, flag];
   return words.join("_").replaceAll("-", "_").toUpperCase();
 }

@@ -5,11 +5,11 @@ import { type Command, Option } from "commander";
 
 /** TLS options of a connection. */
 export interface TlsOptions {
-  readonly tls?: boolean;
-  readonly tlsCa?: string;
-  readonly tlsCert?: string;
-  readonly tlsKey?: string;
-  readonly tlsServerName?: string;
+  readonly tls?: boolean | undefined;
+  readonly tlsCa?: string | undefined;
+  readonly tlsCert?: string | undefined;
+  readonly tlsKey?: string | undefined;
+  readonly tlsServerName?: string | undefined;
 }
 
 /** Heading of the connection flags in help texts. */

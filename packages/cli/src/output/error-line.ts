@@ -55,6 +55,7 @@ export function errorLine(error: unknown, strata = "strata"): string {
 }
 
 function adviceFor({ code, message, details }: CodedError): string | undefined {
+  if (details["subcode"] === SUBCODE.ofImport) return undefined;
   const isAnonymous = code === "ACCESS_DENIED" && details["user"] === ANONYMOUS_USER;
   const subcode = isAnonymous ? SUBCODE.noLogIn : details["subcode"];
   const advice = ADVICE_BY_SUBCODE.get(subcode) ?? ADVICE[code];

@@ -6,8 +6,8 @@ export class MalformedMessage extends Error {
 }
 
 /**
- * Most array elements in one message, by default. It bounds memory: an element can take one byte on the wire
- * and about a hundred when decoded.
+ * Most array elements in one message, by default. It bounds memory: an element can take one byte on
+ * the wire and about a hundred when decoded.
  */
 const ELEMENTS_MAX = 250_000;
 const TWO_32 = 2 ** 32;

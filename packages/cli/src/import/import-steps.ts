@@ -1,0 +1,113 @@
+import { createInterface } from "node:readline";
+import { CodedError, formatBytes, machineClock } from "@stratalog/base";
+import {
+  finishKafkaImport,
+  type ImportOptions,
+  type ImportProgress,
+  planKafkaImport,
+  runKafkaImport,
+} from "@stratalog/kafka-import";
+import type { CliContext } from "../commands/cli-context.ts";
+import { printFacts, useClient } from "../commands/client-command.ts";
+import { EXIT } from "../output/exit-codes.ts";
+import { formatCount, formatCounted, formatDuration, shareBar } from "../output/figures.ts";
+import type { Output } from "../output/output.ts";
+import { type ImportFlags, readSource } from "./import-flags.ts";
+import { planText } from "./plan-text.ts";
+
+/** How often progress gets a line of its own where there is no terminal. */
+const LOG_INTERVAL_MS = 10_000;
+
+/** What the subcommands of `strata import kafka` do. */
+export const IMPORT_STEPS = { plan: showPlan, run: copy, finish };
+
+async function showPlan(context: CliContext, flags: ImportFlags): Promise<void> {
+  const plan = await withClusters(context, flags, planKafkaImport);
+  context.output.line(flags.output === "json" ? JSON.stringify(plan, null, 2) : planText(plan));
+  if (plan.obstacles.length > 0) context.setExitCode(EXIT.conflict);
+}
+
+async function copy(context: CliContext, flags: ImportFlags): Promise<void> {
+  const startMs = machineClock.monotonicMs();
+  const totals = await withClusters(context, flags, (options) =>
+    runKafkaImport({ ...options, follows: flags.follow === true }),
+  );
+  if (flags.output === "json") return context.output.line(JSON.stringify(totals, null, 2));
+  const records = `${formatCounted(totals.recordCount, "record")} (${formatBytes(totals.sizeBytes)})`;
+  const time = formatDuration(machineClock.monotonicMs() - startMs);
+  context.output.line(
+    `copied ${records} of ${formatCounted(totals.topicCount, "topic")} in ${time}`,
+  );
+  context.output.note("The topics take producers after `strata import kafka finish`.");
+}
+
+async function finish(context: CliContext, flags: ImportFlags): Promise<void> {
+  const { output } = context;
+  const done = new AbortController();
+  const untilStopped =
+    flags.proveFirst === true ? () => awaitEnter(output, done.signal) : undefined;
+  const finished = await withClusters(context, flags, (options) =>
+    finishKafkaImport({ ...options, stillMs: flags.still, untilStopped }),
+  ).finally(() => done.abort());
+  const { topics, groups, openBefore } = finished;
+  if (flags.output === "json" || topics.length > 0) {
+    await printFacts(context, flags, {
+      json: finished,
+      headings: ["topic", "partitions", "records proven"],
+      rows: topics.map(({ name, partitionCount, recordCount }) => [
+        name,
+        partitionCount,
+        recordCount,
+      ]),
+    });
+  }
+  for (const name of openBefore) output.note(`${name} was open already, and is left as it is`);
+  if (topics.length === 0) return;
+  const copied = `${formatCounted(groups.length, "group")} copied`;
+  output.note(
+    `${formatCounted(topics.length, "topic")} opened, ${copied}: start the clients here.`,
+  );
+}
+
+async function withClusters<T>(
+  { output, signal }: CliContext,
+  flags: ImportFlags,
+  step: (options: ImportOptions) => Promise<T>,
+): Promise<T> {
+  const { topics = [], exclude = [], excludeGroups = [], replicationFactor } = flags;
+  const options = {
+    source: await readSource(flags),
+    topics,
+    excludedTopics: exclude.flatMap((each) => each.split(",")),
+    excludedGroups: excludeGroups,
+    replicationFactor,
+    signal,
+    note: (text: string) => output.note(`strata: ${text}`),
+    onProgress: progressShower(output),
+  };
+  return await useClient(flags, (client) => step({ ...options, client }), "strata-import");
+}
+
+function progressShower(output: Output): (progress: ImportProgress) => void {
+  let logged = { atMs: machineClock.monotonicMs(), text: "" };
+  return ({ phase, doneOffsets, totalOffsets, sizeBytes }) => {
+    const bar = shareBar(totalOffsets === 0 ? 1 : doneOffsets / totalOffsets, 20);
+    const behind = `${formatCount(totalOffsets - doneOffsets)} offsets behind`;
+    const text = `${phase} ${bar}  ${formatBytes(sizeBytes)}, ${behind}`;
+    if (process.stderr.isTTY) return output.progress(text);
+    const atMs = machineClock.monotonicMs();
+    if (atMs - logged.atMs < LOG_INTERVAL_MS || text === logged.text) return;
+    logged = { atMs, text };
+    output.note(text);
+  };
+}
+
+function awaitEnter(output: Output, signal: AbortSignal): Promise<void> {
+  output.note("All so far is proven. Stop the source's producers and consumers, then press Enter.");
+  const lines = createInterface({ input: process.stdin, terminal: false, signal });
+  return new Promise<void>((resolve, reject) => {
+    const message = "--prove-first waits for a line on standard input, which has ended";
+    lines.once("line", () => resolve());
+    lines.once("close", () => reject(new CodedError("INVALID_REQUEST", message)));
+  }).finally(() => lines.close());
+}

@@ -1,0 +1,89 @@
+import { formatBytes } from "@stratalog/base";
+import type { ImportPlan, TopicPlan } from "@stratalog/kafka-import";
+import { formatCount, formatCounted } from "../output/figures.ts";
+import { formatTable } from "../output/table.ts";
+
+const STATES = { absent: "new", importing: "begun", foreign: "in the way", open: "in the way" };
+
+/** A plan as text: a table of the topics, then a section for each thing to know. */
+export function planText(plan: ImportPlan): string {
+  const { topics, groups, shareGroupIds, obstacles } = plan;
+  const headings = ["topic", "partitions", "offsets", "size", "policy", "transactions", "here"];
+  const namesOf = (isOne: (topic: TopicPlan) => boolean): readonly string[] =>
+    topics.filter(isOne).map(({ name }) => name);
+  const sections = [
+    section("Settings that act otherwise here:", differenceLines(topics)),
+    section(
+      "Retention by age starts anew: old records stay for a whole retention.ms after their import.",
+      listed(namesOf(({ expiresByAge }) => expiresByAge)),
+    ),
+    section(
+      "Of transactions, committed records are copied. Aborted ones and markers become holes.",
+      listed(namesOf(({ transactions }) => transactions !== "none")),
+    ),
+    section(
+      "Groups whose offsets finish copies; they must have no members by then:",
+      groups.map(({ groupId, hasMembers }) => `${groupId}${hasMembers ? " (has members)" : ""}`),
+    ),
+    section("Share groups, which are not copied:", listed(shareGroupIds)),
+    aclSection(plan),
+    section("The import would fail:", obstacles),
+  ];
+  const table = formatTable(headings, topics.map(rowOf));
+  return [`${table}\n${totalOf(topics)}`, ...sections.flat()].join("\n\n");
+}
+
+function rowOf(topic: TopicPlan): readonly (string | number)[] {
+  const { name, partitionCount, offsetCount, sizeBytes, config, transactions, state } = topic;
+  const size = sizeBytes === undefined ? "unknown" : formatBytes(sizeBytes);
+  const policy = config["cleanup.policy"] ?? "delete";
+  return [name, partitionCount, offsetCount, size, policy, transactions, STATES[state]];
+}
+
+function totalOf(topics: readonly TopicPlan[]): string {
+  const sum = (of: (topic: TopicPlan) => number): number =>
+    topics.reduce((total, topic) => total + of(topic), 0);
+  const partitionCount = sum((topic) => topic.partitionCount);
+  const counts = `${formatCounted(topics.length, "topic")}, ${formatCounted(partitionCount, "partition")}`;
+  if (topics.some(({ sizeBytes }) => sizeBytes === undefined)) {
+    return `${counts}; sizes need the right Describe on the source's cluster`;
+  }
+  const copiedBytes = sum(({ sizeBytes = 0 }) => sizeBytes);
+  const storedBytes = sum(
+    ({ sizeBytes = 0, replicationFactor = 1 }) => sizeBytes * replicationFactor,
+  );
+  return `${counts}: ${formatBytes(copiedBytes)} to copy, ${formatBytes(storedBytes)} with replicas`;
+}
+
+/** Topics inherit most of these from their brokers, so each gets one line. */
+function differenceLines(topics: readonly TopicPlan[]): readonly string[] {
+  const names = new Map<string, string[]>();
+  for (const topic of topics) {
+    for (const { name, value, reason } of topic.differences) {
+      const text = `${name}=${value}: ${reason}`;
+      names.set(text, [...(names.get(text) ?? []), topic.name]);
+    }
+  }
+  return [...names].map(([text, some]) => {
+    return `${text} (${some.length === topics.length ? "all topics" : some.join(", ")})`;
+  });
+}
+
+function aclSection({ acls }: ImportPlan): readonly string[] {
+  const left = "Users, passwords, quotas and ACLs are not copied.";
+  if (acls === undefined) return [`${left} The source's user may not list the ACLs.`];
+  if (acls.count === 0) return [`${left} The source has no ACLs.`];
+  const takenCount = acls.count - acls.unequal.length;
+  const taken = `${left} Of the source's ACLs, kafka-acls can create ${formatCount(takenCount)} here.`;
+  if (acls.unequal.length === 0) return [taken];
+  const lines = acls.unequal.map(({ acl, reason }) => `${acl}: ${reason}`);
+  return section(`${taken} Without an equal:`, lines);
+}
+
+function section(heading: string, lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : [[heading, ...lines].join("\n  ")];
+}
+
+function listed(names: readonly string[]): readonly string[] {
+  return names.length === 0 ? [] : [names.join(", ")];
+}

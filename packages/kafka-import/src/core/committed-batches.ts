@@ -1,0 +1,93 @@
+import {
+  BATCH_MAGIC,
+  baseOffsetOf,
+  type BatchHeader,
+  decodeBatch,
+  magicOf,
+  patchProducer,
+  totalBytesOf,
+  validateBatch,
+  withoutTransaction,
+} from "@stratalog/record-batch";
+import { importError } from "./import-error.ts";
+
+/** One partition's part of the answer to a fetch with `read_committed`. */
+export interface CommittedFetch {
+  /** The partition, for messages. */
+  readonly label: string;
+  readonly fromOffset: number;
+  /** Batches one after the other. The last one may be cut off. They are changed in place. */
+  readonly records: Uint8Array;
+  readonly aborted: readonly { readonly producerId: number; readonly firstOffset: number }[];
+}
+
+/** Every format of Kafka has offset, length and magic in these. */
+const PREFIX_BYTES = 17;
+/** The last byte of a marker's key. */
+const ABORT_MARKER = 0;
+const AS_STORED = {
+  maxBytes: Number.POSITIVE_INFINITY,
+  controlBatches: "accept",
+  sparseBatches: "accept",
+} as const;
+
+/**
+ * The batches that a committed reader gets records from, and the offset after all whole batches.
+ * Their producer is removed, because its id could be one of this cluster's. The source's checksum
+ * is verified before it is renewed.
+ */
+export function committedBatches(fetched: CommittedFetch): {
+  readonly batches: readonly Uint8Array[];
+  readonly nextOffset: number;
+} {
+  const upcoming = fetched.aborted.toSorted((a, b) => b.firstOffset - a.firstOffset);
+  const aborting = new Set<number>();
+  const batches: Uint8Array[] = [];
+  let nextOffset = fetched.fromOffset;
+  for (const { batch, header } of wholeBatches(fetched)) {
+    const endOffset = header.baseOffset + header.lastOffsetDelta + 1;
+    for (let next = upcoming.at(-1); next && next.firstOffset < endOffset; next = upcoming.at(-1)) {
+      aborting.add(next.producerId);
+      upcoming.pop();
+    }
+    const isAborted = header.isTransactional && aborting.has(header.producerId);
+    if (header.isControl) {
+      if (isAborted && isAbortMarker(batch)) aborting.delete(header.producerId);
+    } else if (!isAborted && header.recordCount > 0 && endOffset > nextOffset) {
+      batches.push(withoutProducer(batch, header));
+    }
+    nextOffset = Math.max(nextOffset, endOffset);
+  }
+  return { batches, nextOffset };
+}
+
+function* wholeBatches({ label, records }: CommittedFetch) {
+  for (let position = 0; position + PREFIX_BYTES <= records.length; ) {
+    const end = position + totalBytesOf(records, position);
+    if (end > records.length) return;
+    const place = `${label} of the source at offset ${baseOffsetOf(records, position)}`;
+    if (magicOf(records, position) < BATCH_MAGIC) {
+      const advice = "delete these records there, or copy the topic with MirrorMaker";
+      const message = `${place} has the format of before Kafka 0.11: ${advice}`;
+      throw importError("UNSUPPORTED_VERSION", message);
+    }
+    const batch = records.subarray(position, Math.max(position, end));
+    const checked = validateBatch(batch, AS_STORED);
+    if (!checked.ok) throw importError(checked.code, `${place}: ${checked.message}`);
+    yield { batch, header: checked.header };
+    position = end;
+  }
+}
+
+/** Compaction leaves markers without their record; those end nothing. */
+function isAbortMarker(batch: Uint8Array): boolean {
+  const [marker] = decodeBatch(batch);
+  return marker?.key?.[3] === ABORT_MARKER;
+}
+
+function withoutProducer(batch: Uint8Array, header: BatchHeader): Uint8Array {
+  if (header.producerId === -1) return batch;
+  const plain = header.isTransactional ? withoutTransaction(batch, () => batch) : batch;
+  patchProducer(plain, {});
+  return plain;
+}

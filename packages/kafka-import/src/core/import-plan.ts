@@ -1,0 +1,98 @@
+import { keptSettings, type SettingDifference } from "./kept-settings.ts";
+import type { SourceGroup, SourceRange, SourceSetting } from "./source-facts.ts";
+import { obstacleOf, type TargetState } from "./topic-state.ts";
+
+/** What both clusters say about one topic. */
+export interface TopicFacts {
+  readonly name: string;
+  readonly ranges: readonly SourceRange[];
+  readonly settings: readonly SourceSetting[];
+  /** Of one replica of each partition; undefined when the source does not tell. */
+  readonly sizeBytes: number | undefined;
+  /** Whether the source remembers a transactional producer of the topic. */
+  readonly hasTransactionalProducers: boolean;
+  readonly state: TargetState;
+  /** Here; undefined with a refusal. */
+  readonly replicationFactor: number | undefined;
+  /** Why this cluster would not create it. */
+  readonly refusal: string | undefined;
+}
+
+/** An ACL of the source that no right here expresses. */
+export interface UnequalAcl {
+  readonly acl: string;
+  readonly reason: string;
+}
+
+/** All that a plan is made from. */
+export interface PlanFacts {
+  readonly topics: readonly TopicFacts[];
+  readonly groups: readonly SourceGroup[];
+  readonly shareGroupIds: readonly string[];
+  /** Undefined when the source's user may not read them. */
+  readonly acls: { readonly count: number; readonly unequal: readonly UnequalAcl[] } | undefined;
+}
+
+/** What an import would do with one topic. */
+export interface TopicPlan
+  extends Pick<TopicFacts, "name" | "state" | "sizeBytes" | "replicationFactor"> {
+  readonly partitionCount: number;
+  /** From the partitions' starts to their ends; holes count. */
+  readonly offsetCount: number;
+  readonly transactions: "none" | "recent" | "open";
+  readonly config: Readonly<Record<string, string>>;
+  readonly differences: readonly SettingDifference[];
+  /** Whether records expire by age, which counts from their import. */
+  readonly expiresByAge: boolean;
+}
+
+/** What an import would do, and what it cannot keep. */
+export interface ImportPlan extends Omit<PlanFacts, "topics" | "groups"> {
+  readonly topics: readonly TopicPlan[];
+  readonly groups: readonly Pick<SourceGroup, "groupId" | "hasMembers">[];
+  /** What would make the import fail. */
+  readonly obstacles: readonly string[];
+}
+
+const GROUP_ID = /^\P{Cc}{1,249}$/u;
+
+/** Why a group cannot be copied; undefined when it can. */
+export function groupObstacle({ groupId }: SourceGroup): string | undefined {
+  if (GROUP_ID.test(groupId)) return undefined;
+  const rule = "1 to 249 characters without control characters";
+  return `group ${JSON.stringify(groupId)} needs a name of ${rule}: exclude it`;
+}
+
+/** Makes the plan. */
+export function importPlanOf(facts: PlanFacts): ImportPlan {
+  const ofTopics = facts.topics.flatMap(({ name, state, refusal }) => {
+    const obstacle = obstacleOf(state) ?? (refusal && `cannot be created: ${refusal}`);
+    return obstacle === undefined ? [] : [`topic ${name} ${obstacle}`];
+  });
+  return {
+    ...facts,
+    topics: facts.topics.map(topicPlanOf),
+    groups: facts.groups.map(({ groupId, hasMembers }) => ({ groupId, hasMembers })),
+    obstacles: [...ofTopics, ...facts.groups.flatMap((group) => groupObstacle(group) ?? [])],
+  };
+}
+
+function topicPlanOf(facts: TopicFacts): TopicPlan {
+  const { name, state, sizeBytes, ranges, replicationFactor } = facts;
+  const { config, differences } = keptSettings(facts.settings, replicationFactor ?? 1);
+  const isOpen = ranges.some(({ stableOffset, endOffset }) => stableOffset < endOffset);
+  const ended = facts.hasTransactionalProducers ? "recent" : "none";
+  const deletes = (config["cleanup.policy"] ?? "delete").includes("delete");
+  return {
+    name,
+    state,
+    sizeBytes,
+    replicationFactor,
+    partitionCount: ranges.length,
+    offsetCount: ranges.reduce((sum, range) => sum + range.endOffset - range.startOffset, 0),
+    transactions: isOpen ? "open" : ended,
+    config,
+    differences,
+    expiresByAge: deletes && Number(config["retention.ms"] ?? -1) >= 0,
+  };
+}

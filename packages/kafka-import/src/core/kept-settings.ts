@@ -1,0 +1,85 @@
+import {
+  ARCHIVE_TOPIC_CONFIG,
+  checkReplicaMinimum,
+  checkTopicSetting,
+  TOPIC_CONFIG,
+  topicSettingRule,
+} from "@stratalog/metadata";
+import type { SourceSetting } from "./source-facts.ts";
+
+/** The setting that marks a topic as importing, and names its source. */
+export const SOURCE_SETTING = "import.source";
+
+/** What becomes of a topic's settings. */
+export interface KeptSettings {
+  /** The settings of the new topic. */
+  readonly config: Readonly<Record<string, string>>;
+  /** Those that are left out, or act otherwise here. */
+  readonly differences: readonly SettingDifference[];
+}
+
+/** A setting of the source that does not act here as it does there. */
+export interface SettingDifference {
+  readonly name: string;
+  readonly value: string;
+  readonly reason: string;
+}
+
+interface Fate {
+  readonly isKept: boolean;
+  readonly reason?: string | undefined;
+}
+
+/** Stored even at their defaults: this cluster's own could delete or refuse records. */
+const ALWAYS_KEPT = new Set(["retention.ms", "retention.bytes", "max.message.bytes"]);
+/** Stratalog's own. They act on state that an import does not copy. */
+const SET_AFTERWARDS = new Set(["index.keys", "message.id.window.ms", "remove.done"]);
+
+/** Chooses the settings that make a topic act as its source does, inherited ones included. */
+export function keptSettings(
+  settings: readonly SourceSetting[],
+  replicationFactor: number,
+): KeptSettings {
+  const config: Record<string, string> = {};
+  const differences: SettingDifference[] = [];
+  for (const setting of settings.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const { name, value } = setting;
+    const { isKept, reason } = fateOf(setting, replicationFactor);
+    if (isKept) config[name] = value;
+    if (reason !== undefined) differences.push({ name, value, reason });
+  }
+  return { config, differences };
+}
+
+function fateOf({ name, value, origin }: SourceSetting, replicationFactor: number): Fate {
+  const rule = topicSettingRule(name);
+  const isDefault = rule === undefined ? origin === "default" : value === String(rule.default);
+  if (name === SOURCE_SETTING) return { isKept: false };
+  if (isDefault && !ALWAYS_KEPT.has(name)) return { isKept: false };
+  if (rule === undefined) return leftOut("there is no such setting here");
+  if (name in ARCHIVE_TOPIC_CONFIG) return leftOut("the archive is a choice of this cluster");
+  if (SET_AFTERWARDS.has(name)) return leftOut("set it once the import has finished");
+  if (name.endsWith(".throttled.replicas")) return leftOut("it names brokers of the source");
+  const problem =
+    checkTopicSetting(name, value) ?? checkReplicaMinimum({ [name]: value }, replicationFactor);
+  if (problem !== undefined) return leftOut(problem);
+  return { isKept: name in TOPIC_CONFIG || origin === "topic", reason: otherEffect(name, value) };
+}
+
+function leftOut(why: string): Fate {
+  return { isKept: false, reason: `left out: ${why}` };
+}
+
+function otherEffect(name: string, value: string): string | undefined {
+  const largestBytes = TOPIC_CONFIG["max.message.bytes"].max;
+  switch (name) {
+    case "max.message.bytes":
+      return Number(value) > largestBytes ? `acts as ${largestBytes}` : undefined;
+    case "compression.type":
+      return "no effect: batches stay as their producer compressed them";
+    case "unclean.leader.election.enable":
+      return "no effect: only a replica with every acknowledged record can lead";
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,166 @@
+import {
+  baseOffsetOf,
+  crc32c,
+  decodeBatch,
+  endOffsetOf,
+  murmur2,
+  recordCountOf,
+  type RecordView,
+} from "@stratalog/record-batch";
+import { importError } from "./import-error.ts";
+
+/** How a comparison works. */
+export interface ComparisonOptions {
+  /** The partition, for messages. */
+  readonly label: string;
+  /** Whether the source may have removed records since they were copied. */
+  readonly isCompacted: boolean;
+  /** Bounds the memory for keys; all partitions share it. */
+  readonly keyBudget: { left: number };
+  /** Tells whether two byte arrays are equal. */
+  readonly isSame: (a: Uint8Array, b: Uint8Array) => boolean;
+}
+
+/** The checksum and all that it covers follow the base offset, the length and the leader epoch. */
+const CONTENT_POSITION = 16;
+const START_OVER = "delete the topic here, and import it again";
+
+/**
+ * Compares a partition with its source, range by range in the order of offsets. Batches with equal
+ * bytes are not opened. Methods throw at the first difference.
+ */
+export class RecordComparison {
+  /** Records of the source that were found here. */
+  provenCount = 0;
+  /** Records here that the source's compaction has removed since. */
+  surplusCount = 0;
+  /** Those of them that the key budget did not cover. */
+  untrackedCount = 0;
+  readonly #options: ComparisonOptions;
+  /** Offsets of surplus values that nothing here has replaced so far, by the hash of their key. */
+  readonly #unreplaced = new Map<number, number>();
+  #range = { fromOffset: 0, toOffset: 0 };
+  /** The source's batches and the records of the opened one, each with the next one last. */
+  #batches: Uint8Array[] = [];
+  #records: RecordView[] = [];
+
+  constructor(options: ComparisonOptions) {
+    this.#options = options;
+  }
+
+  /** Begins a range with the source's batches. Records outside of it are ignored on both sides. */
+  begin(fromOffset: number, toOffset: number, batches: readonly Uint8Array[]): void {
+    this.#range = { fromOffset, toOffset };
+    this.#batches = batches.toReversed();
+    this.#records = [];
+  }
+
+  /** Takes the next batch that is stored here. */
+  take(stored: Uint8Array): void {
+    if (this.#isNextBatch(stored)) {
+      this.#batches.pop();
+      this.provenCount += recordCountOf(stored, 0);
+      if (this.#unreplaced.size > 0) for (const { key } of decodeBatch(stored)) this.#replace(key);
+      return;
+    }
+    for (const record of this.#recordsOf(stored)) {
+      this.#replace(record.key);
+      const expected = this.#nextUpTo(record.offset);
+      if (expected === undefined) this.#takeSurplus(record);
+      else if (expected.offset < record.offset) this.#fail(expected.offset, "is missing here");
+      else if (this.#isSameRecord(expected, record)) this.provenCount++;
+      else this.#fail(record.offset, "differs from the source's");
+    }
+  }
+
+  /** Ends the range. */
+  end(): void {
+    const left = this.#nextUpTo(this.#range.toOffset);
+    if (left !== undefined) this.#fail(left.offset, "is missing here");
+    this.#batches = [];
+  }
+
+  /**
+   * Ends the partition. A value that the source has dropped and nothing here replaces was deleted
+   * by a tombstone, which the source removed before it was copied.
+   */
+  conclude(): void {
+    const [offset] = this.#unreplaced.values();
+    if (offset !== undefined) this.#fail(offset, "has a key that the source has deleted since");
+  }
+
+  #isNextBatch(stored: Uint8Array): boolean {
+    const next = this.#batches.at(-1);
+    const baseOffset = baseOffsetOf(stored, 0);
+    return (
+      next !== undefined &&
+      this.#records.length === 0 &&
+      baseOffset === baseOffsetOf(next, 0) &&
+      baseOffset >= this.#range.fromOffset &&
+      endOffsetOf(stored, 0) <= this.#range.toOffset &&
+      this.#options.isSame(stored.subarray(CONTENT_POSITION), next.subarray(CONTENT_POSITION))
+    );
+  }
+
+  /** Removes and returns the source's next record, unless it lies above the offset. */
+  #nextUpTo(offset: number): RecordView | undefined {
+    while (this.#records.length === 0) {
+      const batch = this.#batches.at(-1);
+      if (batch === undefined || baseOffsetOf(batch, 0) > offset) return undefined;
+      this.#batches.pop();
+      this.#records = this.#recordsOf(batch).toReversed();
+    }
+    const next = this.#records.at(-1);
+    return next !== undefined && next.offset <= offset ? this.#records.pop() : undefined;
+  }
+
+  #recordsOf(batch: Uint8Array): readonly RecordView[] {
+    const { fromOffset, toOffset } = this.#range;
+    return [...decodeBatch(batch)].filter(
+      ({ offset }) => offset >= fromOffset && offset < toOffset,
+    );
+  }
+
+  #takeSurplus({ offset, key, value }: RecordView): void {
+    const { isCompacted, keyBudget } = this.#options;
+    if (!isCompacted) this.#fail(offset, "is no committed record of the source");
+    this.surplusCount++;
+    if (key === null || value === null) return;
+    if (keyBudget.left === 0) {
+      this.untrackedCount++;
+      return;
+    }
+    keyBudget.left--;
+    this.#unreplaced.set(hashOf(key), offset);
+  }
+
+  #replace(key: Uint8Array | null): void {
+    if (key === null || this.#unreplaced.size === 0) return;
+    if (this.#unreplaced.delete(hashOf(key))) this.#options.keyBudget.left++;
+  }
+
+  #isSameRecord(a: RecordView, b: RecordView): boolean {
+    const isSame = (x: Uint8Array | null, y: Uint8Array | null): boolean =>
+      x === null || y === null ? x === y : this.#options.isSame(x, y);
+    return (
+      a.timestampMs === b.timestampMs &&
+      isSame(a.key, b.key) &&
+      isSame(a.value, b.value) &&
+      a.headers.length === b.headers.length &&
+      a.headers.every(({ key, value }, at) => {
+        const other = b.headers[at];
+        return key === other?.key && isSame(value, other.value);
+      })
+    );
+  }
+
+  #fail(offset: number, problem: string): never {
+    const record = `the record at offset ${offset} of ${this.#options.label}`;
+    throw importError("CORRUPT_BATCH", `${record} ${problem}: ${START_OVER}`);
+  }
+}
+
+/** 53 bits, so that a key costs the same memory whatever its size. */
+function hashOf(key: Uint8Array): number {
+  return crc32c(key, 0, key.length) * 2 ** 21 + (murmur2(key) & (2 ** 21 - 1));
+}

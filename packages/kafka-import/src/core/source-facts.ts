@@ -1,0 +1,58 @@
+/** A topic of the source. */
+export interface SourceTopic {
+  readonly name: string;
+  /** All zeros before Kafka 2.8. */
+  readonly topicId: string;
+  readonly isInternal: boolean;
+  /** By number. */
+  readonly partitions: readonly SourcePartition[];
+}
+
+/** A partition of the source, and who leads it. */
+export interface SourcePartition {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  /** −1 while it has no leader. */
+  readonly leaderId: number;
+  readonly leaderEpoch: number;
+}
+
+/** What the source's metadata said at one time. */
+export interface SourceView {
+  readonly clusterId: string;
+  readonly brokerIds: readonly number[];
+  readonly topics: ReadonlyMap<string, SourceTopic>;
+}
+
+/** The offsets of a partition of the source. */
+export interface SourceRange {
+  readonly startOffset: number;
+  /** Where the oldest open transaction begins; without one, the end. */
+  readonly stableOffset: number;
+  readonly endOffset: number;
+}
+
+/** The value in force of one setting of a topic. */
+export interface SourceSetting {
+  readonly name: string;
+  readonly value: string;
+  readonly origin: "topic" | "broker" | "default";
+}
+
+/** A group of the source, with its offsets in the chosen topics. */
+export interface SourceGroup {
+  readonly groupId: string;
+  readonly hasMembers: boolean;
+  readonly offsets: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    readonly offset: number;
+    readonly metadata: string;
+  }[];
+}
+
+/** A partition in messages and as a key: "orders/3". */
+export function labelOf(place: Pick<SourcePartition, "topic" | "partition">): string {
+  return `${place.topic}/${place.partition}`;
+}

@@ -1,0 +1,162 @@
+import { CodedError, machineTime, type Time } from "@stratalog/base";
+import type { Admin, Stratalog, TopicDescription } from "@stratalog/client";
+import { importError } from "../core/import-error.ts";
+import { checkSelection, chosenTopics, type ImportSelection } from "../core/selection.ts";
+import type { SourceRange, SourceSetting, SourceTopic, SourceView } from "../core/source-facts.ts";
+import { SourceCluster, type SourceOptions } from "../kafka/source-cluster.ts";
+import { type SourceGroups, sourceGroups } from "../kafka/source-groups.ts";
+import { sourceRanges, sourceSettings } from "../kafka/source-topics.ts";
+import { Patience } from "./patience.ts";
+
+/** How far the copy or the proof is. Offsets count from where this command began. */
+export interface ImportProgress {
+  readonly phase: "copy" | "proof";
+  readonly doneOffsets: number;
+  readonly totalOffsets: number;
+  readonly sizeBytes: number;
+}
+
+/** What every step of an import takes. */
+export interface ImportOptions extends ImportSelection {
+  readonly source: SourceOptions;
+  /** A client of the cluster that gets the topics. */
+  readonly client: Stratalog;
+  /** Of new topics. Default: the cluster's. */
+  readonly replicationFactor?: number | undefined;
+  /** Ends the step at once. Whatever it has done stays valid. */
+  readonly signal: AbortSignal;
+  /** Gets what an operator should know. */
+  readonly note: (text: string) => void;
+  readonly onProgress?: (progress: ImportProgress) => void;
+  /** How often topics, partitions and leaders of the source are looked up. Default 5,000. */
+  readonly roundMs?: number;
+  /** How long a cluster may fail before the step does. Default 120,000. */
+  readonly patienceMs?: number;
+}
+
+/** Both clusters during one step. Its questions wait out failures that may pass. */
+export class ImportSession {
+  readonly options: ImportOptions;
+  readonly source: SourceCluster;
+  readonly admin: Admin;
+  readonly patience: Patience;
+  readonly time: Time = machineTime;
+  /** The options of each call to this cluster. */
+  readonly call: { readonly signal: AbortSignal };
+  #view: SourceView;
+
+  private constructor(options: ImportOptions, source: SourceCluster, view: SourceView) {
+    const { signal, note, patienceMs = 120_000 } = options;
+    this.options = options;
+    this.source = source;
+    this.admin = options.client.admin();
+    this.patience = new Patience({ time: this.time, signal, note, patienceMs });
+    this.call = { signal };
+    this.#view = view;
+  }
+
+  /** Runs a step. The first contact is not repeated: its failure is most likely a wrong option. */
+  static async run<T>(
+    options: ImportOptions,
+    step: (session: ImportSession) => Promise<T>,
+  ): Promise<T> {
+    const { signal } = options;
+    signal.throwIfAborted();
+    const source = new SourceCluster(options.source);
+    const close = (): void => source.close();
+    signal.addEventListener("abort", close);
+    try {
+      const view = await source.view().catch((error: unknown) => {
+        throw withAdvice(CodedError.from(error), options.source);
+      });
+      checkSelection(view, options);
+      await options.client.admin().describeCluster({ signal });
+      return await step(new ImportSession(options, source, view));
+    } finally {
+      signal.removeEventListener("abort", close);
+      close();
+    }
+  }
+
+  /** The source's metadata as it was last read. */
+  get view(): SourceView {
+    return this.#view;
+  }
+
+  get chosen(): readonly SourceTopic[] {
+    return chosenTopics(this.#view, this.options);
+  }
+
+  /** Reads the source's metadata again, once. */
+  async refresh(): Promise<SourceView> {
+    this.#view = await this.source.view();
+    return this.#view;
+  }
+
+  /** Asks the source, and after a failure again with new metadata. */
+  ask<T>(question: (view: SourceView) => Promise<T>): Promise<T> {
+    let attemptCount = 0;
+    return this.patience.insist(async () =>
+      question(attemptCount++ === 0 ? this.#view : await this.refresh()),
+    );
+  }
+
+  /** The topic in the newest metadata. Throws when it is gone, or another one has its name. */
+  current({ name, topicId }: Pick<SourceTopic, "name" | "topicId">): SourceTopic {
+    const topic = this.#view.topics.get(name);
+    if (topic === undefined || topic.partitions.length === 0) {
+      throw importError("UNKNOWN_TOPIC_OR_PARTITION", `the source no longer has topic ${name}`);
+    }
+    if (topic.topicId === topicId) return topic;
+    const message = `the source has made topic ${name} anew: delete it here, and import it again`;
+    throw importError("TOPIC_ALREADY_EXISTS", message);
+  }
+
+  /** The offsets of all partitions of topics, by the partitions' labels. */
+  rangesOf(topics: readonly SourceTopic[]): Promise<ReadonlyMap<string, SourceRange>> {
+    const partitions = () => topics.flatMap((topic) => this.current(topic).partitions);
+    return this.ask(() => sourceRanges(this.source, partitions()));
+  }
+
+  settingsOf(topic: SourceTopic): Promise<readonly SourceSetting[]> {
+    return this.ask(() => sourceSettings(this.source, this.current(topic)));
+  }
+
+  groupsOf(topics: readonly SourceTopic[]): Promise<SourceGroups> {
+    const names = new Set(topics.map(({ name }) => name));
+    const wanted = { topics: names, excluded: this.options.excludedGroups };
+    return this.ask((view) => sourceGroups(this.source, view, wanted));
+  }
+
+  /** The topic of that name in this cluster, if there is one. */
+  target(name: string): Promise<TopicDescription | undefined> {
+    return this.patience.insist(() =>
+      this.admin.describeTopic(name, this.call).catch((error: unknown) => {
+        const { code } = CodedError.from(error);
+        if (code === "UNKNOWN_TOPIC_OR_PARTITION" || code === "INVALID_TOPIC") return undefined;
+        throw error;
+      }),
+    );
+  }
+
+  /** Where the partitions of a topic here begin or end, by their numbers. */
+  async targetOffsets(
+    topic: string,
+    partitions: readonly number[],
+    at: "earliest" | "latest",
+  ): Promise<readonly number[]> {
+    const lookup = { topic, partitions, at };
+    const found = await this.patience.insist(() => this.admin.listOffsets(lookup, this.call));
+    return found.map(({ offset }) => Number(offset));
+  }
+}
+
+/** Kafka hangs up without a word on a client with the wrong kind of security. */
+function withAdvice(error: CodedError, { tls, logIn }: SourceOptions): CodedError {
+  if (!error.retriable || /ECONNREFUSED|ENOTFOUND|EAI_AGAIN/.test(error.message)) return error;
+  const wishes = [
+    tls === undefined ? "TLS (--from-tls)" : "no TLS, or a certificate (--from-tls-cert)",
+    ...(logIn === undefined ? ["a log-in (--from-user)"] : []),
+  ];
+  return importError(error.code, `${error.message}; it may want ${wishes.join(", or ")}`, error);
+}

@@ -1,0 +1,49 @@
+import { CodedError, present } from "@stratalog/base";
+import { type ImportPlan, importPlanOf, type TopicFacts } from "../core/import-plan.ts";
+import { labelOf, type SourceTopic } from "../core/source-facts.ts";
+import { sourceMark, targetState } from "../core/topic-state.ts";
+import { sourceAcls } from "../kafka/source-acls.ts";
+import { ignoreRefusal, sourceSizes, transactionalTopics } from "../kafka/source-topics.ts";
+import { type ImportOptions, ImportSession } from "./import-session.ts";
+import { inParallel } from "./in-parallel.ts";
+import { tryTopic } from "./target-topics.ts";
+
+/** Tells what an import would copy and what it cannot keep. Changes neither cluster. */
+export function planKafkaImport(options: ImportOptions): Promise<ImportPlan> {
+  return ImportSession.run(options, async (session) => {
+    const { source, chosen } = session;
+    const partitions = () => chosen.flatMap((topic) => session.current(topic).partitions);
+    const ranges = await session.rangesOf(chosen);
+    const sizes = await session.ask(() => sourceSizes(source, partitions()));
+    const transactional = await session.ask(() => transactionalTopics(source, partitions()));
+    const topics = await inParallel(chosen, async (topic) => ({
+      name: topic.name,
+      ranges: topic.partitions.map((each) => present(ranges.get(labelOf(each)), "a range")),
+      sizeBytes: sizes.get(topic.name),
+      hasTransactionalProducers: transactional.has(topic.name),
+      ...(await prospectOf(session, topic)),
+    }));
+    const acls = await session
+      .ask(({ brokerIds: [brokerId = -1] }) => sourceAcls(source, brokerId))
+      .catch(ignoreRefusal);
+    return importPlanOf({ topics, acls, ...(await session.groupsOf(chosen)) });
+  });
+}
+
+async function prospectOf(
+  session: ImportSession,
+  topic: SourceTopic,
+): Promise<Pick<TopicFacts, "settings" | "state" | "refusal" | "replicationFactor">> {
+  const settings = await session.settingsOf(topic);
+  const target = await session.target(topic.name);
+  const state = targetState(target, sourceMark(session.view.clusterId, topic));
+  try {
+    const replicationFactor =
+      target?.replicationFactor ?? (await tryTopic(session, topic, settings));
+    return { settings, state, replicationFactor, refusal: undefined };
+  } catch (thrown) {
+    const error = CodedError.from(thrown);
+    if (error.retriable || error.code === "ABORTED" || error.code === "INTERNAL") throw error;
+    return { settings, state, replicationFactor: undefined, refusal: error.message };
+  }
+}

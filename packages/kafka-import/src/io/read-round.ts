@@ -1,0 +1,216 @@
+import { CodedError, present, sleep } from "@stratalog/base";
+import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseOf } from "@stratalog/kafka-protocol";
+import { committedBatches } from "../core/committed-batches.ts";
+import { importError } from "../core/import-error.ts";
+import { listsBy } from "../core/lists-by.ts";
+import { labelOf, type SourcePartition } from "../core/source-facts.ts";
+import { checkAnswer } from "../kafka/kafka-failure.ts";
+import { leaderless, READ_COMMITTED, sourceRanges } from "../kafka/source-topics.ts";
+import type { ImportSession } from "./import-session.ts";
+import { inParallel } from "./in-parallel.ts";
+import type { PartitionRead, SourceChunk } from "./partition-read.ts";
+
+type Fetched = ResponseOf<typeof fetchApi>["responses"][number]["partitions"][number];
+
+interface Reading {
+  readonly read: PartitionRead;
+  readonly place: SourcePartition;
+}
+
+interface Delivery {
+  readonly read: PartitionRead;
+  readonly chunk: SourceChunk;
+}
+
+const MIB = 1024 * 1024;
+/** What the answers of all leaders have together; as much again is being stored meanwhile. */
+const ANSWERS_BYTES = 16 * MIB;
+const PARTITION_BYTES = 4 * MIB;
+const WAIT_MS = 250;
+/** How long the other partitions go on after one has failed. */
+const AFTER_FAILURE_MS = 1_000;
+/** The last version that names topics, for a source without topic ids. */
+const BY_NAME = { max: 12 };
+
+/**
+ * Reads partitions from their present leaders, until they are at their ends or a round's time is
+ * over. A round in which the source fails is repeated, from where each read stands.
+ */
+export async function readRound(
+  session: ImportSession,
+  reads: readonly PartitionRead[],
+): Promise<void> {
+  const fatal = await session.patience.insist(async () => {
+    await session.refresh();
+    return await new Round(session).run(reads);
+  });
+  if (fatal !== undefined) throw fatal;
+}
+
+class Round {
+  readonly #session: ImportSession;
+  #endMs: number;
+  #passing: CodedError | undefined;
+  #fatal: CodedError | undefined;
+
+  constructor(session: ImportSession) {
+    this.#session = session;
+    this.#endMs = session.time.clock.monotonicMs() + (session.options.roundMs ?? 5_000);
+  }
+
+  /** Rejects with a failure that may pass, and resolves to one that must not be tried again. */
+  async run(reads: readonly PartitionRead[]): Promise<CodedError | undefined> {
+    const readings = reads.filter(isUnfinished).flatMap((read) => {
+      try {
+        const place = this.#session.current(read.sourceTopic).partitions[read.partition];
+        if (place === undefined || place.leaderId < 0) throw leaderless(read);
+        return [{ read, place }];
+      } catch (error) {
+        this.#fail(error);
+        return [];
+      }
+    });
+    const byLeader = [...listsBy(readings, ({ place }) => place.leaderId)];
+    const maxBytes = Math.max(MIB, Math.floor(ANSWERS_BYTES / byLeader.length));
+    await Promise.all(byLeader.map(([id, led]) => this.#readLeader(id, new Set(led), maxBytes)));
+    if (this.#fatal === undefined && this.#passing !== undefined) throw this.#passing;
+    return this.#fatal;
+  }
+
+  /** One answer is fetched while the one before is delivered. */
+  async #readLeader(leaderId: number, line: Set<Reading>, maxBytes: number): Promise<void> {
+    let delivering: Promise<unknown> = Promise.resolve();
+    try {
+      do {
+        const deliveries = await this.#fetch(leaderId, line, maxBytes);
+        await delivering;
+        if (this.#fatal !== undefined) return;
+        delivering = inParallel(deliveries, ({ read, chunk }) => read.take(chunk)).catch(
+          // The read has passed the chunk, so another round would leave a hole.
+          (error: unknown) => this.#fail(error, true),
+        );
+      } while (line.size > 0 && this.#session.time.clock.monotonicMs() < this.#endMs);
+    } catch (error) {
+      this.#fail(error);
+    } finally {
+      await delivering;
+    }
+  }
+
+  async #fetch(leaderId: number, line: Set<Reading>, maxBytes: number): Promise<Delivery[]> {
+    const { source, time, options } = this.#session;
+    const hasIds = [...line].every(({ place }) => place.topicId !== NO_UUID);
+    const request = requestFor(line, maxBytes);
+    const answer = await source.call(leaderId, fetchApi, request, hasIds ? {} : BY_NAME);
+    checkAnswer(answer.errorCode, "a fetch");
+    if (answer.throttleTimeMs > 0) await sleep(time.timers, answer.throttleTimeMs, options.signal);
+    const results = new Map<string, Fetched>();
+    for (const { topic, topicId, partitions } of answer.responses) {
+      for (const each of partitions)
+        results.set(`${topic || topicId}/${each.partitionIndex}`, each);
+    }
+    const isIdle = answer.throttleTimeMs === 0 && [...results.values()].every(isEmpty);
+    const deliveries: Delivery[] = [];
+    for (const reading of Array.from(line)) {
+      const { read, place } = reading;
+      const fetched =
+        results.get(`${place.topicId}/${place.partition}`) ?? results.get(labelOf(place));
+      if (fetched === undefined) continue;
+      try {
+        const chunk = await this.#chunkOf(reading, fetched, isIdle);
+        if (chunk === undefined) continue;
+        deliveries.push({ read, chunk });
+        // A broker fills its answer in the order of the request, so the served ones go last.
+        line.delete(reading);
+        if (isUnfinished(read)) line.add(reading);
+      } catch (error) {
+        line.delete(reading);
+        this.#fail(error);
+      }
+    }
+    return deliveries;
+  }
+
+  /** Advances the read. Undefined when the answer has nothing new. */
+  async #chunkOf(
+    reading: Reading,
+    fetched: Fetched,
+    isIdle: boolean,
+  ): Promise<SourceChunk | undefined> {
+    const { read } = reading;
+    const label = labelOf(read);
+    if (fetched.errorCode === KAFKA_ERRORS.OFFSET_OUT_OF_RANGE) return await this.#locate(reading);
+    checkAnswer(fetched.errorCode, `to read ${label}`);
+    const fromOffset = fetchOffsetOf(read);
+    const records = fetched.records ?? new Uint8Array();
+    const aborted = fetched.abortedTransactions ?? [];
+    const { batches, nextOffset } = committedBatches({ label, fromOffset, records, aborted });
+    const hasNewStart = fetched.logStartOffset > read.startOffset;
+    read.startOffset = Math.max(read.startOffset, fetched.logStartOffset);
+    read.stableOffset = Math.max(read.stableOffset, fetched.lastStableOffset);
+    // Offsets count as a hole only when something follows them, or the source has deleted them.
+    if (nextOffset === fromOffset && fromOffset < fetched.lastStableOffset) {
+      if (!isIdle) return undefined;
+      const message = `the source sends nothing of ${label} from offset ${fromOffset} on`;
+      throw importError("OFFSET_NOT_AVAILABLE", message);
+    }
+    if (nextOffset === read.offset && !hasNewStart) return undefined;
+    read.offset = nextOffset;
+    return { fromOffset, nextOffset, batches, startOffset: read.startOffset };
+  }
+
+  /** Finds out on which side of the partition the read has fallen. */
+  async #locate({ read, place }: Reading): Promise<undefined> {
+    const label = labelOf(place);
+    const range = present((await sourceRanges(this.#session.source, [place])).get(label), label);
+    checkNotAhead(label, read.offset, range.endOffset);
+    if (range.startOffset <= fetchOffsetOf(read)) {
+      checkAnswer(KAFKA_ERRORS.OFFSET_OUT_OF_RANGE, `to read ${label}`);
+    }
+    read.startOffset = range.startOffset;
+    return undefined;
+  }
+
+  #fail(thrown: unknown, isFatal = false): void {
+    const error = CodedError.from(thrown);
+    if (isFatal || !error.retriable) this.#fatal ??= error;
+    else this.#passing ??= error;
+    const leftMs = this.#fatal === undefined ? AFTER_FAILURE_MS : 0;
+    this.#endMs = Math.min(this.#endMs, this.#session.time.clock.monotonicMs() + leftMs);
+  }
+}
+
+/** Whether a read has not reached its end. */
+export function isUnfinished({ offset, endOffset }: PartitionRead): boolean {
+  return offset < endOffset;
+}
+
+/** Throws when the source ends below what it has served, as after an unclean election. */
+export function checkNotAhead(label: string, offset: number, sourceEndOffset: number): void {
+  if (offset <= sourceEndOffset) return;
+  const problem = `${label} ends at ${offset} here, but at ${sourceEndOffset} in the source`;
+  const advice = "which has lost records: delete the topic here, and import it again";
+  throw importError("OFFSET_OUT_OF_RANGE", `${problem}, ${advice}`);
+}
+
+function fetchOffsetOf({ offset, startOffset }: PartitionRead): number {
+  return Math.max(offset, startOffset);
+}
+
+function isEmpty({ records }: Fetched): boolean {
+  return records === null || records.length === 0;
+}
+
+function requestFor(line: ReadonlySet<Reading>, maxBytes: number) {
+  const topics = [...listsBy(line, ({ place }) => place.topic)].map(([topic, readings]) => ({
+    topic,
+    topicId: readings[0]?.place.topicId ?? NO_UUID,
+    partitions: readings.map(({ read, place }) => ({
+      partition: place.partition,
+      currentLeaderEpoch: place.leaderEpoch,
+      fetchOffset: fetchOffsetOf(read),
+      partitionMaxBytes: Math.min(maxBytes, PARTITION_BYTES),
+    })),
+  }));
+  return { maxWaitMs: WAIT_MS, minBytes: 1, maxBytes, isolationLevel: READ_COMMITTED, topics };
+}

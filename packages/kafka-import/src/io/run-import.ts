@@ -1,0 +1,31 @@
+import { type ImportOptions, ImportSession } from "./import-session.ts";
+import { type CopyTotals, TopicCopies } from "./topic-copies.ts";
+
+/** Options of `runKafkaImport`. */
+export interface RunImportOptions extends ImportOptions {
+  /** Goes on with new records, partitions and topics until the signal, and outwaits any outage. */
+  readonly follows?: boolean;
+}
+
+/** Creates the topics and copies their committed records, from where an earlier run has stopped. */
+export function runKafkaImport(options: RunImportOptions): Promise<CopyTotals> {
+  const { follows = false, signal } = options;
+  const patience = follows ? { patienceMs: Number.POSITIVE_INFINITY } : {};
+  return ImportSession.run({ ...patience, ...options }, async (session) => {
+    const copies = new TopicCopies(session);
+    await copies.include(session.chosen);
+    if (!follows) {
+      await copies.catchUp();
+      return copies.totals;
+    }
+    try {
+      for (;;) {
+        await copies.follow();
+        await copies.include(session.chosen);
+      }
+    } catch (error) {
+      if (signal.aborted) return copies.totals;
+      throw error;
+    }
+  });
+}

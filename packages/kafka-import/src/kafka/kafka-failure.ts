@@ -1,0 +1,30 @@
+import type { CodedError, ErrorCode } from "@stratalog/base";
+import { KAFKA_ERRORS, type KafkaError } from "@stratalog/kafka-protocol";
+import { importError } from "../core/import-error.ts";
+
+/** Errors that are not listed pass: leaders and coordinators move, and disks come back. */
+const LASTING: Partial<Record<KafkaError, ErrorCode>> = {
+  TOPIC_AUTHORIZATION_FAILED: "ACCESS_DENIED",
+  GROUP_AUTHORIZATION_FAILED: "ACCESS_DENIED",
+  CLUSTER_AUTHORIZATION_FAILED: "ACCESS_DENIED",
+  SASL_AUTHENTICATION_FAILED: "AUTHENTICATION_FAILED",
+  ILLEGAL_SASL_STATE: "AUTHENTICATION_FAILED",
+  UNSUPPORTED_VERSION: "UNSUPPORTED_VERSION",
+  UNSUPPORTED_COMPRESSION_TYPE: "UNSUPPORTED_COMPRESSION",
+  CORRUPT_MESSAGE: "CORRUPT_BATCH",
+  INVALID_REQUEST: "INVALID_REQUEST",
+};
+
+/** The error for a code in the source's answer. `what` is what was asked: "to read orders/3". */
+export function kafkaFailure(errorCode: number, what: string): CodedError {
+  // The keys of the table are exactly the members of the type.
+  const names = Object.keys(KAFKA_ERRORS) as KafkaError[];
+  const name = names.find((each) => KAFKA_ERRORS[each] === errorCode);
+  const code = (name && LASTING[name]) ?? "BROKER_NOT_AVAILABLE";
+  return importError(code, `the source refuses ${what}: ${name ?? `error ${errorCode}`}`);
+}
+
+/** Throws unless the code stands for no error. */
+export function checkAnswer(errorCode: number, what: string): void {
+  if (errorCode !== KAFKA_ERRORS.NONE) throw kafkaFailure(errorCode, what);
+}
