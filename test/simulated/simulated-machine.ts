@@ -16,6 +16,7 @@ import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { makeRun, type RunMaker } from "@stratalog/key-index";
 import { sieveOn } from "@stratalog/log-store";
 import type { MemoryFileSystem } from "@stratalog/log-store/testing";
+import type { ObjectStore } from "@stratalog/object-store";
 import { batchTasks } from "@stratalog/record-batch";
 import type { Services } from "@stratalog/services";
 import { type SimKernel, type SimNetwork, SimNode, SimPeerLink } from "@stratalog/simulator";
@@ -87,6 +88,8 @@ export class SimulatedMachine {
   indexLimits: RunMaker["limits"];
   /** The texts of the files that settings name, by path. */
   readonly textFiles = new Map<string, string>();
+  /** What its `remote.storage.url` leads to. */
+  store: ObjectStore | undefined;
   /** What `/metrics` would show. */
   metricsText: (() => Promise<string>) | undefined;
   /** The pages of its HTTP port. */
@@ -196,6 +199,7 @@ export class SimulatedMachine {
       }),
       openSieve: (fileSystem, keyBytes) => sieveOn(fileSystem, { keyBytes, seed: 0 }),
       openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
+      openObjectStore: () => present(this.store, "the machine's object store"),
       readTextFile: (path) => present(this.textFiles.get(path), path),
       openTokenIssuer: () => ({ verify: () => Promise.resolve(undefined) }),
       measureProcess: ({ registry }) => {

@@ -12,12 +12,18 @@ export { exportDataDirectory, inspectDataDirectory } from "./node/inspect-data-d
 export { readConsoleFile } from "./node/console-files.ts";
 export { TlsFiles } from "./node/tls-files.ts";
 export {
+  type ArchivedRange,
+  type ArchiveProgress,
+  type ArchiveSource,
   decodeSurveys,
   encodeSurveys,
   localDirectory,
+  patientStore,
   recoverCluster,
   type RecoveredLog,
   type RecoveryReport,
+  restoreCluster,
+  type RestoreReport,
   surveyDirectories,
 } from "@stratalog/data-directory";
 export { readAdminFile } from "./access/admin-file.ts";

@@ -82,6 +82,7 @@ function adminRows({ name, topicId }: Subject): GrpcRows["AdminService"] {
     movePartition: [["administer", { topic, brokerIds: [1], validateOnly: true }]],
     cancelMove: [["administer", { topic }]],
     decommissionBrokers: [["administer", { brokerIds: [9] }, noBroker]],
+    takeOverArchive: [["administer", {}]],
     replaceBroker: [["administer", { brokerId: 9 }, noBroker]],
   };
 }

@@ -78,7 +78,8 @@ export class ArchiveLeader {
     if (foreign !== undefined) {
       throw new Error(
         `the archive has records that this partition lacks, in ${foreign.name}. If the brokers ` +
-          "were put back from copies of their disks, stop them and run strata cluster recover",
+          "were put back from copies of their disks, stop them and run strata cluster recover " +
+          "with --from and --new-id",
       );
     }
     this.#isChecked = true;

@@ -77,6 +77,14 @@ export class StoredPartition {
     return listed.flatMap((each) => parseObjectName(folder, each) ?? []);
   }
 
+  /** All objects of a folder that end above an offset. */
+  async *objects(folder: string, offset: number): AsyncGenerator<StoredObject> {
+    for await (const listed of this.names(folder, nameAfter(folder, offset))) {
+      const object = parseObjectName(folder, listed);
+      if (object !== undefined) yield object;
+    }
+  }
+
   names(prefix: string, after?: string) {
     const signal = this.#signal;
     return listAll(this.#store, prefix, { ...(after && { after }), ...(signal && { signal }) });
@@ -113,9 +121,7 @@ export class StoredPartition {
   async *#chainIn(folder: string, from: number, end: number): AsyncGenerator<StoredObject> {
     let offset = from;
     if (offset >= end) return;
-    for await (const listed of this.names(folder, nameAfter(folder, from))) {
-      const object = parseObjectName(folder, listed);
-      if (object === undefined) continue;
+    for await (const object of this.objects(folder, from)) {
       if (object.endOffset > end) return;
       if (object.firstOffset > offset || object.endOffset <= offset) continue;
       offset = object.endOffset;

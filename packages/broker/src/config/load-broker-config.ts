@@ -21,6 +21,8 @@ import { brokerSettings, isSettingName, SETTING_NAMES, type SettingValues } from
 
 /** Sources of configuration. A later source wins: defaults, file, environment, flags. */
 export interface ConfigSources {
+  /** Each is `key=value`, and holds where no other source has the setting. */
+  readonly fallbacks?: readonly string[];
   readonly file?: ConfigFile;
   readonly environment?: Variables;
   /** Each is `key=value`. */
@@ -38,9 +40,14 @@ const PORT_MAX = 65_535;
  * setting, its value, its source and the allowed values.
  */
 export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
-  const { file, environment = {}, flags = [], exists = existsSync } = sources;
+  const { file, environment = {}, flags = [], fallbacks = [], exists = existsSync } = sources;
   const ofFile = file === undefined ? [] : valuesOfFile(file);
-  const given = [...ofFile, ...valuesOfEnvironment(environment), ...valuesOfFlags(flags)];
+  const given = [
+    ...valuesOfFlags(fallbacks),
+    ...ofFile,
+    ...valuesOfEnvironment(environment),
+    ...valuesOfFlags(flags),
+  ];
   const warnings = [...repeatedKeys(ofFile), ...kafkaVariableWarnings(Object.keys(environment))];
   const problems: string[] = given.flatMap((item) => unknownKey(item) ?? []);
   // Only the winning value of a setting is checked.

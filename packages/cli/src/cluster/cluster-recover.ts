@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { CodedError, decodeUtf8 } from "@stratalog/base";
 import {
+  type ArchiveSource,
   decodeSurveys,
   encodeSurveys,
   localDirectory,
@@ -12,31 +13,46 @@ import {
 import type { CliContext } from "../commands/cli-context.ts";
 import type { RecoverOptions } from "../commands/recover-command.ts";
 import { formatTable } from "../output/table.ts";
-
-const TORN_TRANSACTIONS =
-  "the last transactions may be torn: check for commits that count in some partitions or groups only";
+import { faultsOf, timeText, TORN_TRANSACTIONS } from "./cluster-restore.ts";
+import { namesStore, useStore } from "./use-store.ts";
 
 /**
  * Runs `strata cluster recover`, which forms a new cluster from the surviving data directories. A
  * survey describes directories on another machine: `--survey` prints one, `--with` reads it.
  */
-export async function runRecover(
+export function runRecover(
+  paths: readonly string[],
+  options: RecoverOptions,
+  context: CliContext,
+): Promise<void> {
+  const run = (archive?: ArchiveSource) => recover(paths, options, context, archive);
+  return namesStore(options) ? useStore(options, context, run) : run();
+}
+
+async function recover(
   paths: readonly string[],
   options: RecoverOptions,
   { output }: CliContext,
+  archive: ArchiveSource | undefined,
 ): Promise<void> {
   const directories = [...new Set(paths)].map(localDirectory);
   if (options.survey === true) {
-    output.line(decodeUtf8(encodeSurveys(await surveyDirectories(directories))));
+    output.line(decodeUtf8(encodeSurveys(await surveyDirectories(directories, archive))));
     return;
   }
   const surveys = (await Promise.all((options.with ?? []).map(readSurveys))).flat();
   const isDryRun = options.execute !== true;
-  const report = await recoverCluster({ directories, surveys, isDryRun });
+  const report = await recoverCluster({
+    directories,
+    surveys,
+    isDryRun,
+    archive,
+    needsNewId: options.newId,
+  });
   if (options.output === "json") {
     output.line(JSON.stringify({ executed: report.isNeeded && !isDryRun, ...report }, null, 2));
   } else {
-    const rows = report.logs.map((log) => [log.name, log.left, log.brokerId ?? "-", lossOf(log)]);
+    const rows = report.logs.map((log) => [log.name, log.left, sourceOf(log), lossOf(log)]);
     output.line(formatTable(["partition", "copies left", "best on", "may be missing"], rows));
   }
   for (const note of notesOf(report, isDryRun)) output.note(note);
@@ -50,8 +66,14 @@ async function readSurveys(path: string): Promise<ReturnType<typeof decodeSurvey
   return decodeSurveys(bytes, path);
 }
 
+function sourceOf({ brokerId, fromArchive, backupAtMs }: RecoveredLog): number | string {
+  return brokerId ?? ((fromArchive ?? backupAtMs) === undefined ? "-" : "archive");
+}
+
 /** What a log may have lost. `left` says how many of its copies survive. */
-function lossOf({ name, kind, left, endOffset, committedOffset }: RecoveredLog): string {
+function lossOf(log: RecoveredLog): string {
+  const { name, kind, left, endOffset, committedOffset, fromArchive, backupAtMs } = log;
+  if (backupAtMs !== undefined) return `the commits of its groups after ${timeText(backupAtMs)}`;
   if (left === "majority") return "nothing";
   if (kind === "controller") return "the last changes of topics";
   if (name.startsWith("__transactions/")) {
@@ -60,7 +82,8 @@ function lossOf({ name, kind, left, endOffset, committedOffset }: RecoveredLog):
   if (kind === "coordinator") {
     return left === "none" ? "all offsets of its groups" : "the last commits of its groups";
   }
-  const offsets = left === "none" ? "all offsets" : `offsets from ${endOffset}`;
+  const offsets =
+    left === "none" && fromArchive === undefined ? "all offsets" : `offsets from ${endOffset}`;
   // `committedOffset` is set only when it lies beyond the surviving records, which proves a loss.
   if (committedOffset === undefined) return offsets;
   return `${offsets}; a group had read up to ${committedOffset - 1}`;
@@ -71,6 +94,7 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
   if (!report.isNeeded) {
     return [
       "no majority is lost, and nothing was changed: start the brokers, which repair the rest",
+      ...(report.isArchiveUnseen ? ["the archive was not compared with the logs: add --from"] : []),
     ];
   }
   const damaged = logs.filter((log) => log.damagedCount > 0 && log.left !== "majority");
@@ -87,11 +111,22 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
       "taken from the old files of a replica that had moved",
       logs.filter((log) => log.isSetAside).map(({ name }) => name),
     ],
+    [
+      "the archive may have more of these, which stays there unused unless you add --from",
+      logs.filter((log) => log.mayHaveMoreInArchive).map(({ name }) => name),
+    ],
+    [
+      "archived records that no reader will find any more",
+      logs.flatMap(({ name, leftInArchiveBelow: below }) =>
+        below === undefined ? [] : `${name} below offset ${below}`,
+      ),
+    ],
     [`brokers of the new cluster ${clusterId}`, survivingBrokers],
     ["brokers whose data directories can never take part again", lostBrokers],
   ] as const;
   return [
     ...lists.flatMap(([what, names]) => (names.length > 0 ? `${what}: ${names.join(", ")}` : [])),
+    ...logs.flatMap(({ name, fromArchive }) => (fromArchive ? faultsOf(name, fromArchive) : [])),
     ...(report.mayTearTransactions ? [TORN_TRANSACTIONS] : []),
     isDryRun
       ? "nothing was changed: add --execute"

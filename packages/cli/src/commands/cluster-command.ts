@@ -7,6 +7,7 @@ import { addMembershipCommands } from "./membership-commands.ts";
 import { valuesOf, wholeNumber } from "./option-parsers.ts";
 import { addReplicaCommands } from "./replica-commands.ts";
 import { addRecover } from "./recover-command.ts";
+import { addRestore } from "./restore-command.ts";
 
 /** Options of `strata cluster health`. */
 export interface ClusterHealthOptions extends FormatOptions {
@@ -74,6 +75,7 @@ in sync, none is damaged or lost, and no repair is blocked. Other moves are no p
   addDrain(cluster, context);
   addUpgrade(cluster, context);
   addRecover(cluster, context);
+  addRestore(cluster, context);
 }
 
 function addBroker(text: string, previous: readonly number[] = []): readonly number[] {

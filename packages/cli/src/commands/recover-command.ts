@@ -2,12 +2,14 @@ import { type Command, Option } from "commander";
 import { withOutputOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { collect } from "./option-parsers.ts";
+import { type StoreOptions, withStoreOptions } from "./store-options.ts";
 
 /** Options of `strata cluster recover`. */
-export interface RecoverOptions {
+export interface RecoverOptions extends StoreOptions {
   readonly output: "table" | "json";
   readonly survey?: boolean;
   readonly with?: readonly string[];
+  readonly newId?: boolean;
   readonly execute?: boolean;
 }
 
@@ -15,6 +17,7 @@ const EXAMPLES = `
 Examples:
   strata cluster recover /var/lib/stratalog                     what may be missing
   strata cluster recover /var/lib/stratalog --execute           does it
+  strata cluster recover /var/lib/stratalog --from s3://backups/prod
   strata cluster recover /var/lib/stratalog --survey > 4.json
   strata cluster recover /var/lib/stratalog --with 4.json --with 5.json --execute
 
@@ -28,13 +31,14 @@ export function addRecover(cluster: Command, context: CliContext): void {
     "--survey",
     "only describe the directories, for --with on other machines",
   );
-  withOutputOption(cluster.command("recover <directory...>"))
+  withOutputOption(withStoreOptions(cluster.command("recover <directory...>")))
     .description(
       "Makes a cluster from the data directories that are left after a majority was lost. " +
         "Without --execute it only shows what may be missing.",
     )
     .addOption(survey.conflicts(["with", "execute"]))
     .option("--with <file>", "the survey of another machine; may be given again", collect)
+    .option("--new-id", "also when no majority is lost: for an archive that has another history")
     .option("--execute", "do it")
     .addHelpText("after", EXAMPLES)
     .action(async (directories: readonly string[], options: RecoverOptions) => {

@@ -121,6 +121,13 @@ export class BrokerDirectory implements IdentityStore {
     return BrokerDirectory.open({ ...options, brokerId });
   }
 
+  /** Whether a broker or a restore has made its directory at this path. */
+  static exists(fileSystem: FileSystem, path: string): Promise<boolean> {
+    return fileSystem.exists(`${path}/${META_FILE}`).catch((error: unknown) => {
+      throw unusable(path, error);
+    });
+  }
+
   get identity(): BrokerIdentity {
     return this.#identity;
   }

@@ -1,25 +1,55 @@
-import { CONTROLLER_GROUP, type KeyValueStore, present, replicaNumber } from "@stratalog/base";
+import {
+  CodedError,
+  CONTROLLER_GROUP,
+  type KeyValueStore,
+  present,
+  replicaNumber,
+} from "@stratalog/base";
 import {
   CONTROLLER_PREFIX,
   saveFormationRecord,
   STORED_METADATA_PREFIX,
 } from "@stratalog/controller";
+import { snapshotPrefix } from "@stratalog/coordinators";
 import type { GroupDescriptor, LogStore } from "@stratalog/log-store";
 import { metadataFormat } from "@stratalog/metadata";
 import { forceMembership } from "@stratalog/raft-host";
 import { StateSnapshotStore } from "@stratalog/state-machine";
 import { forgetState } from "../directory/forget-state.ts";
+import { ArchiveDownload } from "../restore/archive-download.ts";
+import type { ArchiveSource } from "../restore/survey-archive.ts";
 import { rewindCoordinator } from "./coordinator-state.ts";
 import type { PlannedGroup, RecoveryPlan } from "./recovery-plan.ts";
 import { copySetAside } from "./set-aside-copies.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
+
+/** Prepares what these directories take from the archive. Throws if that needs a missing store. */
+export function downloadFor(
+  plan: RecoveryPlan,
+  local: readonly StoppedDirectory[],
+  source: ArchiveSource | undefined,
+): ArchiveDownload {
+  const brokers = new Set<number | undefined>(local.map((one) => one.directory.identity.brokerId));
+  const own = plan.groups.filter(
+    ({ restart, remains }) => brokers.has(restart?.replica.brokerId) && remains.best === undefined,
+  );
+  const bytes = own.reduce((sum, { archived }) => sum + (archived?.downloadBytes ?? 0), 0);
+  if (source === undefined && (bytes > 0 || own.some(({ backup }) => backup !== undefined))) {
+    throw new CodedError("INVALID_REQUEST", "the plan takes from the archive: give --from too");
+  }
+  return new ArchiveDownload(source, bytes, Math.floor(local[0]?.clock.wallMs() ?? 0));
+}
 
 /**
  * Rewrites one data directory according to the plan for a cluster that has lost its majority. Every
  * step is safe to repeat as long as the broker has not been started. No log is deleted: those that
  * the plan does not keep are set aside (renamed).
  */
-export async function applyRecovery(stopped: StoppedDirectory, plan: RecoveryPlan): Promise<void> {
+export async function applyRecovery(
+  stopped: StoppedDirectory,
+  plan: RecoveryPlan,
+  download: ArchiveDownload,
+): Promise<void> {
   const { directory } = stopped;
   const { clusterId, formerClusterId, image } = plan;
   const { featureLevel } = image;
@@ -27,7 +57,7 @@ export async function applyRecovery(stopped: StoppedDirectory, plan: RecoveryPla
   await setOthersAside(stopped, plan);
   for (const group of plan.groups) {
     if (group.restart?.replica.brokerId !== directory.identity.brokerId) continue;
-    await restartGroup(stopped, group, plan);
+    await restartGroup(stopped, group, plan, download);
   }
   await saveImage(directory.keyValue, STORED_METADATA_PREFIX, { ...plan, term: 0 });
   const voters = plan.surveys
@@ -76,19 +106,28 @@ async function restartGroup(
   stopped: StoppedDirectory,
   planned: PlannedGroup,
   plan: RecoveryPlan,
+  download: ArchiveDownload,
 ): Promise<void> {
   const { directory, logs } = stopped;
-  const { group, topic } = planned;
+  const { group, topic, archived, backup } = planned;
   const { index, revision } = plan;
   const { replica, term } = present(planned.restart, "the group's voter");
   const descriptor = newDescriptor(planned, replica.replicaEpoch);
   const source = planned.remains.best?.setAside;
-  if (source !== undefined) {
-    await copySetAside(stopped, source, descriptor, present(topic, "the partition's topic"));
+  if (topic !== undefined && source !== undefined) {
+    await copySetAside(stopped, source, descriptor, { topic, archived });
+  } else if (topic !== undefined && archived !== undefined) {
+    await download.partition(logs, descriptor, topic, archived);
   }
   const log = await logs.createGroup(descriptor);
   const hardState = { term, vote: 0, commit: log.hardState.commit };
   await write(logs, { group, frames: [], hardState });
+  if (backup !== undefined && log.lastIndex === 0) {
+    const snapshots = new StateSnapshotStore(directory.keyValue, snapshotPrefix(group));
+    await snapshots.save({ index: 1, term, data: await download.groups(backup) });
+    const reset = { index: 1, term, nextOffset: 0 };
+    await write(logs, { group, frames: [], reset, hardState: { ...hardState, commit: 1 } });
+  }
   // A coordinator's offsets must not stay beyond the ends of partitions that have lost records.
   if (topic?.kind === "coordinator") await rewindCoordinator(stopped, descriptor, plan.endOffsets);
   // The controller begins a new log, from a snapshot of the planned metadata.

@@ -8,6 +8,7 @@ import {
   type Shaped,
 } from "@stratalog/base";
 import { metadataRecordShape } from "@stratalog/metadata";
+import { archiveSurveyShape, restoreShape } from "../restore/archive-survey.ts";
 
 const count = shape.integer(0);
 
@@ -56,6 +57,8 @@ const setAsideShape = shape.exact({
   topicId: shape.text,
   replicaEpoch: count,
   setAsideMs: count,
+  /** Only of an archived topic. */
+  firstOffset: shape.optional(count),
   lastTerm: count,
   lastIndex: count,
   nextOffset: count,
@@ -80,6 +83,9 @@ const surveyShape = shape.exact({
   logs: shape.list(logShape),
   /** Absent when there are none. */
   setAside: shape.optional(shape.list(setAsideShape)),
+  /** Absent when the command had no store. */
+  archive: shape.optional(archiveSurveyShape),
+  restore: shape.optional(restoreShape),
 });
 export type DirectorySurvey = Shaped<typeof surveyShape>;
 

@@ -1,5 +1,6 @@
 import { CodedError, decodeUtf8 } from "@stratalog/base";
-import { applyRecovery } from "./apply-recovery.ts";
+import { type ArchiveSource, surveyArchive } from "../restore/survey-archive.ts";
+import { applyRecovery, downloadFor } from "./apply-recovery.ts";
 import { type DirectorySurvey, encodeSurveys, stillDescribes } from "./directory-survey.ts";
 import { loadRecoveryNote, noteBegun, noteDone, type RecoveryNote } from "./recovery-note.ts";
 import { planRecovery } from "./recovery-plan.ts";
@@ -9,6 +10,7 @@ import {
   openStoppedDirectory,
   type StoppedDirectory,
 } from "./stopped-directory.ts";
+import { newestMetadata } from "./surviving-metadata.ts";
 import { takeSurvey } from "./take-survey.ts";
 
 /** A data directory on this machine. */
@@ -30,9 +32,10 @@ interface Surveyed extends StoppedDirectory {
  */
 export function surveyDirectories(
   directories: readonly LocalDirectory[],
+  archive?: ArchiveSource,
 ): Promise<readonly DirectorySurvey[]> {
-  return withSurveyed(directories, (local) =>
-    Promise.resolve(onePerBroker(local.flatMap(({ surveys }) => surveys))),
+  return withSurveyed(directories, async (local) =>
+    onePerBroker(await ownSurveys(local, () => true, archive)),
   );
 }
 
@@ -46,27 +49,61 @@ export function recoverCluster(options: {
   /** The surveys of the other machines. Those of this one may be among them. */
   readonly surveys: readonly DirectorySurvey[];
   readonly isDryRun: boolean;
+  /** The cluster's store. A partition is taken from it if it is ahead of every surviving log. */
+  readonly archive?: ArchiveSource | undefined;
+  /** Recovers although no majority is lost, which parts the cluster from what its archive has. */
+  readonly needsNewId?: boolean | undefined;
 }): Promise<RecoveryReport> {
   return withSurveyed(options.directories, async (local) => {
     const isMissing = (now: DirectorySurvey): boolean =>
       !options.surveys.some((earlier) => stillDescribes(earlier, now));
     // All machines must plan from the same surveys. So a directory's fresh survey is used only if
     // no recovery has begun in it, and none of the given surveys still describes it.
-    const own = local.flatMap((each) => each.note?.surveys ?? each.surveys.filter(isMissing));
+    const own = await ownSurveys(local, isMissing, options.archive);
     const surveys = onePerBroker([...own, ...options.surveys]);
     for (const each of local) checkSamePlan(each, surveys);
     const plan = planRecovery(surveys);
-    const report = reportOfPlan(plan);
+    const report = reportOfPlan(
+      plan,
+      options.needsNewId === true || local.some(({ note }) => note !== undefined),
+    );
     if (options.isDryRun || !report.isNeeded) return report;
     const pending = local.filter(({ note }) => note?.isDone !== true);
+    const download = downloadFor(plan, pending, options.archive);
     // All directories store the surveys before any is changed, so a rerun makes the same plan.
     for (const { directory } of pending) await noteBegun(directory.keyValue, surveys);
     for (const stopped of pending) {
-      await Promise.race([applyRecovery(stopped, plan), stopped.failure]);
+      await Promise.race([applyRecovery(stopped, plan, download), stopped.failure]);
       await noteDone(stopped.directory.keyValue);
     }
     return report;
   });
+}
+
+/** The surveys of begun recoveries, and the wanted fresh ones. The first of these gets the store's. */
+async function ownSurveys(
+  local: readonly Surveyed[],
+  isWanted: (survey: DirectorySurvey) => boolean,
+  source: ArchiveSource | undefined,
+): Promise<readonly DirectorySurvey[]> {
+  const begun = local.flatMap(({ note }) => note?.surveys ?? []);
+  const isNew = (now: DirectorySurvey): boolean =>
+    isWanted(now) && !begun.some((earlier) => stillDescribes(earlier, now));
+  const fresh = local
+    .flatMap(({ note, surveys }) => (note === undefined ? surveys.filter(isNew) : []))
+    .toSorted((a, b) => a.brokerId - b.brokerId);
+  const [first] = fresh;
+  if (source === undefined || first === undefined) return [...begun, ...fresh];
+  const { image } = newestMetadata(fresh);
+  const claimedBy = image.archive?.claimedBy;
+  if (claimedBy === undefined) return [...begun, ...fresh];
+  if ((await source.store.get(`${claimedBy}/id`)) === undefined) {
+    const message = `${source.store.url} is not the archive of cluster ${first.clusterId}`;
+    throw new CodedError("INVALID_REQUEST", `${message}: give the brokers' remote.storage.url`);
+  }
+  const nowMs = Math.floor(local[0]?.clock.wallMs() ?? 0);
+  const archive = await surveyArchive(source, image, { nowMs });
+  return [...begun, ...fresh.with(0, { ...first, archive })];
 }
 
 async function withSurveyed<T>(

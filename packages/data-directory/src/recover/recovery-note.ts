@@ -44,6 +44,10 @@ export function noteDone(store: KeyValueStore): Promise<void> {
 export async function endRecovery(store: KeyValueStore, path: string): Promise<void> {
   const note = await loadRecoveryNote(store);
   if (note === undefined) return;
+  if (!note.isDone && note.surveys[0]?.restore !== undefined) {
+    const message = `the restore into ${path} was interrupted: repeat \`strata cluster restore\``;
+    throw new CodedError("DIRECTORY_UNUSABLE", message);
+  }
   if (!note.isDone) {
     throw new CodedError(
       "DIRECTORY_UNUSABLE",

@@ -24,7 +24,8 @@ import {
 } from "@stratalog/metadata";
 import { crc32c } from "@stratalog/record-batch";
 import { type DirectorySurvey, encodeSurveys, type SurveyedOffset } from "./directory-survey.ts";
-import { type GroupRemains, isBehindItself, SurvivingLogs } from "./surviving-logs.ts";
+import { archiveRecords, type ArchiveRemains, SurvivingArchive } from "./surviving-archive.ts";
+import { isBehindItself, SurvivingLogs } from "./surviving-logs.ts";
 import { newestMetadata, withNewerPartitions } from "./surviving-metadata.ts";
 
 /**
@@ -40,8 +41,7 @@ const JUMP = {
 };
 
 /** What becomes of one Raft group. */
-export interface PlannedGroup extends PlacedGroup {
-  readonly remains: GroupRemains;
+export interface PlannedGroup extends PlacedGroup, ArchiveRemains {
   /** The only voter from now on, and its term; undefined when the group goes on as it is. */
   readonly restart: { readonly replica: ReplicaIdentity; readonly term: number } | undefined;
 }
@@ -85,26 +85,37 @@ export function planRecovery(given: readonly DirectorySurvey[]): RecoveryPlan {
   const base = withNewerPartitions(jumped, newer);
   const revision = base.nextEpoch;
   const logs = new SurvivingLogs(surveys, former);
-  const found = allGroups(base).map((placed) => ({ ...placed, remains: logs.remainsOf(placed) }));
+  const archive = new SurvivingArchive(surveys);
+  const found = allGroups(base).map((placed) => ({
+    ...placed,
+    ...archive.beside(placed, logs.remainsOf(placed)),
+  }));
   const endOffsets = new Map<PartitionKey, number>();
-  for (const { address, remains } of found) {
+  for (const { address, remains, archived } of found) {
     if (address.type !== "partition" || remains.isComplete) continue;
-    endOffsets.set(keyOfPartition(address), remains.best?.nextOffset ?? 0);
+    endOffsets.set(
+      keyOfPartition(address),
+      remains.best?.nextOffset ?? archived?.state.endOffset ?? 0,
+    );
   }
   const survivors = surveys.map(({ brokerId }) => brokerId);
+  // No survey has the terms of a log that is gone. Each earlier recovery has raised them by one jump.
+  const lostTerm = Math.floor(former.nextEpoch / JUMP.epochs) * JUMP.terms;
   const groups = found.map((each) => ({
     ...each,
-    restart: restartOf(each, { survivors, revision, endOffsets }),
+    restart: restartOf(each, { survivors, revision, endOffsets, lostTerm }),
   }));
   const restarts = groups.flatMap(({ address, restart }): MetadataRecord[] => {
     if (restart === undefined) return [];
     const replicas = [restart.replica];
     return [{ type: "replicas-changed", address, set: { replicas, founders: replicas, revision } }];
   });
-  const image = [...brokerRecords(base, surveys), ...queueRecords(base), ...restarts].reduce(
-    replayMetadata,
-    base,
-  );
+  const image = [
+    ...brokerRecords(base, surveys),
+    ...queueRecords(base),
+    ...archiveRecords(base, formerClusterId, surveys),
+    ...restarts,
+  ].reduce(replayMetadata, base);
   return {
     formerClusterId,
     clusterId,
@@ -173,10 +184,13 @@ function queueRecords(image: MetadataImage): readonly MetadataRecord[] {
 
 function restartOf(
   { group, address, remains }: Omit<PlannedGroup, "restart">,
-  plan: Pick<RecoveryPlan, "revision" | "endOffsets"> & { readonly survivors: readonly BrokerId[] },
+  plan: Pick<RecoveryPlan, "revision" | "endOffsets"> & {
+    readonly survivors: readonly BrokerId[];
+    readonly lostTerm: number;
+  },
 ): PlannedGroup["restart"] {
   const { survivors, revision, endOffsets } = plan;
-  const term = remains.term + JUMP.terms;
+  const term = Math.max(remains.term, plan.lostTerm) + JUMP.terms;
   // The controller's log belongs to the former cluster, so the controller always gets a new one.
   const best = address.type === "controller" ? undefined : remains.best;
   if (best === undefined) {

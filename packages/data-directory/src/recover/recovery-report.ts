@@ -1,6 +1,7 @@
 import { TRANSACTIONS_TOPIC } from "@stratalog/coordinators";
-import type { PartitionKey } from "@stratalog/groups";
-import { topicsByName } from "@stratalog/metadata";
+import { GROUPS_TOPIC, type PartitionKey } from "@stratalog/groups";
+import { isArchived, staysWhole, topicsByName } from "@stratalog/metadata";
+import { type ArchivedRange, rangeOf } from "../restore/restore-report.ts";
 import { type PlannedGroup, keyOfPartition, type RecoveryPlan } from "./recovery-plan.ts";
 
 /** What is left of the controller or of one partition. */
@@ -12,13 +13,21 @@ export interface RecoveredLog {
    * How many of the replicas survive.
    * - majority: nothing acknowledged is missing.
    * - minority: the newest entries may be missing.
-   * - none: a partition begins again at offset 0.
+   * - none: a partition begins again at offset 0, unless it comes from the archive.
    */
   readonly left: "majority" | "minority" | "none";
   /** The broker with the most recent copy. */
   readonly brokerId: number | undefined;
   /** Present when that copy is in the old files of a replica that had moved away. */
   readonly isSetAside?: true;
+  /** Present when the archive takes the place of the logs. */
+  readonly fromArchive?: ArchivedRange;
+  /** Present when the groups of a coordinator come from the backup of this time. */
+  readonly backupAtMs?: number;
+  /** The archive may have more of it, and the command had no store to look. */
+  readonly mayHaveMoreInArchive?: true;
+  /** The partition will begin here. Its earlier records stay in the store, where no reader finds them. */
+  readonly leftInArchiveBelow?: number;
   /** The offset after the last record that is left. */
   readonly endOffset: number;
   /** The highest offset that consumers committed, if it is above `endOffset`: proof of a loss. */
@@ -33,6 +42,8 @@ export interface RecoveryReport {
   readonly clusterId: string;
   /** False when every Raft group has its majority, so that the brokers only need to be started. */
   readonly isNeeded: boolean;
+  /** The cluster has an archive, and the command had no store to compare it with the logs. */
+  readonly isArchiveUnseen?: true;
   readonly survivingBrokers: readonly number[];
   readonly lostBrokers: readonly number[];
   /** Topics that are known only from their logs. Their settings and last partitions may be lost. */
@@ -43,8 +54,8 @@ export interface RecoveryReport {
   readonly logs: readonly RecoveredLog[];
 }
 
-/** Describes a plan. */
-export function reportOfPlan(plan: RecoveryPlan): RecoveryReport {
+/** Describes a plan. `isWanted` makes it needed although no majority is lost. */
+export function reportOfPlan(plan: RecoveryPlan, isWanted: boolean): RecoveryReport {
   const { formerClusterId, clusterId, surveys, former, image, groups } = plan;
   const survivingBrokers = surveys.map(({ brokerId }) => brokerId);
   const committed = new Map<PartitionKey, number>();
@@ -52,32 +63,38 @@ export function reportOfPlan(plan: RecoveryPlan): RecoveryReport {
     const key = keyOfPartition(each);
     committed.set(key, Math.max(each.offset, committed.get(key) ?? 0));
   }
-  const isNeeded = groups.some(({ remains }) => !remains.isComplete);
+  const hasLoss = groups.some(({ remains }) => !remains.isComplete);
+  const isArchiveUnseen =
+    former.archive?.claimedBy !== undefined &&
+    surveys.every(({ archive }) => archive === undefined);
   const hasTransactions =
     former.topicIds.has(TRANSACTIONS_TOPIC) ||
     surveys.some(({ logs }) => logs.some(({ topic }) => topic === TRANSACTIONS_TOPIC));
   return {
     formerClusterId,
     clusterId,
-    isNeeded,
+    isNeeded: hasLoss || isWanted,
+    ...(isArchiveUnseen && { isArchiveUnseen }),
     survivingBrokers,
     lostBrokers: [...image.brokers.keys()].filter((id) => !survivingBrokers.includes(id)),
     rebuiltTopics: topicsByName(image)
       .filter(({ topicId }) => !former.topics.has(topicId))
       .map(({ name }) => name),
-    mayTearTransactions: isNeeded && hasTransactions,
+    mayTearTransactions: hasLoss && hasTransactions,
     logs: groups
       .toSorted((a, b) => (a.topic?.name ?? "").localeCompare(b.topic?.name ?? "", "en"))
-      .map((group) => logOf(group, committed)),
+      .map((group) => logOf(group, committed, isArchiveUnseen)),
   };
 }
 
 function logOf(
-  { name, topic, address, remains }: PlannedGroup,
+  planned: PlannedGroup,
   committed: ReadonlyMap<PartitionKey, number>,
+  isArchiveUnseen: boolean,
 ): RecoveredLog {
+  const { name, topic, address, remains, archived } = planned;
   const { best, isComplete, damagedCount } = remains;
-  const endOffset = best?.nextOffset ?? 0;
+  const endOffset = best?.nextOffset ?? archived?.state.endOffset ?? 0;
   const highest = address.type === "partition" ? (committed.get(keyOfPartition(address)) ?? 0) : 0;
   const share = isComplete ? "majority" : "minority";
   return {
@@ -86,8 +103,24 @@ function logOf(
     left: best === undefined ? "none" : share,
     brokerId: best?.replica.brokerId,
     ...(best?.setAside !== undefined && { isSetAside: true }),
+    ...archiveFactsOf(planned, isArchiveUnseen),
     endOffset,
     committedOffset: !isComplete && highest > endOffset ? highest : undefined,
     damagedCount,
+  };
+}
+
+function archiveFactsOf(
+  { topic, remains: { best, isComplete }, archived, backup }: PlannedGroup,
+  isArchiveUnseen: boolean,
+): Partial<RecoveredLog> {
+  if (backup !== undefined) return { backupAtMs: backup.takenMs };
+  if (archived !== undefined) return best === undefined ? { fromArchive: rangeOf(archived) } : {};
+  if (topic === undefined || isComplete) return {};
+  const couldUseIt = topic.name === GROUPS_TOPIC ? best === undefined : isArchived(topic.config);
+  const firstOffset = staysWhole(topic.config) ? 0 : (best?.setAside?.firstOffset ?? 0);
+  return {
+    ...(isArchiveUnseen && couldUseIt && { mayHaveMoreInArchive: true }),
+    ...(firstOffset > 0 && { leftInArchiveBelow: firstOffset }),
   };
 }

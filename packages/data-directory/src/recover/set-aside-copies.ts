@@ -6,8 +6,15 @@ import {
   restoreSetAside,
   type SetAsideLog,
 } from "@stratalog/log-store";
-import { allGroups, LEVEL, type MetadataImage, type TopicImage } from "@stratalog/metadata";
-import { restartedQueues } from "@stratalog/replicas";
+import {
+  allGroups,
+  isArchived,
+  LEVEL,
+  type MetadataImage,
+  type TopicImage,
+} from "@stratalog/metadata";
+import { rebuiltSnapshot } from "@stratalog/replicas";
+import { type ArchivedPartition, queueOffsetIn } from "../restore/archive-survey.ts";
 import type { SetAsideSurvey } from "./directory-survey.ts";
 import type { StoppedDirectory } from "./stopped-directory.ts";
 
@@ -29,20 +36,31 @@ export async function surveySetAside(
     const topic = topics.get(group);
     // A kept log was passed over before, and the partition has gone on without it.
     if (isKept || topic?.kind !== "clients") continue;
-    const { lastTerm, lastIndex, nextOffset, problems } = await readSetAside(fileSystem, log);
+    let firstOffset: number | undefined;
+    const content = await readSetAside(fileSystem, log, ([frame]) => {
+      firstOffset ??= frame?.baseOffset;
+    });
+    const { lastTerm, lastIndex, nextOffset, problems } = content;
     if (problems.length > 0 || nextOffset === 0) continue;
     const place = { group, topicId: topic.topicId, replicaEpoch, setAsideMs };
-    surveys.push({ ...place, lastTerm, lastIndex, nextOffset });
+    const start = isArchived(topic.config) && { firstOffset: firstOffset ?? 0 };
+    surveys.push({ ...place, ...start, lastTerm, lastIndex, nextOffset });
   }
   return surveys;
 }
 
-/** Copies a log that was set aside into a new replica, unless an earlier run has done that. */
+/**
+ * Copies a log that was set aside into a new replica, unless an earlier run has done that. If it
+ * lacks its beginning, all its records are jobs again, and `archived` is what lies below it.
+ */
 export async function copySetAside(
   { fileSystem, directory, logs }: StoppedDirectory,
   source: SetAsideSurvey,
   descriptor: GroupDescriptor,
-  topic: TopicImage,
+  {
+    topic,
+    archived,
+  }: { readonly topic: TopicImage; readonly archived?: ArchivedPartition | undefined },
 ): Promise<void> {
   if (logs.group(descriptor.group) !== undefined) return;
   const isSource = ({ group, replicaEpoch, setAsideMs }: SetAsideLog): boolean =>
@@ -56,8 +74,14 @@ export async function copySetAside(
     throw new CodedError("DIRECTORY_UNUSABLE", message);
   }
   await logs.copies.fill(descriptor, (copy) =>
-    restoreSetAside(fileSystem, log, copy, (start) =>
-      restartedQueues(descriptor.group, topic, { ...start, lastIndex: source.lastIndex }),
+    restoreSetAside(fileSystem, log, copy, ({ firstIndex, firstOffset }) =>
+      rebuiltSnapshot(descriptor.group, topic, {
+        replayAfter: { index: firstIndex - 1, nextOffset: firstOffset },
+        lastIndex: source.lastIndex,
+        logStartOffset: firstOffset,
+        queueOffsetOf: (queue) => (archived ? queueOffsetIn(archived, queue) : firstOffset),
+        archive: archived?.state,
+      }),
     ),
   );
 }

@@ -25,6 +25,7 @@ export interface DiskEnvironment {
 export interface StoppedDirectory {
   readonly directory: BrokerDirectory;
   readonly fileSystem: FileSystem;
+  readonly clock: Clock;
   readonly logs: LogStore;
   /** Rejects when the log store cannot write. Its pending writes then never end. */
   readonly failure: Promise<never>;
@@ -43,17 +44,7 @@ export async function openStoppedDirectory(
   environment: DiskEnvironment,
   path: string,
 ): Promise<StoppedDirectory> {
-  const { fileSystem, clock, timers, random, logger } = environment;
-  const directory = await BrokerDirectory.openExisting({
-    path,
-    fileSystem,
-    random,
-    featureLevelMax: environment.featureLevels.max,
-    openKeyValueStore: (at) => environment.openKeyValueStore(at),
-  });
-  const failure = deferred<never>();
-  // Prevents an unhandled rejection: only callers that write await `failure`.
-  failure.promise.catch(() => {});
+  const directory = await BrokerDirectory.openExisting(directoryOptions(environment, path));
   try {
     if (directory.identity.clusterId === undefined) {
       throw new CodedError(
@@ -61,27 +52,44 @@ export async function openStoppedDirectory(
         `${path} was never part of a cluster: leave it out`,
       );
     }
-    const logs = await LogStore.open({
-      fileSystem,
-      keyValue: directory.keyValue,
-      clock,
-      timers,
-      logger,
-      directory: path,
-      walFileBytes: WAL_FILE_BYTES,
-      walBypassBytes: 0,
-      onFatal: (error) => failure.reject(error),
-    });
-    const close = async (): Promise<void> => {
-      try {
-        await logs.close();
-      } finally {
-        await directory.close();
-      }
-    };
-    return { directory, fileSystem, logs, failure: failure.promise, close };
+    return await openLogs(environment, directory);
   } catch (error) {
     await directory.close();
     throw error;
   }
+}
+
+export function directoryOptions(environment: DiskEnvironment, path: string) {
+  const { fileSystem, random, featureLevels } = environment;
+  const openKeyValueStore = (at: string) => environment.openKeyValueStore(at);
+  return { path, fileSystem, random, featureLevelMax: featureLevels.max, openKeyValueStore };
+}
+
+/** Opens the logs of a locked directory. Closing the result closes the directory too. */
+export async function openLogs(
+  { fileSystem, clock, timers, logger }: DiskEnvironment,
+  directory: BrokerDirectory,
+): Promise<StoppedDirectory> {
+  const failure = deferred<never>();
+  // Prevents an unhandled rejection: only callers that write await `failure`.
+  failure.promise.catch(() => {});
+  const logs = await LogStore.open({
+    fileSystem,
+    keyValue: directory.keyValue,
+    clock,
+    timers,
+    logger,
+    directory: directory.path,
+    walFileBytes: WAL_FILE_BYTES,
+    walBypassBytes: 0,
+    onFatal: (error) => failure.reject(error),
+  });
+  const close = async (): Promise<void> => {
+    try {
+      await logs.close();
+    } finally {
+      await directory.close();
+    }
+  };
+  return { directory, fileSystem, clock, logs, failure: failure.promise, close };
 }

@@ -12,7 +12,8 @@ const COUNT_BYTES = 4;
 const NO_PAYLOAD = new Uint8Array(0);
 /** Bounds the work of finding one entry in a gap. */
 const RUNS_MAX = 4_096;
-const SPAN_MAX = 0x7fff_ffff;
+/** The most offsets that one gap stands for. */
+export const GAP_SPAN_MAX = 0x7fff_ffff;
 
 /** `count` consecutive entries that take `span` offsets each. */
 interface Run {
@@ -63,7 +64,7 @@ export function gapsFor(frames: readonly Frame[]): readonly Frame[] {
     const fits =
       gap?.place.term === frame.term &&
       gap.runs.length + runs.length <= RUNS_MAX &&
-      frame.baseOffset + frame.span - gap.place.baseOffset <= SPAN_MAX;
+      frame.baseOffset + frame.span - gap.place.baseOffset <= GAP_SPAN_MAX;
     if (!fits) gaps.push({ place: frame, runs });
     else for (const run of runs) addRun(gap.runs, run);
   }

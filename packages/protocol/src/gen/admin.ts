@@ -1,7 +1,7 @@
 // Generated from proto/stratalog/v1/admin.proto by scripts/generate.ts.
 // Do not edit; a test compares.
 import type { UnaryMethod } from "../method.ts";
-import type { DescribeArchiveRequest, DescribeArchiveResponse, PartitionArchive, VerifyArchiveRequest, VerifyArchiveResponse } from "./archive.ts";
+import type { DescribeArchiveRequest, DescribeArchiveResponse, PartitionArchive, TakeOverArchiveRequest, TakeOverArchiveResponse, VerifyArchiveRequest, VerifyArchiveResponse } from "./archive.ts";
 import type { Latest, OffsetAnswer } from "./fetch.ts";
 import type { KeyIndexState } from "./metadata.ts";
 import type { AlterReplicationFactorRequest, AlterReplicationFactorResponse, CancelMoveRequest, CancelMoveResponse, DecommissionBrokersRequest, DecommissionBrokersResponse, DescribeRepairsRequest, DescribeRepairsResponse, MovePartitionRequest, MovePartitionResponse, RebalanceRequest, RebalanceResponse, RepairNowRequest, RepairNowResponse, ReplaceBrokerRequest, ReplaceBrokerResponse } from "./repairs.ts";
@@ -97,6 +97,11 @@ export interface AdminService {
   readonly decommissionBrokers: UnaryMethod<DecommissionBrokersRequest, DecommissionBrokersResponse>;
   /** Gives up the data directory of a broker for good, so that it may join with an empty one. */
   readonly replaceBroker: UnaryMethod<ReplaceBrokerRequest, ReplaceBrokerResponse>;
+  /**
+   * Lets a restored cluster delete the archived objects of the clusters that it was restored from, which must
+   * never run again.
+   */
+  readonly takeOverArchive: UnaryMethod<TakeOverArchiveRequest, TakeOverArchiveResponse>;
   /** Raises or lowers the replication factor of a topic. */
   readonly alterReplicationFactor: UnaryMethod<AlterReplicationFactorRequest, AlterReplicationFactorResponse>;
   /**

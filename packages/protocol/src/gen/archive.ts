@@ -118,3 +118,15 @@ export interface ArchiveFault {
   /** What is wrong, as a sentence. */
   readonly message: string;
 }
+
+/** The end of a rehearsal. */
+export interface TakeOverArchiveRequest {
+  /** Only tells what would be taken over. Default false. */
+  readonly validateOnly: boolean;
+}
+
+/** The cluster owns all objects that it reads. */
+export interface TakeOverArchiveResponse {
+  /** The earlier cluster ids that were not taken over before. */
+  readonly clusterIds: readonly string[];
+}

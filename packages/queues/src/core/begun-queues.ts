@@ -6,13 +6,14 @@ import { saveQueues } from "./queue-snapshot.ts";
 /** The name of the part, in keys and snapshots. */
 export const QUEUES_PART = "queues";
 
-/** The stored state of queues to which every record from `offset` on is a new job. */
+/** The stored state of queues to which every record from their `offset` on is a new job. */
 export function begunQueues(
-  queues: readonly Pick<QueueDefinition, "number" | "isOrderedByKey">[],
-  offset: number,
+  queues: readonly (Pick<QueueDefinition, "number" | "isOrderedByKey"> & {
+    readonly offset: number;
+  })[],
 ): Chunks {
   const set = new QueueSet();
-  for (const { number: queue, isOrderedByKey } of queues) {
+  for (const { number: queue, isOrderedByKey, offset } of queues) {
     set.apply({ type: "open", queue, offset, isOrderedByKey });
   }
   return saveQueues(set);

@@ -74,8 +74,10 @@ export class ClusterBackups {
       contentOf: (image) => ({ records: recordsOf(image) }),
     };
     const { saved } = this.#metadata;
-    // The objects of a topic that no backup knows restore nothing.
-    const isUrgent = (["topicIds", "access"] as const).some((of) => saved?.[of] !== view.image[of]);
+    // The objects of a partition that no backup knows restore nothing.
+    const isUrgent = (["nextGroup", "topicIds", "access"] as const).some(
+      (of) => saved?.[of] !== view.image[of],
+    );
     this.#metadata.step(source, isUrgent ? 0 : Math.min(METADATA_PAUSE_MS_MAX, this.#intervalMs));
   }
 

@@ -123,6 +123,21 @@ export class RepairService {
     });
   }
 
+  /**
+   * Lets a restored cluster delete the objects under its earlier ids. Resolves with those that it
+   * could not delete under before.
+   */
+  async takeOverArchive(change: Change, call: Call): Promise<readonly string[]> {
+    this.#admit("take over", call);
+    const foreignIn = ({ archive }: MetadataImage): readonly string[] =>
+      archive?.earlier.filter((one) => !one.isTakenOver).map((one) => one.clusterId) ?? [];
+    const clusterIds = foreignIn(this.#options.metadata.image);
+    if (clusterIds.length === 0) return [];
+    const command = { type: "change-archive", takesOver: true } as const;
+    await this.#submit(command, change, call, (image) => foreignIn(image).length === 0);
+    return clusterIds;
+  }
+
   /** Sets the replication factor of a topic, internal or not. */
   async alterReplicationFactor(
     change: Change & { readonly name: string; readonly replicationFactor: number },

@@ -99,6 +99,15 @@ export class RepairAdmin {
     await this.#call("replaceBroker", request, options);
   }
 
+  /**
+   * Lets a restored cluster delete the archived objects of those that it was restored from, which
+   * must never run again. Resolves with their ids; with none if there was nothing to take over.
+   */
+  async takeOverArchive(options: ReplicaChangeOptions = {}): Promise<readonly string[]> {
+    const { validateOnly } = options;
+    return (await this.#call("takeOverArchive", { validateOnly }, options)).clusterIds;
+  }
+
   /** Raises or lowers the replication factor of a topic, also of an internal one. */
   async alterReplicationFactor(
     name: string,
@@ -132,6 +141,7 @@ export class RepairAdmin {
       });
     } catch (cause) {
       if (!CodedError.is(cause) || cause.code !== "UNSUPPORTED_VERSION") throw cause;
+      if (method === "takeOverArchive") throw cause;
       // A broker of the first release only says that it lacks the method.
       const message =
         "replicas can change from feature level 2 on: upgrade every broker, then run " +

@@ -45,6 +45,7 @@ export const METHOD_OPERATIONS: {
     cancelMove: "manageCluster",
     decommissionBrokers: "manageCluster",
     replaceBroker: "manageCluster",
+    takeOverArchive: "manageCluster",
   },
   GroupService: {
     groupSession: "joinGroup",

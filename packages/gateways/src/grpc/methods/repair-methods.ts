@@ -18,6 +18,7 @@ type RepairMethods = Pick<
   | "cancelMove"
   | "decommissionBrokers"
   | "replaceBroker"
+  | "takeOverArchive"
   | "alterReplicationFactor"
 >;
 
@@ -50,6 +51,9 @@ export function repairMethods(repairs: Services["repairs"]): RepairMethods {
       await repairs.replace({ broker: brokerId, acceptsLoss: acceptLoss, isDryRun }, call);
       return {};
     }),
+    takeOverArchive: unary(async ({ validateOnly: isDryRun }, call) => ({
+      clusterIds: await repairs.takeOverArchive({ isDryRun }, call),
+    })),
     alterReplicationFactor: unary(async ({ name, replicationFactor, validateOnly }, call) => {
       const change = { name, replicationFactor, isDryRun: validateOnly };
       await repairs.alterReplicationFactor(change, call);

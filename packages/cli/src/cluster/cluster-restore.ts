@@ -1,0 +1,91 @@
+import { CodedError, formatBytes, machineTime } from "@stratalog/base";
+import {
+  type ArchivedRange,
+  localDirectory,
+  restoreCluster,
+  type RestoreReport,
+} from "@stratalog/broker";
+import type { CliContext } from "../commands/cli-context.ts";
+import type { RestoreOptions } from "../commands/restore-command.ts";
+import { formatTable } from "../output/table.ts";
+import { parseTime } from "../records/time-text.ts";
+import { useStore } from "./use-store.ts";
+
+/** What a plan says of a cluster that has had transactions. */
+export const TORN_TRANSACTIONS =
+  "the last transactions may be torn: check for commits that count in some partitions or groups only";
+
+/** Runs `strata cluster restore`. */
+export async function runRestore(
+  path: string,
+  options: RestoreOptions,
+  context: CliContext,
+): Promise<void> {
+  const { output } = context;
+  const metadataAtMs = options.metadataAt === undefined ? undefined : timeOf(options.metadataAt);
+  const report = await useStore(options, context, (source, config) =>
+    restoreCluster({
+      ...source,
+      directory: localDirectory(path),
+      clusterId: options.clusterId,
+      metadataAtMs,
+      brokerId: options.brokerId ?? config.nodeId,
+      takesOver: options.takeOver,
+      isDryRun: options.execute !== true,
+    }),
+  );
+  const rows = report.partitions.map((one) => [
+    `${one.topic}/${one.partition}`,
+    one.endOffset > one.startOffset ? `${one.startOffset} to ${one.endOffset - 1}` : "none",
+    one.upToMs === undefined ? "-" : timeText(one.upToMs),
+    one.downloadBytes === 0 ? "-" : formatBytes(one.downloadBytes),
+  ]);
+  if (options.output === "json") output.line(JSON.stringify(report, null, 2));
+  else output.line(formatTable(["partition", "offsets", "up to", "download"], rows));
+  for (const note of notesOf(report)) output.note(note);
+}
+
+/** What is wrong with the part of a partition that the archive gives back. */
+export function faultsOf(name: string, range: ArchivedRange): readonly string[] {
+  const { missingFromOffset: from, missingToOffset: to = 0, isInconsistent } = range;
+  const missing = `${name}: an object is missing, so offsets ${from} to ${to - 1} do not come back`;
+  const inconsistent =
+    `${name} is compacted and its archive is incomplete: keys may be missing, or have values ` +
+    "that never held together";
+  return [...(from === undefined ? [] : [missing]), ...(isInconsistent ? [inconsistent] : [])];
+}
+
+export function timeText(timeMs: number): string {
+  return new Date(timeMs).toISOString();
+}
+
+function timeOf(text: string): number {
+  const timeMs = parseTime(text, machineTime.clock.wallMs());
+  if (timeMs !== undefined) return timeMs;
+  const message = `--metadata-at ${text} is no time: write it like -2h or 2027-01-05T08:00:00Z`;
+  throw new CodedError("INVALID_REQUEST", message);
+}
+
+function notesOf(report: RestoreReport): readonly string[] {
+  const { formerClusterId, clusterId, brokerId, emptyTopics, groups, partitions } = report;
+  const earlier = report.earlierClusterIds.join(", ");
+  const backupsMs = groups.flatMap(({ backupAtMs }) => backupAtMs ?? []);
+  const withoutBackup = groups.filter(({ backupAtMs }) => backupAtMs === undefined);
+  const notes = [
+    `topics, queues, users and rights of cluster ${formerClusterId} as of ${timeText(report.metadataAtMs)}`,
+    backupsMs.length > 0 &&
+      `offsets of groups as last changed by ${timeText(Math.max(...backupsMs))}: later records are read again`,
+    withoutBackup.length > 0 &&
+      `no backup, so their groups lose their offsets: ${withoutBackup.map(({ name }) => name).join(", ")}`,
+    emptyTopics.length > 0 && `not archived, so they come back empty: ${emptyTopics.join(", ")}`,
+    ...partitions.flatMap((one) => faultsOf(`${one.topic}/${one.partition}`, one)),
+    report.mayTearTransactions && TORN_TRANSACTIONS,
+    report.isTakenOver
+      ? `a take-over: the new cluster deletes objects of ${earlier}, which must never run again`
+      : `a rehearsal: the new cluster deletes no object of ${earlier} before \`strata cluster take-over\``,
+    report.isExecuted
+      ? `done: start broker ${brokerId} of the new cluster ${clusterId} with this archive and without seeds`
+      : "nothing was changed: add --execute",
+  ];
+  return notes.filter((note) => note !== false);
+}

@@ -1,0 +1,107 @@
+import { readBackup, type StoredObject, StoredPartition } from "@stratalog/archive";
+import { CodedError, present } from "@stratalog/base";
+import { groupsBackupShape, snapshotOfBackup } from "@stratalog/coordinators";
+import {
+  type BatchRun,
+  fillWithBatches,
+  type GroupDescriptor,
+  type LogStore,
+} from "@stratalog/log-store";
+import { resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
+import { rebuiltSnapshot } from "@stratalog/replicas";
+import { type ArchivedPartition, queueOffsetIn, type SurveyedBackup } from "./archive-survey.ts";
+import type { ArchiveSource } from "./survey-archive.ts";
+
+/** Objects that travel side by side. They bound the memory. */
+const AHEAD_OBJECTS = 4;
+const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
+
+/** Brings what a plan takes from the archive into data directories. */
+export class ArchiveDownload {
+  readonly #source: ArchiveSource | undefined;
+  readonly #totalBytes: number;
+  readonly #nowMs: number;
+  #doneBytes = 0;
+
+  /** `source` may be absent when there is nothing to download. */
+  constructor(source: ArchiveSource | undefined, totalBytes: number, nowMs: number) {
+    this.#source = source;
+    this.#totalBytes = totalBytes;
+    this.#nowMs = nowMs;
+  }
+
+  /** The snapshot of a coordinator with the groups of a backup. */
+  async groups({ name }: SurveyedBackup): Promise<Uint8Array> {
+    const { store } = present(this.#source, "the store");
+    return snapshotOfBackup(await readBackup(store, name, groupsBackupShape), this.#nowMs);
+  }
+
+  /** Makes the log of a new replica with its snapshot, unless an earlier run has done that. */
+  async partition(
+    logs: LogStore,
+    descriptor: GroupDescriptor,
+    topic: TopicImage,
+    archived: ArchivedPartition,
+  ): Promise<void> {
+    const { state, localOffset, downloadBytes } = archived;
+    if (logs.group(descriptor.group) !== undefined) return this.#count(downloadBytes);
+    const { segmentBytes, segmentMs } = resolveTopicConfig(topic.config);
+    await logs.copies.fill(descriptor, (copy) =>
+      fillWithBatches(copy, {
+        startOffset: localOffset,
+        endOffset: state.endOffset,
+        sizeBytes: downloadBytes,
+        runs: this.#runs(`${topic.name}/${archived.partition}`, archived),
+        segment: { segmentBytes: Math.min(segmentBytes, SEGMENT_BYTES_MAX), segmentMs },
+        tombstonesRemovedBelow: Math.min(state.base?.cleanOffset ?? 0, state.endOffset),
+        stateAt: (lastIndex) =>
+          rebuiltSnapshot(descriptor.group, topic, {
+            replayAfter: { index: lastIndex, nextOffset: state.endOffset },
+            lastIndex,
+            logStartOffset: localOffset,
+            queueOffsetOf: (queue) => queueOffsetIn(archived, queue),
+            archive: archived.isContinued ? state : undefined,
+          }),
+      }),
+    );
+  }
+
+  async *#runs(name: string, archived: ArchivedPartition): AsyncGenerator<BatchRun> {
+    const { topicId, partition, state, localOffset } = archived;
+    if (localOffset >= state.endOffset) return;
+    const { store } = present(this.#source, "the store");
+    const stored = new StoredPartition(store, { topicId, partition, turn: state.turn });
+    const download = async (object: StoredObject, fromOffset: number): Promise<BatchRun> => {
+      const { batches } = (await stored.whole(object)).read(fromOffset);
+      this.#count(object.sizeBytes);
+      return { batches, closedMs: object.closedMs };
+    };
+    const ahead: Promise<BatchRun>[] = [];
+    let offset = localOffset;
+    for await (const object of localObjects(stored, archived)) {
+      const run = download(object, offset);
+      // The failure is reported in its turn.
+      run.catch(() => {});
+      offset = object.endOffset;
+      if (ahead.push(run) === AHEAD_OBJECTS) yield* ahead.splice(0, 1);
+      if (offset >= state.endOffset) break;
+    }
+    if (offset !== state.endOffset) {
+      const message = `the archive no longer has offset ${offset} of ${name}`;
+      throw new CodedError("STORAGE_DAMAGED", message);
+    }
+    yield* ahead;
+  }
+
+  #count(bytes: number): void {
+    if (bytes === 0) return;
+    this.#doneBytes += bytes;
+    this.#source?.onProgress?.({ unit: "bytes", done: this.#doneBytes, total: this.#totalBytes });
+  }
+}
+
+async function* localObjects(stored: StoredPartition, { state, localOffset }: ArchivedPartition) {
+  const local = { ...state, startOffset: localOffset };
+  yield* stored.base(local);
+  yield* stored.chain(local, state.endOffset);
+}

@@ -1,0 +1,45 @@
+import { archiveStateShape } from "@stratalog/archive";
+import { shape, type Shaped } from "@stratalog/base";
+
+const count = shape.integer(0);
+
+const partitionShape = shape.exact({
+  topicId: shape.text,
+  partition: count,
+  /** Its `endOffset` is the end of the unbroken run of objects. */
+  state: archiveStateShape,
+  /** False when the archive cannot go on from this state: the next leader begins another. */
+  isContinued: shape.flag,
+  /** The records from here on go onto the disk. The others are read from the store. */
+  localOffset: count,
+  downloadBytes: count,
+  /** The time of the newest record. */
+  upToMs: shape.optional(count),
+  /** Above the end when objects are missing. */
+  knownEndOffset: count,
+  /** Compaction may have removed values whose successors lie beyond the end. */
+  isInconsistent: shape.flag,
+  /** The first job of each queue that was not done. */
+  queues: shape.list(shape.exact({ queue: count, doneOffset: count })),
+});
+export type ArchivedPartition = Shaped<typeof partitionShape>;
+
+const backupShape = shape.exact({ name: shape.text, takenMs: count });
+export type SurveyedBackup = Shaped<typeof backupShape>;
+
+/** What an object store has of a cluster. A plan needs nothing else of it. */
+export const archiveSurveyShape = shape.exact({
+  partitions: shape.list(partitionShape),
+  /** By partition of the groups' topic. */
+  groups: shape.list(shape.exact({ partition: count, backup: backupShape })),
+});
+export type ArchiveSurvey = Shaped<typeof archiveSurveyShape>;
+
+/** Marks the survey of a new directory, whose metadata is that of a backup. */
+export const restoreShape = shape.exact({ metadata: backupShape, takesOver: shape.flag });
+
+/** Where a queue goes on. One that the archive does not know runs all records again. */
+export function queueOffsetIn({ queues, state }: ArchivedPartition, number: number): number {
+  const doneOffset = queues.find(({ queue }) => queue === number)?.doneOffset ?? 0;
+  return Math.min(Math.max(doneOffset, state.startOffset), state.endOffset);
+}

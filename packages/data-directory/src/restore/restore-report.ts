@@ -1,0 +1,86 @@
+import { present } from "@stratalog/base";
+import { TRANSACTIONS_TOPIC } from "@stratalog/coordinators";
+import { GROUPS_TOPIC } from "@stratalog/groups";
+import { isArchived, topicsByName } from "@stratalog/metadata";
+import type { RecoveryPlan } from "../recover/recovery-plan.ts";
+import type { ArchivedPartition } from "./archive-survey.ts";
+
+/** What the archive gives back of a partition: the records in [startOffset, endOffset). */
+export interface ArchivedRange {
+  readonly startOffset: number;
+  readonly endOffset: number;
+  /** The time of its newest record. What was acknowledged before that is there. */
+  readonly upToMs?: number;
+  readonly downloadBytes: number;
+  /** Present when an object is missing there. The offsets from it to `missingToOffset` are lost. */
+  readonly missingFromOffset?: number;
+  readonly missingToOffset?: number;
+  /** A compacted partition that may lack keys, or have older values than it ever had together. */
+  readonly isInconsistent?: true;
+}
+
+/** What a restore does, for people. */
+export interface RestoreReport {
+  readonly formerClusterId: string;
+  /** Absent in a dry run: each restore draws another. */
+  readonly clusterId?: string;
+  readonly brokerId: number;
+  readonly isExecuted: boolean;
+  readonly isTakenOver: boolean;
+  /** The ids under which the restored cluster reads, and after a take-over deletes. */
+  readonly earlierClusterIds: readonly string[];
+  readonly metadataAtMs: number;
+  readonly mayTearTransactions: boolean;
+  /** Topics without an archive. */
+  readonly emptyTopics: readonly string[];
+  /** The partitions of the groups' topic. One without a backup has no groups. */
+  readonly groups: readonly { readonly name: string; readonly backupAtMs?: number }[];
+  readonly partitions: readonly (ArchivedRange & {
+    readonly topic: string;
+    readonly partition: number;
+  })[];
+}
+
+/** Describes the plan of a restore. */
+export function reportOfRestore(plan: RecoveryPlan, isExecuted: boolean): RestoreReport {
+  const { formerClusterId, clusterId, image, surveys } = plan;
+  const { brokerId, restore } = present(surveys[0], "the survey of a restore");
+  const { metadata, takesOver } = present(restore, "the backup of a restore");
+  const groups = plan.groups.toSorted((a, b) =>
+    (a.topic?.name ?? "").localeCompare(b.topic?.name ?? "", "en"),
+  );
+  return {
+    formerClusterId,
+    ...(isExecuted && { clusterId }),
+    brokerId,
+    isExecuted,
+    isTakenOver: takesOver,
+    earlierClusterIds: image.archive?.earlier.map((one) => one.clusterId) ?? [],
+    metadataAtMs: metadata.takenMs,
+    mayTearTransactions: image.topicIds.has(TRANSACTIONS_TOPIC),
+    emptyTopics: topicsByName(image)
+      .filter(({ kind, config }) => kind === "clients" && !isArchived(config))
+      .map(({ name }) => name),
+    groups: groups
+      .filter(({ topic }) => topic?.name === GROUPS_TOPIC)
+      .map(({ name, backup }) => (backup ? { name, backupAtMs: backup.takenMs } : { name })),
+    partitions: groups.flatMap(({ topic, archived }) => {
+      if (topic === undefined || archived === undefined) return [];
+      return { topic: topic.name, partition: archived.partition, ...rangeOf(archived) };
+    }),
+  };
+}
+
+export function rangeOf(archived: ArchivedPartition): ArchivedRange {
+  const { state, upToMs, downloadBytes, knownEndOffset, isInconsistent } = archived;
+  const { startOffset, endOffset } = state;
+  const missing = { missingFromOffset: endOffset, missingToOffset: knownEndOffset };
+  return {
+    startOffset,
+    endOffset,
+    ...(upToMs !== undefined && { upToMs }),
+    downloadBytes,
+    ...(knownEndOffset > endOffset && missing),
+    ...(isInconsistent && { isInconsistent }),
+  };
+}

@@ -1,0 +1,181 @@
+import {
+  type ArchiveState,
+  listBackups,
+  partitionFolder,
+  restoredState,
+  type StoredObject,
+  StoredPartition,
+} from "@stratalog/archive";
+import { CodedError, present } from "@stratalog/base";
+import { GROUPS_TOPIC } from "@stratalog/groups";
+import { Semaphore } from "@stratalog/log-store";
+import {
+  hasCleanupPolicy,
+  idWindowMsOf,
+  isArchived,
+  type MetadataImage,
+  staysWhole,
+  topicByName,
+  type TopicImage,
+  topicsByName,
+} from "@stratalog/metadata";
+import type { ObjectStore } from "@stratalog/object-store";
+import type { ArchivedPartition, ArchiveSurvey, SurveyedBackup } from "./archive-survey.ts";
+
+const PARALLEL_PARTITIONS = 16;
+
+/** How far a survey or a download has come. */
+export interface ArchiveProgress {
+  readonly unit: "partitions" | "bytes";
+  readonly done: number;
+  readonly total: number;
+}
+
+/** An object store, for a command that runs without a broker. */
+export interface ArchiveSource {
+  readonly store: ObjectStore;
+  readonly onProgress?: ((progress: ArchiveProgress) => void) | undefined;
+}
+
+/**
+ * Lists what the store has of the archived topics and of the groups. `backupsAtMs` passes over later
+ * backups of offsets. Rejects with a `StoreFailure` or STORAGE_DAMAGED.
+ */
+export async function surveyArchive(
+  { store, onProgress }: ArchiveSource,
+  image: MetadataImage,
+  {
+    nowMs,
+    backupsAtMs = Infinity,
+  }: { readonly nowMs: number; readonly backupsAtMs?: number | undefined },
+): Promise<ArchiveSurvey> {
+  const earlier = image.archive?.earlier.map(({ clusterId }) => clusterId) ?? [];
+  const clusterIds = [present(image.clusterId, "the cluster's id"), ...earlier];
+  const places = topicsByName(image)
+    .filter(({ config }) => isArchived(config))
+    .flatMap((topic) => topic.partitions.map(({ partition }) => ({ topic, partition })));
+  const turns = new Semaphore(PARALLEL_PARTITIONS);
+  let done = 0;
+  const partitions = await Promise.all(
+    places.map(async ({ topic, partition }) => {
+      const place = { topicId: topic.topicId, partition, turn: topic.archiveTurn ?? 0 };
+      const stored = new StoredPartition(store, place);
+      const found = await turns.run(() => surveyPartition(stored, topic, clusterIds, nowMs));
+      onProgress?.({ unit: "partitions", done: ++done, total: places.length });
+      return found;
+    }),
+  );
+  const groups: { partition: number; backup: SurveyedBackup }[] = [];
+  for (const { partition } of topicByName(image, GROUPS_TOPIC)?.partitions ?? []) {
+    for (const clusterId of clusterIds) {
+      const backups = await listBackups(store, clusterId, `groups-${partition}`);
+      const backup = backups.findLast(({ takenMs }) => takenMs <= backupsAtMs);
+      if (backup === undefined) continue;
+      groups.push({ partition, backup: { name: backup.name, takenMs: backup.takenMs } });
+      break;
+    }
+  }
+  return { partitions, groups };
+}
+
+async function surveyPartition(
+  stored: StoredPartition,
+  topic: TopicImage,
+  clusterIds: readonly string[],
+  nowMs: number,
+): Promise<ArchivedPartition> {
+  const { topicId, partition, turn } = stored.place;
+  const isWhole = staysWhole(topic.config);
+  const written = await stored.mark(clusterIds);
+  const mark = { ...(written ?? firstMark(present(clusterIds[0], "an id"), turn, nowMs)), isWhole };
+  // A tiered partition needs on its disk only the records whose message ids still count.
+  const windowMs = idWindowMsOf(topic.config);
+  const tieredSinceMs = windowMs === 0 ? Infinity : nowMs - windowMs;
+  const run = await followObjects(stored, mark, isWhole ? -Infinity : tieredSinceMs);
+  const { last, state, isContinued, localOffset, downloadBytes } = run;
+  const { startOffset, endOffset, maxTimestampMs } = state;
+  const upToMs = Math.min(maxTimestampMs || Infinity, last?.closedMs ?? Infinity);
+  const isCompacted = hasCleanupPolicy(topic.config, "compact");
+  return {
+    topicId,
+    partition,
+    state,
+    isContinued,
+    localOffset,
+    downloadBytes,
+    ...(upToMs < Infinity && { upToMs }),
+    knownEndOffset: Math.max(mark.endOffset, await endBehindHole(stored, mark, endOffset)),
+    isInconsistent: isCompacted && startOffset < endOffset && endOffset < mark.completeOffset,
+    queues: await queuesOf(stored, topic, last),
+  };
+}
+
+/** Stands for a mark that was never written, or is lost. */
+function firstMark(clusterId: string, turn: number, begunMs: number): ArchiveState {
+  const tip = { endOffset: 0, totalBytes: 0, maxTimestampMs: 0, completeOffset: 0 };
+  const homes = [{ clusterId, fromOffset: 0 }];
+  return { turn, isOn: true, isWhole: false, begunMs, homes, startOffset: 0, ...tip };
+}
+
+/** Follows base and chain to their end. Objects that were closed after `localSinceMs` are local. */
+async function followObjects(stored: StoredPartition, mark: ArchiveState, localSinceMs: number) {
+  let last: StoredObject | undefined;
+  let [localOffset, downloadBytes] = [mark.startOffset, 0];
+  const take = (object: StoredObject): void => {
+    last = object;
+    if (downloadBytes > 0 || object.closedMs > localSinceMs) downloadBytes += object.sizeBytes;
+    else localOffset = object.endOffset;
+  };
+  try {
+    for await (const object of stored.base(mark)) take(object);
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    const endOffset = last?.endOffset ?? mark.startOffset;
+    const state = { ...mark, endOffset, maxTimestampMs: last?.maxTimestampMs ?? 0 };
+    return { last, state, isContinued: false, localOffset, downloadBytes };
+  }
+  const lastOfBase = last;
+  for await (const object of stored.chain(mark)) take(object);
+  const state = restoredState(mark, last === lastOfBase ? undefined : last);
+  return { last, state, isContinued: true, localOffset, downloadBytes };
+}
+
+/** The end of the objects that do not follow an offset without a hole; else that offset. */
+async function endBehindHole(
+  stored: StoredPartition,
+  { homes }: ArchiveState,
+  offset: number,
+): Promise<number> {
+  const folder = partitionFolder(present(homes.at(-1), "a home").clusterId, stored.place);
+  let endOffset = offset;
+  for await (const object of stored.objects(folder, offset)) {
+    // A cluster that still runs has uploaded it meanwhile.
+    if (object.firstOffset <= offset) return offset;
+    endOffset = object.endOffset;
+  }
+  return endOffset;
+}
+
+async function queuesOf(
+  stored: StoredPartition,
+  { queues = [] }: TopicImage,
+  last: StoredObject | undefined,
+): Promise<ArchivedPartition["queues"]> {
+  if (queues.length === 0 || last === undefined) return [];
+  try {
+    const { queues: known } = await stored.head(last);
+    return queues.map(({ number: queue, from, firstPartitionCount }) => {
+      // A queue that the last object does not know was opened behind it.
+      const isLatest = from === "latest" && stored.place.partition < firstPartitionCount;
+      const doneOffset = isLatest ? last.endOffset : 0;
+      return known.find((one) => one.queue === queue) ?? { queue, doneOffset };
+    });
+  } catch (error) {
+    if (isDamage(error)) return [];
+    throw error;
+  }
+}
+
+function isDamage(error: unknown): boolean {
+  return CodedError.is(error) && error.code === "STORAGE_DAMAGED";
+}

@@ -1,0 +1,193 @@
+import { execFile } from "node:child_process";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
+import { deferred, silentLogger } from "@stratalog/base";
+import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
+import { connect, type Stratalog } from "@stratalog/client";
+import { expect, onTestFinished, test } from "vitest";
+import { localEnvironment, STRATA } from "../strata-program.ts";
+
+const ARCHIVED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
+const TOPICS = {
+  orders: { ...ARCHIVED, "message.id.window.ms": "0" },
+  payments: { ...ARCHIVED, "message.id.window.ms": "3600000" },
+  prices: { ...ARCHIVED, "cleanup.policy": "compact" },
+  carts: { ...ARCHIVED, "index.keys": "true", "message.id.window.ms": "3600000" },
+  mail: ARCHIVED,
+  scratch: {},
+};
+const KEPT = ["orders", "payments", "prices", "carts", "mail"];
+
+async function temporaryFolder(): Promise<string> {
+  const path = await mkdtemp(join(tmpdir(), "stratalog-restore-"));
+  onTestFinished(() => rm(path, { recursive: true, force: true }));
+  return path;
+}
+
+async function strata(...args: readonly string[]) {
+  return await promisify(execFile)(process.execPath, [STRATA, ...args], {
+    env: localEnvironment(),
+  });
+}
+
+async function start(directory: string, url: string) {
+  const ports = ["client", "peer", "kafka", "http"].map((name) => `listeners.${name}.port=0`);
+  const small = ["wal.file.bytes=1048576", "disk.reserve.bytes=0", "groups.topic.num.partitions=2"];
+  const flags = [
+    "node.id=1",
+    `data.dir=${directory}`,
+    `remote.storage.url=${url}`,
+    ...ports,
+    ...small,
+  ];
+  const config = loadBrokerConfig({ flags });
+  const onFatal = (reason: string, cause: unknown) => {
+    throw new Error(reason, { cause });
+  };
+  const broker = await startBroker(
+    nodeEnvironment(config, { logger: silentLogger, onFatal }),
+    config,
+  );
+  await broker.ready;
+  const address = `127.0.0.1:${broker.ports.client}`;
+  const log = connect({ brokers: [address] });
+  const stop = async () => {
+    await log.close();
+    await broker.stop();
+  };
+  return { log, address, [Symbol.asyncDispose]: stop };
+}
+
+async function recordsOf(log: Stratalog, topic: string): Promise<readonly string[]> {
+  const lines: string[] = [];
+  for await (const record of log.replay({ topic })) {
+    lines.push(`${record.offset} ${record.keyText()} ${record.value && record.text()}`);
+  }
+  return lines;
+}
+
+function contentOf(log: Stratalog) {
+  return Promise.all(KEPT.map((topic) => recordsOf(log, topic)));
+}
+
+async function archived(log: Stratalog, topic: string): Promise<void> {
+  const pending = async () => (await log.admin().describeTopicArchive(topic))[0]?.pendingBytes;
+  await expect.poll(pending).toBe(0);
+}
+
+async function fill(log: Stratalog): Promise<void> {
+  for (const [name, config] of Object.entries(TOPICS)) {
+    await log.admin().createTopic({ name, partitions: 1, config });
+  }
+  await log.admin().createQueue({ name: "mail" });
+  await log.access().createUser({ name: "ada" });
+  await using producer = log.producer();
+  for (const topic of ["orders", "prices", "scratch"]) {
+    await producer.send({ topic, key: "k", value: "first" });
+  }
+  const both = (value: string, ending: () => void) =>
+    producer.transaction(async (tx) => {
+      for (const topic of ["orders", "prices"]) await tx.send({ topic, key: value, value });
+      ending();
+    });
+  const abort = () => expect.unreachable("aborted");
+  await expect(both("aborted", abort)).rejects.toThrow("aborted");
+  await both("committed", () => {});
+  await producer.send({ topic: "prices", key: "k", value: null });
+  await producer.send({ topic: "payments", value: "paid", id: "payment-1" });
+  await using carts = log.stream({ topic: "carts" });
+  await carts.append("cart-1", ["opened"], { id: "event-1" });
+  const queue = log.queue({ name: "mail" });
+  await queue.add({ value: "done" });
+  await queue.add({ value: "delayed", delayMs: 3_600_000 });
+  const handled = deferred<void>();
+  const worker = await queue.work({ handler: () => handled.resolve() });
+  await handled.promise;
+  await worker.close();
+  await queue.add({ value: "waiting" });
+  await log.admin().commitOffsets("billing", [
+    { topic: "orders", partition: 0, offset: 1n },
+    { topic: "scratch", partition: 0, offset: 1n },
+  ]);
+}
+
+test("a cluster comes back from its archive: beside itself, for good, and once more", async () => {
+  const [store, first, second, third] = await Promise.all([1, 2, 3, 4].map(temporaryFolder));
+  const url = pathToFileURL(store!).href;
+  const restore = (...args: readonly string[]) =>
+    strata("cluster", "restore", "--from", url, ...args);
+  const objects = (clusterId: string) => readdir(join(store!, clusterId), { recursive: true });
+
+  const original = await start(first!, url);
+  await fill(original.log);
+  const content = await contentOf(original.log);
+  await Promise.all(KEPT.map((topic) => archived(original.log, topic)));
+  // Backups that are taken from now on have all of it.
+  const filledMs = Date.now();
+  await original.log
+    .admin()
+    .commitOffsets("billing", [{ topic: "prices", partition: 0, offset: 1n }]);
+  await original.log.admin().createTopic({ name: "last", partitions: 1 });
+  await expect
+    .poll(async () => {
+      const { emptyTopics, groups } = JSON.parse((await restore(second!, "--json")).stdout);
+      return emptyTopics.includes("last") && groups.some((one) => one.backupAtMs >= filledMs);
+    })
+    .toBe(true);
+  expect(await readdir(second!)).toEqual([]);
+
+  const { stdout, stderr } = await restore(second!, "--json", "--execute");
+  const { formerClusterId, clusterId, partitions } = JSON.parse(stdout);
+  expect(stderr).toContain("come back empty: last, scratch");
+  expect(stderr).toContain("may be torn");
+  const downloaded = partitions.filter((one) => one.downloadBytes > 0).map((one) => one.topic);
+  expect(downloaded).toEqual(["carts", "payments", "prices"]);
+  {
+    await using rehearsal = await start(second!, url);
+    const { log } = rehearsal;
+    expect(await contentOf(log)).toEqual(content);
+    expect((await log.access().listUsers()).map(({ name }) => name)).toContain("ada");
+    const lags = await log.admin().groupLag("billing");
+    expect(Object.fromEntries(lags.map((one) => [one.topic, one.committed]))).toEqual({
+      orders: 1n,
+      prices: 1n,
+      scratch: 0n,
+    });
+    await expect
+      .poll(() => log.queue({ name: "mail" }).counts())
+      .toMatchObject({ waiting: 1, delayed: 1 });
+    await using producer = log.producer();
+    await using carts = log.stream({ topic: "carts" });
+    await producer.send({ topic: "payments", value: "paid", id: "payment-1" });
+    await carts.append("cart-1", ["opened"], { id: "event-1" });
+    expect(await contentOf(log)).toEqual(content);
+    expect((await carts.read("cart-1")).events).toHaveLength(1);
+
+    const before = await objects(formerClusterId);
+    const ofRecords = (names: readonly string[]) =>
+      names.filter((name) => !name.startsWith("backup"));
+    await log.admin().deleteRecords("orders", { before: "end" });
+    await producer.send({ topic: "orders", key: "k", value: "rehearsed" });
+    await producer.send({ topic: "prices", key: "k", value: "rehearsed" });
+    await Promise.all(["orders", "prices"].map((topic) => archived(log, topic)));
+    expect(ofRecords(await objects(formerClusterId))).toEqual(ofRecords(before));
+    expect(await contentOf(original.log)).toEqual(content);
+    await original[Symbol.asyncDispose]();
+
+    const taken = await strata("cluster", "take-over", "--brokers", rehearsal.address);
+    expect(taken.stdout).toContain(formerClusterId);
+    const recordObjects = async () =>
+      (await objects(formerClusterId)).filter((name) => /\/0\/0/.test(name));
+    const count = before.filter((name) => /\/0\/0/.test(name)).length;
+    await expect.poll(async () => (await recordObjects()).length).toBeLessThan(count);
+    content.splice(0, Infinity, ...(await contentOf(log)));
+  }
+
+  await expect(restore(third!)).rejects.toThrow(new RegExp(`several clusters[^]*${clusterId}`));
+  await restore(third!, "--cluster-id", clusterId, "--take-over", "--execute");
+  await using again = await start(third!, url);
+  expect(await contentOf(again.log)).toEqual(content);
+});

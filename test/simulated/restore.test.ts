@@ -1,0 +1,233 @@
+import { recoverCluster, restoreCluster } from "@stratalog/broker";
+import { MemoryObjectStore } from "@stratalog/object-store";
+import { describe, expect, it, onTestFailed } from "vitest";
+import { CALL } from "./changing-cluster.ts";
+import { OperatedCluster } from "./operated-cluster.ts";
+import { directoryOf } from "./stopped-directories.ts";
+
+const ARCHIVED = {
+  "remote.storage.enable": "true",
+  "remote.upload.interval.ms": "1000",
+  "local.retention.ms": "0",
+};
+const MINUTE_MS = 60_000;
+
+/** A cluster with the archived topic `orders`. */
+async function found(founders: number, joiners = 0, config = {}, settings: string[] = []) {
+  const seed = Number(process.env["SEED"] ?? 1);
+  const store = new MemoryObjectStore();
+  const all = ["remote.storage.url=file:///archive", ...settings];
+  const cluster = new OperatedCluster({ seed, founders, joiners, settings: all });
+  onTestFailed(() => console.log([`seed ${seed}`, ...cluster.lines.slice(-40)].join("\n")));
+  for (const machine of cluster.machines) machine.store = store;
+  await cluster.start(...cluster.machines.slice(0, founders).map(({ id }) => id));
+  await cluster.pass(2_000);
+  await cluster.createTopic({ ...ARCHIVED, ...config });
+  const ids = cluster.machines.map(({ id }) => id);
+  return {
+    cluster,
+    store,
+    [Symbol.dispose]: () => cluster[Symbol.dispose](),
+    /** Each call makes at least one object. */
+    async archive(...values: string[]) {
+      await cluster.produce(0, values);
+      await cluster.pass(4_000);
+    },
+    wipeAll: () => ids.forEach((id) => cluster.wipe(id)),
+    restore: (options = {}) =>
+      restoreCluster({ store, directory: directoryOf(cluster, 1), isDryRun: false, ...options }),
+    recover: (survivors: readonly number[], options = {}) =>
+      recoverCluster({
+        directories: survivors.map((id) => directoryOf(cluster, id)),
+        surveys: [],
+        isDryRun: false,
+        archive: { store },
+        ...options,
+      }),
+    objectsOf: (part: string) => store.names().filter((name) => name.includes(part)),
+  };
+}
+
+function commit(cluster: OperatedCluster, offset: number): Promise<unknown> {
+  const offsets = [{ topic: "orders", partition: 0, offset, metadata: "" }];
+  return cluster.atCoordinator((groups) =>
+    groups.commitOffsets({ groupId: "billing", offsets }, CALL),
+  );
+}
+
+async function committed(cluster: OperatedCluster): Promise<number | undefined> {
+  const [first] = await cluster.atCoordinator((all) => all.fetchOffsets("billing", "all", CALL));
+  return first?.offset;
+}
+
+function deleteOrders(cluster: OperatedCluster): Promise<unknown> {
+  return cluster.settled(cluster.services.topics.delete({ name: "orders" }, CALL));
+}
+
+describe("a restore", () => {
+  it("ends at a missing object, sets the group back, and grows by repair", async () => {
+    using rig = await found(3);
+    const { cluster, store } = rig;
+    for (const value of ["a", "b", "c"]) await rig.archive(value);
+    await commit(cluster, 3);
+    await cluster.pass(3_000);
+    rig.wipeAll();
+    store.objects.delete(rig.objectsOf("/0/0")[1]!);
+    const { partitions } = await rig.restore();
+    expect(partitions[0]).toMatchObject({ endOffset: 1, missingFromOffset: 1, missingToOffset: 3 });
+    const founder = cluster.machine(1);
+    founder.settings = [...founder.settings, "seeds="];
+    for (const id of [2, 3]) cluster.setSeeds(id, [1]);
+    await cluster.start(1);
+    expect(await committed(cluster)).toBe(1);
+    await cluster.start(2, 3);
+    await cluster.healed();
+    expect(cluster.brokersOf("orders/0")).toHaveLength(3);
+    cluster.crash(1);
+    await rig.archive("d");
+    expect(await cluster.read(0)).toEqual(["a", "d"]);
+  });
+
+  it("is completed by repeating it, and no broker starts in between", async () => {
+    using rig = await found(1, 0, { "message.id.window.ms": "3600000" });
+    const { cluster } = rig;
+    for (const value of ["a", "b"]) await rig.archive(value);
+    await commit(cluster, 1);
+    await cluster.pass(3_000);
+    rig.wipeAll();
+    let refusals = 0;
+    for (let cutAt = 8, isDone = false; !isDone; cutAt += 5) {
+      let count = 0;
+      isDone = await new Promise<boolean>((resolve, reject) => {
+        const cut = () =>
+          ++count < cutAt ? Promise.resolve() : new Promise<void>(() => resolve(false));
+        rig.restore({ directory: directoryOf(cluster, 1, cut) }).then(() => resolve(true), reject);
+      });
+      cluster.crash(1);
+      if (isDone || cutAt !== 8) continue;
+      expect(await cluster.tryStart(1)).toContain("repeat `strata cluster restore`");
+      await expect(rig.restore({ takesOver: true })).rejects.toThrow("with other options");
+      refusals++;
+    }
+    expect(refusals).toBe(1);
+    await cluster.start(1);
+    expect(await cluster.read(0)).toEqual(["a", "b"]);
+    expect(await committed(cluster)).toBe(1);
+    cluster.crash(1);
+    await expect(rig.restore()).rejects.toThrow("name an empty directory");
+  });
+
+  it("brings a deleted topic back from earlier metadata", async () => {
+    using rig = await found(1);
+    const { cluster } = rig;
+    await rig.archive("a");
+    await commit(cluster, 1);
+    await cluster.pass(3_000);
+    const metadataAtMs = cluster.machine(1).node.clock.wallMs();
+    await deleteOrders(cluster);
+    await cluster.pass(3_000);
+    rig.wipeAll();
+    expect((await rig.restore({ isDryRun: true })).partitions).toEqual([]);
+    await rig.restore({ metadataAtMs });
+    await cluster.start(1);
+    expect(await cluster.read(0)).toEqual(["a"]);
+    expect(await committed(cluster)).toBe(1);
+  });
+});
+
+describe("the objects of a deleted topic", () => {
+  it("go after the delay, late ones too, and those of an earlier id after a take-over", async () => {
+    using rig = await found(1, 0, {}, ["remote.delete.delay.ms=10000"]);
+    const { cluster, store } = rig;
+    await rig.archive("a");
+    const topicId = cluster.image.topicIds.get("orders")!;
+    const original = rig.objectsOf(topicId);
+    rig.wipeAll();
+    const { clusterId } = await rig.restore();
+    await cluster.start(1);
+    await rig.archive("b");
+    const unknown = `${clusterId}/unknown/0/object`;
+    store.objects.set(unknown, new Uint8Array(1));
+    await deleteOrders(cluster);
+    await cluster.pass(8_000);
+    expect(rig.objectsOf(topicId).length).toBeGreaterThan(original.length);
+    await cluster.pass(5_000);
+    expect(rig.objectsOf(topicId)).toEqual(original);
+    store.objects.set(`${clusterId}/${topicId}/0/late`, new Uint8Array(1));
+    cluster.machine(1).aheadMs = 20 * MINUTE_MS;
+    await cluster.pass(3_000);
+    expect(rig.objectsOf(topicId)).toEqual(original);
+    expect(cluster.image.deletedArchives.size).toBe(1);
+    await cluster.settled(cluster.services.repairs.takeOverArchive({ isDryRun: false }, CALL));
+    await cluster.pass(3_000);
+    expect(rig.objectsOf(topicId)).toEqual([]);
+    expect(cluster.image.deletedArchives.size).toBe(0);
+    expect(store.names()).toContain(unknown);
+  });
+});
+
+describe("a recovery with an archive", () => {
+  it("takes from it what the survivor lacks, and says so when it cannot look", async () => {
+    using rig = await found(3);
+    const { cluster } = rig;
+    await rig.archive("a");
+    cluster.crash(3);
+    await rig.archive("b");
+    for (const id of [1, 2]) cluster.wipe(id);
+    const blind = await rig.recover([3], { archive: undefined, isDryRun: true });
+    expect(blind.logs[1]).toMatchObject({ endOffset: 1, mayHaveMoreInArchive: true });
+    const { logs, formerClusterId: clusterId } = await rig.recover([3]);
+    expect(logs[1]).toMatchObject({ name: "orders/0", fromArchive: { endOffset: 2 } });
+    await cluster.start(3);
+    await rig.archive("c");
+    expect(await cluster.read(0)).toEqual(["a", "b", "c"]);
+    expect(cluster.image.archive?.earlier).toEqual([{ clusterId, isTakenOver: true }]);
+  });
+
+  it("is needed when all disks were put back, whose backups then count as the newest", async () => {
+    using rig = await found(1);
+    const { cluster } = rig;
+    await rig.archive("a");
+    const copy = cluster.copyDisk(1);
+    await cluster.createTopic(ARCHIVED, "later");
+    await rig.archive("b", "c");
+    cluster.crash(1);
+    cluster.putDisk(1, copy);
+    await cluster.start(1);
+    await cluster.pass(4_000);
+    const directory = directoryOf(cluster, 9);
+    const { partitions } = await rig.restore({ directory, isDryRun: true });
+    expect(partitions.map(({ topic }) => topic)).toEqual(["orders", "orders"]);
+    cluster.crash(1);
+    expect(await rig.recover([1])).toMatchObject({ isNeeded: true });
+    await cluster.start(1);
+    expect(await cluster.read(0)).toEqual(["a", "b", "c"]);
+  });
+
+  it("puts the archived history below a log that was set aside", async () => {
+    using rig = await found(1, 2, {}, [
+      "auto.replica.rebalance.enable=false",
+      "repair.keep.files.ms=60000",
+    ]);
+    const { cluster } = rig;
+    const moveTo = async (broker: number) => {
+      const move = { topic: "orders", partition: 0, brokers: [broker], isDryRun: false };
+      await cluster.settled(cluster.services.repairs.move(move, CALL));
+      await cluster.reach(() =>
+        cluster.brokersOf("orders/0").join() === `${broker}` ? [] : ["moving"],
+      );
+      await cluster.pass(2_000);
+    };
+    await cluster.start(2);
+    for (const value of ["a", "b", "c"]) await rig.archive(value);
+    await cluster.pass(10_000);
+    await moveTo(2);
+    for (const id of [1, 2]) cluster.crash(id);
+    const blind = await rig.recover([1], { archive: undefined, isDryRun: true });
+    expect(blind.logs[1]).toMatchObject({ isSetAside: true, leftInArchiveBelow: 3 });
+    expect((await rig.recover([1])).logs[1]).not.toHaveProperty("leftInArchiveBelow");
+    await cluster.start(1);
+    await rig.archive("d");
+    expect(await cluster.read(0)).toEqual(["a", "b", "c", "d"]);
+  });
+});
