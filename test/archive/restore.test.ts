@@ -169,7 +169,7 @@ test("a cluster comes back from its archive: beside itself, for good, and once m
     const before = await objects(formerClusterId);
     const ofRecords = (names: readonly string[]) =>
       names.filter((name) => !name.startsWith("backup"));
-    await log.admin().deleteRecords("orders", { before: "end" });
+    await log.admin().deleteRecords("orders", { before: "latest" });
     await producer.send({ topic: "orders", key: "k", value: "rehearsed" });
     await producer.send({ topic: "prices", key: "k", value: "rehearsed" });
     await Promise.all(["orders", "prices"].map((topic) => archived(log, topic)));

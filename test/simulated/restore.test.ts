@@ -1,5 +1,7 @@
+import { encodeUtf8 } from "@stratalog/base";
 import { recoverCluster, restoreCluster } from "@stratalog/broker";
 import { MemoryObjectStore } from "@stratalog/object-store";
+import { BatchBuilder } from "@stratalog/record-batch";
 import { describe, expect, it, onTestFailed } from "vitest";
 import { CALL } from "./changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
@@ -60,6 +62,13 @@ async function committed(cluster: OperatedCluster): Promise<number | undefined> 
   return first?.offset;
 }
 
+/** A record whose key is the first letter of its value. */
+function keyed(value: string) {
+  const builder = new BatchBuilder();
+  builder.append({ key: encodeUtf8(value[0]!), value: encodeUtf8(value), timestampMs: 1_000 });
+  return { batch: builder.build(), acks: "all", timeoutMs: 5_000 } as const;
+}
+
 function deleteOrders(cluster: OperatedCluster): Promise<unknown> {
   return cluster.settled(cluster.services.topics.delete({ name: "orders" }, CALL));
 }
@@ -115,6 +124,44 @@ describe("a restore", () => {
     expect(await committed(cluster)).toBe(1);
     cluster.crash(1);
     await expect(rig.restore()).rejects.toThrow("name an empty directory");
+  });
+
+  it("downloads a compacted topic from its base, and says when that is incomplete", async () => {
+    const compacted = { "cleanup.policy": "compact", "max.compaction.lag.ms": "1000" };
+    using rig = await found(1, 1, compacted, ["log.cleaner.backoff.ms=500"]);
+    const { cluster, store } = rig;
+    const put = async (...values: string[]) => {
+      for (const value of values)
+        await cluster.retried(0, (leader) => leader.produce(keyed(value)));
+      await cluster.pass(8_000);
+    };
+    await put("a1", "b1", "a2");
+    await put("c1");
+    cluster.machine(1).aheadMs = 8 * 24 * 60 * MINUTE_MS;
+    await cluster.pass(8_000);
+    await put("d1");
+    expect(rig.objectsOf("/whole/")).toHaveLength(1);
+    rig.wipeAll();
+    const objects = new Map(store.objects);
+    await rig.restore();
+    await cluster.start(1, 2);
+    const move = { topic: "orders", partition: 0, brokers: [2], isDryRun: false };
+    await cluster.settled(cluster.services.repairs.move(move, CALL));
+    await cluster.reach(() => (cluster.brokersOf("orders/0").join() === "2" ? [] : ["moving"]));
+    await put("e1");
+    expect(await cluster.read(0)).toEqual(["b1", "a2", "c1", "d1", "e1"]);
+
+    rig.wipeAll();
+    store.objects.clear();
+    for (const [name, bytes] of objects)
+      if (!name.includes("/whole/")) store.objects.set(name, bytes);
+    expect((await rig.restore()).partitions[0]).toMatchObject({
+      endOffset: 0,
+      missingFromOffset: 0,
+    });
+    await cluster.start(1);
+    await put("f1");
+    expect(await cluster.read(0)).toEqual(["f1"]);
   });
 
   it("brings a deleted topic back from earlier metadata", async () => {

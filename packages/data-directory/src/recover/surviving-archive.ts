@@ -56,7 +56,7 @@ export class SurvivingArchive {
       const none = { best: undefined, isComplete: false, canContinue: false };
       return { remains: { ...remains, ...none }, archived };
     }
-    // A log that was set aside has lost the snapshot that told of its archive.
+    // A log that was set aside has lost its snapshot, and with it the archive's state.
     const firstOffset = best.setAside?.firstOffset ?? 0;
     const isBelow = !isWhole && firstOffset > 0 && endOffset >= firstOffset;
     return isBelow ? { remains, archived } : { remains };

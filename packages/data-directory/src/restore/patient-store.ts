@@ -5,8 +5,8 @@ const PAUSES_MS = [250, 1_000, 4_000];
 const PASSING: ReadonlySet<StoreTrouble> = new Set(["unreachable", "slow", "overloaded"]);
 
 /**
- * A store for a command that only reads, and has no leader to try again for it. A passing failure is
- * retried a few times. Every failure becomes a `CodedError`.
+ * A store for a command that only reads. A passing failure is retried a few times, and every
+ * failure becomes a `CodedError`.
  */
 export function patientStore(
   store: ObjectStore,

@@ -11,7 +11,7 @@ import { backedUpMetadata, type BackupChoice } from "./backed-up-metadata.ts";
 import { reportOfRestore, type RestoreReport } from "./restore-report.ts";
 import { type ArchiveSource, surveyArchive } from "./survey-archive.ts";
 
-export interface RestoreOptions extends ArchiveSource, BackupChoice {
+export interface ClusterRestore extends ArchiveSource, BackupChoice {
   /** Empty, absent, or one in which the same restore was interrupted. */
   readonly directory: LocalDirectory;
   /** The broker that the directory is for; 1 by default. */
@@ -26,7 +26,7 @@ export interface RestoreOptions extends ArchiveSource, BackupChoice {
  * a recovery whose survey has the metadata of a backup and no log. An interrupted call is completed
  * by the next one. Rejects with a `StoreFailure`, and like `recoverCluster`.
  */
-export async function restoreCluster(options: RestoreOptions): Promise<RestoreReport> {
+export async function restoreCluster(options: ClusterRestore): Promise<RestoreReport> {
   const { environment, path } = options.directory;
   const { brokerId = 1, isDryRun } = options;
   const open = () => BrokerDirectory.open({ ...directoryOptions(environment, path), brokerId });
@@ -60,7 +60,7 @@ export async function restoreCluster(options: RestoreOptions): Promise<RestoreRe
   }
 }
 
-async function surveyOfBackup(options: RestoreOptions): Promise<DirectorySurvey> {
+async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey> {
   const { store, brokerId = 1, takesOver = false, metadataAtMs: backupsAtMs } = options;
   const { backup, image } = await backedUpMetadata(store, options);
   const nowMs = Math.floor(options.directory.environment.clock.wallMs());
@@ -80,7 +80,7 @@ async function surveyOfBackup(options: RestoreOptions): Promise<DirectorySurvey>
 }
 
 /** The restore that has begun in a directory. Rejects for another one, and for a broker's data. */
-async function begunRestore(directory: BrokerDirectory, options: RestoreOptions) {
+async function begunRestore(directory: BrokerDirectory, options: ClusterRestore) {
   const { path, keyValue, identity } = directory;
   const note = await loadRecoveryNote(keyValue);
   if (note === undefined && identity.clusterId === undefined) return undefined;

@@ -17,7 +17,7 @@ export interface BatchRun {
 }
 
 /** The records of a log whose frames are gone. */
-export interface BatchSource {
+export interface LooseBatches {
   /** The first batch may begin earlier. */
   readonly startOffset: number;
   readonly endOffset: number;
@@ -35,7 +35,7 @@ export interface BatchSource {
  * Makes batches the log of a new replica. They keep their offsets and terms, and gaps stand for the
  * offsets between them. Rejects with STORAGE_FULL, or with CORRUPT_BATCH if they are out of order.
  */
-export async function fillWithBatches(copy: LogCopy, source: BatchSource): Promise<void> {
+export async function fillWithBatches(copy: LogCopy, source: LooseBatches): Promise<void> {
   const { startOffset, endOffset, sizeBytes, tombstonesRemovedBelow } = source;
   await copy.discard();
   if (sizeBytes > 0) await copy.expect(sizeBytes);
@@ -48,13 +48,13 @@ export async function fillWithBatches(copy: LogCopy, source: BatchSource): Promi
 
 class BatchWriter {
   readonly #copy: LogCopy;
-  readonly #source: BatchSource;
+  readonly #source: LooseBatches;
   #next = { index: FIRST_INDEX, baseOffset: 0, term: 1 };
   #frames: Frame[] = [];
   #segment: { sink: ExtentSink; createdMs: number; fromBytes: number } | undefined;
   #closedMs = 0;
 
-  constructor(copy: LogCopy, source: BatchSource) {
+  constructor(copy: LogCopy, source: LooseBatches) {
     this.#copy = copy;
     this.#source = source;
   }

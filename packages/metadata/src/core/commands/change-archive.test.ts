@@ -47,3 +47,16 @@ test("an archived topic gets no setting that needs its records on the disks", ()
   expect(() => alter({ "cleanup.policy": "compact" })).toThrow("compaction cannot");
   expect(() => alter({ "index.keys": "true" })).toThrow("before archiving");
 });
+
+test("only a deleted topic that was archived leaves a record, until its folders are empty", () => {
+  const { cluster, alter, orders } = clusterWith({ isDefault: false });
+  const { topicId } = orders();
+  alter(ON);
+  cluster.createTopic("plain", 1);
+  for (const name of ["orders", "plain"]) cluster.run({ type: "delete-topic", name });
+  for (const deletedMs of [5, 9]) cluster.run({ type: "change-archive", deletedMs });
+  const { value } = metadataFormat.decodeSnapshot(metadataFormat.encodeSnapshot(cluster.image));
+  expect([...value.deletedArchives.values()]).toEqual([{ topicId, name: "orders", sinceMs: 5 }]);
+  cluster.run({ type: "change-archive", emptied: topicId });
+  expect(cluster.image.deletedArchives.size).toBe(0);
+});
