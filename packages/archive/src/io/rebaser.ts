@@ -35,8 +35,10 @@ export class Rebaser {
     const { objectBytes, rebaseMs } = bucket.limits;
     const isOld = bucket.options.clock.wallMs() - (base?.madeMs ?? begunMs) >= rebaseMs;
     const isCleaner = (replica.log.agreedCleanOffset ?? 0) > (base?.cleanOffset ?? 0);
+    // Replicas agree on how far they are clean only when tombstones wait for that.
+    const mayBeCleaner = isCleaner || endOffset > (base?.endOffset ?? startOffset);
     const isLarge = storedBytes >= 2 * Math.max(replica.log.sizeBytes, objectBytes);
-    if (startOffset >= endOffset || !(isLarge || (isOld && isCleaner))) {
+    if (startOffset >= endOffset || !(isLarge || (isOld && mayBeCleaner))) {
       return this.chore.forgetTrouble();
     }
     this.chore.start(async () => {
