@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { EXPONENT_MAX, growthsOf } from "./growth.ts";
+import { growthsOf } from "./growth.ts";
 import type { Reading } from "./load-meter.ts";
 
 /** Every load grows with the number of brokers, but the bytes of the first one with its square. */
@@ -12,7 +12,7 @@ function readingOf(count: number): Reading {
 
 it("finds one broker whose load grows with the square of the cluster", () => {
   const growths = growthsOf(readingOf(10), readingOf(30), 3);
-  expect(growths.filter(({ exponent }) => exponent > EXPONENT_MAX)).toEqual([
+  expect(growths.filter(({ isTooFast }) => isTooFast)).toMatchObject([
     { measure: "bytes", broker: "busiest", small: 100, large: 900, exponent: expect.closeTo(2) },
   ]);
 });

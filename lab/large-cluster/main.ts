@@ -16,11 +16,12 @@
  * --subjects adds what the messages are about. All but the processor time follow from the seed.
  *
  * The exit code is 1 when one of these grows faster than the number of brokers to the power of 1.5,
- * when a group has two replicas on one machine, or when a record is missing.
+ * when a group has two replicas on one machine, or when a record is missing. Processor time counts
+ * from 2 s on, for the busiest broker or for all together.
  */
 import { present } from "@stratalog/base";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { EXPONENT_MAX, type Growth, growthsOf } from "./growth.ts";
+import { type Growth, growthsOf } from "./growth.ts";
 import { BROKERS_PER_MACHINE } from "./large-cluster.ts";
 import type { Reading } from "./load-meter.ts";
 import { type ClusterSize, runPhases } from "./phases.ts";
@@ -53,7 +54,7 @@ for await (const [phase, after] of runPhases(large, options.seed)) {
   console.log(`\n${phase}: ${seconds.join(" -> ")} s simulated`);
   for (const growth of growthsOf(before, after, FACTOR)) {
     console.log(`  ${describeGrowth(growth)}`);
-    if (growth.exponent > EXPONENT_MAX) failures.push(`${phase}: ${describeGrowth(growth)}`);
+    if (growth.isTooFast) failures.push(`${phase}: ${describeGrowth(growth)}`);
   }
   if (options.subjects) printSubjects(before, after);
 }
