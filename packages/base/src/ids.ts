@@ -1,7 +1,7 @@
 import { assert } from "./assert.ts";
 import type { Brand } from "./brand.ts";
 
-/** Number of a broker in its cluster, 1 to 65,535; never reused. */
+/** Number of a broker in its cluster, 1 to 65,535. */
 export type BrokerId = Brand<number, "BrokerId">;
 /**
  * Number of a Raft group, an unsigned 32-bit integer from the controller. 0 is the controller's own

@@ -28,9 +28,12 @@ describe("the settings of a new broker", () => {
     });
   });
 
+  it("may have the number of a decommissioned broker", () => {
+    expect(newBrokerSettings(clusterOn("log-1"), { id: 2, host: "log-2" })["node.id"]).toBe(2);
+  });
+
   it.each([
     [1, "log-4", "there is a broker 1: take 3"],
-    [2, "log-4", "broker 2 was decommissioned"],
     [4, "localhost", "could not reach each other"],
   ])("are refused for %i on %s", (id, host, why) => {
     expect(() => newBrokerSettings(clusterOn("log-1"), { id, host })).toThrow(why);

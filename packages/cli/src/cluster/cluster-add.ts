@@ -18,6 +18,12 @@ export async function runAdd(id: number, options: AddOptions, context: CliContex
   if (!isLoopback(options.host)) {
     output.note("Add the settings that the other brokers share, those for TLS among them.");
   }
+  if (cluster.removedBrokers?.includes(id) === true) {
+    output.note(
+      `Broker ${id} was decommissioned. It needs an empty data directory, and is refused if it ` +
+        "left below feature level 3.",
+    );
+  }
   if (options.rack === undefined && cluster.brokers.some(({ rack }) => rack !== "")) {
     output.note("The other brokers have racks: --rack gives this one its own.");
   }
@@ -81,12 +87,10 @@ function checkUnused(
   { brokers, removedBrokers = [] }: Pick<ClusterDescription, "brokers" | "removedBrokers">,
   id: number,
 ): void {
-  const used = [...brokers.map(({ brokerId }) => brokerId), ...removedBrokers];
-  if (!used.includes(id)) return;
-  const free = `take ${Math.max(...used) + 1}`;
-  const message = removedBrokers.includes(id)
-    ? `broker ${id} was decommissioned, and a number is never used again: ${free}`
-    : `there is a broker ${id}: ${free}, or run \`strata cluster replace ${id}\` if its disk is gone`;
+  const members = brokers.map(({ brokerId }) => brokerId);
+  if (!members.includes(id)) return;
+  const free = Math.max(...members, ...removedBrokers) + 1;
+  const message = `there is a broker ${id}: take ${free}, or run \`strata cluster replace ${id}\` if its disk is gone`;
   throw new CodedError("INVALID_REQUEST", message, { details: { isTaken: true } });
 }
 

@@ -24,14 +24,15 @@ export function firstEpochOf(
   return isRegistered && firstEpoch > 0 ? firstEpoch : undefined;
 }
 
-/** Why a directory can never take part again: it was replaced, or its broker was removed. */
+/** Why a directory can never take part again: it was retired, or its id stays taken. */
 export function refuseForGood(
   image: MetadataImage,
   { brokerId, directoryId }: Directory,
 ): string | undefined {
-  const { status, retiredDirectories } = brokerStateOf(image, brokerId);
+  const { status, mayReturn, retiredDirectories } = brokerStateOf(image, brokerId);
   const directory = directoryId as DirectoryId;
-  const isOver = status === "removed" || retiredDirectories.includes(directory);
+  const isOver =
+    (status === "removed" && mayReturn !== true) || retiredDirectories.includes(directory);
   return isOver ? refuseDirectory(image, brokerId, directory) : undefined;
 }
 

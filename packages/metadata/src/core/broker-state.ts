@@ -43,14 +43,17 @@ export function refuseDirectory(
   broker: BrokerId,
   directory: DirectoryId,
 ): string | undefined {
-  const { status, retiredDirectories } = brokerStateOf(image, broker);
-  if (status === "removed") {
+  const { status, mayReturn, retiredDirectories } = brokerStateOf(image, broker);
+  if (status === "removed" && mayReturn !== true) {
     return (
       `broker ${broker} was decommissioned; start this machine with an empty data directory and ` +
       "a node.id that was never used"
     );
   }
   if (retiredDirectories.includes(directory)) {
+    if (status === "removed") {
+      return `broker ${broker} was decommissioned; it can join again with an empty data directory`;
+    }
     return (
       `data directory ${directory} of broker ${broker} was replaced and cannot take part again; ` +
       "start the broker with its new directory, or with an empty one"

@@ -44,6 +44,8 @@ export const LEVEL = {
   placedReplicas: 3,
   /** The machine that a broker is configured with, in its registration. */
   namedMachines: 3,
+  /** The id of a removed broker, which may join again with a new data directory. */
+  returningBrokers: 3,
   /** Brokers confirm to each other what they have synced, and compare their logs. */
   witnesses: 3,
   /** Reports of replicas that are out of sync or damaged, from each broker to all others. */

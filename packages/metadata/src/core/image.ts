@@ -55,10 +55,14 @@ export interface BrokerRegistration {
 export interface BrokerState {
   readonly brokerId: BrokerId;
   /**
-   * in: a normal member. leaving: its replicas move away. removed: it has no registration, and its
-   * id stays taken.
+   * in: a normal member. leaving: its replicas move away. removed: it has no registration.
    */
   readonly status: "in" | "leaving" | "removed";
+  /**
+   * Set while a broker is removed whose directory was retired with it, which sets it apart from
+   * a new one. Without this the id of a removed broker stays taken.
+   */
+  readonly mayReturn?: boolean;
   /** The lowest valid replica epoch on this broker. Earlier ones were in a replaced directory. */
   readonly firstEpoch: number;
   /** The data directories that have been replaced. They never take part again. */

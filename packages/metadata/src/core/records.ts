@@ -88,6 +88,8 @@ export const metadataRecordShape = shape.tagged({
   "broker-state-changed": shape.exact({
     brokerId: brokerIdShape,
     status: shape.oneOf(["in", "leaving", "removed"]),
+    /** From `LEVEL.returningBrokers` on. */
+    mayReturn: shape.optional(shape.flag),
     firstEpoch: counterShape,
     retiredDirectories: shape.list(directoryIdShape),
     isFull: shape.flag,

@@ -2,6 +2,7 @@ import { brokerId } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { ModelCluster, modelOf } from "../testing/model-cluster.ts";
 import { isRetiredReplica } from "./broker-state.ts";
+import { LEVEL } from "./feature-level.ts";
 import { topicByName } from "./image.ts";
 import { allGroups } from "./placed-group.ts";
 import { brokersOf, foundersOf, placedReplicas, replicaOn } from "./replica-set.ts";
@@ -111,7 +112,7 @@ describe("a broker", () => {
     expect(() => model.run(leave(3))).toThrow(/too few for the replication factor of orders/);
   });
 
-  it("is removed only without replicas, and its id stays taken", () => {
+  it("is removed only without replicas, and at level 2 its id stays taken", () => {
     const model = withOrders();
     model.run(leave(1));
     model.run({ type: "remove-broker", brokerId: brokerId(1) });
@@ -119,6 +120,33 @@ describe("a broker", () => {
     model.heal();
     model.run({ type: "remove-broker", brokerId: brokerId(1) });
     expect(() => model.register(1)).toThrow(/was decommissioned/);
+  });
+
+  it("returns from level 3 on with a new directory, and never with an earlier one", () => {
+    const model = new ModelCluster(["a", "b", "c", "d"], { featureLevel: LEVEL.returningBrokers });
+    const id = brokerId(4);
+    const directories = [];
+    for (let round = 0; round < 2; round++) {
+      directories.push(model.image.brokers.get(id)!.directoryId);
+      model.run({ type: "mark-disk", brokerId: id, isFull: true });
+      model.run(leave(4));
+      model.run({ type: "remove-broker", brokerId: id });
+      const firstEpoch = model.image.nextEpoch;
+      const stored = metadataFormat.decodeSnapshot(metadataFormat.encodeSnapshot(model.image));
+      expect(stored.ok && stored.value.brokerStates).toEqual(model.image.brokerStates);
+      for (const directoryId of directories) {
+        expect(() => model.register(4, { directoryId })).toThrow(/was decommissioned/);
+      }
+      model.register(4);
+      expect(model.image.brokerStates.get(id)).toEqual({
+        brokerId: id,
+        status: "in",
+        firstEpoch,
+        retiredDirectories: directories,
+        isFull: false,
+      });
+      expect(() => model.register(4)).toThrow(/is registered with data directory/);
+    }
   });
 
   it("gets no new partitions while it leaves or its disk is full", () => {

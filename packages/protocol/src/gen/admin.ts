@@ -367,7 +367,7 @@ export interface DescribeClusterResponse {
   readonly partitionCount: number;
   /** Number of the broker that answers. */
   readonly answeringBrokerId: number;
-  /** Numbers of decommissioned brokers, which cannot be used again. */
+  /** Numbers of decommissioned brokers that have not joined again. */
   readonly removedBrokerIds: readonly number[];
   /** With max_wait_ms: a number that changes when the answering broker learns of a new leader. */
   readonly electionMark: number;

@@ -147,7 +147,7 @@ export interface ClusterDescription {
   readonly controller: number | undefined;
   /** All brokers that have registered and were not decommissioned, by number. */
   readonly brokers: readonly BrokerDescription[];
-  /** Numbers of decommissioned brokers, which cannot be used again. */
+  /** Numbers of decommissioned brokers that have not joined again. */
   readonly removedBrokers?: readonly number[];
   /** Machines whose loss would stop partitions or the controller; absent when there are none. */
   readonly machineRisks?: readonly MachineRisk[];

@@ -14,6 +14,7 @@ import {
   isRetiredReplica,
   stayingBrokers,
 } from "../broker-state.ts";
+import { LEVEL } from "../feature-level.ts";
 import { brokerIdShape } from "../fields.ts";
 import {
   type BrokerRegistration,
@@ -83,7 +84,13 @@ export function handleRemoveBroker(
   const canGo =
     brokerStateOf(image, brokerId).status === "leaving" &&
     allGroups(image).every(({ set }) => replicaOn(set, brokerId) === undefined);
-  return accept(canGo ? [stateRecord(image, brokerId, { status: "removed" })] : [], {});
+  const broker = image.brokers.get(brokerId);
+  if (!canGo || broker === undefined) return accept([], {});
+  const returnable = image.featureLevel >= LEVEL.returningBrokers && {
+    ...retirementOf(image, broker),
+    mayReturn: true,
+  };
+  return accept([stateRecord(image, brokerId, { status: "removed", ...returnable })], {});
 }
 
 /**
@@ -103,13 +110,7 @@ export function handleReplaceBroker(
     return refuse("INVALID_REQUEST", message);
   }
   const loss = acceptsLoss ? undefined : refuseLoss(image, brokerId);
-  const { retiredDirectories } = brokerStateOf(image, brokerId);
-  const record = stateRecord(image, brokerId, {
-    // Every existing replica has a lower epoch, so this retires all replicas on the broker.
-    firstEpoch: image.nextEpoch,
-    retiredDirectories: [...retiredDirectories, broker.directoryId],
-  });
-  return loss ?? accept([record], {});
+  return loss ?? accept([stateRecord(image, brokerId, retirementOf(image, broker))], {});
 }
 
 /** Placement avoids a broker while its disk is marked as full. */
@@ -127,6 +128,18 @@ function changeableBroker(image: MetadataImage, id: BrokerId): BrokerRegistratio
     image.brokers.get(id) ??
     refuse("UNKNOWN_BROKER", `there is no broker ${id}`, { brokerId: id })
   );
+}
+
+function retirementOf(
+  image: MetadataImage,
+  { brokerId, directoryId }: BrokerRegistration,
+): Partial<BrokerState> {
+  const { retiredDirectories } = brokerStateOf(image, brokerId);
+  return {
+    // Every existing replica has a lower epoch, so this retires all replicas on the broker.
+    firstEpoch: image.nextEpoch,
+    retiredDirectories: [...new Set([...retiredDirectories, directoryId])],
+  };
 }
 
 function stateRecord(

@@ -6,7 +6,7 @@ import {
   shape,
   type Shaped,
 } from "@stratalog/base";
-import { refuseDirectory } from "../broker-state.ts";
+import { brokerStateOf, refuseDirectory } from "../broker-state.ts";
 import {
   brokerIdShape,
   clusterIdShape,
@@ -17,6 +17,7 @@ import {
 } from "../fields.ts";
 import { LEVEL, refuseBuild } from "../feature-level.ts";
 import type { MetadataImage } from "../image.ts";
+import type { MetadataRecord } from "../records.ts";
 import type { CommandResult } from "./command-result.ts";
 
 /** The registration that a broker sends at each start. */
@@ -90,7 +91,13 @@ export function handleRegisterBroker(
     return refuse("INVALID_REQUEST", `a cluster has at most ${BROKERS_MAX} brokers`);
   }
   const brokerEpoch = image.nextEpoch;
-  return accept([{ type: "broker-registered", ...fields, brokerEpoch, isFenced: true }], {
-    brokerEpoch,
-  });
+  const record = { type: "broker-registered", ...fields, brokerEpoch, isFenced: true } as const;
+  return accept([...returnRecords(image, command), record], { brokerEpoch });
+}
+
+/** Makes a removed id a member again. Its earlier directories and replicas stay retired. */
+function returnRecords(image: MetadataImage, { brokerId }: RegisterBroker): MetadataRecord[] {
+  const { mayReturn, ...state } = brokerStateOf(image, brokerId);
+  if (mayReturn !== true) return [];
+  return [{ type: "broker-state-changed", ...state, status: "in", isFull: false }];
 }
