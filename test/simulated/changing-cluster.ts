@@ -128,7 +128,15 @@ export class ChangingCluster extends SimulatedCluster {
   launch(id: number): void {
     const { fileSystem, keyValue } = this.diskOf(id);
     this.onLaunch?.(this.machine(id), { fileSystem, keyValue });
-    this.machine(id).boot({ fileSystem, openKeyValueStore: () => Promise.resolve(keyValue) });
+    let openCount = 0;
+    const openKeyValueStore = (): Promise<MemoryKeyValueStore> => {
+      if (openCount++ === 0) return Promise.resolve(keyValue);
+      // A store in memory cannot be opened again once it is closed.
+      const reopened = keyValue.image(keyValue.unsyncedCount);
+      this.putDisk(id, { fileSystem, keyValue: reopened });
+      return Promise.resolve(reopened);
+    };
+    this.machine(id).boot({ fileSystem, openKeyValueStore });
   }
 
   /** Starts brokers and waits until they serve. */

@@ -19,7 +19,9 @@ import { countStart } from "@stratalog/data-directory";
 import { HttpDoor } from "@stratalog/gateways";
 import { LeaderTable, type ReplicaRegistry } from "@stratalog/replicas";
 import { BrokerAccess } from "./access/broker-access.ts";
+import { readAdministrator } from "./access/read-administrator.ts";
 import type { BrokerConfig } from "./config/broker-config.ts";
+import { DirectoryGivenUp, giveUpForRejoin, rememberRejoinKey } from "./directory/rejoin.ts";
 import type { Environment } from "./environment.ts";
 import { BrokerConsole } from "./http/broker-console.ts";
 import type { BrokerParts } from "./lifecycle/broker-parts.ts";
@@ -71,7 +73,12 @@ export async function startBroker(environment: Environment, config: BrokerConfig
     await broker.start();
   } catch (error) {
     await broker.release();
-    throw error;
+    if (!(error instanceof DirectoryGivenUp)) throw error;
+    environment.logger.warn(
+      {},
+      "rejoin.key has changed: emptying the data directory to join again",
+    );
+    return startBroker(environment, config);
   }
   return broker;
 }
@@ -158,7 +165,11 @@ class RunningBroker implements Broker {
     this.#stops.add("exposure warning", warnOfExposure({ listeners, ...steadyTime, logger }));
     const peers = this.#createPeers(storage);
     const own = { environment: this.#environment, config: this.#config, stops: this.#stops };
-    const access = new BrokerAccess({ ...own, storage, storedMetadata, peers }, this.#gate);
+    const adminFile = await readAdministrator(this.#environment, this.#config);
+    const access = new BrokerAccess(
+      { ...own, adminFile, storage, storedMetadata, peers },
+      this.#gate,
+    );
     const formation = this.#createFormation(storage, peers, storedMetadata);
     this.#formation = formation;
     const peer = await this.#startPeers(storage, peers, storedMetadata);
@@ -245,6 +256,10 @@ class RunningBroker implements Broker {
       if (CodedError.from(error).code === "INVALID_CONFIG") await this.#awaitRemoval();
       throw error;
     }
+    const { rejoinKey } = this.#config;
+    if (rejoinKey !== undefined) {
+      await rememberRejoinKey(parts.storage.directory.keyValue, node.view.image, rejoinKey);
+    }
     await parts.archive.announce();
     await parts.access.admitClients(node);
     await this.#clientPorts?.listening();
@@ -294,6 +309,8 @@ class RunningBroker implements Broker {
     const { timers } = this.#environment.steadyTime;
     const stored = await StoredMetadata.open({ self: this.brokerId, incarnation, store, timers });
     this.#stops.add("stored metadata", () => stored.stop());
+    const { rejoinKey } = this.#config;
+    if (rejoinKey !== undefined) await giveUpForRejoin(directory, stored.image, rejoinKey);
     watchOwnDirectory(stored, identity, this.#environment, () => this.#leave());
     return stored;
   }

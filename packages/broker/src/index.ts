@@ -26,5 +26,5 @@ export {
   type RestoreReport,
   surveyDirectories,
 } from "@stratalog/data-directory";
-export { readAdminFile } from "./access/admin-file.ts";
+export { readAdministrator } from "./access/read-administrator.ts";
 export { isDecommissioned } from "./lifecycle/own-directory.ts";

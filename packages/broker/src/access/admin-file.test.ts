@@ -23,6 +23,7 @@ it.each(["utf8", "utf16le"] as const)("is read as Windows saves it, in %s", asyn
   const text = `\uFEFF${JSON.stringify(ADM, undefined, 2)}\n`.replaceAll("\n", "\r\n");
   expect(await read(Buffer.from(text, encoding))).toEqual({
     ...ADM,
+    setting: "access.admin.file",
     mode: "enforce",
     recover: false,
   });

@@ -10,8 +10,10 @@ const fileShape = shape.exact({
   recover: shape.optional(shape.flag),
 });
 
-/** The content of `access.admin.file`. */
+/** The content of `access.admin.file`, or what a password stands for. */
 export interface AdminFile {
+  /** The setting that names the file, for the log. */
+  readonly setting: string;
   readonly name: string;
   readonly verifiers: readonly Verifier[];
   /** The mode in which a new cluster begins. */
@@ -43,5 +45,5 @@ export function readAdminFile(
   }
   const problem = checkUser({ ...newUser(name, 0), verifiers });
   if (problem !== undefined) throw invalid(problem);
-  return { name, verifiers, mode, recover };
+  return { setting: "access.admin.file", name, verifiers, mode, recover };
 }

@@ -89,14 +89,14 @@ export class AdminSetup {
       const { revision } = await node.client.submit(command, { timeoutMs: SUBMIT_MS });
       const shown = { type: change.type, name: file.name };
       logger.info(
-        { event: "changed", by: "access.admin.file", change: shown, outcome: "done" },
+        { event: "changed", by: file.setting, change: shown, outcome: "done" },
         "access changed",
       );
       while (node.view.image.access.revision < revision && !isStopped())
         await sleep(timers, RETRY_MS);
       return undefined;
     } catch (error) {
-      logger.debug({ error }, "access.admin.file is not applied yet");
+      logger.debug({ error }, `${file.setting} is not applied yet`);
       await sleep(timers, RETRY_MS);
       return CodedError.from(error);
     }
@@ -104,6 +104,6 @@ export class AdminSetup {
 
   #warn(text: string): void {
     const { logger, file } = this.#options;
-    logger.warn({ user: file.name }, `access.admin.file ${text}`);
+    logger.warn({ user: file.name }, `${file.setting} ${text}`);
   }
 }

@@ -10,7 +10,7 @@ import type { Peers } from "../lifecycle/peers.ts";
 import type { StopStep } from "../lifecycle/stop-order.ts";
 import type { StopSequence } from "../lifecycle/stop-sequence.ts";
 import { firstAdministrator } from "./admin-changes.ts";
-import { type AdminFile, readAdminFile } from "./admin-file.ts";
+import type { AdminFile } from "./admin-file.ts";
 import { AdminSetup } from "./admin-setup.ts";
 import { peerPortWeakness } from "./peer-port-weakness.ts";
 import { serveStoredAccess, spreadAccess } from "./spread-access.ts";
@@ -24,6 +24,7 @@ const LOCKED: AccessState = { ...OPEN_ACCESS, mode: "enforce" };
 interface Parts {
   readonly environment: Environment;
   readonly config: BrokerConfig;
+  readonly adminFile: AdminFile | undefined;
   readonly storage: Storage;
   readonly storedMetadata: StoredMetadata;
   readonly peers: Peers;
@@ -64,7 +65,7 @@ export class BrokerAccess {
     this.#parts = parts;
     this.#gate = gate;
     this.#startMs = time.clock.monotonicMs();
-    this.adminFile = readAdminFile(environment, config);
+    this.adminFile = parts.adminFile;
     this.host = {
       logger: environment.logger.child({ part: "access" }),
       time,

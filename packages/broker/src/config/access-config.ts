@@ -6,14 +6,30 @@ import type { SettingValues } from "./settings.ts";
 export function accessConfigOf(values: SettingValues): BrokerConfig["access"] {
   const { issuer, audience = "", url, caFile, file = "", ...claims } = oauthValues(values);
   const keys = url === undefined ? { file } : { url, caFile };
+  const passwordFile = values["access.admin.password.file"];
+  const name = values["access.admin.name"] ?? "admin";
   return {
     adminFile: values["access.admin.file"],
+    adminPassword: passwordFile === undefined ? undefined : { name, file: passwordFile },
     oauth: issuer === undefined ? undefined : { issuer, audience, keys, ...claims },
   };
 }
 
 /** Problems between the settings `access.*`, one line each. */
 export function accessProblems(values: SettingValues): string[] {
+  return [...adminProblems(values), ...oauthProblems(values)];
+}
+
+function adminProblems(values: SettingValues): string[] {
+  const hasPassword = values["access.admin.password.file"] !== undefined;
+  if (hasPassword && values["access.admin.file"] !== undefined) {
+    return ["set either access.admin.file or access.admin.password.file"];
+  }
+  if (hasPassword || values["access.admin.name"] === undefined) return [];
+  return ["access.admin.name needs access.admin.password.file"];
+}
+
+function oauthProblems(values: SettingValues): string[] {
   const { issuer, audience, url, caFile, file } = oauthValues(values);
   if ((issuer ?? audience ?? url ?? caFile ?? file) === undefined) return [];
   const problems: string[] = [];

@@ -7,6 +7,10 @@ export const accessSettings = {
   "access.admin.file": optionalText(
     "The first administrator of a cluster that never had users, as `strata user hash` prints it.",
   ),
+  "access.admin.password.file": optionalText(
+    "In place of access.admin.file: a file with the password of the first administrator.",
+  ),
+  "access.admin.name": optionalText("The user of access.admin.password.file. Unset: admin."),
   "access.oauth.issuer": optionalText("Accepts OAuth tokens (JWT) whose claim `iss` is this."),
   "access.oauth.audience": optionalText("The audience for which those tokens must be meant."),
   "access.oauth.audience.claim": nonEmptyText()

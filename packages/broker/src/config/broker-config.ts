@@ -184,6 +184,7 @@ export interface BrokerConfig {
   readonly seeds: readonly Seed[];
   readonly rack: string | undefined;
   readonly machine: string | undefined;
+  readonly rejoinKey: string | undefined;
   /** Allows listeners beyond loopback without TLS; a warning every minute names them. */
   readonly insecure: boolean;
   readonly logLevel: LogLevel;
@@ -200,6 +201,8 @@ export interface BrokerConfig {
   readonly access: {
     /** Path of the file with the first administrator. */
     readonly adminFile: string | undefined;
+    /** Or that user's name, and the path of the file with its password. */
+    readonly adminPassword: { readonly name: string; readonly file: string } | undefined;
     readonly oauth: OAuthConfig | undefined;
   };
   readonly raft: RaftConfig;

@@ -9,6 +9,16 @@ const TLS_LISTENERS = ["client", "external", "kafka", "kafka.external", "peer", 
 /** Listeners that are closed unless their port is set. */
 const OPTIONAL_LISTENERS = ["external", "kafka", "kafka.external"] as const;
 
+/** Settings that make no sense for a closed listener. */
+const NEED_A_PORT = [
+  "advertised.host",
+  "advertised.port",
+  "advertised.base.port",
+  "tls.cert.file",
+] as const;
+
+const PORT_MAX = 65_535;
+
 type OptionalListener = (typeof OPTIONAL_LISTENERS)[number];
 
 type TlsListener = (typeof TLS_LISTENERS)[number];
@@ -59,15 +69,20 @@ function optionalListenerOf(
   listener: OptionalListener,
 ): ListenerConfig | undefined {
   const port = values[`listeners.${listener}.port`];
-  return port === undefined ? undefined : { ...placeOf(values, listener), port };
+  if (port === undefined) return undefined;
+  const place = placeOf(values, listener);
+  const base = values[`listeners.${listener}.advertised.base.port`];
+  const advertisedPort = base === undefined ? place.advertisedPort : base + values["node.id"];
+  return { ...place, port, advertisedPort };
 }
 
 /** Problems of the listeners, one line each. */
 export function listenerProblems(values: SettingValues): string[] {
   const problems = TLS_LISTENERS.flatMap((listener) => tlsProblems(values, listener));
   for (const listener of OPTIONAL_LISTENERS) {
+    problems.push(...basePortProblems(values, listener));
     if (values[`listeners.${listener}.port`] !== undefined) continue;
-    const given = (["advertised.host", "advertised.port", "tls.cert.file"] as const).filter(
+    const given = NEED_A_PORT.filter(
       (name) => values[`listeners.${listener}.${name}`] !== undefined,
     );
     if (given.length > 0) {
@@ -84,6 +99,17 @@ export function listenerProblems(values: SettingValues): string[] {
       "use 127.0.0.1, configure its certificate, or say insecure: true",
   );
   return [...problems, ...exposed];
+}
+
+function basePortProblems(values: SettingValues, listener: OptionalListener): string[] {
+  const prefix = `listeners.${listener}.advertised` as const;
+  const base = values[`${prefix}.base.port`];
+  if (base === undefined) return [];
+  if (values[`${prefix}.port`] !== undefined) {
+    return [`set either ${prefix}.port or ${prefix}.base.port`];
+  }
+  const port = base + values["node.id"];
+  return port > PORT_MAX ? [`${prefix}.base.port and node.id give ${port}, which is no port`] : [];
 }
 
 /** Listeners that are reachable from the network without encryption. */
@@ -201,7 +227,8 @@ function placeOf(
   listener: AdvertisedListener,
 ): Omit<ListenerConfig, "port"> {
   const host = values[`listeners.${listener}.host`];
-  const advertisedHost = values[`listeners.${listener}.advertised.host`];
+  const pattern = values[`listeners.${listener}.advertised.host`];
+  const advertisedHost = pattern?.replaceAll("{id}", String(values["node.id"]));
   return {
     host,
     advertisedHost,

@@ -48,7 +48,7 @@ type OptionalText = ReturnType<typeof optionalText>;
 
 /** The settings of a listener that is closed unless its port is set. */
 type OptionalListenerSettings<Name extends string> = {
-  readonly [Key in `listeners.${Name}.port` | `listeners.${Name}.advertised.port`]: ReturnType<
+  readonly [Key in `listeners.${Name}.${"port" | "advertised.port" | "advertised.base.port"}`]: ReturnType<
     typeof optionalPort
   >;
 } & { readonly [Key in `listeners.${Name}.host`]: ReturnType<typeof loopback> } & {
@@ -71,10 +71,13 @@ export function optionalListener<Name extends string>(
     port: optionalPort().describe(meaning.port),
     host: loopback().describe(meaning.bind),
     "advertised.host": optionalText().describe(
-      `Host that ${clients} connect to. Unset: the bound host.`,
+      `Host that ${clients} connect to; {id} stands for node.id. Unset: the bound host.`,
     ),
     "advertised.port": advertisedPort().describe(
       `Port that ${clients} connect to. Unset: the bound port.`,
+    ),
+    "advertised.base.port": optionalPort().describe(
+      "In place of advertised.port: that port is this plus node.id.",
     ),
     "tls.cert.file": optionalText().describe("Certificate chain, PEM; enables TLS."),
     "tls.key.file": optionalText().describe("Private key of the certificate, PEM."),

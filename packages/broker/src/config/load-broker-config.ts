@@ -162,6 +162,7 @@ function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained" |
     seeds: values.seeds.flatMap((text) => parseSeed(text) ?? []),
     rack: values.rack,
     machine: values.machine,
+    rejoinKey: values["rejoin.key"],
     insecure: values.insecure,
     logLevel: values["log.level"],
     listeners: listenersOf(values),

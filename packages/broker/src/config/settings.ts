@@ -47,9 +47,7 @@ const seed = z.string().refine((item) => parseSeed(item) !== undefined);
  * `npm run docs:configuration` to rewrite the reference table.
  */
 export const brokerSettings = z.object({
-  "node.id": whole(1, 65_535).describe(
-    "Id of this broker, unique in its cluster; never reuse one.",
-  ),
+  "node.id": whole(1, 65_535).describe("Id of this broker, unique in its cluster."),
   "data.dir": nonEmptyText().describe("Data directory of this broker. Brokers cannot share one."),
   seeds: z
     .preprocess(parseList, z.array(seed).max(1_000))
@@ -68,6 +66,13 @@ export const brokerSettings = z.object({
       "Name of the machine, where brokers share one under different hosts, as containers do. " +
         "Replicas of a partition are placed on different machines if possible. Unset: the " +
         "advertised host of the peer listener. Needs feature level 3.",
+    ),
+  "rejoin.key": nonEmptyText()
+    .optional()
+    .describe(
+      "A decommissioned broker that starts with another key than it had as a member empties its " +
+        "data directory and joins again. For a text that a mere restart keeps, such as the UID of " +
+        "a pod. Needs feature level 3.",
     ),
   insecure: z
     .preprocess(parseScalar, z.boolean())
@@ -88,7 +93,7 @@ export const brokerSettings = z.object({
     .describe("Unset: 9095 + 10 * node.id; 0: any free port."),
   "listeners.client.advertised.host": nonEmptyText()
     .optional()
-    .describe("Host that clients connect to. Unset: the bound host."),
+    .describe("Host that clients connect to; {id} stands for node.id. Unset: the bound host."),
   "listeners.client.advertised.port": advertisedPort().describe(
     "Port that clients connect to. Unset: the bound port.",
   ),
@@ -131,7 +136,9 @@ export const brokerSettings = z.object({
     .describe("Unset: 9093 + 10 * node.id; 0: any free port."),
   "listeners.peer.advertised.host": nonEmptyText()
     .optional()
-    .describe("Host that other brokers connect to. Unset: the bound host."),
+    .describe(
+      "Host that other brokers connect to; {id} stands for node.id. Unset: the bound host.",
+    ),
   "listeners.peer.advertised.port": advertisedPort().describe(
     "Port that other brokers connect to. Unset: the bound port.",
   ),

@@ -51,7 +51,8 @@ export async function openUpgrade(
 function createNode(parts: BrokerParts, cluster: FormedCluster): ControllerNode {
   const { brokerId, environment, config, storage, storedMetadata, peers } = parts;
   const { clusterId, founders, featureLevel } = cluster;
-  const administrator = parts.access.adminFile;
+  const file = parts.access.adminFile;
+  const administrator = file && { name: file.name, verifiers: file.verifiers, mode: file.mode };
   return new ControllerNode({
     brokerId,
     formation: {

@@ -8,6 +8,7 @@ import type { BrokerConfig } from "../config/broker-config.ts";
 import { DiskBallast } from "../directory/disk-ballast.ts";
 import { FreeSpace } from "../directory/free-space.ts";
 import { GuardedKeyValueStore } from "../directory/guarded-key-value-store.ts";
+import { emptyIfGivenUp } from "../directory/rejoin.ts";
 import type { Environment } from "../environment.ts";
 import type { StopStep } from "./stop-order.ts";
 import type { StopSequence } from "./stop-sequence.ts";
@@ -51,13 +52,7 @@ export async function openStorage(
     fileSystem,
     random,
     featureLevelMax: environment.featureLevels.max,
-    openKeyValueStore: async (path) => {
-      await ballast.open();
-      return new GuardedKeyValueStore(await environment.openKeyValueStore(path), {
-        room: (bytes) => ballast.room(bytes),
-        onFailed: (error) => environment.onFatal("the key-value store cannot write", error),
-      });
-    },
+    openKeyValueStore: (path) => openKeyValueStore(environment, config, ballast, path),
   });
   stops.add("data directory", () => directory.close());
   // Refuses a directory in which `strata cluster recover` was interrupted.
@@ -97,6 +92,27 @@ export async function openStorage(
   });
   stops.add("free space", () => freeSpace.stop());
   return { directory, logs, runs, freeSpace, objects };
+}
+
+/** Opens the store, which locks the data directory, and empties a directory that was given up. */
+async function openKeyValueStore(
+  environment: Environment,
+  { dataDir }: BrokerConfig,
+  ballast: DiskBallast,
+  path: string,
+): Promise<GuardedKeyValueStore> {
+  await ballast.open();
+  const store = new GuardedKeyValueStore(await environment.openKeyValueStore(path), {
+    room: (bytes) => ballast.room(bytes),
+    onFailed: (error) => environment.onFatal("the key-value store cannot write", error),
+  });
+  try {
+    await emptyIfGivenUp(environment.fileSystem, dataDir, store);
+    return store;
+  } catch (error) {
+    await store.close();
+    throw error;
+  }
 }
 
 /** How far the last run came, for a store that was just opened. */

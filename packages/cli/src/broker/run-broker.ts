@@ -7,7 +7,7 @@ import {
   isDecommissioned,
   loadBrokerConfig,
   nodeEnvironment,
-  readAdminFile,
+  readAdministrator,
   readConfigFile,
   startBroker,
   TlsFiles,
@@ -41,7 +41,7 @@ export async function runBroker(
   if (options.check === true) {
     for (const warning of config.warnings) clientWarnings.warn({}, warning);
     checkTls(config);
-    checkAccessFiles(config);
+    await checkAccessFiles(config);
     context.output.line(`the settings of broker ${config.nodeId} are valid`);
     return EXIT.ok;
   }
@@ -86,9 +86,9 @@ function checkTls({ listeners }: BrokerConfig): void {
 }
 
 /** Reads the files of the settings `access.*`. Errors: INVALID_CONFIG when one is unusable. */
-function checkAccessFiles(config: BrokerConfig): void {
+async function checkAccessFiles(config: BrokerConfig): Promise<void> {
   const environment = nodeEnvironment(config, { logger: clientWarnings });
-  readAdminFile(environment, config);
+  await readAdministrator(environment, config);
   if (config.access.oauth !== undefined) environment.openTokenIssuer(config.access.oauth);
 }
 
