@@ -23,17 +23,18 @@ export interface ReplaceOptions extends FormatOptions {
   readonly acceptLoss?: boolean;
 }
 
-/** Adds `strata cluster add`, `decommission` and `replace`. */
+/** Adds `strata cluster add`, `decommission`, `resize` and `replace`. */
 export function addMembershipCommands(cluster: Command, context: CliContext): void {
   addAdd(cluster, context);
   addDecommission(cluster, context);
+  addResize(cluster, context);
   addReplace(cluster, context);
 }
 
 function addAdd(cluster: Command, context: CliContext): void {
   withFormatOptions(cluster.command("add"))
     .description("Prints the configuration of a new broker for this cluster.")
-    .argument("<broker>", "a number that no broker of the cluster has had", brokerNumber)
+    .argument("<broker>", "a number that no broker of the cluster has", brokerNumber)
     .requiredOption("--host <host>", "where brokers and clients reach its machine", hostName)
     .option(
       "--data <dir>",
@@ -58,7 +59,7 @@ Nothing changes until that broker starts. It then gets its share of the replicas
 
 function addDecommission(cluster: Command, context: CliContext): void {
   withChangeOptions(cluster.command("decommission"))
-    .description("Moves all replicas away from brokers, and removes them for good.")
+    .description("Moves all replicas away from brokers, and removes them.")
     .argument("<brokers...>", "numbers of the brokers", addBrokers)
     .addOption(new Option("--cancel", "let them stay").conflicts("dryRun"))
     .addHelpText(
@@ -69,7 +70,7 @@ Examples:
   strata cluster decommission 4 5
   strata cluster decommission 4 --cancel
 
-Also for a broker that is lost. Its number cannot be used again.
+Also for a broker that is lost. Its number can join again, with an empty data directory.
 ${WAITING_HELP}`,
     )
     .action(async (brokers: readonly number[], options: DecommissionOptions) => {
@@ -78,6 +79,28 @@ ${WAITING_HELP}`,
       await runChange(options, context, (admin, call) =>
         decommission(admin, brokers, { ...call, cancel: options.cancel }),
       );
+    });
+}
+
+function addResize(cluster: Command, context: CliContext): void {
+  withChangeOptions(cluster.command("resize"))
+    .description("Decommissions all brokers but those from 1 to a number.")
+    .argument("<size>", "how many brokers stay", brokerNumber)
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata cluster resize 3 --dry-run
+  strata cluster resize 3
+
+For brokers numbered from 1, such as the pods of a StatefulSet. It starts no broker, and cancels
+the decommission of those that stay.
+${WAITING_HELP}`,
+    )
+    .action(async (size: number, options: ChangeOptions) => {
+      const { resize } = await import("../cluster/cluster-resize.ts");
+      const { runChange } = await import("../cluster/run-change.ts");
+      await runChange(options, context, (admin, call) => resize(admin, size, call));
     });
 }
 
