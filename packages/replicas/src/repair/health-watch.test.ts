@@ -54,6 +54,26 @@ describe("a broker", () => {
     expect(verdict(3)).toBe("due");
   });
 
+  it("that was removed and returns is not steady at once", () => {
+    const watch = new HealthWatch({
+      lostAfterMs: 1,
+      steadyAfterMs: 30,
+      maintenanceLeftMs: () => 0,
+    });
+    const report = { roomBytes: 1, isFull: false, logCount: 0 };
+    const lists = { troubles: [], steps: [], copies: [], sizes: [] };
+    for (const [nowMs, brokerCount] of [
+      [0, 4],
+      [100, 3],
+      [200, 4],
+    ] as const) {
+      const { image } = modelOf(brokerCount);
+      const reports = [...image.brokers.keys()].map((id) => [id, { ...report, ...lists }] as const);
+      watch.update(image, new Map(reports), nowMs);
+    }
+    expect([3, 4].map((id) => watch.brokerOf(brokerId(id)).state)).toEqual(["steady", "up"]);
+  });
+
   it("gets the whole time again after a minute of work", () => {
     const { pass, verdict } = watchOf(4);
     pass(14, [3]);

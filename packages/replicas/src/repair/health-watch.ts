@@ -86,7 +86,8 @@ export class HealthWatch implements ClusterHealth {
     this.#nowMs = nowMs;
     const away = new Set(knownBrokers(image).filter((id) => !reports.has(id)));
     this.#brokerOutages.update(away, nowMs);
-    for (const id of away) this.#upSinceMs.delete(id);
+    // Also a broker that was removed: its id may return.
+    for (const id of this.#upSinceMs.keys()) if (!reports.has(id)) this.#upSinceMs.delete(id);
     for (const id of reports.keys()) this.#upSinceMs.set(id, this.#upSinceMs.get(id) ?? nowMs);
     this.#isBraked = areManyAway(image, away);
     this.#noteTroubles();
