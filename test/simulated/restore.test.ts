@@ -155,6 +155,12 @@ describe("a restore", () => {
     store.objects.clear();
     for (const [name, bytes] of objects)
       if (!name.includes("/whole/")) store.objects.set(name, bytes);
+    const base = [...objects.keys()].find((name) => name.includes("/whole/"))!;
+    const shorter = base.replace(/\/0+4-(?=[^/]+$)/, "/00000000000002-");
+    store.objects.set(shorter, new Uint8Array(1));
+    const { partitions } = await rig.restore({ isDryRun: true });
+    expect(partitions[0]).toMatchObject({ endOffset: 2, isInconsistent: true });
+    store.objects.delete(shorter);
     expect((await rig.restore()).partitions[0]).toMatchObject({
       endOffset: 0,
       missingFromOffset: 0,
@@ -180,6 +186,23 @@ describe("a restore", () => {
     expect(await cluster.read(0)).toEqual(["a"]);
     expect(await committed(cluster)).toBe(1);
   });
+});
+
+it("a backup that fails is reported until it succeeds", async () => {
+  using rig = await found(1);
+  const { cluster, store } = rig;
+  const troubles = async () => {
+    await cluster.pass(5_000);
+    return JSON.stringify(cluster.services.archive.describe(undefined, CALL).store);
+  };
+  const put = store.put.bind(store);
+  store.put = (name, parts) =>
+    name.includes("/backup/") ? Promise.reject(new Error("refused")) : put(name, parts);
+  await cluster.createTopic({}, "another");
+  expect(await troubles()).toContain("the backup of the metadata fails: refused");
+  store.put = put;
+  await cluster.pass(10_000);
+  expect(await troubles()).not.toContain("refused");
 });
 
 describe("the objects of a deleted topic", () => {

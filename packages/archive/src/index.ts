@@ -11,6 +11,6 @@ export { Bucket } from "./io/bucket.ts";
 export { Chore } from "./io/chore.ts";
 export { removeObjects } from "./io/remove-objects.ts";
 export { restoredState, StoredPartition } from "./io/stored-partition.ts";
-export { type Backup, backupsFolder, type BackupSeries, keptSinceMs } from "./core/backup-name.ts";
+export { type Backup, backupsFolder, keptSinceMs } from "./core/backup-name.ts";
 export { type BackupSource, BackupWriter } from "./io/backup-writer.ts";
 export { listBackups, readBackup, topFolders } from "./io/stored-backups.ts";
