@@ -53,7 +53,7 @@ test("pauses longer than any timeout end no replay, and cost no member its parti
   using cluster = await OperatedCluster.found(1, 0);
   const { log, timed } = await connectTo(cluster);
   const records = upTo(60).map(() => ({ partition: 0, value }));
-  await timed(log.producer().sendBatch({ topic, records }));
+  await timed(log.producer({ maxBatchBytes: 262_144 }).sendBatch({ topic, records }));
   await timed(log.access().setQuota("default", { fetch: BYTES_PER_SECOND, requests: 1 }));
   const member = log.consumer({ group: "slow", topics: [topic], fromBeginning: true });
   const seen: (bigint | "revoked")[] = [];

@@ -45,8 +45,7 @@ export class BatchBuffers {
 
   #sizeFor(expectedBytes: number): number | undefined {
     if (expectedBytes > this.#fullBytes) return undefined;
-    if (expectedBytes > this.#fullBytes / 4) return this.#fullBytes;
-    if (expectedBytes < POOLED_BYTES_MIN) return undefined;
-    return 2 ** Math.ceil(Math.log2(expectedBytes));
+    if (expectedBytes < Math.min(POOLED_BYTES_MIN, this.#fullBytes / 4)) return undefined;
+    return Math.min(this.#fullBytes, 2 ** Math.ceil(Math.log2(expectedBytes)));
   }
 }

@@ -20,6 +20,8 @@ export interface KnownTopic {
   readonly lost: (KnownLeader | undefined)[];
   readonly keyIndex: "off" | "building" | "ready";
   readonly hasIdWindow: boolean;
+  /** The size to which batches may grow behind a backlog; 0 when they should not. */
+  readonly backlogBatchBytes: number;
   /** When the client last asked for its metadata, on the monotonic clock. */
   askedMs: number;
 }
@@ -211,6 +213,7 @@ export class MetadataCache {
       lost,
       keyIndex: KEY_INDEX[topic.keyIndex] ?? "off",
       hasIdWindow: topic.hasIdWindow,
+      backlogBatchBytes: topic.backlogBatchBytes,
       askedMs,
     });
     for (const partition of changed) this.#notify(topic.name, partition);

@@ -24,7 +24,8 @@ export type Recipient = RecordWaiter | (() => RecordWaiter) | undefined;
 export class OpenBatch {
   readonly createdMs: number;
   readonly #builder: BatchBuilder;
-  readonly #maxBytes: number;
+  /** The size at which it is full. */
+  maxBytes: number;
   readonly #waiters = new BatchWaiters();
   /** Made by the first recipient that is a function. */
   sharedWaiter: RecordWaiter | undefined;
@@ -35,7 +36,7 @@ export class OpenBatch {
 
   constructor(options: OpenBatchOptions) {
     this.createdMs = options.nowMs;
-    this.#maxBytes = options.maxBytes;
+    this.maxBytes = options.maxBytes;
     const initialBytes = options.expectedBytes;
     const { buffers: pool, isTransactional = false } = options;
     const buffer = pool.take(initialBytes);
@@ -57,7 +58,7 @@ export class OpenBatch {
   tryAppend(record: RecordInput, recipient?: Recipient, tag?: number): boolean {
     const { recordCount } = this.#builder;
     if (recordCount >= BATCH_RECORDS_MAX) return false;
-    const maxBytes = recordCount === 0 ? Number.MAX_SAFE_INTEGER : this.#maxBytes;
+    const maxBytes = recordCount === 0 ? Number.MAX_SAFE_INTEGER : this.maxBytes;
     if (!this.#builder.tryAppend(record, maxBytes)) return false;
     const waiter =
       typeof recipient === "function" ? (this.sharedWaiter ??= recipient()) : recipient;

@@ -13,6 +13,8 @@ export interface PartitionQueueOptions extends LaneOptions {
   readonly topic: string;
   readonly partition: number;
   readonly maxBatchBytes: number;
+  /** The size to which a batch may grow behind a backlog. Default: batches do not grow. */
+  readonly grownBatchBytes?: () => number;
   /**
    * Queues of one kind share a producer id. Conditional appends have queues of other kinds, so that
    * a refusal leaves no gap in the sequence numbers of other batches.
@@ -28,9 +30,13 @@ export interface Appended {
   readonly grownBytes: number;
   /** The batch that was full and therefore closed. */
   readonly closed: ProduceBatch | undefined;
+  /** Whether the open batch was full: it was closed, or grew. */
+  readonly wasFull: boolean;
 }
 
 const FIRST_BATCH_BYTES = 1_024;
+/** No batch grows for this long after a pause for a quota: larger batches make longer pauses. */
+const THROTTLED_MS = 60_000;
 /** Refusals that last. Their retries use up a quota too, which must not put the timeout off. */
 const LASTING_REFUSALS: readonly ErrorCode[] = [
   "NOT_ENOUGH_REPLICAS",
@@ -50,6 +56,7 @@ export class PartitionQueue {
   /** The sender dispatches this queue at the end of the turn. */
   isDirty = false;
   #maxBatchBytes: number;
+  #grownBatchBytes: (() => number) | undefined;
   readonly #buffers: BatchBuffers;
   readonly #isTransactional: boolean | undefined;
   #open: OpenBatch | undefined;
@@ -61,6 +68,7 @@ export class PartitionQueue {
     this.partition = options.partition;
     this.kind = options.kind;
     this.#maxBatchBytes = options.maxBatchBytes;
+    this.#grownBatchBytes = options.grownBatchBytes;
     this.#buffers = options.buffers;
     this.#isTransactional = options.isTransactional;
     this.lane = new ProduceLane(options);
@@ -73,6 +81,11 @@ export class PartitionQueue {
 
   get isEmpty(): boolean {
     return this.#open === undefined && this.lane.batchCount === 0;
+  }
+
+  /** Whether the open batch has grown behind a backlog that is gone. It then counts as full. */
+  get isOverdue(): boolean {
+    return this.lane.batchCount === 0 && (this.#open?.maxBytes ?? 0) > this.#maxBatchBytes;
   }
 
   /** Notes the end, past or future, of the latest pause that the leader has made for a quota. */
@@ -96,15 +109,18 @@ export class PartitionQueue {
     return open.tryAppend(record, recipient) ? open.sizeBytes - beforeBytes : undefined;
   }
 
-  /** Adds a record, closing the open batch first when it is full. */
+  /** Adds a record. An open batch that is full grows or is closed first. */
   append(record: RecordInput, nowMs: number, recipient: Recipient): Appended {
     const grownBytes = this.tryExtend(record, recipient);
-    if (grownBytes !== undefined) return { grownBytes, closed: undefined };
+    if (grownBytes !== undefined) return { grownBytes, closed: undefined, wasFull: false };
+    const addedBytes = this.#tryGrow(nowMs) ? this.tryExtend(record, recipient) : undefined;
+    if (addedBytes !== undefined)
+      return { grownBytes: addedBytes, closed: undefined, wasFull: true };
     const closed = this.closeOpen();
     const open = this.#openBatch(nowMs);
     // Cannot fail: an empty batch accepts a record of any size.
     open.tryAppend(record, recipient);
-    return { grownBytes: open.sizeBytes, closed };
+    return { grownBytes: open.sizeBytes, closed, wasFull: closed !== undefined };
   }
 
   /** Notes that the record which was added last has a message id. */
@@ -130,6 +146,10 @@ export class PartitionQueue {
     this.#open = undefined;
     // A little above the last batch, because most batches of a partition have about the same size.
     this.#expectedBytes = Math.min(this.#maxBatchBytes, Math.ceil(open.sizeBytes * 1.1));
+    // After a grown batch the next one is likely to grow too, and each step would copy it.
+    if (open.maxBytes > this.#maxBatchBytes) {
+      this.#expectedBytes = Math.max(this.#expectedBytes, this.#grownBatchBytes?.() ?? 0);
+    }
     return open.close(this.lane, condition);
   }
 
@@ -146,6 +166,7 @@ export class PartitionQueue {
         : undefined;
     if (isRefused === undefined) {
       this.#maxBatchBytes = Math.min(this.#maxBatchBytes, Math.ceil(batch.bufferedBytes / 2));
+      this.#grownBatchBytes = undefined;
     }
     const options = { maxBytes: this.#maxBatchBytes, buffers: this.#buffers, isRefused };
     const parts = splitBatch(batch, decodeBatch(batch.bytes), options);
@@ -176,6 +197,20 @@ export class PartitionQueue {
     }
     this.lane.shrink(batch, rest);
     return { duplicates: sorted.duplicates, rest: rest === undefined ? [] : [rest] };
+  }
+
+  /**
+   * Brokers pay for each batch, so one that would only queue behind others grows instead. It grows
+   * in steps, after each of which records without a key move on from a slow partition.
+   */
+  #tryGrow(nowMs: number): boolean {
+    const open = this.#open;
+    if (open === undefined || this.lane.batchCount === 0) return false;
+    if (nowMs < this.#throttledUntilMs + THROTTLED_MS) return false;
+    const maxBytes = Math.min(open.maxBytes + this.#maxBatchBytes, this.#grownBatchBytes?.() ?? 0);
+    if (maxBytes <= open.maxBytes) return false;
+    open.maxBytes = maxBytes;
+    return true;
   }
 
   #openBatch(nowMs: number): OpenBatch {

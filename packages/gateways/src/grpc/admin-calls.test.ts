@@ -302,6 +302,28 @@ describe("the metadata service", () => {
     await expect(tooMany).rejects.toMatchObject({ code: "INVALID_REQUEST" });
   });
 
+  it.each([
+    [{}, 1_048_576],
+    [{ "max.message.bytes": "300000" }, 300_000],
+    [{ "index.keys": "true" }, 0],
+    [{ "message.id.window.ms": "60000" }, 0],
+  ])(
+    "tells how far the batches of a topic with %j may grow",
+    async (settings, backlogBatchBytes) => {
+      const config = Object.entries(settings).map(([name, value]) => ({ name, value }));
+      await using api = await startPort();
+      api.cluster.apply({ type: "feature-level-raised", level: 3 });
+      const [admin, client] = [api.client("AdminService"), api.client("MetadataService")];
+      await callUnary(admin.createTopic.bind(admin), { name: "new", config }, options());
+      const answer = await callUnary(
+        client.getMetadata.bind(client),
+        { topics: ["new"] },
+        options(),
+      );
+      expect(answer.topics).toMatchObject([{ backlogBatchBytes }]);
+    },
+  );
+
   it("has no addresses of a listener that brokers lack, and nothing before formation", async () => {
     await using other = await startPort({ name: "inside" });
     const client = other.client("MetadataService");

@@ -73,10 +73,15 @@ export interface TopicMetadata {
   readonly partitions: readonly PartitionMetadata[];
   /** Present when the topic is unknown or its name is not allowed. */
   readonly error: WireError | null;
-  /** Whether it has a key index. This field and the next are empty before 0.3.0. */
+  /** Whether it has a key index. This field and the next two are empty before 0.3.0. */
   readonly keyIndex: KeyIndexState;
   /** True when message.id.window.ms is above 0. */
   readonly hasIdWindow: boolean;
+  /**
+   * The size to which a producer with a backlog may let its batches grow: max.message.bytes. 0 for
+   * a topic with a key index, message ids or queues, where a broker reads a batch for one record.
+   */
+  readonly backlogBatchBytes: number;
 }
 
 /** The state of a topic's key index. */

@@ -11,13 +11,16 @@ import {
   type ControllerCommand,
   type ControllerResponseOf,
   handleControllerCommand,
+  idWindowMsOf,
   type PartitionImage,
+  resolveTopicConfig,
   topicByName,
   type TopicConfigOverrides,
   type TopicImage,
   topicsByName,
   metricsTwinOf,
   refuseEarlyPlacement,
+  wantsKeyIndex,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
@@ -122,6 +125,15 @@ export class TopicService {
   create(creation: TopicCreation, call: Call): Promise<NewTopicDetails> {
     const request = { action: "create", topic: creation.name, principal: call.principal } as const;
     return this.#options.refusals.watch(request, () => this.#create(creation, call));
+  }
+
+  /**
+   * The size to which a producer's batches may grow behind a backlog. 0 where brokers read a whole
+   * batch for one of its records: for a key, a message id or a job.
+   */
+  backlogBatchBytes({ config, queues = [] }: TopicImage): number {
+    if (wantsKeyIndex(config) || idWindowMsOf(config) > 0 || queues.length > 0) return 0;
+    return resolveTopicConfig({ ...this.#options.defaults.config, ...config }).maxMessageBytes;
   }
 
   /** The controller's command for a topic that the caller may create. */

@@ -82,11 +82,9 @@ export class BatchFiller {
   ): number {
     const { monotonicMs: nowMs } = this.#time;
     this.#cluster.refreshIfOld(known, nowMs);
-    const { grownBytes, closed } = queue.append(input, nowMs, recipient);
-    if (closed !== undefined) {
-      this.#sender.prepare(queue, closed);
-      this.onBatchClosed(queue);
-    }
+    const { grownBytes, closed, wasFull } = queue.append(input, nowMs, recipient);
+    if (closed !== undefined) this.#sender.prepare(queue, closed);
+    if (wasFull) this.onBatchClosed(queue);
     return grownBytes;
   }
 

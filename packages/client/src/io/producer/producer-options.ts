@@ -28,7 +28,10 @@ export interface ProducerOptions<Key = unknown, Value = unknown> {
    * arrive while the previous one is sent.
    */
   readonly lingerMs?: number;
-  /** Largest batch before compression, bytes. Default 256 KiB; a larger record gets its own batch. */
+  /**
+   * Largest batch before compression, bytes; a larger record gets its own batch. Default 256 KiB,
+   * and up to 1,000,000 while a partition has a backlog.
+   */
   readonly maxBatchBytes?: number;
   /** Memory for records that are not stored yet, bytes. Default 32 MiB; then sending waits. */
   readonly maxBufferBytes?: number;
@@ -60,6 +63,8 @@ const WRITTEN_COMPRESSIONS: readonly Compression[] = ["none", "gzip", "lz4", "zs
 const MIB = 1024 * 1024;
 /** Largest batch: a gRPC message is at most 16 MiB. */
 export const BATCH_BYTES_MAX = 15 * MIB;
+/** Below the 1 MiB that topics, and Kafka's consumers, take by default. */
+const GROWN_BATCH_BYTES = 1_000_000;
 /** The broker remembers this many batches of a producer. */
 const IN_FLIGHT_MAX = 5;
 
@@ -112,6 +117,8 @@ export interface ProducerSettings {
   readonly acks: Acks;
   readonly lingerMs: number;
   readonly maxBatchBytes: number;
+  /** The size to which a batch grows behind a backlog, if its topic allows. */
+  readonly grownBatchBytes: number;
   readonly maxBufferBytes: number;
   readonly deliveryTimeoutMs: number;
   readonly maxBlockMs: number;
@@ -147,6 +154,7 @@ export function producerSettings(
     acks,
     lingerMs: options.lingerMs ?? 0,
     maxBatchBytes: options.maxBatchBytes ?? 256 * 1024,
+    grownBatchBytes: options.maxBatchBytes ?? GROWN_BATCH_BYTES,
     maxBufferBytes: options.maxBufferBytes ?? 32 * MIB,
     deliveryTimeoutMs: options.deliveryTimeoutMs ?? 120_000,
     maxBlockMs: options.maxBlockMs ?? 60_000,
@@ -154,7 +162,7 @@ export function producerSettings(
     ...hooks,
   };
   const buffers = new BatchBuffers({
-    bufferBytes: settings.maxBatchBytes,
+    bufferBytes: settings.grownBatchBytes,
     keptBytesMax: settings.maxBufferBytes,
   });
   return { ...settings, buffers };

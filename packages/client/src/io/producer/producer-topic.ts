@@ -63,6 +63,8 @@ export class ProducerTopic {
         kind: "plain",
         buffers: this.#settings.buffers,
         maxBatchBytes: this.#settings.maxBatchBytes,
+        grownBatchBytes: () =>
+          Math.min(this.#settings.grownBatchBytes, this.known?.backlogBatchBytes ?? 0),
         isIdempotent: this.#settings.isIdempotent,
         isTransactional: this.#settings.gate !== undefined,
         maxInFlight: this.#settings.maxInFlight,

@@ -1,7 +1,8 @@
 // The producer against brokers that speak real gRPC on loopback and misbehave on request.
 import { randomBytes } from "node:crypto";
 import { decodeBatch } from "@stratalog/record-batch";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { MetadataCache } from "../../core/metadata-cache.ts";
 import { json, string } from "../../core/serde.ts";
 import { connect } from "../../grpc/connect.ts";
 import { type AppendFate, FakeCluster } from "../../testing/index.ts";
@@ -76,6 +77,28 @@ describe("a producer", () => {
     await Promise.all([first, send(0, "b")]);
     expect(cluster.partition("wide", 0).batches).toHaveLength(2);
     await producer.close({ timeoutMs: 1 });
+  });
+
+  test.each([
+    ["grow behind a backlog", {}, 1 << 20, 1_000_000],
+    ["grow only up to the topic's limit", {}, 600_000, 600_000],
+    ["do not grow unless the broker advises it", {}, 0, 256 << 10],
+    ["keep the size that the program sets", { maxBatchBytes: 256 << 10 }, 1 << 20, 256 << 10],
+  ])("makes batches that %s", async (_name, options, advisedBytes, largestBytes) => {
+    // The fake brokers give no advice, like released ones.
+    const apply = vi.spyOn(MetadataCache.prototype, "apply");
+    onTestFinished(() => apply.mockRestore());
+    apply.mockImplementationOnce(function (this: MetadataCache, answer, nowMs) {
+      const topics = answer.topics.map((topic) => ({ ...topic, backlogBatchBytes: advisedBytes }));
+      this.apply({ ...answer, topics }, nowMs);
+    });
+    const records = Array(2_500).fill({ partition: 0, value: new Uint8Array(1_000) });
+    const results = await log.producer(options).sendBatch({ topic: "orders", records });
+    expect(results.at(-1)?.offset).toBe(2_499n);
+    const sizes = cluster.partition("orders", 0).batches.map(({ length }) => length);
+    expect(sizes[0]).toBeLessThanOrEqual(256 << 10);
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(largestBytes);
+    expect(Math.max(...sizes)).toBeGreaterThan(largestBytes - 1_100);
   });
 
   test("uses Kafka's partition for a key", async () => {

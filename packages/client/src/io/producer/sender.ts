@@ -175,7 +175,7 @@ export class Sender {
     const { gate } = this.#settings;
     if (gate !== undefined && !queue.isEmpty && !gate(queue, this)) return;
     lane.settle();
-    this.#maybeClose(queue, nowMs);
+    if (queue.isOverdue || this.#mayClosePartial(queue, nowMs)) this.#closeOpen(queue);
     if (queue.isEmpty) {
       if (!queue.isDirty) this.#busy.delete(queue);
       return;
@@ -207,18 +207,21 @@ export class Sender {
     // The stream's `onDrain` schedules every queue with records.
   }
 
-  /** Closes the open batch once the lane is empty and `lingerMs` and the window, or `drain`, allow. */
-  #maybeClose(queue: PartitionQueue, nowMs: number): void {
+  /** True once the lane is empty and `lingerMs` and the window, or `drain`, allow. */
+  #mayClosePartial(queue: PartitionQueue, nowMs: number): boolean {
     const { open, lane } = queue;
-    if (open === undefined || lane.batchCount > 0) return;
+    if (open === undefined || lane.batchCount > 0) return false;
     const remainingMs = open.createdMs + this.#settings.lingerMs - nowMs;
     if (remainingMs > 0 && this.#drainCount === 0) {
       this.#alarms.wakeAfter(queue, remainingMs);
-      return;
+      return false;
     }
     const leader = this.#cluster.cache.leader(queue.topic, queue.partition);
     const window = leader && this.#streams.get(leader.brokerId)?.window;
-    if (this.#drainCount === 0 && window?.admit(queue, open.sizeBytes) === false) return;
+    return this.#drainCount > 0 || window?.admit(queue, open.sizeBytes) !== false;
+  }
+
+  #closeOpen(queue: PartitionQueue): void {
     const batch = queue.closeOpen();
     if (batch === undefined) return;
     this.prepare(queue, batch);

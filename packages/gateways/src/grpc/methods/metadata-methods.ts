@@ -49,7 +49,7 @@ function namesOf(request: GetMetadataRequest): readonly string[] | "all" | "all-
   return request.includeInternal ? "all-and-internal" : "all";
 }
 
-function topicToWire(answer: TopicAnswer, { leaders }: Services): Input<TopicMetadata> {
+function topicToWire(answer: TopicAnswer, { leaders, topics }: Services): Input<TopicMetadata> {
   const { name } = answer;
   if ("error" in answer) return { name, error: toWireError(answer.error) };
   const { topic } = answer;
@@ -59,6 +59,7 @@ function topicToWire(answer: TopicAnswer, { leaders }: Services): Input<TopicMet
     internal: isInternal(topic),
     keyIndex: keyIndexToWire(keyIndexState(topic)),
     hasIdWindow: idWindowMsOf(topic.config) > 0,
+    backlogBatchBytes: topics.backlogBatchBytes(topic),
     // Includes a leader that has not reported lately: the client may reach it even if this broker
     // cannot.
     partitions: topic.partitions.map((partition) => {
