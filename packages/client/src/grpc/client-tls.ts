@@ -15,7 +15,7 @@ export interface ClientTls {
   readonly serverName?: string;
 }
 
-/** Options of a gRPC channel and of the produce connection. */
+/** Options of a gRPC channel and of the connections for batches. */
 export interface ChannelSecurity {
   readonly credentials: ChannelCredentials;
   readonly channelOptions: ChannelOptions;

@@ -4,7 +4,6 @@ import {
   callUnary,
   createServiceClient,
   fromCallError,
-  type ProduceStreamResponse,
   type ServiceName,
   type UnaryInvoke,
 } from "@stratalog/protocol";
@@ -21,8 +20,9 @@ import type {
   StreamName,
   UnaryName,
 } from "../ports/transport.ts";
+import { BulkChannel, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
+import { CONSUME, PRODUCE_STREAM } from "./bulk-methods.ts";
 import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
-import { CONNECT_TIMEOUT_MS, ProduceChannel } from "./produce-channel.ts";
 
 /** Stands in for a stream that could not be opened. */
 const NO_STREAM: OutgoingStream<unknown> = {
@@ -44,7 +44,8 @@ class GrpcConnection implements TokenConnection {
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #security: Partial<ChannelSecurity>;
-  readonly #produce: ProduceChannel;
+  /** By service and method. */
+  readonly #bulk: ReadonlyMap<string, BulkChannel<unknown, unknown>>;
   readonly #clients = new Map<ServiceName, Methods>();
   /** Clients that are connecting, with a time limit. */
   readonly #dialling = new Set<Client>();
@@ -59,7 +60,11 @@ class GrpcConnection implements TokenConnection {
     const { tls } = this.#security;
     const { timers, logger } = options;
     this.#timers = timers;
-    this.#produce = new ProduceChannel({ address, timers, logger, tls });
+    const channel = { address, timers, logger, tls };
+    this.#bulk = new Map<string, BulkChannel<unknown, unknown>>([
+      ["ProduceService.produceStream", new BulkChannel(PRODUCE_STREAM, channel)],
+      ["FetchService.consume", new BulkChannel(CONSUME, channel)],
+    ]);
   }
 
   async call<S extends ServiceName, M extends UnaryName<S>>(
@@ -123,13 +128,8 @@ class GrpcConnection implements TokenConnection {
     token: string | undefined,
   ): OutgoingStream<MethodRequest<S, M>> {
     if (this.#isClosed) throw closedError(this.address);
-    if (isProduceStream(service, method)) {
-      // The service and method determine the message types.
-      const produceListener = listener as unknown as StreamListener<ProduceStreamResponse>;
-      return this.#produce.open(produceListener, token) as unknown as OutgoingStream<
-        MethodRequest<S, M>
-      >;
-    }
+    const bulk = this.#bulk.get(`${service}.${String(method)}`);
+    if (bulk !== undefined) return bulk.open(listener, token);
     const client = this.#client(service);
     // As in `call`.
     const open = client[String(method)] as (
@@ -175,7 +175,7 @@ class GrpcConnection implements TokenConnection {
     // Cleared first: closing a client wakes its watch in `#limitDial`, which must find it gone.
     this.#clients.clear();
     for (const client of clients) client.close();
-    this.#produce.close();
+    for (const channel of this.#bulk.values()) channel.close();
   }
 
   /**
@@ -233,10 +233,6 @@ function metadataOf(token: string | undefined): Metadata {
   const metadata = new Metadata();
   if (token !== undefined) metadata.set("authorization", `Bearer ${token}`);
   return metadata;
-}
-
-function isProduceStream(service: ServiceName, method: PropertyKey): boolean {
-  return service === "ProduceService" && method === "produceStream";
 }
 
 function closedError(address: string): CodedError {

@@ -4,13 +4,17 @@ import { MESSAGE_PREFIX_BYTES } from "@stratalog/protocol";
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * Splits the bytes of a gRPC stream into messages. Designed for small answers.
+ * Splits the bytes of a gRPC stream into messages. Each is copied once, as its pieces arrive, into
+ * memory of its size, which the sink may keep.
  *
  * Invariant: buffers less than one message of the greatest length.
  */
 export class GrpcMessages {
   readonly #sink: (message: Buffer) => void;
-  #rest: Buffer = Buffer.alloc(0);
+  readonly #prefix = Buffer.alloc(MESSAGE_PREFIX_BYTES);
+  /** What the next bytes fill: the prefix or a message. */
+  #target: Buffer = this.#prefix;
+  #filledBytes = 0;
 
   constructor(sink: (message: Buffer) => void) {
     this.#sink = sink;
@@ -21,17 +25,23 @@ export class GrpcMessages {
    * sends.
    */
   push(chunk: Buffer): void {
-    let bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
-    while (bytes.length >= MESSAGE_PREFIX_BYTES) {
-      const sizeBytes = bytes.readUInt32BE(1);
-      if (bytes[0] !== 0 || sizeBytes > MESSAGE_BYTES_MAX) {
-        throw new CodedError("INTERNAL", `an answer of ${sizeBytes} bytes, or a compressed one`);
-      }
-      const end = MESSAGE_PREFIX_BYTES + sizeBytes;
-      if (bytes.length < end) break;
-      this.#sink(bytes.subarray(MESSAGE_PREFIX_BYTES, end));
-      bytes = bytes.subarray(end);
+    for (let at = 0; ; ) {
+      const target = this.#target;
+      const copiedBytes = chunk.copy(target, this.#filledBytes, at);
+      at += copiedBytes;
+      this.#filledBytes += copiedBytes;
+      if (this.#filledBytes < target.length) return;
+      this.#filledBytes = 0;
+      this.#target = target === this.#prefix ? this.#allocate() : this.#prefix;
+      if (target !== this.#prefix) this.#sink(target);
     }
-    this.#rest = bytes;
+  }
+
+  #allocate(): Buffer {
+    const sizeBytes = this.#prefix.readUInt32BE(1);
+    if (this.#prefix[0] !== 0 || sizeBytes > MESSAGE_BYTES_MAX) {
+      throw new CodedError("INTERNAL", `an answer of ${sizeBytes} bytes, or a compressed one`);
+    }
+    return Buffer.allocUnsafe(sizeBytes);
   }
 }

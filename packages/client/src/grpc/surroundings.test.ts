@@ -12,7 +12,7 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { FakeCluster } from "../testing/index.ts";
 import { connect } from "./connect.ts";
 import { grpcTransport } from "./grpc-connection.ts";
-import { CONNECT_TIMEOUT_MS } from "./produce-channel.ts";
+import { CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
 
 let cluster: FakeCluster;
 

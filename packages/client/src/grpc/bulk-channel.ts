@@ -7,19 +7,15 @@ import {
 } from "node:http2";
 import { connect as connectTcp, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import type { Logger, Timers } from "@stratalog/base";
-import {
-  type Input,
-  keepAlive,
-  type ProduceStreamRequest,
-  type ProduceStreamResponse,
-} from "@stratalog/protocol";
+import { backgroundTimers, type Logger, type Timer, type Timers } from "@stratalog/base";
+import { keepAlive } from "@stratalog/protocol";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
+import { BulkCall } from "./bulk-call.ts";
+import type { BulkMethod } from "./bulk-methods.ts";
 import { hostOf } from "./client-tls.ts";
-import { ProduceCall } from "./produce-call.ts";
 
-/** How a produce channel reaches its broker. */
-export interface ProduceChannelOptions {
+/** How a channel reaches its broker. */
+export interface BulkChannelOptions {
   /** "host:port". */
   readonly address: string;
   readonly timers: Timers;
@@ -38,54 +34,61 @@ const TOO_MANY_PINGS = "too_many_pings";
  */
 export const CONNECT_TIMEOUT_MS = 5_000;
 
-const PATH = "/stratalog.v1.ProduceService/ProduceStream";
+/** HTTP/2's default of 64 KiB per round trip would limit a consumer. */
+const WINDOW_BYTES = 8 * 1024 * 1024;
 
-/** One HTTP/2 connection; closed after its last call. */
+/** One HTTP/2 connection; closed `idleMs` after its last call. */
 interface Dialled {
   readonly session: ClientHttp2Session;
-  readonly calls: Set<ProduceCall>;
+  readonly calls: Set<{ cancel(): void }>;
   /** Whether the connection was ever established; nothing can have been sent before. */
   wasConnected: boolean;
+  idleTimer?: Timer;
 }
 
 /**
- * Produce streams to one broker, in gRPC's wire format but without the gRPC library. The library
- * copies each batch twice into new memory, which would double the client's processor time. Here
- * batches go from their own memory to the socket. The streams of a channel share a connection.
+ * The streams of one method to one broker, in gRPC's wire format but without the gRPC library. The
+ * library copies each batch that it sends twice into new memory, which would double a producer's
+ * processor time, and keeps the pieces of a received one until it is whole. Here batches go from
+ * their own memory to the socket, and each piece to its place. The streams share a connection.
  */
-export class ProduceChannel {
-  readonly #options: ProduceChannelOptions;
+export class BulkChannel<Request, Response> {
+  readonly #method: BulkMethod<Request, Response>;
+  readonly #options: BulkChannelOptions;
   #dialled: Dialled | undefined;
+  /** Also the connections that take no new calls. */
+  readonly #open = new Set<Dialled>();
   #keepaliveMs = KEEPALIVE_MS;
 
-  constructor(options: ProduceChannelOptions) {
+  constructor(method: BulkMethod<Request, Response>, options: BulkChannelOptions) {
+    this.#method = method;
     this.#options = options;
   }
 
-  open(
-    listener: StreamListener<ProduceStreamResponse>,
-    token?: string,
-  ): OutgoingStream<Input<ProduceStreamRequest>> {
+  open(listener: StreamListener<Response>, token?: string): OutgoingStream<Request> {
     const { address } = this.#options;
     const dialled = this.#usable() ?? this.#dial();
+    dialled.idleTimer?.cancel();
+    dialled.session.ref();
     const stream: ClientHttp2Stream = dialled.session.request(
       {
         ":method": "POST",
         ":authority": address,
-        ":path": PATH,
+        ":path": this.#method.path,
         "content-type": "application/grpc",
         te: "trailers",
         ...(token !== undefined && { authorization: `Bearer ${token}` }),
       },
       { endStream: false },
     );
-    const call = new ProduceCall(stream, {
+    const call: BulkCall<Request, Response> = new BulkCall(stream, {
+      method: this.#method,
       address,
       listener,
       wasConnected: () => dialled.wasConnected,
       onClosed: () => {
         dialled.calls.delete(call);
-        if (dialled.calls.size === 0) this.#close(dialled);
+        if (dialled.calls.size === 0) this.#rest(dialled);
       },
     });
     dialled.calls.add(call);
@@ -104,20 +107,29 @@ export class ProduceChannel {
     const socket = dialSocket(address, tls);
     const session = connect(ANY_URL, {
       createConnection: () => socket,
-      settings: { enablePush: false },
+      settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
       // Node would count unsent bytes against this limit. Each call bounds those itself.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     });
     const dialled: Dialled = { session, calls: new Set(), wasConnected: false };
     this.#dialled = dialled;
+    this.#open.add(dialled);
     const timer = timers.after(CONNECT_TIMEOUT_MS, () => {
       session.destroy(new Error(`no connection within ${CONNECT_TIMEOUT_MS} ms`));
     });
-    session.on("close", () => timer.cancel());
+    session.on("close", () => {
+      timer.cancel();
+      dialled.idleTimer?.cancel();
+      this.#open.delete(dialled);
+    });
     session.on("connect", () => {
       timer.cancel();
+      // Node emits this a tick late, also when the channel was closed meanwhile.
+      if (session.destroyed) return;
       dialled.wasConnected = true;
-      const stop = keepAlive(session, socket, { timers, silentMs: this.#keepaliveMs });
+      session.setLocalWindowSize(WINDOW_BYTES);
+      const watch = { timers: backgroundTimers, silentMs: this.#keepaliveMs };
+      const stop = keepAlive(session, socket, watch);
       session.on("close", stop);
     });
     session.on("goaway", (code, _lastStream, text) => {
@@ -128,9 +140,13 @@ export class ProduceChannel {
     return dialled;
   }
 
-  #close(dialled: Dialled): void {
-    if (this.#dialled === dialled) this.#dialled = undefined;
-    dialled.session.close();
+  /** A connection without calls keeps no process running. */
+  #rest(dialled: Dialled): void {
+    const { session, wasConnected } = dialled;
+    const { idleMs } = this.#method;
+    if (idleMs === 0 || !wasConnected || this.#usable() !== dialled) return session.close();
+    session.unref();
+    dialled.idleTimer = backgroundTimers.after(idleMs, () => session.close());
   }
 
   /**
@@ -150,8 +166,10 @@ export class ProduceChannel {
 
   /** Ends all calls at once. */
   close(): void {
-    for (const call of this.#dialled?.calls ?? []) call.cancel();
-    this.#dialled?.session.destroy();
+    for (const { calls, session } of this.#open) {
+      for (const call of calls) call.cancel();
+      session.destroy();
+    }
   }
 }
 

@@ -1,22 +1,17 @@
 import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from "node:http2";
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { CodedError } from "@stratalog/base";
-import {
-  encodeProduceParts,
-  fromCallError,
-  type Input,
-  messageCodec,
-  type ProduceStreamRequest,
-  type ProduceStreamResponse,
-  writeMessage,
-} from "@stratalog/protocol";
+import { fromCallError, writeMessage } from "@stratalog/protocol";
+import { endOfStream } from "../core/end-of-stream.ts";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
+import type { BulkMethod } from "./bulk-methods.ts";
 import { GrpcMessages } from "./grpc-messages.ts";
 
 /** The call's connection and listener. */
-export interface ProduceCallOptions {
+export interface BulkCallOptions<Request, Response> {
+  readonly method: BulkMethod<Request, Response>;
   readonly address: string;
-  readonly listener: StreamListener<ProduceStreamResponse>;
+  readonly listener: StreamListener<Response>;
   /** Whether anything can have reached the broker. */
   readonly wasConnected: () => boolean;
   /** Called when the stream is closed. */
@@ -44,14 +39,12 @@ const STATUS_OF_HTTP: Readonly<Record<number, Status>> = {
   504: Status.UNAVAILABLE,
 };
 
-const responseCodec = messageCodec<ProduceStreamResponse>("ProduceStreamResponse");
-
-/** One produce stream in gRPC's wire format. */
-export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> {
+/** One stream of batches in gRPC's wire format. */
+export class BulkCall<Request, Response> implements OutgoingStream<Request> {
   readonly #stream: ClientHttp2Stream;
-  readonly #options: ProduceCallOptions;
+  readonly #options: BulkCallOptions<Request, Response>;
   readonly #messages = new GrpcMessages((bytes) => {
-    this.#options.listener.onMessage(responseCodec.decode(bytes));
+    this.#options.listener.onMessage(this.#options.method.decode(bytes));
   });
   #pendingBytes = 0;
   #drained: (() => void) | undefined;
@@ -59,7 +52,7 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
   #isCancelled = false;
   #failure: Error | undefined;
 
-  constructor(stream: ClientHttp2Stream, options: ProduceCallOptions) {
+  constructor(stream: ClientHttp2Stream, options: BulkCallOptions<Request, Response>) {
     this.#stream = stream;
     this.#options = options;
     stream.on("response", (headers) => this.#receiveHeaders(headers));
@@ -75,9 +68,9 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
   }
 
   /** Returns false when the caller should wait for `onDrain`. An ended call drops the request. */
-  write(request: Input<ProduceStreamRequest>): boolean {
+  write(request: Request): boolean {
     if (this.#isEnded || this.#stream.closed) return true;
-    const parts = encodeProduceParts(request);
+    const parts = this.#options.method.encode(request);
     this.#pendingBytes += writeMessage(this.#stream, parts, (_error, sizeBytes) =>
       this.#handleWritten(sizeBytes),
     );
@@ -133,7 +126,7 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
     const { address } = this.#options;
     // Even a clean end may leave batches unanswered, so it is reported as a retriable error.
     if (code === Status.OK) {
-      this.#finish(new CodedError("REQUEST_TIMED_OUT", `${address} ended the stream`));
+      this.#finish(endOfStream(address));
       return;
     }
     const text = headers["grpc-message"];
@@ -162,14 +155,15 @@ export class ProduceCall implements OutgoingStream<Input<ProduceStreamRequest>> 
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#drained = undefined;
-    const { address, listener } = this.#options;
+    const { address, listener, method } = this.#options;
     const closed = new CodedError("CLOSED", `the connection to ${address} was closed`);
     // The status only ends the broker's side; the client's side would keep stream and connection
     // open.
     if (!this.#stream.closed) this.#stream.close(constants.NGHTTP2_CANCEL);
     const reason = this.#isCancelled ? closed : error;
     // Once connected, the broker may have stored batches, whatever ended the stream.
-    listener.onEnd(this.#options.wasConnected() ? reason.withOutcomeUnknown() : reason);
+    const isInDoubt = method.isWrite && this.#options.wasConnected();
+    listener.onEnd(isInDoubt ? reason.withOutcomeUnknown() : reason);
   }
 }
 

@@ -18,8 +18,9 @@ import {
 } from "@stratalog/protocol";
 import { ERROR_METADATA_KEY } from "@stratalog/protocol/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { BulkChannel } from "./bulk-channel.ts";
+import { CONSUME, PRODUCE_STREAM } from "./bulk-methods.ts";
 import { GrpcMessages } from "./grpc-messages.ts";
-import { ProduceChannel } from "./produce-channel.ts";
 
 const requests = messageCodec<ProduceStreamRequest>("ProduceStreamRequest");
 const responses = messageCodec<ProduceStreamResponse>("ProduceStreamResponse");
@@ -47,10 +48,10 @@ async function started(serve: (stream: ServerHttp2Stream, headers: IncomingHttpH
 
 /** A stream to an address, with its messages and its end. */
 function openStream(address: string, logger = silentLogger) {
-  const channel = new ProduceChannel({ address, timers: machineTimers, logger });
+  const channel = new BulkChannel(PRODUCE_STREAM, { address, timers: machineTimers, logger });
   cleanups.push(() => channel.close());
   const messages: ProduceStreamResponse[] = [];
-  let stream: ReturnType<ProduceChannel["open"]> | undefined;
+  let stream: ReturnType<typeof channel.open> | undefined;
   const ended = new Promise<CodedError>((resolve) => {
     stream = channel.open({ onMessage: (message) => messages.push(message), onEnd: resolve });
   });
@@ -78,7 +79,7 @@ function answering(stream: ServerHttp2Stream): void {
   stream.on("error", () => {});
 }
 
-describe("ProduceChannel", () => {
+describe("BulkChannel", () => {
   it("carries large and small batches and their answers, and ends on request", async () => {
     const { stream, messages, ended } = await started(answering);
     stream.write({ appends: [append(1), append(2)] });
@@ -147,7 +148,7 @@ describe("ProduceChannel", () => {
     });
     const time = new ManualTime();
     const { port } = mute.address() as AddressInfo;
-    const channel = new ProduceChannel({
+    const channel = new BulkChannel(PRODUCE_STREAM, {
       address: `127.0.0.1:${port}`,
       timers: time,
       logger: silentLogger,
@@ -176,6 +177,26 @@ describe("ProduceChannel", () => {
     stream.write({ appends: [append(1)] });
     expect((await ended).code).toBe("REQUEST_TIMED_OUT");
     await closed;
+  });
+
+  it("keeps the connection of a consume stream for the next one", async () => {
+    const sessions: unknown[] = [];
+    const { port } = await started((stream, headers) => {
+      if (headers[":path"] === CONSUME.path) sessions.push(stream.session);
+      stream.on("error", () => {});
+      stream.respond({ ":status": 200, "grpc-status": "0" }, { endStream: true });
+    });
+    const options = { address: `127.0.0.1:${port}`, timers: machineTimers, logger: silentLogger };
+    const channel = new BulkChannel(CONSUME, options);
+    cleanups.push(() => channel.close());
+    for (let count = 0; count < 3; count++) {
+      const error = await new Promise<CodedError>((onEnd) => {
+        channel.open({ onMessage: () => {}, onEnd });
+      });
+      expect(error.details).toEqual({ isEndOfStream: true });
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    expect([sessions.length, new Set(sessions).size]).toEqual([3, 1]);
   });
 
   it("closes open streams, and dials again for the next one", async () => {
