@@ -5,11 +5,11 @@ import { ManualTime, settle } from "@stratalog/base/testing";
 import type { FetchResult, PartitionService, ProduceResult } from "@stratalog/partition";
 import { batchTasks } from "@stratalog/record-batch";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { fakeAccessControl } from "./testing/fake-access.ts";
 import { ANONYMOUS } from "./access/principal.ts";
 import type { ReplicaPlace } from "./ports/replica-lookup.ts";
-import { ConsumeSession } from "./fetch/consume-session.ts";
+import { ConsumeSession, type ReadPartition } from "./fetch/consume-session.ts";
 import { PartitionFinder } from "./topics/partition-finder.ts";
 import { ProduceService } from "./produce/produce-service.ts";
 import { type AppendOutcome, ProduceSession } from "./produce/produce-session.ts";
@@ -77,7 +77,7 @@ function finderOf(...partitions: HeldPartition[]): PartitionFinder {
   return new PartitionFinder({ access, replicas: { lookup }, metadata });
 }
 
-function consume(partitions: HeldPartition[], limits = {}) {
+function consume(partitions: HeldPartition[], limits = {}, more = {}) {
   const time = new ManualTime();
   const messages: (readonly ConsumePush[])[] = [];
   const stream = {
@@ -89,13 +89,29 @@ function consume(partitions: HeldPartition[], limits = {}) {
   const finder = finderOf(...partitions);
   const parts = { finder, stream, timers: time, metrics: noServiceMetrics, limits };
   const options = { ...parts, access, quotas, principal: ANONYMOUS };
-  const session = new ConsumeSession(options);
+  const session = new ConsumeSession({ ...options, ...more });
   const offsets = (id: number): number[] =>
     messages.flat().flatMap((push) => ("error" in push || push.id !== id ? [] : [push.nextOffset]));
   return { session, stream, messages, time, offsets };
 }
 
 describe("ConsumeSession", () => {
+  it.each([
+    ["leaves checksums to a client that verifies them", false],
+    ["verifies the batches that it may recode", true],
+  ])("%s", (_name, mayRecode) => {
+    const partition = new HeldPartition();
+    const { service } = partition;
+    vi.spyOn(partition, "service", "get").mockReturnValue(service);
+    const read = vi.spyOn(service, "read");
+    const readPartition: ReadPartition = (replica, request) => replica.read(request);
+    const { session, time } = consume([partition], {}, mayRecode ? { readPartition } : {});
+    session.subscribe({ id: 1, topic: "t", partition: 0, offset: 0, readerChecks: true });
+    session.grant(1_000);
+    time.advance(0);
+    expect(read.mock.calls).toMatchObject([[{ readerChecks: !mayRecode }]]);
+  });
+
   it("reads again after a change during a read", async () => {
     const partition = new HeldPartition();
     partition.mode = "later";

@@ -5,9 +5,11 @@ import {
   BATCH_MAGIC,
   crc32c,
   crcOf,
+  isTransactional,
   lastOffsetDeltaOf,
   leaderEpochOf,
   magicOf,
+  recordCountOf,
   readUint32,
   totalBytesOf,
   writeInt32,
@@ -220,21 +222,40 @@ export function decodeFrameHeader(
 }
 
 /** Whether a payload matches the checksum and the fields of its frame header. */
-export function payloadIsIntact(header: FrameHeader, payload: Uint8Array): boolean {
+export function payloadIsIntact(
+  header: FrameHeader,
+  payload: Uint8Array,
+  readerChecks = false,
+): boolean {
   const { kind, term, baseOffset, span } = header;
   if (kind !== "data") return crc32c(payload) === header.payloadCrc;
   return (
     batchMatchesFrame({ term, baseOffset, span, payload }) &&
     crcOf(payload, 0) === header.payloadCrc &&
-    crc32c(payload, BATCH_CRC_START) === header.payloadCrc
+    ((readerChecks && reachesReader(payload)) ||
+      crc32c(payload, BATCH_CRC_START) === header.payloadCrc)
   );
+}
+
+/**
+ * Brokers leave out empty and aborted batches. Damage could make a batch look like one of those,
+ * and its reader would never see it.
+ */
+function reachesReader(batch: Uint8Array): boolean {
+  return recordCountOf(batch, 0) > 0 && !isTransactional(batch, 0);
 }
 
 /**
  * Reads the frame at `position`. The payload is a view of `bytes`. Verifies the header's checksum,
  * seeded with the group, and the payload's. Never throws and never reads past the end.
+ * `readerChecks` leaves the checksum of a batch to a reader that gets the batch unchanged.
  */
-export function decodeFrame(group: number, bytes: Uint8Array, position: number): FrameDecoding {
+export function decodeFrame(
+  group: number,
+  bytes: Uint8Array,
+  position: number,
+  readerChecks = false,
+): FrameDecoding {
   const decoded = decodeFrameHeader(group, bytes, position);
   if (!decoded.ok) return decoded;
   const { header } = decoded;
@@ -242,7 +263,7 @@ export function decodeFrame(group: number, bytes: Uint8Array, position: number):
   const endPosition = payloadStart + header.payloadBytes;
   if (endPosition > bytes.length) return TRUNCATED;
   const payload = bytes.subarray(payloadStart, endPosition);
-  if (!payloadIsIntact(header, payload)) return BAD_CHECKSUM;
+  if (!payloadIsIntact(header, payload, readerChecks)) return BAD_CHECKSUM;
   const { kind, term, index, baseOffset, span } = header;
   const frame = new LogFrame({ kind, term, index, baseOffset, span, payload });
   frame.header = bytes.subarray(position, payloadStart);

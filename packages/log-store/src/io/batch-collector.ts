@@ -10,6 +10,11 @@ export interface BatchRange {
   readonly endOffset: number;
   /** Maximum bytes of all batches together. The first batch is returned whatever its size. */
   readonly maxBytes: number;
+  /**
+   * The batches go unchanged to a reader that verifies their checksums, and that reads again
+   * without this when one is wrong. Then the log need not verify them first.
+   */
+  readonly readerChecks?: boolean | undefined;
 }
 
 /** Whole record batches in order. The next read begins at `nextOffset`. */

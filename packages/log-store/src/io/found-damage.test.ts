@@ -2,6 +2,8 @@
 // replica may not vote, lead or acknowledge.
 import { expect, test } from "vitest";
 import type { GroupNumber } from "@stratalog/base";
+import { FRAME_HEADER_BYTES } from "../core/frame.ts";
+import { SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
 import { FileSystemError } from "../ports/file-system.ts";
 import type { MemoryFileSystem } from "../testing/memory-file-system.ts";
 import { FIXTURE_DIRECTORY, StoreFixture } from "../testing/store-fixture.ts";
@@ -54,6 +56,27 @@ test("a read that finds damage reports file and position, and the group once", a
   ]);
   await expect(fixture.group(1)).rejects.toMatchObject({ code: "STORAGE_DAMAGED" });
   expect(fixture.fatal).toEqual([]);
+});
+
+test("a batch is left to a reader that checks, unless damage could hide it from that", async () => {
+  const readWith = async (position: number, bits: number) => {
+    const before = await StoreFixture.open();
+    const group = await before.group(1);
+    await before.appendData(group, 2);
+    await before.store.close();
+    const disk = before.disk();
+    for (const [name, bytes] of disk.fileSystem.files()) {
+      if (!name.endsWith(".seg")) continue;
+      const at = SEGMENT_HEADER_BYTES + FRAME_HEADER_BYTES + position;
+      disk.fileSystem.damage(name, at, Uint8Array.of((bytes[at] ?? 0) ^ bits));
+    }
+    const { store } = await StoreFixture.open({}, disk);
+    return await store.view(group).readBatches({ ...whole, readerChecks: true });
+  };
+  // A bit of a value, the transactional bit, and the bit that makes the count of records 0.
+  expect(await readWith(100, 1)).toMatchObject({ nextOffset: 4 });
+  await expect(readWith(22, 0x10)).rejects.toMatchObject({ code: "STORAGE_DAMAGED" });
+  await expect(readWith(60, 2)).rejects.toMatchObject({ code: "STORAGE_DAMAGED" });
 });
 
 test("damage is remembered after a restart with its files, and other groups continue", async () => {

@@ -136,6 +136,7 @@ export class GroupReader {
     const collector = new BatchCollector(request);
     const blockBytes = Math.min(READ_BLOCK_BYTES_MAX, request.maxBytes + READ_MARGIN_BYTES);
     const { flushedIndex } = this.#state;
+    const { readerChecks } = request;
     const kept = new PooledBlocks(this.#buffers, collector);
     let wantsMore = true;
     const first = this.#segments.segmentOfOffset(request.fromOffset);
@@ -143,7 +144,7 @@ export class GroupReader {
     const segments = start === -1 ? [] : this.#segments.list.slice(start);
     for (const segment of segments) {
       const key = { by: "offset", offset: request.fromOffset } as const;
-      await segment.scanFrom(key, { blockBytes, kept }, (frame) => {
+      await segment.scanFrom(key, { blockBytes, kept, readerChecks }, (frame) => {
         wantsMore = frame.index <= flushedIndex && collector.take(frame);
         return wantsMore;
       });

@@ -25,6 +25,8 @@ export interface ScanRange {
    * a frame is valid only during its visit.
    */
   readonly kept?: KeptBlocks | undefined;
+  /** As in `decodeFrame`. */
+  readonly readerChecks?: boolean | undefined;
 }
 
 type ScannedFile = Pick<ScanRange, "path">;
@@ -152,11 +154,11 @@ function visitBlock(
   visit: FrameVisitor,
 ): BlockEnd {
   let at = 0;
-  let decoded = decodeFrame(range.group, block, at);
+  let decoded = decodeFrame(range.group, block, at, range.readerChecks);
   while (decoded.ok) {
     if (!visit(decoded.frame, start + at)) return { isDone: true };
     at = decoded.endPosition;
-    decoded = decodeFrame(range.group, block, at);
+    decoded = decodeFrame(range.group, block, at, range.readerChecks);
   }
   if (decoded.reason === "later-release") {
     throw laterRelease(`the frame at byte ${start + at} of ${range.path}`);

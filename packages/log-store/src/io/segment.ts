@@ -29,7 +29,7 @@ const SCAN_BLOCK_BYTES = 256 * 1024;
 /** Whether written bytes stay in the page cache. */
 export type Caching = "cached" | "uncached";
 
-interface Reading extends Pick<ScanRange, "blockBytes" | "kept"> {
+interface Reading extends Pick<ScanRange, "blockBytes" | "kept" | "readerChecks"> {
   /** The file's real size, which after a crash may be below `facts.sizeBytes`. */
   readonly fileBytes?: number;
 }

@@ -131,7 +131,8 @@ export class Reader {
         return this.#result(request, { batches: NO_BATCHES, bytes: 0, nextOffset: offset });
       case "readable": {
         const maxBytes = Math.min(request.maxBytes, this.#limits.readBytesMax);
-        const read = log.readBatches({ fromOffset: offset, endOffset, maxBytes });
+        const { readerChecks } = request;
+        const read = log.readBatches({ fromOffset: offset, endOffset, maxBytes, readerChecks });
         if (!(read instanceof Promise)) return this.#finish(request, read);
         const { forgottenBelow } = transactions.aborted;
         return read.then((late) =>

@@ -114,6 +114,8 @@ export interface PartitionReadRequest {
    * at the stable offset, and leaves aborted batches out.
    */
   readonly isUncommitted?: boolean | undefined;
+  /** As in log-store's `BatchRange`. */
+  readonly readerChecks?: boolean | undefined;
 }
 
 export interface FetchRequest extends PartitionReadRequest {

@@ -122,6 +122,12 @@ export interface ConsumePartition {
    * not checked.
    */
   readonly topicId: string;
+  /**
+   * The client verifies the checksum of each batch, so the broker may send what it reads from disk
+   * unverified. When one is wrong, the client must subscribe again at that offset without this: the
+   * broker then finds the damage, and another replica takes over. Default false. Since 0.3.0.
+   */
+  readonly readerChecks: boolean;
 }
 
 /** Moves one subscription. */

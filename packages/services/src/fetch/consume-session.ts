@@ -71,6 +71,7 @@ export class ConsumeSession {
   readonly #metrics: ServiceMetrics;
   readonly #limits: ConsumeSessionLimits;
   readonly #readPartition: ReadPartition;
+  readonly #mayRecode: boolean;
   readonly #isUncommitted: boolean;
   readonly #transactionRights: TransactionRights;
   readonly #subscriptions = new Map<number, PartitionSubscription>();
@@ -110,6 +111,7 @@ export class ConsumeSession {
     this.#metrics = options.metrics;
     this.#limits = { ...CONSUME_SESSION_LIMITS, ...options.limits };
     this.#readPartition = options.readPartition ?? ((replica, request) => replica.read(request));
+    this.#mayRecode = options.readPartition !== undefined;
     this.#isUncommitted = options.isUncommitted ?? false;
     this.#transactionRights = new TransactionRights(options.access);
     this.#quotaPause = options.quotas.pauseOf(options.principal, "fetch", () => {
@@ -149,6 +151,8 @@ export class ConsumeSession {
         topic: request.topic,
         replica,
         leaderEpoch: request.leaderEpoch,
+        // Recoding would give a damaged batch a good checksum.
+        readerChecks: request.readerChecks === true && !this.#mayRecode,
         offset: request.offset,
         generation: 0,
         isPaused: false,
@@ -300,13 +304,14 @@ export class ConsumeSession {
   }
 
   #read(subscription: PartitionSubscription): void {
-    const { offset, generation, leaderEpoch, replica } = subscription;
+    const { offset, generation, leaderEpoch, replica, readerChecks } = subscription;
     const roomBytes = this.#limits.messageBytes - this.#pushedBytes;
     const maxBytes = Math.min(this.#limits.partitionBytes, roomBytes, this.#creditBytes);
     const epoch = leaderEpoch === undefined ? {} : { leaderEpoch };
     const isUncommitted = this.#isUncommitted;
     try {
-      const answer = this.#readPartition(replica, { offset, maxBytes, isUncommitted, ...epoch });
+      const request = { offset, maxBytes, isUncommitted, readerChecks, ...epoch };
+      const answer = this.#readPartition(replica, request);
       if (!(answer instanceof Promise)) {
         this.#take(subscription, generation, answer);
         return;

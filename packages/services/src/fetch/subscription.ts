@@ -7,6 +7,7 @@ export interface PartitionSubscription {
   readonly topic: string;
   readonly replica: PartitionService;
   readonly leaderEpoch: number | undefined;
+  readonly readerChecks: boolean;
   /** Next offset to read. */
   offset: number;
   /** Number of the client's last seek. Results of reads from before it are dropped. */
@@ -39,6 +40,8 @@ export interface SubscribeRequest {
   readonly topicId?: string;
   readonly offset: number;
   readonly leaderEpoch?: number;
+  /** The client verifies checksums, and subscribes again without this when one is wrong. */
+  readonly readerChecks?: boolean;
 }
 
 /** Batches or an error of one subscription. */

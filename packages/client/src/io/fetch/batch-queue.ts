@@ -6,14 +6,13 @@ import {
   isControl,
   loadCodec,
   openBatch,
-  validateBatch,
 } from "@stratalog/record-batch";
 import { type BatchExtent, batchExtent } from "../../core/batch-extent.ts";
 import { BatchReader } from "../../core/batch-reader.ts";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
-import { type Feed, type FetchedBatch, isCurrent } from "./feed.ts";
+import { checkFetched, type Feed, type FetchedBatch, isCurrent } from "./feed.ts";
 import { Fetcher } from "./fetcher.ts";
 
 /** A fetched batch that is open for reading. */
@@ -122,12 +121,8 @@ export class BatchQueue<Key, Value> {
       const hole = { feed, reader: NO_RECORDS, from, end: holeEnd, count: 0 };
       return { ...hole, isCurrent: () => isCurrent(fetched), release: () => {} };
     }
-    const validation = validateBatch(bytes, {
-      maxBytes: Number.MAX_SAFE_INTEGER,
-      controlBatches: "accept",
-      sparseBatches: "accept",
-    });
-    if (!validation.ok) throw damaged(feed, from, validation);
+    const validation = fetched.isChecked === true ? undefined : checkFetched(bytes);
+    if (validation?.ok === false) throw damaged(feed, from, validation);
     const compression = compressionTypeOf(bytes, 0);
     if (compression !== undefined && !isCodecLoaded(compression)) {
       await loadCodec(compression);

@@ -1,5 +1,5 @@
 import type { ConsumePush } from "@stratalog/protocol";
-import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
+import { baseOffsetOf, endOffsetOf, validateBatch } from "@stratalog/record-batch";
 import type { FetchStream } from "./fetch-stream.ts";
 
 /**
@@ -13,6 +13,11 @@ export interface Feed {
   topicId: string | undefined;
   /** Whether a broker has answered for that id, so that the position belongs to that topic. */
   isConfirmed: boolean;
+  /**
+   * Whether a batch of it has arrived damaged. Until then only the client verifies batches, as they
+   * arrive. From then on the broker does too, and so learns of damage on its disk.
+   */
+  isSuspect: boolean;
   /** Offset at which the next push begins. */
   position: number;
   /** End of the committed records at the last push; −1 before the first. */
@@ -59,6 +64,7 @@ export function newFeed(topic: string, partition: number, offset: number): Feed 
     partition,
     topicId: undefined,
     isConfirmed: false,
+    isSuspect: false,
     position: offset,
     highWatermark: -1,
     stableOffset: -1,
@@ -116,6 +122,8 @@ export interface FetchedBatch {
   readonly feed: Feed;
   readonly generation: number;
   readonly bytes: Uint8Array;
+  /** False when `checkFetched` is still to be called. */
+  readonly isChecked?: boolean;
   /** First offset to read. */
   readonly from: number;
   /** For offsets without records, at the end of a push: where they end. `bytes` is empty then. */
@@ -125,6 +133,24 @@ export interface FetchedBatch {
   readonly creditBytes: number;
 }
 
+const FETCHED_RULES = {
+  maxBytes: Number.MAX_SAFE_INTEGER,
+  controlBatches: "accept",
+  sparseBatches: "accept",
+} as const;
+
+/** Verifies a batch's header and checksum. */
+export function checkFetched(bytes: Uint8Array): ReturnType<typeof validateBatch> {
+  return validateBatch(bytes, FETCHED_RULES);
+}
+
+/** Verifies a push. True for a feed's first damaged one, which must be fetched again. */
+export function becomesSuspect(feed: Feed, { batches }: ConsumePush): boolean {
+  if (feed.isSuspect) return false;
+  feed.isSuspect = !batches.every((bytes) => checkFetched(bytes).ok);
+  return feed.isSuspect;
+}
+
 /** Moves a feed past a push, and adds its batches to `queue`, then the hole after them. */
 export function takePush(
   feed: Feed,
@@ -132,9 +158,10 @@ export function takePush(
   { stream, queue }: { readonly stream: FetchStream; readonly queue: FetchedBatch[] },
 ): void {
   const { generation } = feed;
+  const isChecked = !feed.isSuspect;
   for (const bytes of push.batches) {
     const from = feed.position;
-    queue.push({ feed, generation, bytes, from, stream, creditBytes: bytes.length });
+    queue.push({ feed, generation, bytes, isChecked, from, stream, creditBytes: bytes.length });
     if (bytes.length > 0) feed.position = Math.max(from, endOffsetOf(bytes, 0));
   }
   const { position: from } = feed;

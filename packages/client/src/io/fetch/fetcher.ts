@@ -6,6 +6,7 @@ import type { Scope } from "../scope.ts";
 import { FetchStream } from "./fetch-stream.ts";
 import {
   abortedBefore,
+  becomesSuspect,
   type Feed,
   type FetchedBatch,
   isCurrent,
@@ -95,12 +96,8 @@ export class Fetcher {
 
   /** Stops fetching a partition; batches that were fetched stay readable. */
   finish(feed: Feed): void {
-    if (feed.state === "subscribed") {
-      this.#bySubscription.delete(feed.subscription);
-      feed.stream?.unsubscribe(feed.subscription);
-    }
+    this.#unsubscribe(feed);
     feed.state = "removed";
-    feed.stream = undefined;
     this.#feeds.delete(feed);
   }
 
@@ -171,13 +168,17 @@ export class Fetcher {
   /** Ends a feed's subscription and makes its fetched batches outdated. */
   #detach(feed: Feed): void {
     feed.generation++;
+    this.#unsubscribe(feed);
+    this.#dropOutdated();
+  }
+
+  #unsubscribe(feed: Feed): void {
     if (feed.state === "subscribed") {
       this.#bySubscription.delete(feed.subscription);
       feed.stream?.unsubscribe(feed.subscription);
     }
     feed.state = "unrouted";
     feed.stream = undefined;
-    this.#dropOutdated();
   }
 
   /** Frees the credit of outdated batches at once, because the stream's other feeds need it. */
@@ -232,6 +233,7 @@ export class Fetcher {
           partition: feed.partition,
           offset: feed.position,
           topicId: feed.topicId,
+          readerChecks: !feed.isSuspect,
         })),
       );
     }
@@ -272,9 +274,14 @@ export class Fetcher {
   }
 
   #onPush(stream: FetchStream, push: ConsumePush): void {
+    const subscribed = this.#bySubscription.get(push.subscription);
+    if (subscribed !== undefined && becomesSuspect(subscribed, push)) {
+      this.#unsubscribe(subscribed);
+      this.#scheduleRoute();
+    }
     const feed = this.#bySubscription.get(push.subscription);
     if (feed === undefined) {
-      // The feed was moved or removed meanwhile: only the credit is returned.
+      // The feed was moved or removed, or reads these batches again: only the credit is returned.
       for (const bytes of push.batches) stream.release(bytes.length);
       return;
     }
@@ -373,10 +380,7 @@ export class Fetcher {
         this.#cluster.suspect(feed.brokerId, "silence");
       }
       if (leader === undefined || leader.brokerId === feed.brokerId) continue;
-      this.#bySubscription.delete(feed.subscription);
-      feed.stream?.unsubscribe(feed.subscription);
-      feed.state = "unrouted";
-      feed.stream = undefined;
+      this.#unsubscribe(feed);
       this.#scheduleRoute();
     }
   }

@@ -1,4 +1,5 @@
 // Replay against brokers that speak real gRPC on loopback.
+import { decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { connect } from "../../grpc/connect.ts";
 import { json } from "../../core/serde.ts";
@@ -48,6 +49,20 @@ async function collect(
   }
   return seen;
 }
+
+test("a batch that stays damaged when it is read again ends the replay there", async () => {
+  await fill(90);
+  const [first, second] = cluster.partition("orders", 0).batches;
+  second?.fill(0, second.length - 3);
+  const seen: bigint[] = [];
+  const replay = async (): Promise<void> => {
+    for await (const { partition, offset } of log.replay({ topic: "orders" })) {
+      if (partition === 0) seen.push(offset);
+    }
+  };
+  await expect(replay()).rejects.toMatchObject({ code: "CORRUPT_BATCH" });
+  expect(seen).toHaveLength([...decodeBatch(first ?? new Uint8Array())].length);
+});
 
 const every3 = (from: number, to: number, first: number): readonly number[] =>
   Array.from({ length: to }, (_, index) => index).filter((i) => i >= from && i % 3 === first);

@@ -167,6 +167,7 @@ function subscribeAll(session: ConsumeSession, { partitions }: ConsumeSubscribe)
       topic: wire.topic,
       partition: wire.partition,
       topicId: wire.topicId,
+      readerChecks: wire.readerChecks,
       offset: offsetFromWire(wire.offset, "offset"),
       ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
     });
