@@ -3,10 +3,14 @@ import { CodedError, deferred, type Deferred } from "@stratalog/base";
 /** Greatest number of waiting calls; more are refused. */
 const WAITING_MAX = 100_000;
 
+/** Puts the records of one call into batches. Returns a promise if it has to wait for that. */
+export type AdmissionTask = () => void | Promise<void>;
+
 interface Waiting {
-  /** Puts the records of one call into batches. Returns a promise if it has to wait for that. */
-  readonly task: () => void | Promise<void>;
-  readonly outcome: Deferred<void>;
+  readonly task: AdmissionTask;
+  readonly outcome: Pick<Deferred<unknown>, "reject">;
+  /** Resolves the outcome, unless that is left to the task. */
+  readonly onDone?: () => void;
 }
 
 /**
@@ -15,8 +19,6 @@ interface Waiting {
  */
 export class AdmissionQueue {
   readonly #queues = new Map<string, Waiting[]>();
-  /** The outcome of the newest call of each queue. */
-  readonly #newest = new Map<string, Promise<void>>();
   #waitingCount = 0;
 
   /** Whether earlier records of this topic wait. */
@@ -34,19 +36,23 @@ export class AdmissionQueue {
   }
 
   /** Runs `task` after the earlier ones of the same topic. Returns its outcome. */
-  admit(topic: string, task: Waiting["task"]): Promise<void> {
+  admit(topic: string, task: AdmissionTask): Promise<void> {
+    const outcome = deferred<void>();
+    this.add(topic, { task, outcome, onDone: () => outcome.resolve() });
+    return outcome.promise;
+  }
+
+  /** The same without a promise of its own, which every young collection would have to copy. */
+  add(topic: string, waiting: Waiting): void {
     this.#waitingCount++;
-    const waiting = { task, outcome: deferred<void>() };
-    this.#newest.set(topic, waiting.outcome.promise);
     const queue = this.#queues.get(topic);
     if (queue !== undefined) queue.push(waiting);
     else void this.#run(topic, waiting);
-    return waiting.outcome.promise;
   }
 
   /** Resolves when every record that waits now was accepted or refused. */
   async idle(): Promise<void> {
-    await Promise.allSettled(this.#newest.values());
+    await Promise.all([...this.#queues.keys()].map((topic) => this.admit(topic, () => {})));
   }
 
   /** Runs the tasks of a queue; never rejects. */
@@ -60,7 +66,7 @@ export class AdmissionQueue {
       const taken = queue;
       queue = [];
       this.#queues.set(topic, queue);
-      for (const [index, { task, outcome }] of taken.entries()) {
+      for (const [index, { task, outcome, onDone }] of taken.entries()) {
         let failure: { readonly error: unknown } | undefined;
         try {
           const waited = task();
@@ -72,11 +78,8 @@ export class AdmissionQueue {
         // The queue is removed before its last call settles, so that the caller's next record
         // need not wait.
         const isLast = index === taken.length - 1 && queue.length === 0;
-        if (isLast) {
-          this.#queues.delete(topic);
-          this.#newest.delete(topic);
-        }
-        if (failure === undefined) outcome.resolve();
+        if (isLast) this.#queues.delete(topic);
+        if (failure === undefined) onDone?.();
         else outcome.reject(failure.error);
       }
     }

@@ -7,7 +7,7 @@ import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { AbortableWait } from "./abortable-wait.ts";
-import { AdmissionQueue } from "./admission-queue.ts";
+import { AdmissionQueue, type AdmissionTask } from "./admission-queue.ts";
 import { BatchFiller, type FillerOptions } from "./batch-filler.ts";
 import type { BatchResults } from "./batch-results.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
@@ -129,7 +129,8 @@ export class RecordAccumulator<Key, Value> {
     /** The record at `results.tag`, if its encoding has begun. */
     let next: Kept | undefined =
       promised ?? this.#keep(this.#encode(records[results.tag] as RecordContent<Key, Value>));
-    const admitted = this.#inTurn(topic, nextPlace(), async (firstFinding, dueMs) => {
+    const { finding: firstFinding, dueMs } = this.#beginWait(nextPlace());
+    const admitted = this.#admission.admit(topic, async () => {
       let finding: FoundTopic | undefined = firstFinding;
       while (results.tag < records.length) {
         const place = nextPlace();
@@ -202,12 +203,12 @@ export class RecordAccumulator<Key, Value> {
   }
 
   #sendLater(place: Destination, kept: Kept): Promise<SendResult> {
-    const result = deferred<SendResult>();
-    const admitted = this.#admit(place.topic, place, kept, (known, input) => {
-      this.#filler.appendSend(known, input, place.partition).forward(result);
+    const outcome = deferred<SendResult>();
+    const task = this.#taskFor(place, kept, (known, input) => {
+      this.#filler.appendSend(known, input, place.partition).forward(outcome);
     });
-    admitted.catch((error: unknown) => result.reject(error));
-    return result.promise;
+    this.#admission.add(place.topic, { task, outcome });
+    return outcome.promise;
   }
 
   /**
@@ -267,28 +268,28 @@ export class RecordAccumulator<Key, Value> {
     content: Content | Promise<Content>,
     take: (known: KnownTopic, content: Content) => void,
   ): Promise<void> {
-    return this.#inTurn(queueName, place, (finding, dueMs) => {
+    return this.#admission.admit(queueName, this.#taskFor(place, content, take));
+  }
+
+  #taskFor<Content>(
+    place: Destination,
+    content: Content | Promise<Content>,
+    take: (known: KnownTopic, content: Content) => void,
+  ): AdmissionTask {
+    const { finding, dueMs } = this.#beginWait(place);
+    return () => {
       const whenReady = (ready: Content): void | Promise<void> =>
         this.#whenReady(place, finding, dueMs, (known) => take(known, ready));
       if (!(content instanceof Promise)) return whenReady(content);
       return this.#scope.race(content, place.wait?.signal).then(whenReady);
-    });
+    };
   }
 
-  /**
-   * Runs `task` after the earlier records under `queueName` are buffered. The timeouts for topic
-   * and room start now, not at the front of the queue.
-   */
-  #inTurn(
-    queueName: string,
-    place: Destination,
-    task: (finding: FoundTopic, dueMs: number) => void | Promise<void>,
-  ): Promise<void> {
+  /** The timeouts for topic and room start now, not at the front of the queue. */
+  #beginWait(place: Destination): { readonly finding: FoundTopic; readonly dueMs: number } {
     // Checked first, so that a refused record starts no metadata request.
     this.#admission.check();
-    const dueMs = this.#memory.dueMs();
-    const finding = this.#finder.find(place);
-    return this.#admission.admit(queueName, () => task(finding, dueMs));
+    return { dueMs: this.#memory.dueMs(), finding: this.#finder.find(place) };
   }
 
   /** Calls `take` once the topic is found and there is room; without a promise if that is now. */
