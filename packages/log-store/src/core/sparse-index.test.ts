@@ -144,6 +144,7 @@ test("a read ends at a row, unless that would halve it", () => {
   for (const [at, position] of [100, 400, 700, 5_000].entries()) {
     index.addFrame({ index: at + 1, baseOffset: at }, position, -1);
   }
-  const sizes = [200, 500, 600, 2_000].map((maxBytes) => index.wholeFrameBytes(100, maxBytes));
-  expect(sizes).toEqual([200, 300, 600, 2_000]);
+  const sizes = [74, 75, 500, 600, 2_000].map((maxBytes) => index.wholeFrameBytes(100, maxBytes));
+  expect(sizes).toEqual([74, 300, 300, 600, 2_000]);
+  expect(index.wholeFrameBytes(5_000, 200)).toBe(200);
 });

@@ -11,6 +11,8 @@ export interface IndexEntry {
 }
 
 const FIRST_CAPACITY = 64;
+/** Bounds the waste when the reader wants only a small frame in front of the large one. */
+const LARGER_FRAME_FACTOR = 4;
 
 /**
  * Sparse index of one segment: a row every few KiB. Values in every column only increase or stay
@@ -97,11 +99,16 @@ export class SparseIndex {
   /**
    * Size of a read from `position` that ends at a row, and so between two frames. It is at most
    * `maxBytes`. When ending at a row would leave less than half of that, returns `maxBytes`.
+   * But a somewhat larger frame at `position` is read whole, since a part would be read again.
    */
   wholeFrameBytes(position: number, maxBytes: number): number {
     const row = this.floorByPosition(position + maxBytes);
     const bytes = (row?.position ?? 0) - position;
-    return bytes >= maxBytes / 2 ? bytes : maxBytes;
+    if (bytes >= maxBytes / 2) return bytes;
+    if (bytes !== 0) return maxBytes;
+    const next = this.#countWhile((at) => (this.#position[at] as number) <= position);
+    const toNextBytes = next < this.#count ? (this.#position[next] as number) - position : Infinity;
+    return toNextBytes <= maxBytes * LARGER_FRAME_FACTOR ? toNextBytes : maxBytes;
   }
 
   /** Removes the rows at a byte position and above. */
@@ -116,6 +123,11 @@ export class SparseIndex {
    * rows.
    */
   #floor(holds: (at: number) => boolean): IndexEntry | undefined {
+    const count = this.#countWhile(holds);
+    return count === 0 ? undefined : this.entry(count - 1);
+  }
+
+  #countWhile(holds: (at: number) => boolean): number {
     let low = 0;
     let high = this.#count;
     while (low < high) {
@@ -123,7 +135,7 @@ export class SparseIndex {
       if (holds(middle)) low = middle + 1;
       else high = middle;
     }
-    return low === 0 ? undefined : this.entry(low - 1);
+    return low;
   }
 
   #grow(): void {
