@@ -16,6 +16,8 @@ export interface ReplayPartition {
   readonly latest: number;
   /** A reader that begins now needs no tombstone below this offset: their records are gone. */
   readonly agreedCleanOffset?: number;
+  /** Whether compaction runs on it. Other holes, such as those of an import, hide no record. */
+  readonly isCompacted?: boolean;
 }
 
 /** The ranges to read, or the first partition whose requested start is out of range. */

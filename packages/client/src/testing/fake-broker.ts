@@ -292,7 +292,9 @@ export class FakeBroker {
           return { topic, partition, offset: -1, error: toWireError(this.notLeader(found)) };
         }
         if (at === "earliest") {
-          return { topic, partition, offset: found.start, agreedCleanOffset: found.cleanOffset };
+          // A test may compact any partition.
+          const cleaning = { agreedCleanOffset: found.cleanOffset, compaction: {} };
+          return { topic, partition, offset: found.start, ...cleaning };
         }
         if (at === "latest") return { topic, partition, offset: found.end };
         return { topic, partition, offset: found.offsetAt(timestampMs ?? 0) };

@@ -228,7 +228,8 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       const end = Math.max(wantedStart, Math.min(wantedEnd, latest));
       positions.set(partition, Math.max(end, positions.get(partition) ?? 0));
     }
-    return recordCount + replay.abortedCount < replay.progress.total ? "compacted" : "dense";
+    const hasHoles = recordCount + replay.abortedCount < replay.progress.total;
+    return hasHoles && bounds.some(({ isCompacted }) => isCompacted) ? "compacted" : "dense";
   }
 
   #apply(record: ConsumedRecord<Key, Value>): void {

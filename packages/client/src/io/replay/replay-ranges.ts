@@ -54,6 +54,7 @@ export async function resolveBounds(
     earliest: earliest[index] ?? 0,
     latest: latest[index] ?? 0,
     agreedCleanOffset: starts[index]?.agreedCleanOffset ?? 0,
+    isCompacted: Boolean(starts[index]?.compaction),
   }));
 }
 
