@@ -35,9 +35,28 @@ export async function describeDeadLetters(
     const next = committed < start ? start : committed;
     const counts = { recordCount: end - start, waitingCount: end > next ? end - next : 0n };
     const byOffsets = { topic, partition, heldBy, start, next, end, ...counts };
-    return hasAborted ? await recounted(client, byOffsets, signal) : byOffsets;
+    const hasHoles = hasAborted || (await endsInHole(client, byOffsets, signal));
+    return hasHoles ? await recounted(client, byOffsets, signal) : byOffsets;
   });
   return { topic, partitions: await Promise.all(partitions) };
+}
+
+/** An imported topic may end in offsets that never had a record here. */
+async function endsInHole(
+  client: Stratalog,
+  { topic, partition, next, end }: DeadLetterPartition,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (next >= end) return false;
+  const last = { partitions: [partition], from: { offset: end - 1n }, to: { offset: end } };
+  try {
+    for await (const _letter of client.replay({ topic, ...last, signal })) return false;
+    return true;
+  } catch (error) {
+    // A list needs only the right to describe.
+    if (CodedError.is(error) && error.code === "ACCESS_DENIED") return false;
+    throw error;
+  }
 }
 
 /** Aborted letters take offsets too, and no redrive reaches an end that lies behind them. */

@@ -13,7 +13,10 @@ const admin = {
   describeEnds: async () =>
     ends.map((end, partition) => ({ partition, endOffset: end, stableOffset: end })),
 };
-const client = { admin: () => admin } as unknown as Stratalog;
+function* replay({ from, to }) {
+  for (let offset = from.offset; offset < to.offset; offset++) yield { offset };
+}
+const client = { admin: () => admin, replay } as unknown as Stratalog;
 
 describe("offsetsAt", () => {
   it.each<[string, TopicPosition, readonly number[]]>([
@@ -30,5 +33,26 @@ describe("offsetsAt", () => {
       signal: new AbortController().signal,
     });
     expect(found.map(({ offset }) => Number(offset))).toEqual(wanted);
+  });
+
+  it("finds the last records behind a long hole, without reading those before them", async () => {
+    const [recordsEnd, end] = [10n ** 9n, 10n ** 12n];
+    let readCount = 0;
+    const holed = {
+      admin: () => ({
+        ...admin,
+        describeEnds: async () => [{ partition: 0, endOffset: end, stableOffset: end }],
+      }),
+      *replay({ from, to }) {
+        const upTo = { offset: to.offset < recordsEnd ? to.offset : recordsEnd };
+        for (const record of replay({ from, to: upTo })) {
+          if (++readCount > 1_000_000) throw new Error("it reads too much");
+          yield record;
+        }
+      },
+    } as unknown as Stratalog;
+    const reading = { topic: "orders", signal: new AbortController().signal };
+    const [found] = await offsetsAt(holed, { kind: "last", count: 3n }, reading);
+    expect(found?.offset).toBe(recordsEnd - 3n);
   });
 });

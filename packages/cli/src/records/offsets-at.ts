@@ -9,8 +9,8 @@ export interface TopicReading {
   readonly signal: AbortSignal;
 }
 
-/** Offsets that one step of a search backwards reads. */
-const SEARCH_OFFSETS = 10_000n;
+/** Most records that one step of a search backwards holds. */
+const STEP_RECORDS_MAX = 20_000;
 
 /**
  * Where a position lies in each partition of a topic, at this moment. An offset outside of a
@@ -34,8 +34,8 @@ export async function offsetsAt(
     if (start.kind === "offset") return clamp(start.offset, least, ends.endOffset);
     const end = uncommitted ? ends.endOffset : ends.stableOffset;
     if (start.kind === "latest") return end;
-    if (uncommitted || !ends.hasAborted) return clamp(end - start.count, least, end);
-    return await startOfLast(client, { ...ends, least, count: start.count, signal });
+    const place = { topic, partition: ends.partition, uncommitted, signal };
+    return await startOfLast(client, place, { least, end, count: start.count });
   };
   const found = (await admin.describeEnds(topic, { signal })).map(async (ends) => {
     return { topic, partition: ends.partition, offset: await offsetIn(ends) };
@@ -43,23 +43,35 @@ export async function offsetsAt(
   return await Promise.all(found);
 }
 
-/** Aborted records take offsets too, so the last committed ones are found by reading backwards. */
+/**
+ * Aborts, compaction and imports leave offsets without a record, so the last records are found by
+ * reading backwards. Steps double, since a hole may have billions of offsets.
+ */
 async function startOfLast(
   client: Pick<Stratalog, "replay">,
-  search: PartitionEnds & { least: bigint; count: bigint; signal: AbortSignal },
+  place: { topic: string; partition: number; uncommitted: boolean; signal: AbortSignal },
+  search: { least: bigint; end: bigint; count: bigint },
 ): Promise<bigint> {
-  const { topic, partition, least, signal } = search;
+  const { partition, ...reading } = place;
+  let { end } = search;
   let missing = Number(search.count);
-  let end = search.stableOffset;
-  while (missing > 0 && end > least) {
-    const from = clamp(end - SEARCH_OFFSETS, least, end);
+  let stepOffsets = BigInt(Math.min(missing, STEP_RECORDS_MAX));
+  while (missing > 0 && end > search.least) {
+    const from = clamp(end - stepOffsets, search.least, end);
     const range = { partitions: [partition], from: { offset: from }, to: { offset: end } };
     const offsets: bigint[] = [];
-    for await (const { offset } of client.replay({ topic, ...range, signal })) offsets.push(offset);
+    for await (const { offset } of client.replay({ ...reading, ...range })) {
+      if (offsets.push(offset) > STEP_RECORDS_MAX) break;
+    }
+    if (offsets.length > STEP_RECORDS_MAX) {
+      stepOffsets = (end - from) / 2n;
+      continue;
+    }
     const found = offsets.at(-missing);
     if (found !== undefined) return found;
     missing -= offsets.length;
     end = from;
+    if (offsets.length <= STEP_RECORDS_MAX / 2) stepOffsets *= 2n;
   }
   return end;
 }
