@@ -55,6 +55,14 @@ async function transact(topic: string, end: "commit" | "abort"): Promise<void> {
   await (end === "abort" ? expect(ended).rejects.toThrow(end) : ended);
 }
 
+function batchAt(offset: number): Uint8Array {
+  const builder = new BatchBuilder();
+  builder.append({ key: Buffer.from("k"), value: Buffer.from(`at ${offset}`), timestampMs: 1 });
+  const batch = builder.build();
+  patchBaseOffset(batch, 0, offset);
+  return batch;
+}
+
 /** Starts, ends and records. */
 async function contents(client: Stratalog, topic: string): Promise<readonly string[]> {
   const lines: string[] = [];
@@ -237,12 +245,8 @@ it("a source that was made anew is refused", async () => {
 });
 
 it("finish opens nothing while a record differs, or is missing", async () => {
-  const builder = new BatchBuilder();
-  builder.append({ key: null, value: Buffer.from("other"), timestampMs: 1 });
-  const other = builder.build();
-  patchBaseOffset(other, 0, 0);
   for (const [topic, batches] of [
-    ["differs", [other]],
+    ["differs", [batchAt(0)]],
     ["missing", []],
   ] as const) {
     await old.admin().createTopic({ name: topic, partitions: 1 });
@@ -298,4 +302,56 @@ it("finish waits for the groups of both sides, and notices a record during the p
   const { topics, groups } = await finishKafkaImport(importOf(topic, { untilStopped }));
   expect([topics[0]?.recordCount, groups]).toEqual([9, [{ groupId: "readers", offsetCount: 1 }]]);
   await expectSame(topic);
+});
+
+it("a finish that ends between two topics is completed by the next", async () => {
+  for (const name of ["half-1", "half-2"]) {
+    await old.admin().createTopic({ name, partitions: 1 });
+    await send(name, 2);
+    await old.admin().commitOffsets("halves", [{ topic: name, partition: 0, offset: 1n }]);
+  }
+  const admin = log.admin();
+  admin.alterConfig = (name, changes) =>
+    name === "half-2"
+      ? Promise.reject(new Error("killed"))
+      : log.admin().alterConfig(name, changes);
+  const client = { admin: () => admin, connection: (options) => log.connection(options) };
+  await expect(finishKafkaImport(importOf("half-*", { client }))).rejects.toThrow("killed");
+  expect((await log.admin().describeGroup("halves")).offsets).toHaveLength(2);
+  expect(await finishKafkaImport(importOf("half-*"))).toMatchObject({
+    openBefore: ["half-1"],
+    topics: [{ name: "half-2", recordCount: 2 }],
+  });
+});
+
+it("readers pass the holes of a topic that is not compacted, also one at its end", async () => {
+  const [topic, FAR] = ["holed.dlq", 10 ** 10];
+  const admin = log.admin();
+  await admin.createTopic({ name: topic, partitions: 1, config: { "import.source": "old" } });
+  const append = (expectedOffset: number, offsets: readonly number[], nextOffset: number) => {
+    const batches = offsets.map(batchAt);
+    return admin.importBatches({ topic, partition: 0, expectedOffset, batches, nextOffset });
+  };
+  await append(0, [5, 6, FAR], 2 * FAR);
+
+  const replayed = await strata(`replay ${topic} --from -2`);
+  expect(replayed.stdout).toMatch(new RegExp(`^[^\\n]*at 6\\n[^\\n]*at ${FAR}\\n$`));
+  expect((await strata(`dlq list ${topic}`)).stdout).not.toContain(`${2 * FAR}`);
+  expect(await strata(`dlq redrive ${topic}`)).toMatchObject({ code: 0 });
+
+  await using consumer = log.consumer({ group: "holed", topics: [topic], fromBeginning: true });
+  const running = consumer.run({ handler: () => {} });
+  await expect.poll(() => admin.groupLag("holed").catch(() => [])).toMatchObject([{ lag: 0n }]);
+  await consumer.close();
+  await running;
+
+  const totals = new Set<number>();
+  const onProgress = ({ total }) => totals.add(total);
+  const view = await log.materialize({ topic, fold: (count = 0) => count + 1, onProgress });
+  await append(2 * FAR, [3 * FAR], 4 * FAR);
+  totals.clear();
+  await view.refresh();
+  expect(view.get("k")).toBe(4);
+  // A view that took holes for compaction would pass again and again while an import follows.
+  expect([...totals]).toEqual([BigInt(2 * FAR)]);
 });
