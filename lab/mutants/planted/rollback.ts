@@ -20,7 +20,7 @@ export const PLANTED_IN_ROLLBACK: readonly Mutant[] = [
   {
     id: "marks are not passed on",
     path: "packages/controller/src/formation/confirmation-gossip.ts",
-    find: "...witness.marks,",
+    find: "...this.#passedMarks(),",
     replace: "",
   },
   {
