@@ -81,16 +81,18 @@ export class LogStoreDisk implements SimDisk {
 
   async boot(replicas: PlacedReplicas): Promise<LogStore> {
     const { runNumber } = this.node;
-    this.fileSystem.observer = ({ operation, path }) => {
+    // A crash replaces both, and a process that it ends must not reach those of the next.
+    const { fileSystem, keyValue } = this;
+    fileSystem.observer = ({ operation, path }) => {
       if (this.#isFailureDue && FAILING_CALLS.has(operation)) this.#maybeFail(operation, path);
       if (SLOW_CALLS.has(operation)) return this.#wait();
     };
-    await this.fileSystem.makeDirectory(DIRECTORY);
-    await this.fileSystem.syncDirectory("/");
+    await fileSystem.makeDirectory(DIRECTORY);
+    await fileSystem.syncDirectory("/");
     const { reserveBytes } = this.#options;
     const store = await LogStore.open({
-      fileSystem: this.fileSystem,
-      keyValue: this.#keyValue,
+      fileSystem,
+      keyValue,
       clock: this.node.clock,
       timers: this.node.timers,
       logger: silentLogger,
