@@ -9,6 +9,7 @@ describe("the options of a simulation", () => {
     [{ level: "host", "log-store": true }, "host log-store"],
     [{ "log-store": true }, "host log-store"],
     [{ level: "partition" }, "partition"],
+    [{ level: "archive" }, "archive"],
     [{ members: true }, "host memory --members"],
     [{ level: "partition", members: true }, "partition --members"],
   ])("name a level: %j is %s", (options, name) => {
