@@ -214,8 +214,8 @@ const ROWS: readonly Row[] = [
   [
     "an index search begins behind what is looked for",
     `${STORE}/core/sparse-index.ts`,
-    "this.entry(low - 1)",
-    "this.entry(Math.min(low, this.#count - 1))",
+    "this.entry(count - 1)",
+    "this.entry(Math.min(count, this.#count - 1))",
   ],
   [
     "a full disk ends the process",
