@@ -20,6 +20,14 @@ export class BatchPostings extends PostingList {
   /** The first such key. None of them has a posting. */
   misplaced: MisplacedKey | undefined;
   misplacedCount = 0;
+
+  /** Makes it ready for another batch. */
+  emptied(): this {
+    this.count = 0;
+    this.misplaced = undefined;
+    this.misplacedCount = 0;
+    return this;
+  }
 }
 
 /** What a scan needs besides the records. */
@@ -45,13 +53,15 @@ export function scanPostings(
   batch: BatchFacts,
   cursor: RecordCursor,
   rules: ScanRules,
+  reused?: BatchPostings,
 ): BatchPostings | undefined {
   bareKeys ??= new BareKeys();
   const count = bareKeys.scan(cursor.bytes);
   const capacity = count ?? Math.max(0, Math.min(batch.span, FIRST_ROWS_MAX));
-  const scan = new BatchScan(batch, cursor.bytes, rules, new BatchPostings(capacity));
+  const found = reused?.emptied() ?? new BatchPostings(capacity);
+  const scan = new BatchScan(batch, cursor.bytes, rules, found);
   const isWhole = count === undefined ? scan.takeAll(cursor) : scan.takeBare(bareKeys, count);
-  return isWhole ? scan.found : undefined;
+  return isWhole ? found : undefined;
 }
 
 class BatchScan {

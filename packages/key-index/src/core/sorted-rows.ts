@@ -3,7 +3,7 @@ import type { PostingCursor } from "./posting.ts";
 import type { PostingRows } from "./posting-table.ts";
 
 const STEP_POSTINGS_MAX = 1_024;
-const BUCKET_BITS_MAX = 16;
+const BUCKET_BITS_MAX = 17;
 /** A bucket with more rows is not sorted by insertion. */
 const INSERTED_ROWS_MAX = 32;
 

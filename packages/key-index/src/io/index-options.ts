@@ -9,7 +9,7 @@ export interface IndexLimits {
   readonly tableLogBytes: number;
 }
 
-export const INDEX_LIMITS: IndexLimits = { tableRows: 65_536, tableLogBytes: 64 * 1024 * 1024 };
+export const INDEX_LIMITS: IndexLimits = { tableRows: 131_072, tableLogBytes: 64 * 1024 * 1024 };
 
 /** What writes the runs of a broker, and when. */
 export interface RunMaker {

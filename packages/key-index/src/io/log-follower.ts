@@ -1,6 +1,6 @@
 import type { PartContext } from "@stratalog/partition";
 import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
-import type { BatchPostings, ScanRules } from "../core/batch-postings.ts";
+import { BatchPostings, type ScanRules } from "../core/batch-postings.ts";
 import type { MisplacedKey } from "../core/index-settings.ts";
 import type { IndexSpan } from "../core/posting.ts";
 import type { IndexOptions } from "./index-options.ts";
@@ -9,6 +9,8 @@ import type { PostingStore } from "./posting-store.ts";
 
 /** What is indexed in one turn of the event loop. */
 const READ_BYTES = 256 * 1024;
+/** All followers share it: a store has copied its rows before anything is awaited. */
+const SCANNED = new BatchPostings(0);
 
 /** What a follower takes from its index. */
 export interface FollowerHost {
@@ -96,7 +98,7 @@ export class LogFollower {
     if (read.kind !== "batches") return;
     for (const batch of read.batches) {
       if (transactions.isAborted(batch)) continue;
-      const scanned = postingsOf(batch, this.#rules, this.#options.inflate);
+      const scanned = postingsOf(batch, this.#rules, this.#options.inflate, SCANNED);
       const postings = scanned instanceof Promise ? await scanned : scanned;
       const span = { fromOffset: baseOffsetOf(batch, 0), endOffset: endOffsetOf(batch, 0) };
       // No reader can get at the records of a malformed batch.
