@@ -14,6 +14,8 @@ const IDLE_FREE_RESERVES = 16;
 const RESUME_DIVISOR = 8;
 /** Below 1/2 of the reserve followers refuse records too: votes and commands have priority. */
 const FOLLOWER_DIVISOR = 2;
+/** Down to 1/8 they take records that a group waits for. */
+const LAST_DIVISOR = 8;
 /** A written byte can take disk space twice: in the write-ahead log (WAL) and in a segment. */
 const COPIES_PER_BYTE = 2;
 
@@ -65,6 +67,12 @@ export class DiskReserve {
    */
   get isHalfUsed(): boolean {
     return this.#isReached && this.#freeBytes < this.#reserveBytes / FOLLOWER_DIVISOR;
+  }
+
+  /** Counts what was written since the last check, because no check follows it here. */
+  get isNearlyUsed(): boolean {
+    const grownBytes = COPIES_PER_BYTE * (this.#writtenBytes - this.#writtenAtCheck);
+    return this.#isReached && this.#freeBytes - grownBytes < this.#reserveBytes / LAST_DIVISOR;
   }
 
   /** Checks once, then periodically until `stop`. A reserve of 0 disables the checks. */

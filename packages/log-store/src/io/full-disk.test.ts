@@ -90,7 +90,10 @@ test("below half of the reserve followers refuse records too, until there is spa
   expect(fixture.store.takesRecords).toBe(true);
   fileSystem.capacityBytes = fileSystem.usedBytes() + RESERVE_BYTES / 2 - 1;
   await fixture.time.advanceAsync(1500);
-  expect(fixture.store.takesRecords).toBe(false);
+  expect([fixture.store.takesRecords, fixture.store.takesAwaitedRecords]).toEqual([false, true]);
+  fileSystem.capacityBytes = fileSystem.usedBytes() + RESERVE_BYTES / 8 - 1;
+  await fixture.time.advanceAsync(1500);
+  expect(fixture.store.takesAwaitedRecords).toBe(false);
   fileSystem.capacityBytes = Number.POSITIVE_INFINITY;
   await fixture.time.advanceAsync(1500);
   expect(fixture.store.takesRecords).toBe(true);

@@ -220,6 +220,11 @@ export class LogStore {
     return !this.#reserve.isHalfUsed && !this.#scheduler.isDiskFull;
   }
 
+  /** Whether there is room for records that hold up a group's commands. */
+  get takesAwaitedRecords(): boolean {
+    return !this.#reserve.isNearlyUsed && !this.#scheduler.isDiskFull;
+  }
+
   /**
    * Creates a group's log, durable when the promise resolves. Returns the existing log of the same
    * replica. A partial copy of the group is discarded.

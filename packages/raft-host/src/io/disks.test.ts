@@ -73,6 +73,20 @@ describe("a follower that takes no records", () => {
     expect(cluster.group(1).group.term).toBe(1);
   });
 
+  it("takes those that no majority can commit without it, so that a command gets through", async () => {
+    const full = new Set([3]);
+    const takesRecords = (broker, which) => !full.has(broker) || which === "awaited";
+    const { cluster, propose } = await formed({ takesRecords });
+    propose("a");
+    await cluster.time.advanceAsync(3_000);
+    full.add(2);
+    propose("b");
+    const { group } = cluster.group(1);
+    group.propose({ kind: "command", payload: text("free"), span: 0 });
+    await cluster.until(() => group.commitIndex === group.lastIndex);
+    expect(cluster.group(3).listener.texts()).toEqual([]);
+  });
+
   it("accepts entries without records: a new leader's first entry, and commands that free space", async () => {
     const full = new Set<number>();
     const { cluster, propose } = await formed({ takesRecords: (broker) => !full.has(broker) });

@@ -1,7 +1,7 @@
 import type { BrokerId, Clock, GroupNumber } from "@stratalog/base";
 import type { Message, VoteRequest } from "raft-ts";
 import { frameIn } from "../core/entry-frames.ts";
-import type { HostLimits } from "./host-options.ts";
+import type { HostLimits, RaftHostOptions } from "./host-options.ts";
 import { decodeWireMessages } from "../core/wire-codec.ts";
 import type { WireMessage } from "../core/wire-message.ts";
 import type { FrameCodec } from "../ports/frame.ts";
@@ -9,6 +9,11 @@ import type { Elections } from "./liveness/elections.ts";
 import type { HostedGroup } from "./hosted-group.ts";
 import type { Hibernation } from "./liveness/hibernation.ts";
 import { SnapshotReceiver } from "./snapshot-transfer.ts";
+
+/** Refused records count as awaited when no majority has stored them for so long. */
+const AWAITED_MS = 1_000;
+
+type Append = Extract<Message, { readonly type: "append" }>;
 
 export interface InboxOptions {
   readonly brokerId: BrokerId;
@@ -19,8 +24,7 @@ export interface InboxOptions {
   readonly hibernation: Hibernation;
   readonly elections: Elections;
   readonly markDirty: (group: HostedGroup) => void;
-  /** Whether this host may store the group's records now. */
-  readonly takesRecords: (group: GroupNumber) => boolean;
+  readonly takesRecords: NonNullable<RaftHostOptions["takesRecords"]>;
   readonly holdsEntries: (group: GroupNumber, leader: BrokerId) => boolean;
   /** Called with a message for a replica that does not run here. */
   readonly onStray: (message: WireMessage) => void;
@@ -34,6 +38,8 @@ export class Inbox {
   readonly #options: InboxOptions;
   readonly #snapshots: SnapshotReceiver;
   readonly #nowMs: () => number;
+  /** The leader's commit index at refused appends, and since when it has been that. */
+  readonly #refusals = new WeakMap<HostedGroup, { commit: number; sinceMs: number }>();
 
   constructor(options: InboxOptions) {
     this.#options = options;
@@ -81,10 +87,7 @@ export class Inbox {
       const whole = this.#snapshots.add(group, message);
       if (whole !== undefined) hosted.receive(hosted.members.withNewest(whole));
     } else {
-      const isRefused =
-        message.type === "append" &&
-        !this.#options.takesRecords(group) &&
-        message.entries.some((entry) => frameIn(entry)?.kind === "data");
+      const isRefused = message.type === "append" && this.#refuses(hosted, group, message);
       // The leader repeats a refused append after its next heartbeat.
       if (!isRefused) hosted.receive(this.#withoutHeld(group, from, message));
       if (hosted.hasFailed) return;
@@ -95,6 +98,22 @@ export class Inbox {
     // The leader asks to hibernate in a heartbeat; the follower agrees in its response.
     if (message.type === "heartbeat") hosted.hibernation.handleRequest();
     else this.#options.hibernation.agree(hosted, message.from);
+  }
+
+  /**
+   * A command that frees space commits only after the records before it. So a full disk still takes
+   * those that the group cannot commit without it, for as long as it can.
+   */
+  #refuses(hosted: HostedGroup, group: GroupNumber, append: Append): boolean {
+    const { takesRecords } = this.#options;
+    const { commit, prevIndex, entries } = append;
+    if (takesRecords(group, "new")) return false;
+    if (!entries.some((entry) => frameIn(entry)?.kind === "data")) return false;
+    const last = this.#refusals.get(hosted);
+    const sinceMs = last?.commit === commit ? last.sinceMs : this.#nowMs();
+    this.#refusals.set(hosted, { commit, sinceMs });
+    const isAwaited = commit <= prevIndex && this.#nowMs() - sinceMs >= AWAITED_MS;
+    return !isAwaited || !takesRecords(group, "awaited");
   }
 
   /** An append without its entries still names the leader, who sends them again. */

@@ -69,7 +69,7 @@ export interface HostClusterOptions {
   /** Write time of a broker's disk; undefined: the same as the others'. */
   readonly syncMsOf?: (broker: number) => number | undefined;
   /** Whether a broker stores records of other leaders. Default always. */
-  readonly takesRecords?: (broker: number) => boolean;
+  readonly takesRecords?: (broker: number, which: "new" | "awaited") => boolean;
   readonly limits?: Partial<HostLimits>;
   readonly residentCount?: number;
   readonly seed?: number;
@@ -128,7 +128,7 @@ export class HostCluster {
       codec: plainFrameCodec,
       peers: link,
       logger: this.#options.logger ?? silentLogger,
-      ...(takesRecords !== undefined && { takesRecords: () => takesRecords(id) }),
+      ...(takesRecords !== undefined && { takesRecords: (_, which) => takesRecords(id, which) }),
       ...(limits !== undefined && { limits }),
     });
     void link.start({

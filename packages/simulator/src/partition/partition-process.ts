@@ -84,7 +84,8 @@ export class PartitionProcess {
       codec: member.disk.codec,
       limits: PROCESS_LIMITS,
       ...world.extension?.hostOptions,
-      takesRecords: () => store.takesRecords,
+      takesRecords: (_, which) =>
+        which === "new" ? store.takesRecords : store.takesAwaitedRecords,
       onGroupFailed: (_group, { reason }) => {
         must(false, `no replica stops: ${member.id}: ${reason}`);
       },
