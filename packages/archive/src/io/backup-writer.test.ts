@@ -31,7 +31,7 @@ async function setUp() {
     );
     return (await Promise.all(read)).map(({ text }) => text);
   };
-  return { store, time, leader, texts };
+  return { store, bucket, time, leader, texts };
 }
 
 test("a state is written once, and a change after the pause", async () => {
@@ -91,4 +91,14 @@ test("the folders of a store are found beside anything else in it", async () => 
   const folders: string[] = [];
   for await (const folder of topFolders(store)) folders.push(folder);
   expect(folders).toEqual(["b", "c"]);
+});
+
+test("a restored cluster claims only the store that has its former id", async () => {
+  const { store, bucket } = await setUp();
+  store.objects.clear();
+  await expect(bucket.claim("former")).rejects.toThrow("lacks the object former/id");
+  expect(store.names()).toEqual([]);
+  await store.put("former/id", [Buffer.from("former")]);
+  await bucket.claim("former");
+  expect(store.names()).toEqual(["c/id", "former/id"]);
 });

@@ -75,9 +75,13 @@ export class Bucket {
     return clusterId === this.clusterId || this.options.hasTakenOver(clusterId);
   }
 
-  /** Writes the id. A cluster does that once, so that it notices another store afterwards. */
-  claim(): Promise<void> {
-    return this.store.put(this.#idName, [encodeUtf8(this.clusterId)]);
+  /**
+   * Writes the id. A cluster does that once, so that it notices another store afterwards. After a
+   * restore or a recovery only the store with the former id will do: the history lies there.
+   */
+  async claim(formerId?: string): Promise<void> {
+    if (formerId !== undefined) await this.#checkId(formerId);
+    await this.store.put(idName(this.clusterId), [encodeUtf8(this.clusterId)]);
   }
 
   /** For every second, once the store is claimed. */
@@ -108,8 +112,7 @@ export class Bucket {
   /** Rejects with a `StoreFailure` unless the store answers, and has this cluster's id. */
   async verify(): Promise<void> {
     try {
-      const bytes = await this.store.get(this.#idName);
-      if (bytes === undefined || decodeUtf8(bytes) !== this.clusterId) throw this.#wrongStore();
+      await this.#checkId(this.clusterId);
       this.#note(undefined);
     } catch (error) {
       this.#note(error instanceof Error ? error.message : String(error));
@@ -117,15 +120,13 @@ export class Bucket {
     }
   }
 
-  get #idName(): string {
-    return `${this.clusterId}/id`;
-  }
-
-  #wrongStore(): StoreFailure {
+  async #checkId(clusterId: string): Promise<void> {
+    const bytes = await this.store.get(idName(clusterId));
+    if (bytes !== undefined && decodeUtf8(bytes) === clusterId) return;
     const message =
-      `${this.store.url} lacks the object ${this.#idName}, which this cluster wrote: check that ` +
+      `${this.store.url} lacks the object ${idName(clusterId)}, which this cluster wrote: check that ` +
       "every broker has the same bucket, or that the directory is mounted and shared";
-    return new StoreFailure("no-bucket", message);
+    throw new StoreFailure("no-bucket", message);
   }
 
   #note(trouble: string | undefined): void {
@@ -143,4 +144,8 @@ export class Bucket {
     this.isVerified = trouble === undefined;
     this.#probeAtMs = clock.monotonicMs() + (this.isVerified ? PROBE_MS : FAILED_PROBE_MS);
   }
+}
+
+function idName(clusterId: string): string {
+  return `${clusterId}/id`;
 }

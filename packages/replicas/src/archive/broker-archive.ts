@@ -122,7 +122,7 @@ export class BrokerArchive implements ReplicaArchives {
     if (archive.claimedBy === this.clusterId) bucket.maintain();
     else if (leads) {
       this.#metadata.start(async () => {
-        await bucket.claim();
+        await bucket.claim(archive.claimedBy);
         await this.#submit({ claimedBy: this.clusterId });
       });
     }
