@@ -311,6 +311,19 @@ test("a base replaces the objects of a compacted log", async () => {
   expect(harness.status.sizeBytes).toBeGreaterThan(640);
 });
 
+test("under a new id a compacted log gets one base, which needs no old object", async () => {
+  const snapshots = { store: new MemoryKeyValueStore(), key: "partition/1" };
+  const settings = { isWhole: true, isCompacted: true };
+  const { objects, time, partition } = await archived(8, { snapshots, settings });
+  await partition.replica.close();
+  objects.objects.clear();
+  const same = { objects, time, snapshots, settings, log: partition.log };
+  const harness = await archived(0, { ...same, clusterId: "second" });
+  await harness.run(4);
+  const { base } = await harness.stored.mark(["second"]);
+  expect(base).toMatchObject({ clusterId: "second", attempt: 0, endOffset: 8 });
+});
+
 describe("as a part", () => {
   const command = (fields) => ({ kind: "command", payload: encodeArchiveCommand(fields), span: 0 });
   const begin = {

@@ -1,4 +1,4 @@
-import type { ArchiveTip } from "../core/archive-state.ts";
+import { type ArchiveTip, homeOf } from "../core/archive-state.ts";
 import { baseFolder } from "../core/marks.ts";
 import { objectName } from "../core/object-name.ts";
 import { Chore } from "./chore.ts";
@@ -26,7 +26,8 @@ export class Rebaser {
   /** For every second. `storedBytes` is the size of the archive. */
   step(storedBytes: number): void {
     const { replica, bucket } = this.#context;
-    const { base, begunMs, startOffset, endOffset } = this.#context.state();
+    const state = this.#context.state();
+    const { base, begunMs, startOffset, endOffset } = state;
     if (this.#isProposed) {
       if (base?.term !== this.#term || base.attempt !== this.firstOpenAttempt) return;
       this.#isProposed = false;
@@ -38,7 +39,11 @@ export class Rebaser {
     // Replicas agree on how far they are clean only when tombstones wait for that.
     const mayBeCleaner = isCleaner || endOffset > (base?.endOffset ?? startOffset);
     const isLarge = storedBytes >= 2 * Math.max(replica.log.sizeBytes, objectBytes);
-    if (startOffset >= endOffset || !(isLarge || (isOld && mayBeCleaner))) {
+    // A cluster with an earlier id may have replaced what this state names, or may do so yet.
+    const first =
+      base !== undefined && base.endOffset > startOffset ? base : homeOf(state, startOffset);
+    const isInherited = first.clusterId !== bucket.clusterId;
+    if (startOffset >= endOffset || !(isInherited || isLarge || (isOld && mayBeCleaner))) {
       return this.chore.forgetTrouble();
     }
     this.chore.start(async () => {
