@@ -51,3 +51,11 @@ it("a slow store and paused uploads are warnings", () => {
     warnings: [expect.stringContaining("slow, 4.0 s"), expect.stringContaining("t0 are paused")],
   });
 });
+
+it("overdue uploads can count as a warning, and their cause stays a problem", () => {
+  const partitions = [{ partition: 0, pendingBytes: 100, pendingMs: 6e5, isOverdue: true }];
+  const of = (broker) =>
+    archiveFindings({ brokers: [broker], topics: [{ name: "t", partitions }] }, "warnings");
+  expect(of(store(1))).toEqual({ problems: [], warnings: [expect.stringContaining("overdue")] });
+  expect(of(store(1, { trouble: "no answer" })).problems).toHaveLength(1);
+});

@@ -11,7 +11,10 @@ const TROUBLES_MAX = 5;
 type NamedArchive = PartitionArchive & { readonly topic: string; readonly name: string };
 
 /** What is wrong with the archive and what to do about it, a line each. */
-export function archiveFindings({ brokers, topics }: ArchiveDescription): Findings {
+export function archiveFindings(
+  { brokers, topics }: ArchiveDescription,
+  overdueAs: keyof Findings = "problems",
+): Findings {
   const partitions = topics.flatMap(({ name: topic, partitions: own }) =>
     own.map((each) => ({ ...each, topic, name: `${topic}/${each.partition}` })),
   );
@@ -25,14 +28,16 @@ export function archiveFindings({ brokers, topics }: ArchiveDescription): Findin
   const paused = topics.filter((topic) => topic.partitions.some(({ isPaused }) => isPaused));
   // The partitions of a broker that cannot use the store only repeat that.
   const isExplained = without.length > 0 || brokers.some((one) => !one.isUsable && one.trouble);
+  const overdue = overdueLines(partitions, isExplained);
   return {
     problems: [
       ...failing.map(([why, some]) => `the archive fails on ${brokersText(some)}: ${why}`),
       ...(without.length > 0 && isNeeded ? [noStore] : []),
       ...(isExplained ? [] : troubleLines(partitions)),
-      ...overdueLines(partitions, isExplained),
+      ...(overdueAs === "problems" ? overdue : []),
     ],
     warnings: [
+      ...(overdueAs === "warnings" ? overdue : []),
       ...(without.length > 0 && isUneven ? [noStore] : []),
       ...(slow.length > 0 ? [slowLine(slow)] : []),
       ...(paused.length > 0

@@ -68,7 +68,8 @@ async function examine(
 /** Without an answer there is no archive yet, or the brokers are reported as silent anyway. */
 async function askArchive(admin: Admin, signal: AbortSignal): Promise<Findings> {
   const { value } = await optionalAnswer((call) => admin.describeArchive(call), signal);
-  return value === undefined ? { problems: [], warnings: [] } : archiveFindings(value);
+  // The first upload of a large topic may take hours, and makes no restart unsafe.
+  return value === undefined ? { problems: [], warnings: [] } : archiveFindings(value, "warnings");
 }
 
 async function askRepairs(admin: Admin, signal: AbortSignal): Promise<readonly string[]> {
