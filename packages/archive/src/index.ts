@@ -9,8 +9,10 @@ export {
 export { ARCHIVE_PART, archiveChunks, ArchivePart } from "./io/archive-part.ts";
 export { Bucket } from "./io/bucket.ts";
 export { Chore } from "./io/chore.ts";
+export { guessMark } from "./io/guess-mark.ts";
 export { removeObjects } from "./io/remove-objects.ts";
 export { restoredState, StoredPartition } from "./io/stored-partition.ts";
 export { type Backup, backupsFolder, keptSinceMs } from "./core/backup-name.ts";
 export { type BackupSource, BackupWriter } from "./io/backup-writer.ts";
-export { listBackups, readBackup, topFolders } from "./io/stored-backups.ts";
+export { isDamage } from "./core/sealed-json.ts";
+export { listBackups, readBackup, readNewestIntact, topFolders } from "./io/stored-backups.ts";

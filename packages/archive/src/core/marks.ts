@@ -14,6 +14,12 @@ export function markName(clusterId: string, place: ArchivePlace, state: ArchiveS
   return marksPrefix(clusterId, place) + fields.join("-");
 }
 
+/** Undefined for any other name. */
+export function startOfMark(prefix: string, name: string): number | undefined {
+  const [, start] = /^([0-9a-f]{14})-/.exec(name.slice(prefix.length)) ?? [];
+  return start === undefined ? undefined : Number.parseInt(start, 16);
+}
+
 export function basesPrefix(clusterId: string, place: ArchivePlace): string {
   return `${partitionFolder(clusterId, place)}whole/`;
 }
@@ -24,6 +30,14 @@ export function baseFolder(
   base: Pick<ArchiveBase, "clusterId" | "term" | "attempt">,
 ): string {
   return `${basesPrefix(base.clusterId, place)}${baseId(base)}/`;
+}
+
+/** Undefined for any other folder. */
+export function parseBaseId(prefix: string, folder: string) {
+  const [, term, attempt] =
+    /^([0-9a-f]{8})-([0-9a-f]{8})\/$/.exec(folder.slice(prefix.length)) ?? [];
+  if (term === undefined || attempt === undefined) return undefined;
+  return { term: Number.parseInt(term, 16), attempt: Number.parseInt(attempt, 16) };
 }
 
 function baseId({ term, attempt }: Pick<ArchiveBase, "term" | "attempt">): string {

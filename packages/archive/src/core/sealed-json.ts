@@ -51,3 +51,8 @@ export function damagedObject(name: string, reason: string): CodedError {
   const message = `the archive's object ${name} cannot be read: ${reason}`;
   return new CodedError("STORAGE_DAMAGED", message, { details: { object: name } });
 }
+
+/** Whether an object is missing or damaged, as opposed to a failure of the store. */
+export function isDamage(error: unknown): boolean {
+  return CodedError.is(error) && error.code === "STORAGE_DAMAGED";
+}

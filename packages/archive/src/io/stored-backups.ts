@@ -7,7 +7,7 @@ import {
   parseBackupName,
   seriesPrefix,
 } from "../core/backup-name.ts";
-import { damagedObject, unsealJson } from "../core/sealed-json.ts";
+import { damagedObject, isDamage, unsealJson } from "../core/sealed-json.ts";
 
 /** Sorts behind all that a cluster writes into its folder. */
 const LAST_NAME = "zzzz";
@@ -31,6 +31,27 @@ export async function readBackup<T>(store: ObjectStore, name: string, of: Shape<
   const bytes = await store.get(name);
   if (bytes === undefined) throw damagedObject(name, "it is missing");
   return unsealJson(name, bytes, of);
+}
+
+/** The last of some backups that can be read, if any, and the names of the damaged ones after it. */
+export async function readNewestIntact<T>(
+  store: ObjectStore,
+  backups: readonly Backup[],
+  of: Shape<T>,
+): Promise<{
+  readonly damaged: readonly string[];
+  readonly intact?: { backup: Backup; content: T };
+}> {
+  const damaged: string[] = [];
+  for (const backup of backups.toReversed()) {
+    try {
+      return { damaged, intact: { backup, content: await readBackup(store, backup.name, of) } };
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      damaged.push(backup.name);
+    }
+  }
+  return { damaged };
 }
 
 /** The folders at the top of a store, by one short listing each. Each cluster id has one. */

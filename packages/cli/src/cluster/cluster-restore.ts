@@ -47,12 +47,19 @@ export async function runRestore(
 
 /** What is wrong with the part of a partition that the archive gives back. */
 export function faultsOf(name: string, range: ArchivedRange): readonly string[] {
-  const { missingFromOffset: from, missingToOffset: to = 0, isInconsistent } = range;
+  const { missingFromOffset: from, missingToOffset: to = 0, isInconsistent, isGuessed } = range;
   const missing = `${name}: an object is missing, so offsets ${from} to ${to - 1} do not come back`;
   const inconsistent =
     `${name} is compacted and its archive is incomplete: keys may be missing, or have values ` +
     "that never held together";
-  return [...(from === undefined ? [] : [missing]), ...(isInconsistent ? [inconsistent] : [])];
+  const guessed =
+    `${name}: its mark is lost or damaged, so its offsets follow from the names of the objects: ` +
+    "deleted records may come back";
+  return [
+    from !== undefined && missing,
+    isInconsistent && inconsistent,
+    isGuessed && guessed,
+  ].filter((fault) => typeof fault === "string");
 }
 
 export function timeText(timeMs: number): string {
@@ -73,6 +80,8 @@ function notesOf(report: RestoreReport): readonly string[] {
   const withoutBackup = groups.filter(({ backupAtMs }) => backupAtMs === undefined);
   const notes = [
     `topics, queues, users and rights of cluster ${formerClusterId} as of ${timeText(report.metadataAtMs)}`,
+    report.damagedBackups.length > 0 &&
+      `newer backups that are damaged, and left out: ${report.damagedBackups.join(", ")}`,
     backupsMs.length > 0 &&
       `offsets of groups as last changed by ${timeText(Math.max(...backupsMs))}: later records are read again`,
     withoutBackup.length > 0 &&

@@ -19,6 +19,8 @@ const partitionShape = shape.exact({
   knownEndOffset: count,
   /** Compaction may have removed values whose successors lie beyond the end. */
   isInconsistent: shape.flag,
+  /** The mark is lost or damaged, so the state follows from the names of the objects. */
+  isGuessed: shape.optional(shape.flag),
   /** The first job of each queue that was not done. */
   queues: shape.list(shape.exact({ queue: count, doneOffset: count })),
 });
@@ -32,6 +34,8 @@ export const archiveSurveyShape = shape.exact({
   partitions: shape.list(partitionShape),
   /** By partition of the groups' topic. */
   groups: shape.list(shape.exact({ partition: count, backup: backupShape })),
+  /** The names of newer backups that were passed over. */
+  damagedBackups: shape.optional(shape.list(shape.text)),
 });
 export type ArchiveSurvey = Shaped<typeof archiveSurveyShape>;
 

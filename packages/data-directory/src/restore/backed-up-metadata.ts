@@ -1,5 +1,5 @@
-import { type Backup, listBackups, readBackup, topFolders } from "@stratalog/archive";
-import { CodedError, shape } from "@stratalog/base";
+import { type Backup, listBackups, readNewestIntact, topFolders } from "@stratalog/archive";
+import { CodedError, shape, type Shaped } from "@stratalog/base";
 import {
   emptyImage,
   type MetadataImage,
@@ -18,11 +18,18 @@ export interface BackupChoice {
   readonly metadataAtMs?: number | undefined;
 }
 
-/** Finds and reads the backup. Rejects with INVALID_REQUEST, which lists what there is. */
+/**
+ * Finds and reads the backup, and names the damaged ones that it has passed over. Rejects with
+ * INVALID_REQUEST, which lists what there is, or STORAGE_DAMAGED.
+ */
 export async function backedUpMetadata(
   store: ObjectStore,
   { clusterId, metadataAtMs = Infinity }: BackupChoice,
-): Promise<{ readonly backup: Backup; readonly image: MetadataImage }> {
+): Promise<{
+  readonly backup: Backup;
+  readonly image: MetadataImage;
+  readonly damaged: readonly string[];
+}> {
   const clusters = new Map<string, readonly Backup[]>();
   for await (const folder of topFolders(store)) {
     const backups = await listBackups(store, folder, "metadata");
@@ -40,23 +47,29 @@ export async function backedUpMetadata(
     const message = `${store.url} has ${problem}; choose with --cluster-id:\n${lines.join("\n")}`;
     throw new CodedError("INVALID_REQUEST", message);
   }
-  const backup = backups.findLast(({ takenMs }) => takenMs <= metadataAtMs);
-  if (backup === undefined) {
+  const early = backups.filter(({ takenMs }) => takenMs <= metadataAtMs);
+  if (early.length === 0) {
     const message = `the oldest backup of the metadata is of ${timeOf(backups[0])}: give a later time`;
     throw new CodedError("INVALID_REQUEST", message);
   }
-  return { backup, image: await imageOf(store, backup) };
+  const { damaged, intact } = await readNewestIntact(store, early, contentShape);
+  if (intact === undefined) {
+    const message = `no backup of the metadata can be read: ${damaged[0]} and all before it are damaged`;
+    throw new CodedError("STORAGE_DAMAGED", message);
+  }
+  return { backup: intact.backup, image: imageOf(intact.content), damaged };
 }
 
-async function imageOf(store: ObjectStore, { name }: Backup): Promise<MetadataImage> {
-  const { records } = await readBackup(store, name, contentShape);
+function imageOf({ records }: Shaped<typeof contentShape>): MetadataImage {
   return records.reduce(replayMetadata, emptyImage());
 }
 
 async function describe(store: ObjectStore, id: string, backups: readonly Backup[]) {
-  const newest = backups.at(-1);
-  // One cluster's damaged backup must not hide the others.
-  const image = newest && (await imageOf(store, newest).catch(() => undefined));
+  // One cluster's unreadable backup must not hide the others.
+  const { intact } =
+    (await readNewestIntact(store, backups, contentShape).catch(() => undefined)) ?? {};
+  const newest = intact?.backup ?? backups.at(-1);
+  const image = intact && imageOf(intact.content);
   const [former] = image?.archive?.earlier ?? [];
   const origin =
     former && `, ${former.isTakenOver ? "took over from" : "a rehearsal of"} ${former.clusterId}`;

@@ -62,8 +62,9 @@ export async function restoreCluster(options: ClusterRestore): Promise<RestoreRe
 
 async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey> {
   const { store, brokerId = 1, takesOver = false, metadataAtMs: backupsAtMs } = options;
-  const { backup, image } = await backedUpMetadata(store, options);
+  const { backup, image, damaged } = await backedUpMetadata(store, options);
   const nowMs = Math.floor(options.directory.environment.clock.wallMs());
+  const archive = await surveyArchive(options, image, { nowMs, backupsAtMs });
   // Without the former brokers' addresses, neither this broker nor its clients can reach them.
   const alone = { ...image, brokers: new Map(), brokerStates: new Map() };
   return {
@@ -74,7 +75,7 @@ async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey>
     startNumber: 1,
     committed: { index: 0, records: recordsOf(alone) },
     logs: [],
-    archive: await surveyArchive(options, image, { nowMs, backupsAtMs }),
+    archive: { ...archive, damagedBackups: [...damaged, ...(archive.damagedBackups ?? [])] },
     restore: { metadata: { name: backup.name, takenMs: backup.takenMs }, takesOver },
   };
 }

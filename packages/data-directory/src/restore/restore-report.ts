@@ -17,6 +17,8 @@ export interface ArchivedRange {
   readonly missingToOffset?: number;
   /** A compacted partition that may lack keys, or have older values than it ever had together. */
   readonly isInconsistent?: true;
+  /** Its mark is lost or damaged. Deleted records may come back, and missing ones go unnoticed. */
+  readonly isGuessed?: true;
 }
 
 /** What a restore does, for people. */
@@ -30,6 +32,8 @@ export interface RestoreReport {
   /** The ids under which the restored cluster reads, and after a take-over deletes. */
   readonly earlierClusterIds: readonly string[];
   readonly metadataAtMs: number;
+  /** Newer backups of metadata or offsets that were passed over. */
+  readonly damagedBackups: readonly string[];
   readonly mayTearTransactions: boolean;
   /** Topics without an archive. */
   readonly emptyTopics: readonly string[];
@@ -44,7 +48,7 @@ export interface RestoreReport {
 /** Describes the plan of a restore. */
 export function reportOfRestore(plan: RecoveryPlan, isExecuted: boolean): RestoreReport {
   const { formerClusterId, clusterId, image, surveys } = plan;
-  const { brokerId, restore } = present(surveys[0], "the survey of a restore");
+  const { brokerId, restore, archive } = present(surveys[0], "the survey of a restore");
   const { metadata, takesOver } = present(restore, "the backup of a restore");
   const groups = plan.groups.toSorted((a, b) =>
     (a.topic?.name ?? "").localeCompare(b.topic?.name ?? "", "en"),
@@ -57,6 +61,7 @@ export function reportOfRestore(plan: RecoveryPlan, isExecuted: boolean): Restor
     isTakenOver: takesOver,
     earlierClusterIds: image.archive?.earlier.map((one) => one.clusterId) ?? [],
     metadataAtMs: metadata.takenMs,
+    damagedBackups: archive?.damagedBackups ?? [],
     mayTearTransactions: image.topicIds.has(TRANSACTIONS_TOPIC),
     emptyTopics: topicsByName(image)
       .filter(({ kind, config }) => kind === "clients" && !isArchived(config))
@@ -72,7 +77,7 @@ export function reportOfRestore(plan: RecoveryPlan, isExecuted: boolean): Restor
 }
 
 export function rangeOf(archived: ArchivedPartition): ArchivedRange {
-  const { state, upToMs, downloadBytes, knownEndOffset, isInconsistent } = archived;
+  const { state, upToMs, downloadBytes, knownEndOffset, isInconsistent, isGuessed } = archived;
   const { startOffset, endOffset } = state;
   const missing = { missingFromOffset: endOffset, missingToOffset: knownEndOffset };
   return {
@@ -82,5 +87,6 @@ export function rangeOf(archived: ArchivedPartition): ArchivedRange {
     downloadBytes,
     ...(knownEndOffset > endOffset && missing),
     ...(isInconsistent && { isInconsistent }),
+    ...(isGuessed === true && { isGuessed }),
   };
 }

@@ -1,12 +1,16 @@
 import {
   type ArchiveState,
+  guessMark,
+  isDamage,
   listBackups,
   partitionFolder,
+  readNewestIntact,
   restoredState,
   type StoredObject,
   StoredPartition,
 } from "@stratalog/archive";
-import { CodedError, present } from "@stratalog/base";
+import { present } from "@stratalog/base";
+import { groupsBackupShape } from "@stratalog/coordinators";
 import { GROUPS_TOPIC } from "@stratalog/groups";
 import { Semaphore } from "@stratalog/log-store";
 import {
@@ -39,7 +43,7 @@ export interface ArchiveSource {
 
 /**
  * Lists what the store has of the archived topics and of the groups. `backupsAtMs` passes over later
- * backups of offsets. Rejects with a `StoreFailure` or STORAGE_DAMAGED.
+ * backups of offsets. Rejects with a `StoreFailure`.
  */
 export async function surveyArchive(
   { store, onProgress }: ArchiveSource,
@@ -66,16 +70,21 @@ export async function surveyArchive(
     }),
   );
   const groups: { partition: number; backup: SurveyedBackup }[] = [];
+  const damagedBackups: string[] = [];
   for (const { partition } of topicByName(image, GROUPS_TOPIC)?.partitions ?? []) {
     for (const clusterId of clusterIds) {
-      const backups = await listBackups(store, clusterId, `groups-${partition}`);
-      const backup = backups.findLast(({ takenMs }) => takenMs <= backupsAtMs);
-      if (backup === undefined) continue;
-      groups.push({ partition, backup: { name: backup.name, takenMs: backup.takenMs } });
+      const all = await listBackups(store, clusterId, `groups-${partition}`);
+      const backups = all.filter(({ takenMs }) => takenMs <= backupsAtMs);
+      if (backups.length === 0) continue;
+      const { damaged, intact } = await readNewestIntact(store, backups, groupsBackupShape);
+      damagedBackups.push(...damaged);
+      if (intact === undefined) break;
+      const { name, takenMs } = intact.backup;
+      groups.push({ partition, backup: { name, takenMs } });
       break;
     }
   }
-  return { partitions, groups };
+  return { partitions, groups, ...(damagedBackups.length > 0 && { damagedBackups }) };
 }
 
 async function surveyPartition(
@@ -86,15 +95,23 @@ async function surveyPartition(
 ): Promise<ArchivedPartition> {
   const { topicId, partition, turn } = stored.place;
   const isWhole = staysWhole(topic.config);
-  const written = await stored.mark(clusterIds);
-  const mark = { ...(written ?? firstMark(present(clusterIds[0], "an id"), turn, nowMs)), isWhole };
+  // A cluster that still runs may have replaced the mark between the listing and the read.
+  const written = await intactMark(stored, clusterIds).then(
+    (one) => one ?? intactMark(stored, clusterIds),
+  );
+  const blank = firstMark(present(clusterIds[0], "an id"), turn, nowMs);
+  const guessed = written === undefined ? await guessMark(stored, clusterIds, blank) : undefined;
+  const mark = { ...(written ?? guessed ?? blank), isWhole };
   // A tiered partition needs on its disk only the records whose message ids still count.
   const windowMs = idWindowMsOf(topic.config);
   const tieredSinceMs = windowMs === 0 ? Infinity : nowMs - windowMs;
   const run = await followObjects(stored, mark, isWhole ? -Infinity : tieredSinceMs);
   const { last, state, isContinued, localOffset, downloadBytes } = run;
-  const { startOffset, endOffset, maxTimestampMs } = state;
-  const upToMs = Math.min(maxTimestampMs || Infinity, last?.closedMs ?? Infinity);
+  const { startOffset, endOffset } = state;
+  // The mark's time may be that of records behind a hole.
+  const newest = last ?? (endOffset >= mark.endOffset ? mark : undefined);
+  const upToMs = Math.min(newest?.maxTimestampMs || Infinity, last?.closedMs ?? Infinity);
+  const mayBeIncomplete = guessed !== undefined || endOffset < mark.completeOffset;
   const isCompacted = hasCleanupPolicy(topic.config, "compact");
   return {
     topicId,
@@ -105,12 +122,22 @@ async function surveyPartition(
     downloadBytes,
     ...(upToMs < Infinity && { upToMs }),
     knownEndOffset: Math.max(mark.endOffset, await endBehindHole(stored, mark, endOffset)),
-    isInconsistent: isCompacted && startOffset < endOffset && endOffset < mark.completeOffset,
+    isInconsistent: isCompacted && startOffset < endOffset && mayBeIncomplete,
+    ...(guessed && { isGuessed: true }),
     queues: await queuesOf(stored, topic, last),
   };
 }
 
-/** Stands for a mark that was never written, or is lost. */
+async function intactMark(stored: StoredPartition, clusterIds: readonly string[]) {
+  try {
+    return await stored.mark(clusterIds);
+  } catch (error) {
+    if (isDamage(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Stands for a mark that was never written. */
 function firstMark(clusterId: string, turn: number, begunMs: number): ArchiveState {
   const tip = { endOffset: 0, totalBytes: 0, maxTimestampMs: 0, completeOffset: 0 };
   const homes = [{ clusterId, fromOffset: 0 }];
@@ -174,8 +201,4 @@ async function queuesOf(
     if (isDamage(error)) return [];
     throw error;
   }
-}
-
-function isDamage(error: unknown): boolean {
-  return CodedError.is(error) && error.code === "STORAGE_DAMAGED";
 }

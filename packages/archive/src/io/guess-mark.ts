@@ -1,0 +1,71 @@
+import type { ArchiveBase, ArchiveState } from "../core/archive-state.ts";
+import { basesPrefix, marksPrefix, parseBaseId, startOfMark } from "../core/marks.ts";
+import { parseObjectName, partitionFolder } from "../core/object-name.ts";
+import type { StoredPartition } from "./stored-partition.ts";
+
+/**
+ * Works out a lost or damaged mark from the names of the objects. `clusterIds` has the newest first,
+ * and `blank` the fields that no name tells. Undefined when the store has nothing of the partition.
+ */
+export async function guessMark(
+  stored: StoredPartition,
+  clusterIds: readonly string[],
+  blank: ArchiveState,
+): Promise<ArchiveState | undefined> {
+  const named = await namedStart(stored, clusterIds);
+  const longest = await longestBase(stored, clusterIds);
+  const floor = Math.max(named ?? 0, longest?.base.endOffset ?? 0);
+  let homes: ArchiveState["homes"] = [];
+  for (const clusterId of clusterIds.toReversed()) {
+    const [first] = await stored.page(partitionFolder(clusterId, stored.place), floor, 1);
+    if (first === undefined) continue;
+    const { firstOffset: fromOffset } = first;
+    homes = [...homes.filter((home) => home.fromOffset < fromOffset), { clusterId, fromOffset }];
+  }
+  const startOffset = named ?? longest?.firstOffset ?? homes[0]?.fromOffset;
+  if (startOffset === undefined) return undefined;
+  const clusterId = (homes[0] ?? blank.homes[0])?.clusterId ?? "";
+  return {
+    ...blank,
+    homes: [{ clusterId, fromOffset: startOffset }, ...homes.slice(1)],
+    startOffset,
+    endOffset: Math.max(startOffset, floor),
+    ...(longest && { base: longest.base }),
+  };
+}
+
+async function namedStart(stored: StoredPartition, clusterIds: readonly string[]) {
+  for (const clusterId of clusterIds) {
+    const prefix = marksPrefix(clusterId, stored.place);
+    let startOffset: number | undefined;
+    for await (const { name } of stored.names(prefix)) {
+      startOffset = startOfMark(prefix, name) ?? startOffset;
+    }
+    if (startOffset !== undefined) return startOffset;
+  }
+  return undefined;
+}
+
+/** It may be unfinished. The objects that it was to replace then continue it. */
+async function longestBase(stored: StoredPartition, clusterIds: readonly string[]) {
+  for (const clusterId of clusterIds) {
+    const prefix = basesPrefix(clusterId, stored.place);
+    const firstOffsets = new Map<string, number>();
+    let longest: { readonly base: ArchiveBase; readonly firstOffset: number } | undefined;
+    for await (const listed of stored.names(prefix)) {
+      const folder = listed.name.slice(0, listed.name.lastIndexOf("/") + 1);
+      const id = parseBaseId(prefix, folder);
+      const object = parseObjectName(folder, listed);
+      if (id === undefined || object === undefined) continue;
+      const firstOffset = firstOffsets.get(folder) ?? object.firstOffset;
+      firstOffsets.set(folder, firstOffset);
+      const { endOffset, closedMs: madeMs } = object;
+      if (endOffset < (longest?.base.endOffset ?? 0)) continue;
+      const sizes = { sizeBytes: object.bytesBefore + object.sizeBytes, replacedBytes: 0 };
+      const base = { clusterId, ...id, endOffset, ...sizes, cleanOffset: endOffset, madeMs };
+      longest = { base, firstOffset };
+    }
+    if (longest !== undefined) return longest;
+  }
+  return undefined;
+}
