@@ -37,6 +37,12 @@ const PROGRAMS = {
   },
 };
 
+/** By need: the script that installs its programs from conda-forge. */
+const FROM_CONDA = {
+  s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
+  kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },
+};
+
 const say = (line) => process.stdout.write(`${line}\n`);
 const succeeds = (command) =>
   spawnSync("sh", ["-c", command], { stdio: "ignore", timeout: INSTALL_MS_MAX }).status === 0;
@@ -61,15 +67,15 @@ for (const [need, programs] of Object.entries(PROGRAMS)) {
   const missing = missingOf(programs);
   if (missing.length > 0) reasons.set(need, `install ${missing.join(" ")}`);
 }
-const seaweedfs = await runProgram([join(root, "scripts", "install-seaweedfs.mjs")], {
-  capture: false,
-  timeoutMs: INSTALL_MS_MAX,
-});
-if (seaweedfs.code !== 0) reasons.set("s3", "install micromamba, or SeaweedFS as `weed`");
+for (const [need, { script, advice }] of Object.entries(FROM_CONDA)) {
+  const options = { capture: false, timeoutMs: INSTALL_MS_MAX };
+  const installed = await runProgram([join(root, "scripts", script)], options);
+  if (installed.code !== 0) reasons.set(need, advice);
+}
 const engine = reasons.has("docker") ? undefined : await startEngine();
 if (engine?.problem !== undefined) reasons.set("docker", engine.problem);
 
-const required = [...Object.keys(PROGRAMS), "s3"].filter((need) => !reasons.has(need));
+const required = Object.keys({ ...PROGRAMS, ...FROM_CONDA }).filter((need) => !reasons.has(need));
 const { code } = await runProgram([join(root, "scripts", "test.mjs"), ...process.argv.slice(2)], {
   capture: false,
   timeoutMs: TESTS_MS_MAX,

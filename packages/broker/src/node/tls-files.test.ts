@@ -1,4 +1,4 @@
-import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Logger, silentLogger } from "@stratalog/base";
@@ -66,4 +66,25 @@ it("keep their authorities while that file is empty", async () => {
   await writeFile(caFile, "");
   time.advance(60_000);
   expect(files.current.ca).toBe("an authority");
+});
+
+it("follow the swap of a symbolic link, by which Kubernetes changes a Secret", async () => {
+  const time = new ManualTime();
+  const path = (name: string): string => join(directory, name);
+  const publish = async (version: string): Promise<void> => {
+    await mkdir(path(version));
+    await writeFile(path(`${version}/ca.crt`), version);
+    await symlink(version, path("..new"));
+    await rename(path("..new"), path("..data"));
+  };
+  await publish("first");
+  await symlink("..data/ca.crt", path("ca.crt"));
+  const rules = { clientAuth: "required", advertisedHost: undefined } as const;
+  const config = { certFile, keyFile: certFile, caFile: path("ca.crt"), ...rules };
+  const parts = { clock: time, timers: time, logger: silentLogger };
+  const files = new TlsFiles({ config, purposes: [], ...parts });
+  files.onChange(() => {});
+  await publish("second");
+  time.advance(2_000);
+  expect(files.current.ca).toBe("second");
 });
