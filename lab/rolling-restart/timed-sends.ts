@@ -1,10 +1,12 @@
 import type { Producer } from "@stratalog/client";
+import type { Acknowledged } from "../../test/integration/acknowledged-load.ts";
 
 const TICK_MS = 10;
-const VALUE = new Uint8Array(100);
+const VALUE_BYTES = 100;
 
 /** Sends records at a steady rate, whatever becomes of the earlier ones, and times each `send`. */
 export class TimedSends {
+  readonly acknowledged: Acknowledged[] = [];
   readonly failures: string[] = [];
   readonly #timer: NodeJS.Timeout;
   readonly #pending = new Set<Promise<void>>();
@@ -35,8 +37,11 @@ export class TimedSends {
   #send(producer: Producer, topic: string): void {
     const { phase } = this;
     const startMs = performance.now();
+    const key = String(this.#sentCount++);
+    const value = key.padEnd(VALUE_BYTES);
     const sending = producer
-      .send({ topic, key: String(this.#sentCount++), value: VALUE })
+      .send({ topic, key, value })
+      .then(({ partition, offset }) => this.acknowledged.push({ partition, offset, value }))
       .catch((error: unknown) => this.failures.push(String(error)))
       .then(() => {
         const tookMs = Math.round(performance.now() - startMs);
