@@ -23,7 +23,8 @@ const manifest: unknown = JSON.parse(readFileSync(join(repositoryRoot, "package.
 const { scripts } = manifest as { readonly scripts: Readonly<Record<string, string>> };
 
 /** Commands that this test cannot check by name: those of other programs, and pipes into ours. */
-const FOREIGN = /^(?:npm install|docker compose|kafka-[\w-]+|kcat|grpcurl|echo|printf) /;
+const FOREIGN =
+  /^(?:npm install|docker (?:compose|build|push)|helm|kubectl|kafka-[\w-]+|kcat|grpcurl|echo|printf) /;
 
 /** What is wrong with a command, or undefined. */
 function problemOf({ command, where }: ToldCommand): string | undefined {
