@@ -126,7 +126,7 @@ it.skipIf(!isPossible)(
     await expectEnd(`finish * ${bySasl}`, 6, /producers still write|open transactions in live/);
     await liveAdvances();
     follower.child.kill("SIGINT");
-    expect(await follower.ended).toMatchObject({ code: 0 });
+    expect(await follower.ended).toEqual({ code: 0, text: expect.stringContaining("copied") });
 
     for (const isKilled of [true, false]) {
       const { child, printed, ended } = strata(`finish * --prove-first ${bySasl}`);

@@ -107,7 +107,8 @@ it("plan, run and finish move a topic with its offsets, settings and group", asy
   const offsets = [{ topic, partition: 0, offset: 12n, metadata: "mine" }];
   await old.admin().commitOffsets("billing", offsets);
 
-  const plan = await strata("import kafka plan ord*");
+  const plan = await strata("import kafka plan *");
+  expect(plan.stdout).toContain("1 topic, 3 partitions");
   expect(plan.stdout).toMatch(/orders +3 +16 .* delete +recent +new/);
   expect(plan.stdout).toMatch(/compression.type=lz4: no effect[^]*starts anew[^]*billing/);
   expect(await log.admin().listTopics()).toEqual([]);
@@ -144,6 +145,8 @@ it("a wrong command line, or a wrong address, says so and creates nothing", asyn
   expect(await strata(`import kafka run x --from ${source.addresses[0]}`)).toMatchObject({
     code: 4,
   });
+  const intoItself = await strata(`import kafka run * --brokers ${source.addresses[0]}`);
+  expect(intoItself.stderr).toContain("the very cluster");
   const { stderr } = await strata("import kafka run x --from-user me");
   expect(stderr).toContain("STRATALOG_FROM_PASSWORD");
 });

@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { CodedError, machineTime, type Time } from "@stratalog/base";
 import type { Admin, Stratalog, TopicDescription } from "@stratalog/client";
 import { importError } from "../core/import-error.ts";
@@ -62,6 +63,8 @@ export class ImportSession {
   ): Promise<T> {
     const { signal } = options;
     signal.throwIfAborted();
+    // Each partition that waits listens to it.
+    setMaxListeners(0, signal);
     const source = new SourceCluster(options.source);
     const close = (): void => source.close();
     signal.addEventListener("abort", close);
@@ -70,7 +73,10 @@ export class ImportSession {
         throw withAdvice(CodedError.from(error), options.source);
       });
       checkSelection(view, options);
-      await options.client.admin().describeCluster({ signal });
+      const { clusterId } = await options.client.admin().describeCluster({ signal });
+      if (clusterId === view.clusterId) {
+        throw importError("INVALID_CONFIG", "the source is the very cluster to import into");
+      }
       return await step(new ImportSession(options, source, view));
     } finally {
       signal.removeEventListener("abort", close);

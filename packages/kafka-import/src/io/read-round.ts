@@ -80,9 +80,11 @@ class Round {
   /** One answer is fetched while the one before is delivered. */
   async #readLeader(leaderId: number, line: Set<Reading>, maxBytes: number): Promise<void> {
     let delivering: Promise<unknown> = Promise.resolve();
+    let hasAnswered = false;
     try {
       do {
         const deliveries = await this.#fetch(leaderId, line, maxBytes);
+        hasAnswered = true;
         await delivering;
         if (this.#fatal !== undefined) return;
         delivering = inParallel(deliveries, ({ read, chunk }) => read.take(chunk)).catch(
@@ -91,7 +93,9 @@ class Round {
         );
       } while (line.size > 0 && this.#session.time.clock.monotonicMs() < this.#endMs);
     } catch (error) {
-      this.#fail(error);
+      // A broker hangs up on a log-in that has expired. Only a new attempt shows an outage.
+      if (hasAnswered && CodedError.from(error).retriable) this.#endIn(AFTER_FAILURE_MS);
+      else this.#fail(error);
     } finally {
       await delivering;
     }
@@ -175,7 +179,10 @@ class Round {
     const error = CodedError.from(thrown);
     if (isFatal || !error.retriable) this.#fatal ??= error;
     else this.#passing ??= error;
-    const leftMs = this.#fatal === undefined ? AFTER_FAILURE_MS : 0;
+    this.#endIn(this.#fatal === undefined ? AFTER_FAILURE_MS : 0);
+  }
+
+  #endIn(leftMs: number): void {
     this.#endMs = Math.min(this.#endMs, this.#session.time.clock.monotonicMs() + leftMs);
   }
 }
