@@ -1,6 +1,6 @@
 /**
  * An import from Apache Kafka, beside MirrorMaker 2 on the same records: `npm run bench -- import`.
- * It takes about four minutes, and needs Linux, Java 17, Maven, and temporary space for the records
+ * It takes about two minutes, and needs Linux, Java 17, Maven, and temporary space for the records
  * on each broker. docs/performance.md has the method.
  *
  *   --mb 5000    megabytes in the source, as records of 1,000 bytes in 12 partitions
