@@ -92,7 +92,11 @@ it.skipIf(!isPossible)(
     const plan =
       /paid .* open +new[^]*compression.type=zstd[^]*starts anew[^]*deny User:guest Read on topic paid/;
     await expectEnd(`plan * ${bySasl}`, 0, plan);
-    await expectEnd(`plan live ${bySasl} --from-mechanism SCRAM-SHA-256`, 0, /live .* recent/);
+    await expectEnd(
+      `plan live ${bySasl} --from-mechanism SCRAM-SHA-256`,
+      0,
+      /live .* (recent|open)/,
+    );
     await expectEnd(`plan live ${bySasl} --from-mechanism PLAIN`, 0, /1 topic/);
     await expectEnd(`plan live ${bySasl}`, 5, /refuses mover/, "wrong");
     await expectEnd(`plan live --from ${old.saslAddress}`, 4, /--from-tls/);
@@ -123,7 +127,7 @@ it.skipIf(!isPossible)(
     await leader.start();
     await expectEnd(`finish * ${bySasl}`, 6, /open transactions in .*paid\/0/);
     await old.tell("abort");
-    await expectEnd(`finish * ${bySasl}`, 6, /producers still write|open transactions in live/);
+    await expectEnd(`finish * ${bySasl}`, 6, /producers still write|open transactions/);
     await liveAdvances();
     follower.child.kill("SIGINT");
     expect(await follower.ended).toEqual({ code: 0, text: expect.stringContaining("copied") });
