@@ -1,12 +1,13 @@
 // The producer against brokers that speak real gRPC on loopback and misbehave on request.
 import { randomBytes } from "node:crypto";
-import { decodeBatch } from "@stratalog/record-batch";
+import { compressionTypeOf, decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { MetadataCache } from "../../core/metadata-cache.ts";
 import { json, string } from "../../core/serde.ts";
 import { connect } from "../../grpc/connect.ts";
 import { type AppendFate, FakeCluster } from "../../testing/index.ts";
 import type { Stratalog } from "../stratalog.ts";
+import { IdentitySource } from "./identity-source.ts";
 
 let cluster: FakeCluster;
 let log: Stratalog;
@@ -99,6 +100,19 @@ describe("a producer", () => {
     expect(sizes[0]).toBeLessThanOrEqual(256 << 10);
     expect(Math.max(...sizes)).toBeLessThanOrEqual(largestBytes);
     expect(Math.max(...sizes)).toBeGreaterThan(largestBytes - 1_100);
+  });
+
+  test("compresses a batch that was closed while the producer waited for its id", async () => {
+    const supply = vi.spyOn(IdentitySource.prototype, "supply").mockImplementation(() => {});
+    onTestFinished(() => supply.mockRestore());
+    const records = Array(300).fill({ partition: 0, value: new Uint8Array(1_000) });
+    const sent = log.producer({ compression: "lz4" }).sendBatch({ topic: "orders", records });
+    // The sender's periodic check closes the open batch of a partition that has no id.
+    await expect.poll(() => supply.mock.lastCall?.[0].lane.batchCount, { timeout: 10_000 }).toBe(2);
+    supply.mockRestore();
+    await sent;
+    const { batches } = cluster.partition("orders", 0);
+    expect(batches.map((batch) => compressionTypeOf(batch, 0))).toEqual(["lz4", "lz4"]);
   });
 
   test("uses Kafka's partition for a key", async () => {

@@ -351,7 +351,7 @@ export class Sender {
     for (const { window } of this.#streams.values()) window.reopen();
     for (const topic of stalledTopics) this.#search.refresh(topic);
     for (const queue of this.#busy) {
-      if (queue.open !== undefined && queue.lane.needsIdentity) queue.closeOpen();
+      if (queue.open !== undefined && queue.lane.needsIdentity) this.#closeOpen(queue);
       const isGone = this.#isUnknown(queue.topic);
       const limitMs = isGone ? Math.min(UNKNOWN_TOPIC_MS, deliveryTimeoutMs) : deliveryTimeoutMs;
       for (const batch of queue.lane.batches().slice()) {
