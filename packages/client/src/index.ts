@@ -23,6 +23,7 @@ export {
   type StandardSchema,
   string,
 } from "./core/serde.ts";
+export { perRecord, type SerdeContext } from "./core/per-record.ts";
 export type { ClientTls } from "./grpc/client-tls.ts";
 export { type ConnectOptions, connect } from "./grpc/connect.ts";
 export { AccessAdmin } from "./io/access/access-admin.ts";

@@ -3,6 +3,7 @@ import type { RecordCursor, RecordHeader } from "@stratalog/record-batch";
 import { showAs } from "./inspect.ts";
 import { isPromiseLike } from "./json-form.ts";
 import { toPublicOffset } from "./public-offset.ts";
+import { serdeFor } from "./per-record.ts";
 import { parseJson, type Deserializer, withoutSchemaId } from "./serde.ts";
 
 /** How a consumer turns bytes into keys and values; without a serde they are bytes. */
@@ -150,7 +151,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
     // Without a serde the type parameter is its default, bytes.
     if (serde === undefined) return bytes as T;
     try {
-      const decoded = serde.deserialize(bytes);
+      const decoded = serdeFor(serde, this).deserialize(bytes);
       if (!isPromiseLike(decoded)) return decoded;
       // The serde's promise, with a failure that names the record.
       return decoded.then(undefined, (error: unknown) => {

@@ -12,6 +12,7 @@ import { checkOptions, type OptionSetOf } from "../../core/options/option-check.
 import { checkedLater, aText } from "../../core/options/option-kind.ts";
 import { fromPublicTime } from "../../core/public-time.ts";
 import type { Serializer } from "../../core/serde.ts";
+import { isPerRecord, serdeFor } from "../../core/per-record.ts";
 import { bytesOrNull, type EncodedField, encodeField, handled } from "./field-encoding.ts";
 import { BATCH_BYTES_MAX } from "./producer-options.ts";
 
@@ -117,11 +118,20 @@ export function encodeRecord<Key, Value>(
   record: RecordContent<Key, Value>,
   encoding: RecordEncoding<Key, Value>,
   input: ReusedInput,
+  topic: string,
 ): Promise<EncodedRecord> | undefined {
   const { timestamp } = record;
   if (encoding.checksLeft > 0 || record.value === undefined) checkFields(record, encoding);
-  const key = encodeField(record.key, encoding.key, encoding.text);
-  const value = encodeField(record.value, encoding.value, encoding.text);
+  const key = encodeField(
+    record.key,
+    encoding.key && serializerFor(encoding.key, topic, record),
+    encoding.text,
+  );
+  const value = encodeField(
+    record.value,
+    encoding.value && serializerFor(encoding.value, topic, record),
+    encoding.text,
+  );
   const timestampMs = timestamp === undefined ? encoding.time.wallMs : timestampOf(timestamp);
   const id = record.id === undefined || record.id === null ? null : encodeId(record.id);
   const own = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
@@ -137,6 +147,17 @@ export function encodeRecord<Key, Value>(
   input.headers = headers;
   input.id = id;
   return undefined;
+}
+
+/** The serde for this record: one of `perRecord` gets its topic and headers. */
+export function serializerFor<T>(
+  serde: Serializer<T>,
+  topic: string,
+  record: Pick<RecordContent<unknown, unknown>, "headers">,
+): Serializer<T> {
+  if (!isPerRecord(serde)) return serde;
+  const headers = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
+  return { serialize: (field) => serdeFor(serde, { topic, headers }).serialize(field) };
 }
 
 /** Copies what is there already before it waits, because the caller may change its buffers. */

@@ -78,7 +78,7 @@ export class RecordAccumulator<Key, Value> {
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
     const { topic, partition } = record;
-    const input = this.#encode(record);
+    const input = this.#encode(record, topic);
     const known = this.#readyTopic(record);
     if (known !== undefined && !(input instanceof Promise)) {
       this.#filler.append(known, input, partition, waiter);
@@ -95,7 +95,7 @@ export class RecordAccumulator<Key, Value> {
   /** Adds a record to its batch, and promises its outcome. */
   send(record: ProducerRecord<Key, Value>, wait: AbortableWait | undefined): Promise<SendResult> {
     const { topic, partition } = record;
-    const input = this.#encode(record);
+    const input = this.#encode(record, topic);
     const known = this.#readyTopic(record);
     if (known === undefined || input instanceof Promise) {
       const place = { topic, partition, idWindow: hasId(record), wait };
@@ -128,7 +128,8 @@ export class RecordAccumulator<Key, Value> {
     };
     /** The record at `results.tag`, if its encoding has begun. */
     let next: Kept | undefined =
-      promised ?? this.#keep(this.#encode(records[results.tag] as RecordContent<Key, Value>));
+      promised ??
+      this.#keep(this.#encode(records[results.tag] as RecordContent<Key, Value>, topic));
     const { finding: firstFinding, dueMs } = this.#beginWait(nextPlace());
     const admitted = this.#admission.admit(topic, async () => {
       let finding: FoundTopic | undefined = firstFinding;
@@ -155,7 +156,7 @@ export class RecordAccumulator<Key, Value> {
     results: BatchResults,
     wait: AbortableWait | undefined,
   ): Promise<void> {
-    const kept = allKept(records.map((record) => this.#keep(this.#encode(record))));
+    const kept = allKept(records.map((record) => this.#keep(this.#encode(record, topic))));
     const needs = { idWindow: records.some(hasId), keyIndex: condition.revision !== undefined };
     const place = { topic, partition, ...needs, wait };
     // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
@@ -226,7 +227,7 @@ export class RecordAccumulator<Key, Value> {
     while (results.tag < records.length && this.#memory.hasRoom) {
       const record = records[results.tag] as (typeof records)[number];
       if (!takes(known, record)) break;
-      const input = this.#encode(record);
+      const input = this.#encode(record, known.name);
       if (input instanceof Promise) {
         promised = input;
         break;
@@ -240,12 +241,12 @@ export class RecordAccumulator<Key, Value> {
   }
 
   /** Encodes a record into scratch memory, which the next record overwrites, or promises it. */
-  #encode(record: RecordContent<Key, Value>): ReusedInput | Promise<EncodedRecord> {
+  #encode(record: RecordContent<Key, Value>, topic: string): ReusedInput | Promise<EncodedRecord> {
     const input = this.#input;
     this.#time.update();
     this.#scratch.reset();
     try {
-      const promised = encodeRecord(record, this.#encoding, input);
+      const promised = encodeRecord(record, this.#encoding, input, topic);
       if (promised !== undefined) this.#time.expire();
       return promised ?? input;
     } catch (error) {

@@ -1,7 +1,9 @@
+import { isPerRecord } from "../../core/per-record.ts";
+import type { Serializer } from "../../core/serde.ts";
 import type { Cluster } from "../cluster.ts";
 import { Producer } from "../producer/producer.ts";
 import type { ProducerOptions } from "../producer/producer-options.ts";
-import type { ProducerRecord } from "../producer/producer-record.ts";
+import { type ProducerRecord, serializerFor } from "../producer/producer-record.ts";
 import { serializeOnce } from "../transaction/serialized-bytes.ts";
 import { findQueue } from "./queue-calls.ts";
 import type { QueueName } from "./queue-types.ts";
@@ -36,10 +38,19 @@ export class JobSender<Key, Value> {
 
   /** The record with its topic, and with key and value as this producer would write them. */
   async serialized(record: Omit<ProducerRecord<Key, Value>, "topic">): Promise<ProducerRecord> {
+    const found = this.withTopic((name) => Promise.resolve(name), undefined);
+    // Other serdes run at once, because the caller may change its objects meanwhile.
+    const serialize = async <T>(field: T | null | undefined, serde: Serializer<T> | undefined) =>
+      await serializeOnce(
+        field,
+        serde && isPerRecord(serde)
+          ? serializerFor(serde, this.#topic ?? (await found), record)
+          : serde,
+      );
     const [key, value, topic] = await Promise.all([
-      serializeOnce(record.key, this.#options.key),
-      serializeOnce(record.value, this.#options.value),
-      this.withTopic((found) => Promise.resolve(found), undefined),
+      serialize(record.key, this.#options.key),
+      serialize(record.value, this.#options.value),
+      found,
     ]);
     return { ...record, topic, key, value };
   }

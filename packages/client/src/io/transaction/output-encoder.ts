@@ -47,7 +47,7 @@ export class OutputEncoder {
 
   #encodeOne(record: ProducerRecord): EncodedOutput | Promise<EncodedOutput> {
     const input = this.#input;
-    const promised = encodeRecord(record, this.#encoding, input);
+    const promised = encodeRecord(record, this.#encoding, input, record.topic);
     if (promised !== undefined) return handled(promised.then((each) => outputOf(record, each)));
     // The handler or a serde may use its buffers again.
     if (typeof record.key !== "string" || this.#encoding.key) input.key = copy(input.key);

@@ -1,4 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
+import { isPerRecord, perRecord, serdeFor } from "../../core/per-record.ts";
 import type { Serializer } from "../../core/serde.ts";
 import { encodeField } from "../producer/field-encoding.ts";
 
@@ -17,6 +18,7 @@ export async function serializeOnce<T>(
 
 /** The serde, for all but the results of `serializeOnce`. */
 export function unlessSerialized(serde: Serializer<unknown>): Serializer<unknown> {
+  if (isPerRecord(serde)) return perRecord((record) => unlessSerialized(serdeFor(serde, record)));
   return {
     serialize: (field) => (field instanceof SerializedBytes ? field : serde.serialize(field)),
   };
