@@ -12,6 +12,12 @@ catalogs:
     '@bokuweb/zstd-wasm':
       specifier: 0.0.27
       version: 0.0.27
+    '@bufbuild/protobuf':
+      specifier: 2.17.0
+      version: 2.17.0
+    '@cfworker/json-schema':
+      specifier: 4.1.8
+      version: 4.1.8
     '@grpc/grpc-js':
       specifier: 1.14.7
       version: 1.14.7
@@ -42,6 +48,9 @@ catalogs:
     '@types/pg-copy-streams':
       specifier: 1.2.5
       version: 1.2.5
+    avsc:
+      specifier: 5.7.9
+      version: 5.7.9
     aws4fetch:
       specifier: 1.0.20
       version: 1.0.20
@@ -143,6 +152,12 @@ importers:
       '@bomb.sh/tab':
         specifier: 0.0.22
         version: 0.0.22(commander@14.0.3)
+      '@bufbuild/protobuf':
+        specifier: 2.17.0
+        version: 2.17.0
+      '@cfworker/json-schema':
+        specifier: 4.1.8
+        version: 4.1.8
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
@@ -188,6 +203,9 @@ importers:
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
+      protobufjs:
+        specifier: 7.6.6
+        version: 7.6.6
       re2js:
         specifier: 2.10.0
         version: 2.10.0
@@ -470,6 +488,9 @@ importers:
       '@stratalog/replicas':
         specifier: workspace:*
         version: link:../replicas
+      '@stratalog/schemas':
+        specifier: workspace:*
+        version: link:../schemas
       '@stratalog/services':
         specifier: workspace:*
         version: link:../services
@@ -501,6 +522,12 @@ importers:
       '@bomb.sh/tab':
         specifier: 0.0.22
         version: 0.0.22(commander@14.0.3)
+      '@bufbuild/protobuf':
+        specifier: 2.17.0
+        version: 2.17.0
+      '@cfworker/json-schema':
+        specifier: 4.1.8
+        version: 4.1.8
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
@@ -537,6 +564,9 @@ importers:
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
+      protobufjs:
+        specifier: 7.6.6
+        version: 7.6.6
       re2js:
         specifier: 2.10.0
         version: 2.10.0
@@ -590,6 +620,9 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
+      '@stratalog/schemas':
+        specifier: workspace:*
+        version: link:../schemas
       fzstd:
         specifier: 'catalog:'
         version: 0.1.1
@@ -722,6 +755,9 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
+      '@stratalog/schemas':
+        specifier: workspace:*
+        version: link:../schemas
       '@stratalog/services':
         specifier: workspace:*
         version: link:../services
@@ -947,6 +983,28 @@ importers:
       '@stratalog/transactions':
         specifier: workspace:*
         version: link:../transactions
+
+  packages/schemas:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@cfworker/json-schema':
+        specifier: 'catalog:'
+        version: 4.1.8
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+      protobufjs:
+        specifier: 'catalog:'
+        version: 7.6.6
+    devDependencies:
+      avsc:
+        specifier: 'catalog:'
+        version: 5.7.9
 
   packages/services:
     dependencies:
@@ -1428,6 +1486,12 @@ packages:
         optional: true
       commander:
         optional: true
+
+  '@bufbuild/protobuf@2.17.0':
+    resolution: {integrity: sha512-hcPkSz6D7MiTU/5VBBhK+kxaYDoOdQ6yJRFJ3kS8Nydp+VZXfg1vrpABKPNod8bXMufsVCmiUJVIKFzCzta4uw==}
+
+  '@cfworker/json-schema@4.1.8':
+    resolution: {integrity: sha512-VwbbNDbsYFimYnp9xSdm37HwWj8EAomlWWdPB37wzxUF6CREMB5jXvJB2+/EwLiOVmbyotefzWekLWCwVhMM8Q==}
 
   '@colors/colors@1.5.0':
     resolution: {integrity: sha512-ooWCrlZP11i8GImSjTHYHLkvFDP48nS4+204nGb1RiX/WXYHmJA2III9/e2DWVabCESdW7hBAEzHRqUn9OUVvQ==}
@@ -3441,6 +3505,10 @@ snapshots:
   '@bomb.sh/tab@0.0.22(commander@14.0.3)':
     optionalDependencies:
       commander: 14.0.3
+
+  '@bufbuild/protobuf@2.17.0': {}
+
+  '@cfworker/json-schema@4.1.8': {}
 
   '@colors/colors@1.5.0':
     optional: true

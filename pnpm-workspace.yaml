@@ -48,6 +48,9 @@ catalog:
   "@types/pg-copy-streams": 1.2.5
   "@bokuweb/zstd-wasm": 0.0.27
   "@bomb.sh/tab": 0.0.22
+  "@bufbuild/protobuf": 2.17.0
+  "@cfworker/json-schema": 4.1.8
+  avsc: 5.7.9
   aws4fetch: 1.0.20
   axe-core: 4.14.1
   bullmq: 6.9.0

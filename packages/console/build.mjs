@@ -1,4 +1,4 @@
-// How rolldown builds the pages: three scripts, one style sheet, and the files of `src/static`.
+// How rolldown builds the pages: four scripts, one style sheet, and the files of `src/static`.
 import { cpSync, readdirSync, readFileSync } from "node:fs";
 
 const source = `${import.meta.dirname}/src`;
@@ -6,6 +6,8 @@ const source = `${import.meta.dirname}/src`;
 const STYLES = ["tokens", "elements", "shell", "parts", "cluster", "records", "queues", "access"];
 /** A script of its own, which the page loads at a log-in by password. */
 const SCRAM = "@stratalog/access/scram-client";
+/** Another, which the worker loads at the first record with a schema. */
+const DECODERS = "./schema-decoders.ts";
 
 const assets = {
   name: "console-assets",
@@ -17,8 +19,26 @@ const assets = {
     const licenses = ["preact", "fzstd"].map(
       (name) => `${name}\n\n${read(`../node_modules/${name}/LICENSE`)}`,
     );
-    emit("LICENSES.txt", licenses.join("\n\n"));
+    emit("LICENSES.txt", [...licenses, ...decoderLicenses()].join("\n\n"));
   },
+};
+
+/** Buf's package has no file of its licenses: they head its modules. */
+function decoderLicenses() {
+  const read = (path) => readFileSync(`${source}/../../schemas/node_modules/${path}`, "utf8");
+  const head = (path) => /^(?:\/\/.*\n)+/.exec(read(`@bufbuild/protobuf/dist/esm/${path}`))[0];
+  return [
+    `protobufjs\n\n${read("protobufjs/LICENSE")}`,
+    "long\n\nCopyright The Closure Library Authors and Daniel Wirtz. Apache License, Version 2.0.",
+    `@bufbuild/protobuf\n\n${head("index.js")}\n${head("wire/varint.js")}`,
+  ];
+}
+
+/** The worker would otherwise get the decoders as a chunk, which shares its modules. */
+const withoutDecoders = {
+  name: "without-decoders",
+  resolveId: (id) =>
+    id === DECODERS ? { id: "./schema-decoders.js", external: "absolute" } : null,
 };
 
 /** The pages take pure parts of packages that also have parts for Node, which must all fall away. */
@@ -42,7 +62,7 @@ export function consoleBuilds([dir, ...others]) {
     platform: "browser",
     external: [/^node:/, /^@(?:grpc|node-rs|bokuweb)\//, "@stratalog/protocol", SCRAM],
     resolve: { conditionNames: ["@stratalog/source", "browser", "import", "default"] },
-    treeshake: { moduleSideEffects: (id) => id.includes("preact") },
+    treeshake: { moduleSideEffects: (id) => /preact|[/+]protobufjs/.test(id) },
     tsconfig: false,
     transform: { jsx: { runtime: "automatic", importSource: "preact" } },
     plugins: [browserOnly, ...plugins],
@@ -50,7 +70,8 @@ export function consoleBuilds([dir, ...others]) {
   });
   return [
     script("scram-client", "../../access/src/web/scram-client.ts"),
-    script("worker", "worker/main.ts"),
+    script("schema-decoders", "worker/schema-decoders.ts"),
+    script("worker", "worker/main.ts", withoutDecoders),
     script("console", "main.tsx", assets, copies),
   ];
 }

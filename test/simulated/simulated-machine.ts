@@ -193,6 +193,7 @@ export class SimulatedMachine {
         return { start: () => Promise.resolve(0), stop: () => Promise.resolve() };
       },
       readConsoleFile: () => Promise.reject(new Error("a simulation has no browser")),
+      openSchemaRegistry: () => () => Promise.reject(new Error("a simulation has no registry")),
       openRunMaker: (fileSystem) => ({
         makeRun: (job) => makeRun(fileSystem, job),
         limits: this.indexLimits,

@@ -27,6 +27,8 @@ import { type FileSystem, NodeFileSystem, sieveOn, type Sieve } from "@stratalog
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
+import type { Registry } from "@stratalog/schemas";
+import { httpRegistry, type RegistryAccess } from "@stratalog/schemas/http";
 import type { BatchRecoder, TokenIssuer } from "@stratalog/services";
 import type {
   ArchiveConfig,
@@ -94,6 +96,8 @@ export interface Environment {
   openHttpPort(options: HttpPortOptions): HttpPort;
   /** Reads a built file of the web console. */
   readConsoleFile(name: string): Promise<Uint8Array>;
+  /** Creates the client of a schema registry, without a request to it. Throws INVALID_CONFIG. */
+  openSchemaRegistry(access: RegistryAccess): Registry;
   /** Creates what decompresses batches for clients that do not know their codec. */
   openBatchRecoder(): BatchRecoder & { stop(): Promise<void> };
   /** Creates what computes for compaction, with so much memory for keys. */
@@ -200,6 +204,7 @@ export function nodeEnvironment(
     openKafkaPort: ({ tls, ...parts }) => new KafkaPort({ ...parts, tls: openTls(tls) }),
     openHttpPort: ({ tls, ...parts }) => new HttpListener({ ...parts, tls: openTls(tls) }),
     readConsoleFile,
+    openSchemaRegistry: httpRegistry,
     openBatchRecoder: () => new ThreadedRecoder(logger.child({ part: "recoder" })),
     openSieve: (fileSystem, keyBytes) => {
       const sieving = { keyBytes, seed: random.uint32() };

@@ -64,11 +64,13 @@ function pathQuestions(subject: Subject): readonly Question[] {
     "/console.js": page,
     "/worker.js": page,
     "/scram-client.js": page,
+    "/schema-decoders.js": page,
     "/console.css": page,
     "/icon.svg": page,
     "/api/v1/log-in": ["public", { method: "beginLogIn", request }],
     "/api/v1/calls": ["anyUser", { calls: [] }],
     "/api/v1/batches": ["read", { topic: subject.name, partition: 0, offset: 0, maxBytes: 1_000 }],
+    "/api/v1/schemas": ["read", { topic: subject.name, id: 1 }],
   };
   return Object.entries(rows).map(([path, [rule, body]]) => ({
     title: `HTTP ${path}`,

@@ -62,6 +62,7 @@ const DOORS: readonly Door[] = [
       /^packages\/raft-host\/src\/node\//,
       /^packages\/object-store\/src\/s3\//,
       /^packages\/broker\/src\/node\//,
+      /^packages\/schemas\/src\/(?:node|testing)\//,
       /^packages\/gateways\//,
       /^packages\/client\/src\/grpc\//,
       /^packages\/kafka-import\/src\/kafka\//,

@@ -13,6 +13,8 @@ const OTHER_ENTRIES = [
   "@stratalog/access/scram-client",
   // A broker without an archive must not load these.
   "@stratalog/object-store/adapters",
+  // A broker must not load the decoders, and a browser cannot load this.
+  "@stratalog/schemas/http",
 ];
 
 type Layers = Readonly<Record<string, readonly string[]>>;

@@ -164,6 +164,13 @@ export interface ConsoleConfig {
   readonly url: string | undefined;
   /** Host names besides those of loopback, in lower case. */
   readonly hosts: readonly string[];
+  readonly schemaRegistry:
+    | {
+        readonly url: string;
+        readonly authFile: string | undefined;
+        readonly caFile: string | undefined;
+      }
+    | undefined;
 }
 
 /** The archive of a broker that has one. */

@@ -35,6 +35,7 @@ const OTHER_VARIABLES = new Set(
     // The command line
     ["BROKERS", "PROFILE", "TLS", "TLS_CA", "TLS_CERT", "TLS_KEY", "TLS_SERVER_NAME"],
     ["USER", "PASSWORD", "PASSWORD_FILE", "TOKEN", "TOKEN_FILE", "AUTH_INSECURE"],
+    ["SCHEMA_REGISTRY", "SCHEMA_REGISTRY_AUTH", "SCHEMA_REGISTRY_AUTH_FILE", "SCHEMA_REGISTRY_CA"],
     // The repository's tests
     ["SKIPS", "REQUIRE", "SOAK_SECONDS", "SOAK_SEED", "RAFT_VECTORS", "CHROMIUM"],
     // docker-compose.yml and its companion files

@@ -1,6 +1,9 @@
+import { registryUrlProblem } from "@stratalog/schemas/http";
 import type { BrokerConfig, ConsoleConfig } from "./broker-config.ts";
 import { isLoopback, isWildcard, listenersOf } from "./listener-config.ts";
 import type { SettingValues } from "./settings.ts";
+
+const REGISTRY_URL = "console.schema.registry.url";
 
 /** The web console as configured; undefined when it is off. */
 export function consoleConfigOf(values: SettingValues): ConsoleConfig | undefined {
@@ -17,13 +20,36 @@ export function consoleConfigOf(values: SettingValues): ConsoleConfig | undefine
     isReadOnly: mode === "read-only",
     url,
     hosts: hosts.filter((host) => host !== "").map((host) => host.toLowerCase()),
+    schemaRegistry: schemaRegistryOf(values),
   };
 }
 
+function schemaRegistryOf(values: SettingValues): ConsoleConfig["schemaRegistry"] {
+  const {
+    "console.schema.registry.url": url,
+    "console.schema.registry.auth.file": authFile,
+    "console.schema.registry.ca.file": caFile,
+  } = values;
+  return url === undefined ? undefined : { url, authFile, caFile };
+}
+
 /** Problems of the console's settings, one line each. */
-export function consoleProblems({ "console.url": url }: SettingValues): string[] {
-  if (url === undefined || (/^https?:\/\//.test(url) && URL.canParse(url))) return [];
-  return ["console.url must be an address that begins with http:// or https://"];
+export function consoleProblems(values: SettingValues): string[] {
+  const { "console.url": url } = values;
+  const problems = registryProblems(values);
+  if (url === undefined || (/^https?:\/\//.test(url) && URL.canParse(url))) return problems;
+  return ["console.url must be an address that begins with http:// or https://", ...problems];
+}
+
+function registryProblems(values: SettingValues): string[] {
+  const url = values[REGISTRY_URL];
+  if (url === undefined) {
+    return (["console.schema.registry.auth.file", "console.schema.registry.ca.file"] as const)
+      .filter((name) => values[name] !== undefined)
+      .map((name) => `${name} needs ${REGISTRY_URL}`);
+  }
+  const problem = registryUrlProblem(url);
+  return problem === undefined ? [] : [`${REGISTRY_URL} ${problem}`];
 }
 
 /** Entries of `console.hosts` that no request can match, one line each. */

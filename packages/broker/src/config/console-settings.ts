@@ -20,4 +20,13 @@ export const consoleSettings = {
       "Host names, with commas between, under which the console is served besides loopback, " +
         "the bound host and that of console.url.",
     ),
+  "console.schema.registry.url": nonEmptyText()
+    .optional()
+    .describe("Schema registry by which the console decodes Avro and Protobuf. Unset: none."),
+  "console.schema.registry.auth.file": nonEmptyText()
+    .optional()
+    .describe("File with user:password, or a bearer token, for that registry. Read at the start."),
+  "console.schema.registry.ca.file": nonEmptyText()
+    .optional()
+    .describe("Authorities of that registry's certificate, in PEM. Unset: those that Node trusts."),
 };

@@ -8,8 +8,9 @@ import {
   type Site,
 } from "@stratalog/gateways";
 import { declareCall, RAW_BODY } from "@stratalog/raft-host";
+import type { Registry } from "@stratalog/schemas";
 import type { Services } from "@stratalog/services";
-import type { BrokerConfig } from "../config/broker-config.ts";
+import type { BrokerConfig, ConsoleConfig } from "../config/broker-config.ts";
 import type { Environment } from "../environment.ts";
 import type { Peers } from "../lifecycle/peers.ts";
 
@@ -41,6 +42,8 @@ export class BrokerConsole {
     const site = new ConsoleSite({
       ...webConsole,
       readFile: (name) => environment.readConsoleFile(name),
+      registry: registryOf(environment, webConsole),
+      demandRead: (request, topic) => door.demand(request, "fetch", topic),
       admit: async (request, operation) => {
         const principal = await door.admit(request, operation);
         const relay = present(this.#relay, "the console opens before the door");
@@ -79,4 +82,17 @@ export class BrokerConsole {
           : Promise.resolve(plain(404, AWAITS_ENFORCE)),
     };
   }
+}
+
+function registryOf(environment: Environment, config: ConsoleConfig): Registry | undefined {
+  if (config.schemaRegistry === undefined) return undefined;
+  const { url, authFile, caFile } = config.schemaRegistry;
+  const read = (path: string | undefined, setting: string): string | undefined =>
+    path && environment.readTextFile(path, setting);
+  const credentials = read(authFile, "console.schema.registry.auth.file")?.replace(/[\r\n]+$/, "");
+  return environment.openSchemaRegistry({
+    url,
+    credentials,
+    ca: read(caFile, "console.schema.registry.ca.file"),
+  });
 }

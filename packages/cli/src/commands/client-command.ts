@@ -4,10 +4,11 @@ import { type AuthOptions, withAuthOptions } from "./auth-options.ts";
 import type { CliContext } from "./cli-context.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { clusterAddresses } from "./cluster-address.ts";
+import type { RegistryOptions } from "./schema-options.ts";
 import { CLUSTER_GROUP, readTls, type TlsOptions, withTlsOptions } from "./tls-options.ts";
 
 /** Options of every command that connects to a cluster. */
-export interface ConnectionOptions extends TlsOptions, AuthOptions {
+export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOptions {
   readonly brokers?: string;
   /** Name of the saved profile that supplies the options that are not given. */
   readonly profile?: string;
@@ -66,7 +67,7 @@ export async function useClient<T>(
  * The options of the named profile, else of the default one. With `--brokers` the default profile
  * is ignored: its certificates and tokens must not go to another cluster.
  */
-async function profileFor(options: ConnectionOptions): Promise<ConnectionOptions> {
+export async function profileFor(options: ConnectionOptions): Promise<ConnectionOptions> {
   if (options.profile === undefined && options.brokers !== undefined) return {};
   const { profileNamed, profilePath, readProfiles } = await import("../profile/profile-file.ts");
   const content = await readProfiles(profilePath(process.env));

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import { type ConnectionOptions, withClusterOption } from "./client-command.ts";
 import { wholeNumber } from "./option-parsers.ts";
+import { withRegistryOptions } from "./schema-options.ts";
 
 /** Options of `strata console`. */
 export interface ConsoleCommandOptions extends ConnectionOptions {
@@ -20,7 +21,7 @@ brokers' own consoles may be off. The printed address has a key, without which c
 
 /** Adds `strata console`. */
 export function addConsoleCommand(program: Command, context: CliContext): void {
-  withClusterOption(program.command("console"))
+  withRegistryOptions(withClusterOption(program.command("console")))
     .summary("open the web console of a cluster")
     .description("Serves the web console of a cluster on this machine, and opens it in a browser.")
     .option("--port <number>", "port to serve on; default: a free one", wholeNumber(1, 65_535))

@@ -3,6 +3,7 @@ import { POSITION_HELP } from "../records/topic-position.ts";
 import { type ConnectionOptions, withClusterOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { wholeNumber } from "./option-parsers.ts";
+import { withDecodingOptions } from "./schema-options.ts";
 
 /** Options of `strata consume`. */
 export interface ConsumeCommandOptions extends ConnectionOptions {
@@ -27,7 +28,7 @@ Records of a transaction, and all that follow them, appear once it has ended; a 
 
 /** Adds `strata consume`. */
 export function addConsumeCommand(program: Command, context: CliContext): void {
-  withClusterOption(program.command("consume <topic>"))
+  withDecodingOptions(withClusterOption(program.command("consume <topic>")))
     .summary("print records as they arrive")
     .description("Prints the records of a topic as they arrive, alone or as a member of a group.")
     .option("--group <name>", "join this consumer group")

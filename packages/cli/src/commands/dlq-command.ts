@@ -7,6 +7,7 @@ import {
 } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { wholeNumber } from "./option-parsers.ts";
+import { withDecodingOptions } from "./schema-options.ts";
 
 export type DlqListOptions = FormatOptions;
 
@@ -67,7 +68,7 @@ The dead letters of a queue stay in it: "strata queue peek --state dead" shows t
 }
 
 function addShow(dlq: Command, context: CliContext): void {
-  withClusterOption(dlq.command("show <topic>"))
+  withDecodingOptions(withClusterOption(dlq.command("show <topic>")))
     .description("Prints dead letters: the record, its origin and the failure.")
     .option("--all", "also those that were redriven")
     .option("--max <count>", "end after this many", wholeNumber(1, COUNT_MAX))

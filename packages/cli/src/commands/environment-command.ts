@@ -10,6 +10,9 @@ const CONNECTION_FLAGS = new Set([
   "tls-key",
   "tls-server-name",
   "auth-insecure",
+  "schema-registry",
+  "schema-registry-auth-file",
+  "schema-registry-ca",
 ]);
 /** `readAuth` reads the variables of these, because one flag overrides those of the others too. */
 const LOG_IN_FLAGS = new Set(["user", "password-file", "token-file"]);

@@ -4,9 +4,10 @@ import { withClusterOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import type { LineSet } from "../records/line-set.ts";
 import { collectPairs, encodingName, lineSet, messageId, wholeNumber } from "./option-parsers.ts";
+import { type SchemaOptions, withEncodingOptions } from "./schema-options.ts";
 
 /** Options of `strata produce`. */
-export interface ProduceCommandOptions extends ConnectionOptions {
+export interface ProduceCommandOptions extends ConnectionOptions, SchemaOptions {
   readonly file?: string;
   readonly keyField?: string;
   readonly keySeparator?: string;
@@ -36,6 +37,7 @@ Examples:
   strata replay orders --json | strata produce orders-copy --json
   strata produce customers --file customers.csv --csv --key-field "Customer no"
   strata produce payments --file payments.jsonl --key-field account --id-field id
+  strata produce orders --file orders.jsonl --schema-registry http://localhost:8081 --value-schema orders-value
 
 Each line is one record, also an empty one; blank lines are skipped when lines need a key or are
 JSON. With exit code 0 every line is on the disks of a majority. A command that ends early prints
@@ -69,7 +71,7 @@ export function addProduceCommand(program: Command, context: CliContext): void {
 /** Adds the options that say how input becomes records, and refuses those without an effect. */
 export function withInputOptions(command: Command): Command {
   command.option("--file <file>", "read this instead of standard input");
-  return withCsvOptions(withIdOptions(withLineOptions(command)))
+  return withEncodingOptions(withCsvOptions(withIdOptions(withLineOptions(command))))
     .option("--header <name=value>", "a header of each record; may be given again", collectPairs)
     .option("--lines <list>", "only these lines, such as 3,7-9,12-", lineSet)
     .option(

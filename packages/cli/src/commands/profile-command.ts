@@ -4,6 +4,7 @@ import { type FormatOptions, withOutputOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { addressList } from "./option-parsers.ts";
 import { withTlsOptions } from "./tls-options.ts";
+import { withRegistryOptions } from "./schema-options.ts";
 
 /** Adds `strata profile`. */
 export function addProfileCommand(program: Command, context: CliContext): void {
@@ -46,7 +47,7 @@ Examples:
 }
 
 function addAdd(profile: Command, context: CliContext): void {
-  withAuthOptions(withTlsOptions(profile.command("add <name>")))
+  withRegistryOptions(withAuthOptions(withTlsOptions(profile.command("add <name>"))))
     .description("Adds or replaces a profile.")
     .requiredOption(
       "--brokers <list>",

@@ -3,6 +3,7 @@ import { POSITION_HELP } from "../records/topic-position.ts";
 import { type ConnectionOptions, withClusterOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { collect, wholeNumber } from "./option-parsers.ts";
+import { withDecodingOptions } from "./schema-options.ts";
 
 /** Options of `strata replay`. */
 export interface ReplayCommandOptions extends ConnectionOptions {
@@ -23,6 +24,7 @@ Examples:
   strata replay orders --from -100                            the last hundred of each partition
   strata replay orders --partition 3 --from 100 --max 10
   strata replay orders --key order-17 --key order-18          quick where the topic has a key index
+  strata replay orders --schema-registry http://localhost:8081    Avro and Protobuf as JSON
 
 The end of each partition is fixed when the replay starts. Order holds within a partition. An offset
 outside of a partition becomes its nearest end; with --partition it is an error. A replay waits for
@@ -30,7 +32,7 @@ the transactions that are open before its end; --to stable ends before them.`;
 
 /** Adds `strata replay`. */
 export function addReplayCommand(program: Command, context: CliContext): void {
-  withClusterOption(program.command("replay <topic>"))
+  withDecodingOptions(withClusterOption(program.command("replay <topic>")))
     .summary("print the records of a topic, and end")
     .description("Prints the records of a topic in a range, without a group, and ends.")
     .option("--from <where>", POSITION_HELP, "start")

@@ -7,6 +7,7 @@ import {
   withFormatOptions,
 } from "./client-command.ts";
 import { collectPairs, encodingName, messageId, wholeNumber } from "./option-parsers.ts";
+import { withDecodingOptions } from "./schema-options.ts";
 
 /** A key of a topic. */
 export interface Entity {
@@ -80,7 +81,7 @@ export function addStreamCommand(program: Command, context: CliContext): void {
 }
 
 function addRead(stream: Command, context: CliContext): void {
-  withClusterOption(stream.command("read <topic> <key>"))
+  withDecodingOptions(withClusterOption(stream.command("read <topic> <key>")))
     .description("Prints the events of a key, and ends.")
     .option("--backwards", "the newest event first")
     .option("--from <revision>", "begin with this one", wholeNumber(0, Number.MAX_SAFE_INTEGER))
@@ -94,7 +95,7 @@ function addRead(stream: Command, context: CliContext): void {
 }
 
 function addLast(stream: Command, context: CliContext): void {
-  withClusterOption(stream.command("last <topic> <key>"))
+  withDecodingOptions(withClusterOption(stream.command("last <topic> <key>")))
     .description("Prints the newest event of a key.")
     .option("--json", JSON_HELP)
     .addHelpText("after", LAST_EXAMPLES)

@@ -9,12 +9,14 @@ import type { ConsoleCommandOptions } from "../commands/console-command.ts";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { LOOPBACK } from "../dev/dev-directory.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
+import { openRegistry } from "../schemas/open-registry.ts";
 import { openBrowser } from "./open-browser.ts";
 
 /** Runs `strata console` until Ctrl-C. */
 export function runConsole(options: ConsoleCommandOptions, context: CliContext): Promise<void> {
   const { output, signal } = context;
   return useClient(options, async (client) => {
+    const registry = await openRegistry(options);
     await client.connection({ signal });
     const key = randomUuid(machineRandom);
     const listener = new HttpListener({
@@ -28,6 +30,7 @@ export function runConsole(options: ConsoleCommandOptions, context: CliContext):
           return clientTarget(client);
         },
         readFile: readConsoleFile,
+        registry,
         hosts: [],
         isReadOnly: options.readOnly === true,
       }),

@@ -1,9 +1,14 @@
 import { type ConsumedRecord, type DeadLetter, originalHeaders } from "@stratalog/client";
 import { inertLine, shownBytes } from "../output/terminal-text.ts";
 import { recordAsFields, recordAsJson } from "../records/record-text.ts";
+import type { DecodedParts } from "../schemas/record-decoding.ts";
 
 /** A dead letter as one line of JSON: the original record, its origin and the failure. */
-export function letterAsJson(record: ConsumedRecord, letter: DeadLetter | undefined): string {
+export function letterAsJson(
+  record: ConsumedRecord,
+  letter: DeadLetter | undefined,
+  decoded?: DecodedParts,
+): string {
   const { topic, partition, offset } = record;
   const origin =
     letter === undefined
@@ -23,21 +28,18 @@ export function letterAsJson(record: ConsumedRecord, letter: DeadLetter | undefi
           attempts: letter.attempts,
           at: letter.failedAtMs,
         };
-  const original: unknown = JSON.parse(recordAsJson(printedOf(record)));
-  return JSON.stringify({
-    topic,
-    partition,
-    offset: String(offset),
-    origin,
-    failure,
-    record: original,
-  });
+  const head = JSON.stringify({ topic, partition, offset: String(offset), origin, failure });
+  return `${head.slice(0, -1)},"record":${recordAsJson(printedOf(record), decoded)}}`;
 }
 
 /** A dead letter as two lines of text: origin and failure, then the record. */
-export function letterAsText(record: ConsumedRecord, letter: DeadLetter | undefined): string {
+export function letterAsText(
+  record: ConsumedRecord,
+  letter: DeadLetter | undefined,
+  decoded?: DecodedParts,
+): string {
   // Further lines of a value are indented too, so that none passes for another letter.
-  const text = recordAsFields(printedOf(record))
+  const text = recordAsFields(printedOf(record), decoded)
     .map(shownBytes)
     .join("\t")
     .replaceAll("\n", "\n  ");

@@ -9,6 +9,7 @@ import { holdLines } from "../transaction/hold-text.ts";
 import { type DeadLetterTopic, describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
 import { letterAsJson, letterAsText } from "./letter-text.ts";
 import { redrive } from "./redrive.ts";
+import { recordDecoding } from "../schemas/record-decoding.ts";
 
 const ENDING = ".dlq";
 
@@ -63,6 +64,7 @@ export async function runDlqShow(
 ): Promise<void> {
   const { signal, output } = context;
   const format = options.json === true ? letterAsJson : letterAsText;
+  const decode = await recordDecoding(options, output);
   await useClient(options, async (client) => {
     const state = await describeDeadLetters(client, topic, signal);
     const { partitions } = state;
@@ -80,7 +82,7 @@ export async function runDlqShow(
     };
     let left = options.max ?? Number.POSITIVE_INFINITY;
     for await (const record of client.replay({ topic, from, to, signal })) {
-      output.line(format(record, readDeadLetter(record.headers)));
+      output.line(format(record, readDeadLetter(record.headers), await decode?.(record)));
       left--;
       if (left === 0) break;
     }

@@ -14,9 +14,12 @@ const PROFILE = shape.object({
   passwordFile: shape.optional(shape.text),
   tokenFile: shape.optional(shape.text),
   authInsecure: shape.optional(shape.flag),
+  schemaRegistry: shape.optional(shape.text),
+  schemaRegistryAuthFile: shape.optional(shape.text),
+  schemaRegistryCa: shape.optional(shape.text),
 });
 
-/** Addresses, TLS options and log-in of a cluster, without secrets. Paths are absolute. */
+/** Addresses, TLS options, log-in and schema registry of a cluster, without secrets. Paths are absolute. */
 export type Profile = Shaped<typeof PROFILE>;
 
 const CONTENT = shape.object({

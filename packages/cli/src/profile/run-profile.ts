@@ -3,7 +3,9 @@ import { readSecret } from "../access/secret-input.ts";
 import type { AuthOptions } from "../commands/auth-options.ts";
 import { type FormatOptions, printFacts } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
+import type { RegistryOptions } from "../commands/schema-options.ts";
 import type { TlsOptions } from "../commands/tls-options.ts";
+import { registryOf } from "../schemas/open-registry.ts";
 import {
   type Profile,
   profileNamed,
@@ -13,8 +15,9 @@ import {
 } from "./profile-file.ts";
 
 /** Options of `strata profile add`. */
-export interface ProfileOptions extends TlsOptions, AuthOptions {
+export interface ProfileOptions extends TlsOptions, AuthOptions, RegistryOptions {
   readonly brokers: string;
+  readonly schemaRegistry?: string;
 }
 
 /** Prints all profiles. */
@@ -52,6 +55,8 @@ export async function addProfile(
   // A secret that was given in place of its file must not be stored.
   if (passwordFile !== undefined) await readSecret(passwordFile, "--password-file");
   if (tokenFile !== undefined) await readSecret(tokenFile, "--token-file");
+  await registryOf(options);
+  const { schemaRegistry, schemaRegistryAuthFile: authFile, schemaRegistryCa: ca } = options;
   const profile: Profile = {
     brokers,
     ...(tls === undefined ? {} : { tls }),
@@ -63,6 +68,9 @@ export async function addProfile(
     ...(passwordFile === undefined ? {} : { passwordFile: resolve(passwordFile) }),
     ...(tokenFile === undefined ? {} : { tokenFile: resolve(tokenFile) }),
     ...(authInsecure === undefined ? {} : { authInsecure }),
+    ...(schemaRegistry === undefined ? {} : { schemaRegistry }),
+    ...(authFile === undefined ? {} : { schemaRegistryAuthFile: resolve(authFile) }),
+    ...(ca === undefined ? {} : { schemaRegistryCa: resolve(ca) }),
   };
   const current = content.current ?? name;
   await writeProfiles(path, { current, profiles: new Map([...content.profiles, [name, profile]]) });

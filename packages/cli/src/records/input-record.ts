@@ -10,6 +10,8 @@ export interface InputRecord {
   readonly id?: string | undefined;
   /** Default: the current time. */
   readonly timestamp?: number | undefined;
+  /** The line of `--json`, if it has a key or value as JSON that a schema must encode. */
+  readonly lineWithJson?: string | undefined;
   /** Where the record was, if it is a copy. */
   readonly origin?: { readonly topic: string | undefined; readonly partition: number } | undefined;
 }

@@ -1,4 +1,11 @@
-import { encodeUtf8, nearestName, type Shape, ShapeError, shape } from "@stratalog/base";
+import {
+  decodeUtf8,
+  encodeUtf8,
+  nearestName,
+  type Shape,
+  ShapeError,
+  shape,
+} from "@stratalog/base";
 import { badLine } from "./bad-line.ts";
 import type { InputRecord, WarnOnce } from "./input-record.ts";
 import { parseJsonLine } from "./json-line.ts";
@@ -32,10 +39,18 @@ const bytes: Shape<Uint8Array | null> = {
   },
 };
 const optionalBytes = shape.optional(bytes);
+/** JSON without bytes beside it stays null until a schema has encoded it. */
+const keyOrValue: typeof optionalBytes = {
+  ...optionalBytes,
+  read: (value, path) =>
+    hasJson(value) && fieldOf(value, "base64") === undefined
+      ? null
+      : optionalBytes.read(value, path),
+};
 
 const LINE = shape.object({
-  key: optionalBytes,
-  value: optionalBytes,
+  key: keyOrValue,
+  value: keyOrValue,
   headers: shape.optional(shape.list(shape.object({ key: shape.text, value: optionalBytes }))),
   // −1 marks a record without a timestamp.
   timestamp: shape.optional(shape.integer(-1)),
@@ -62,7 +77,15 @@ export function parseJsonRecord(line: Uint8Array, number: number, warn: WarnOnce
     headers: headers.map((each) => ({ key: each.key, value: each.value ?? null })),
     timestamp,
     origin: originOf(json, number, warn),
+    lineWithJson:
+      hasJson(fieldOf(json, "key")) || hasJson(fieldOf(json, "value"))
+        ? decodeUtf8(line)
+        : undefined,
   };
+}
+
+function hasJson(part: unknown): boolean {
+  return fieldOf(part, "json") !== undefined;
 }
 
 function readRecord(json: unknown, number: number, warn: WarnOnce): ReturnType<typeof LINE.read> {

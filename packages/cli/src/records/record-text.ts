@@ -1,4 +1,6 @@
-import { decodeUtf8Strict } from "@stratalog/base";
+import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import type { DecodedPart } from "@stratalog/schemas";
+import type { DecodedParts } from "../schemas/record-decoding.ts";
 
 const NO_BYTES = new Uint8Array();
 
@@ -19,27 +21,33 @@ function jsonOf(bytes: Uint8Array | null): unknown {
   return decodeUtf8Strict(bytes) ?? { base64: Buffer.from(bytes).toString("base64") };
 }
 
+/** A decoded key or value keeps its bytes beside its JSON, so that a copy of it is exact. */
+function partAsJson(bytes: Uint8Array | null, decoded: DecodedPart | undefined): string {
+  if (bytes === null || decoded?.json === undefined) return JSON.stringify(jsonOf(bytes));
+  const { schemaId, message, json } = decoded;
+  const labels = JSON.stringify({ schemaId, message }).slice(1, -1);
+  return `{${labels},"json":${json},"base64":"${Buffer.from(bytes).toString("base64")}"}`;
+}
+
 /**
  * The record as one line of JSON. The offset is a string, since it may exceed the exact integers of
  * a JSON parser.
  */
-export function recordAsJson(record: PrintedRecord): string {
+export function recordAsJson(record: PrintedRecord, decoded?: DecodedParts): string {
   const { topic, partition, offset, timestampMs, key, value, headers } = record;
-  return JSON.stringify({
-    topic,
-    partition,
-    offset: offset.toString(),
-    timestamp: timestampMs,
-    key: jsonOf(key),
-    value: jsonOf(value),
-    headers: headers.map((header) => ({ key: header.key, value: jsonOf(header.value) })),
-  });
+  const place = JSON.stringify({ topic, partition, offset: `${offset}`, timestamp: timestampMs });
+  const listed = headers.map((header) => ({ key: header.key, value: jsonOf(header.value) }));
+  // Decoded JSON is joined as text, because parsing would round its numbers.
+  const parts = `"key":${partAsJson(key, decoded?.key)},"value":${partAsJson(value, decoded?.value)}`;
+  return `${place.slice(0, -1)},${parts},"headers":${JSON.stringify(listed)}}`;
 }
 
 /** The fields of a record's plain line: key and value, or the value alone without a key. */
-export function recordAsFields({
-  key,
-  value,
-}: Pick<PrintedRecord, "key" | "value">): readonly Uint8Array[] {
+export function recordAsFields(
+  record: Pick<PrintedRecord, "key" | "value">,
+  decoded?: DecodedParts,
+): readonly Uint8Array[] {
+  const key = decoded?.key?.json === undefined ? record.key : encodeUtf8(decoded.key.json);
+  const value = decoded?.value?.json === undefined ? record.value : encodeUtf8(decoded.value.json);
   return key === null ? [value ?? NO_BYTES] : [key, value ?? NO_BYTES];
 }

@@ -19,6 +19,7 @@ import { idOfLine } from "./record-id.ts";
 import { RecordPlacement } from "./record-placement.ts";
 import { highestPartitionIn, readInput } from "./produce-input.ts";
 import { SentLines } from "./sent-lines.ts";
+import { inputEncoding } from "../schemas/input-encoding.ts";
 
 const PROGRESS_LINES = 1000;
 
@@ -164,14 +165,17 @@ class ProduceRun {
     const { options, context } = this.#request;
     const { output, signal } = context;
     const addFields = this.#addSharedFields();
+    const encode = await inputEncoding(options, output);
     const totalBytes = options.file === undefined ? undefined : await sizeOf(options.file);
     let readBytes = 0;
     for await (const entries of readInput(options, context)) {
       for (const { line, lineCount, sizeBytes, toRecord } of entries) {
         // Ctrl-C cuts the input off, perhaps in the middle of this line.
         if (signal.aborted || this.#sent.failure !== undefined) return;
-        const record = this.#wanted.has(line) ? toRecord() : undefined;
-        if (record !== undefined) {
+        const read = this.#wanted.has(line) ? toRecord() : undefined;
+        if (read !== undefined) {
+          const encoded = encode(read, line);
+          const record = encoded instanceof Promise ? await encoded : encoded;
           const prepared = this.#placement.prepare(record);
           if (prepared !== undefined) await prepared;
           if (sizeBytes === 0) this.#emptyCount++;

@@ -37,7 +37,7 @@ export async function runStreamRead(
       } while (from !== undefined && leftCount > 0);
       if (from !== undefined) notes.rest = `; --from ${from} reads on`;
     }
-    await printRecords(records(), { json: options.json === true }, context);
+    await printRecords(records(), options, context);
   });
   if (signal.aborted) return EXIT.interrupted;
   output.note(`${notes.revision}${notes.deletion}${notes.rest}`);

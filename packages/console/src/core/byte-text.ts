@@ -1,4 +1,5 @@
-import { decodeUtf8Strict } from "@stratalog/base";
+import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import type { DecodedPart } from "@stratalog/schemas";
 import { unframed, plainText } from "./byte-content.ts";
 
 const BASE64_DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -52,9 +53,17 @@ export interface Preview {
   readonly schemaId?: number | undefined;
 }
 
-export function previewOf(bytes: Uint8Array | null, bytesMax: number): Preview {
+export function previewOf(
+  bytes: Uint8Array | null,
+  bytesMax: number,
+  decoded?: DecodedPart,
+): Preview {
   if (bytes === null) return { kind: "null", text: "" };
-  const { schemaId, payload, mayBeText } = unframed(bytes);
+  // By way of bytes, because a slice of the JSON would keep all of it in memory.
+  const { schemaId, payload, mayBeText } =
+    decoded?.json === undefined
+      ? unframed(bytes)
+      : { ...decoded, payload: encodeUtf8(decoded.json.slice(0, bytesMax + 1)), mayBeText: true };
   const start = payload.subarray(0, characterStart(payload, bytesMax));
   const text = mayBeText ? plainText(start) : undefined;
   const rest = start.length < payload.length ? "…" : "";

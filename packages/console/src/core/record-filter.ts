@@ -1,9 +1,9 @@
 import { decodeUtf8 } from "@stratalog/base";
-import type { RecordView } from "@stratalog/record-batch";
 import { unframed } from "./byte-content.ts";
 import { hexText } from "./byte-text.ts";
 import type { FilterTerm } from "./filter-syntax.ts";
 import { jsonContent, jsonIn, jsonMembers } from "./json-text.ts";
+import type { DecodedRecord } from "./record-row.ts";
 
 const WHOLE = /^-?\d{1,400}$/;
 const NUMBER = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
@@ -14,7 +14,7 @@ const ESCAPE = /\\(?:u[\da-fA-F]{4}|["\\/nrt])/g;
 export type FilterVerdict = "meets" | "fails" | "unread";
 
 /** Whether a record meets all terms. A missing field meets none, not even `!=`. */
-export function filterVerdict(record: RecordView, terms: readonly FilterTerm[]): FilterVerdict {
+export function filterVerdict(record: DecodedRecord, terms: readonly FilterTerm[]): FilterVerdict {
   let verdict: FilterVerdict = "meets";
   for (const term of terms) {
     const texts = textsOf(record, term);
@@ -25,20 +25,22 @@ export function filterVerdict(record: RecordView, terms: readonly FilterTerm[]):
 }
 
 /** The texts that a term is compared with; undefined when their bytes cannot be read. */
-function textsOf(record: RecordView, term: FilterTerm): readonly string[] | undefined {
-  const { key, value, headers } = record;
+function textsOf(record: DecodedRecord, term: FilterTerm): readonly string[] | undefined {
+  const { key, headers } = record;
   const { field, path, operator } = term;
   switch (field) {
     case "any":
       return [
-        ...decoded(key),
-        ...decoded(value),
+        ...partText(record, "key"),
+        ...partText(record, "value"),
         ...headers.flatMap((header) => [header.key, ...decoded(header.value)]),
       ].flatMap(spellingsOf);
     case "key":
     case "value": {
-      const [text] = decoded(record[field]);
+      const [text] = partText(record, field);
       if (text === undefined) return [];
+      // A key whose schema is a string is typed without its quotes.
+      if (path === "" && record.decoded?.[field]?.json?.startsWith('"')) return [jsonContent(text)];
       if (path === "") return operator === "~" ? spellingsOf(text) : [text];
       const json = jsonIn(text);
       return json === undefined ? undefined : fieldAt(json, path.split("."));
@@ -52,6 +54,11 @@ function textsOf(record: RecordView, term: FilterTerm): readonly string[] | unde
     case "offset":
       return [String(record.offset)];
   }
+}
+
+function partText(record: DecodedRecord, part: "key" | "value"): readonly string[] {
+  const json = record.decoded?.[part]?.json;
+  return json === undefined ? decoded(record[part]) : [json];
 }
 
 function decoded(bytes: Uint8Array | null): readonly string[] {

@@ -1,5 +1,6 @@
 import { type DeadLetter, readDeadLetter } from "@stratalog/client";
-import type { RecordView } from "@stratalog/record-batch";
+import { type RecordView, schemaFrameOf } from "@stratalog/record-batch";
+import type { DecodedPart } from "@stratalog/schemas";
 import { type Preview, previewOf } from "./byte-text.ts";
 
 const KEY_PREVIEW_BYTES = 80;
@@ -11,8 +12,16 @@ export interface PlaceInTopic {
   readonly offset: number;
 }
 
+/** A record, and what a schema registry makes of those parts that have an id. */
+export interface DecodedRecord extends RecordView {
+  readonly decoded?: {
+    readonly key: DecodedPart | undefined;
+    readonly value: DecodedPart | undefined;
+  };
+}
+
 /** A whole record. */
-export type PlacedRecord = RecordView & PlaceInTopic;
+export type PlacedRecord = DecodedRecord & PlaceInTopic;
 
 /** What a list keeps of a record. It holds none of the batch's bytes. */
 export interface RecordRow extends PlaceInTopic {
@@ -23,14 +32,14 @@ export interface RecordRow extends PlaceInTopic {
   readonly letter: DeadLetter | undefined;
 }
 
-export function recordRow(partition: number, record: RecordView): RecordRow {
-  const { offset, timestampMs, key, value, headers } = record;
+export function recordRow(partition: number, record: DecodedRecord): RecordRow {
+  const { offset, timestampMs, key, value, headers, decoded } = record;
   return {
     partition,
     offset,
     timestampMs,
-    key: withShortZeros(previewOf(key, KEY_PREVIEW_BYTES)),
-    value: previewOf(value, VALUE_PREVIEW_BYTES),
+    key: withShortZeros(previewOf(key, KEY_PREVIEW_BYTES, decoded?.key)),
+    value: previewOf(value, VALUE_PREVIEW_BYTES, decoded?.value),
     sizeBytes: payloadBytesOf(record),
     letter: readDeadLetter(headers),
   };
@@ -41,6 +50,11 @@ function withShortZeros(preview: Preview): Preview {
   if (preview.kind !== "binary") return preview;
   const text = preview.text.replace(/^(?:00 ){3,}/, (zeros) => `00×${zeros.length / 3} `);
   return { ...preview, text };
+}
+
+/** Whether its key or value begins like the id of a schema. */
+export function hasSchemaId({ key, value }: RecordView): boolean {
+  return [key, value].some((bytes) => bytes !== null && schemaFrameOf(bytes) !== undefined);
 }
 
 /** Size of key and value. */

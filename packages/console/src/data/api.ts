@@ -1,5 +1,6 @@
 import { CodedError, type Deferred, decodeUtf8, deferred } from "@stratalog/base";
 import type { Contract, FetchResponse, Input } from "@stratalog/protocol";
+import type { RegistryAnswer, SchemaQuery } from "@stratalog/schemas";
 import { browserTimers } from "../browser/browser-time.ts";
 
 type Methods = Contract["AccessService"] &
@@ -116,6 +117,15 @@ export async function fetchStoredBatches(read: {
     decodeUtf8(bytes.subarray(0, headEnd)),
   );
   return { ...head, batches: bytes.subarray(headEnd + 1) };
+}
+
+/** What the schema registry answers, for a reader of this topic. */
+export async function fetchSchema(topic: string, query: SchemaQuery): Promise<RegistryAnswer> {
+  const isLatest = "version" in query && query.version === "latest";
+  const bytes = await post("schemas", { topic, ...query, ...(isLatest && { version: undefined }) });
+  const headEnd = bytes.indexOf(NEWLINE);
+  const head: RegistryAnswer = JSON.parse(decodeUtf8(bytes.subarray(0, headEnd)));
+  return "problem" in head ? head : { body: bytes.subarray(headEnd + 1) };
 }
 
 /** The results of the calls that succeed, for views that go on without a broker. */

@@ -1,8 +1,9 @@
 import { CodedError } from "@stratalog/base";
 import type { TopicDescription } from "@stratalog/protocol";
+import { inWorker } from "../browser/worker-client.ts";
 import { base64Text } from "../core/byte-text.ts";
 import { totalOf } from "../core/count-text.ts";
-import { type PlacedRecord, payloadBytesOf } from "../core/record-row.ts";
+import { hasSchemaId, type PlacedRecord, payloadBytesOf } from "../core/record-row.ts";
 import { callApi } from "./api.ts";
 import { offsetAnswers, placesOf } from "./offsets.ts";
 
@@ -48,7 +49,8 @@ export async function readKeyOn(
     }
     ({ revision, nextOffset } = page);
   }
-  return { records: [...before.records, ...added], revision, nextOffset };
+  const decoded = added.some(hasSchemaId) ? await inWorker("decode", topic, added) : added;
+  return { records: [...before.records, ...decoded], revision, nextOffset };
 }
 
 /** The bytes of a key that a URL has as hex. */

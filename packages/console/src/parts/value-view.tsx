@@ -16,6 +16,12 @@ const JSON_BYTES_MAX = 2 * 1024 * 1024;
 
 type Format = "JSON" | "Text" | "Hex" | "Base64";
 
+interface Value {
+  readonly bytes: Uint8Array;
+  /** What a schema makes of the bytes. */
+  readonly json?: string | undefined;
+}
+
 interface Rendering {
   readonly length: number;
   part(start: number, end: number): string;
@@ -23,15 +29,15 @@ interface Rendering {
 }
 
 /** The formats that fit a value, the best first. */
-function formatsOf(bytes: Uint8Array): readonly [Format, ...Format[]] {
-  const text = contentText(bytes);
+function formatsOf({ bytes, json }: Value): readonly [Format, ...Format[]] {
+  const text = json ?? contentText(bytes);
   if (text === undefined) return ["Hex", "Text", "Base64"];
-  return bytes.length <= JSON_BYTES_MAX && jsonIn(text) !== undefined
+  return (json ?? bytes).length <= JSON_BYTES_MAX && jsonIn(text) !== undefined
     ? ["JSON", "Text", "Hex", "Base64"]
     : ["Text", "Hex", "Base64"];
 }
 
-function renderingOf(bytes: Uint8Array, format: Format): Rendering {
+function renderingOf({ bytes, json }: Value, format: Format): Rendering {
   const { length } = bytes;
   if (format === "Hex")
     return {
@@ -45,23 +51,27 @@ function renderingOf(bytes: Uint8Array, format: Format): Rendering {
       part: (start, end) => base64Text(bytes.subarray(start, end)),
       whole: () => base64Text(bytes),
     };
-  const plain = decodeUtf8(unframed(bytes).payload);
+  const plain = json ?? decodeUtf8(unframed(bytes).payload);
   const text = format === "JSON" ? indentJson(plain) : plain;
   return { length: text.length, part: (start, end) => text.slice(start, end), whole: () => text };
 }
 
 /** A value of any size as JSON, text, hex or base64. The last two include its schema id. */
-export function ValueView({ bytes, fileName }: { bytes: Uint8Array | null; fileName: string }) {
+export function ValueView({
+  bytes,
+  json,
+  fileName,
+}: Pick<Value, "json"> & { bytes: Uint8Array | null; fileName: string }) {
   if (bytes === null)
     return <p class="muted">The value is null, which marks the deletion of its key.</p>;
   if (bytes.length === 0) return <p class="muted">The value is empty.</p>;
-  return <FormattedBytes bytes={bytes} fileName={fileName} />;
+  return <FormattedBytes bytes={bytes} json={json} fileName={fileName} />;
 }
 
-function FormattedBytes({ bytes, fileName }: { bytes: Uint8Array; fileName: string }) {
-  const formats = useMemo(() => formatsOf(bytes), [bytes]);
+function FormattedBytes({ bytes, json, fileName }: Value & { fileName: string }) {
+  const formats = useMemo(() => formatsOf({ bytes, json }), [bytes, json]);
   const format = formats.find((each) => each.toLowerCase() === parameter("as")) ?? formats[0];
-  const rendering = useMemo(() => renderingOf(bytes, format), [bytes, format]);
+  const rendering = useMemo(() => renderingOf({ bytes, json }, format), [bytes, json, format]);
   const [wanted, setWanted] = useState(0);
   const count = Math.ceil(rendering.length / PART_LENGTH);
   const index = Math.min(wanted, count - 1);

@@ -1,9 +1,11 @@
 // The worker fetches, decompresses, decodes and filters records, so that neither the page nor a
 // broker's event loop has to.
 import { CodedError, present } from "@stratalog/base";
+import type { PlacedRecord } from "../core/record-row.ts";
 import { apiSession, type ErrorJson } from "../data/api.ts";
 import { type RecordQuery, RecordScan } from "./record-scan.ts";
-import { loadPlaces, loadRows, readSome } from "./whole-records.ts";
+import { decodeRecords } from "./schema-decoding.ts";
+import { loadDecoded, loadPlaces, loadRows, readSome } from "./whole-records.ts";
 
 const scans = new Map<number, RecordScan>();
 let scanCount = 0;
@@ -19,6 +21,8 @@ const jobs = {
   tail: (id: number) => scanOf(id).tail(),
   resume: (id: number) => scanOf(id).resume(),
   close: (id: number) => scans.delete(id),
+  decode: decodeRecords<PlacedRecord>,
+  loadDecoded,
   loadPlaces,
   loadRows,
   readSome,

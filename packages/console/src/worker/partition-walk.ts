@@ -14,7 +14,7 @@ const STEP_GROWTH = 4;
 const BACKWARD_BYTES_MAX = 4 * BLOCK_BYTES_MAX;
 
 /** Gets the records of a step that a block has, in the order of their offsets. */
-type Visit = (records: readonly RecordView[], block: RecordBlock) => void;
+type Visit = (records: readonly RecordView[], block: RecordBlock) => void | Promise<void>;
 
 /** Reads a span step by step, from either end. */
 export class PartitionWalk {
@@ -50,7 +50,7 @@ export class PartitionWalk {
   async forward(visit: Visit): Promise<void> {
     const span = this.#span;
     const block = await readBlock(this.#topic, span, this.#nextStepBytes());
-    visit(recordsWithin(block, span.start, span.end), block);
+    await visit(recordsWithin(block, span.start, span.end), block);
     this.#span = { ...span, start: block.end };
   }
 
@@ -77,7 +77,7 @@ export class PartitionWalk {
       this.#bytesPerRecord = block.sizeBytes / (block.end - block.start) || Infinity;
       start = block.end;
     }
-    for (const block of blocks) visit(recordsWithin(block, lowest, span.end), block);
+    for (const block of blocks) await visit(recordsWithin(block, lowest, span.end), block);
     const isHole = blocks.every(({ sizeBytes }) => sizeBytes === 0);
     this.#countMin = isHole ? 2 * (span.end - lowest) : 1;
     this.#countMax = Infinity;

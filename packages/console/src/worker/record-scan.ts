@@ -3,7 +3,7 @@ import type { RecordView } from "@stratalog/record-batch";
 import { totalOf } from "../core/count-text.ts";
 import type { FilterTerm } from "../core/filter-syntax.ts";
 import { filterVerdict } from "../core/record-filter.ts";
-import { type RecordRow, recordRow } from "../core/record-row.ts";
+import { type DecodedRecord, hasSchemaId, type RecordRow, recordRow } from "../core/record-row.ts";
 import type { ReadStart } from "../core/snippets.ts";
 import { TimeMerge } from "../core/time-merge.ts";
 import { type LedPlace, lookUpBounds, lookUpOffsets, placesOf } from "../data/offsets.ts";
@@ -15,6 +15,7 @@ import {
   recordsWithin,
 } from "./partition-read.ts";
 import { PartitionWalk } from "./partition-walk.ts";
+import { SchemaDecoding } from "./schema-decoding.ts";
 
 /** A browser has six connections to an origin, and the page needs some. */
 const PARALLEL_READS = 4;
@@ -42,6 +43,9 @@ export interface ScanProgress {
   readonly readBytes: number;
   /** Records without JSON where the filter asks for a field. */
   readonly unreadCount: number;
+  /** Records that their schema did not decode, and why not the first of them. */
+  readonly undecodedCount: number;
+  readonly undecodedWhy: string;
   /** By partition: why records of it are missing for good, or from the live rows. */
   readonly problems: ReadonlyMap<number, string>;
   /** By partition: why it cannot be read at present. `resume` tries these again. */
@@ -57,6 +61,8 @@ export class RecordScan {
     readCount: 0,
     readBytes: 0,
     unreadCount: 0,
+    undecodedCount: 0,
+    undecodedWhy: "",
     problems: new Map<number, string>(),
     lost: new Map<number, string>(),
     late: new Set<number>(),
@@ -147,7 +153,7 @@ export class RecordScan {
       if (block === undefined) continue;
       const next = Math.min(end, block.end);
       const records = recordsWithin(block, start, next);
-      const rows = this.#rowsOf(partition, records, block);
+      const rows = await this.#rowsOf(partition, records, block);
       merge.add(partition, { rows: rows.toReversed(), isDone: true });
       skippedCount += start - span.start;
       this.progress.totalCount += start - span.start + records.length;
@@ -196,8 +202,8 @@ export class RecordScan {
     let last: RecordView | undefined;
     let expectedCount = walk.leftCount;
     try {
-      await walk[isBackward ? "backward" : "forward"]((records, block) => {
-        rows = rows.concat(this.#rowsOf(partition, records, block));
+      await walk[isBackward ? "backward" : "forward"](async (records, block) => {
+        rows = rows.concat(await this.#rowsOf(partition, records, block));
         last ??= records.at(isBackward ? 0 : -1);
         expectedCount -= records.length;
       });
@@ -217,21 +223,31 @@ export class RecordScan {
     }
   }
 
-  #rowsOf(
+  async #rowsOf(
     partition: number,
     records: readonly RecordView[],
     block: RecordBlock,
-  ): readonly RecordRow[] {
+  ): Promise<readonly RecordRow[]> {
     this.progress.readCount += records.length;
     this.progress.readBytes += block.sizeBytes;
     if (block.problem !== undefined) this.progress.problems.set(partition, block.problem);
     const rows: RecordRow[] = [];
-    for (const record of records) {
+    const decoding = new SchemaDecoding(this.#query.topic);
+    for (const stored of records) {
+      const record: DecodedRecord = hasSchemaId(stored) ? await decoding.decode(stored) : stored;
+      this.#noteUndecoded(record);
       const verdict = filterVerdict(record, this.#query.terms);
       if (verdict === "meets") rows.push(recordRow(partition, record));
       else if (verdict === "unread") this.progress.unreadCount++;
     }
     return rows;
+  }
+
+  #noteUndecoded({ decoded }: DecodedRecord): void {
+    const failed = decoded && [decoded.value, decoded.key].find((part) => part && !part.json);
+    if (failed === undefined) return;
+    this.progress.undecodedCount++;
+    this.progress.undecodedWhy ||= failed.problem ?? "";
   }
 }
 

@@ -9,6 +9,7 @@ import {
   recordRow,
 } from "../core/record-row.ts";
 import { BLOCK_BYTES_MAX, type OffsetSpan, readBlock, recordsWithin } from "./partition-read.ts";
+import { decodeRecords } from "./schema-decoding.ts";
 
 const LOADED_BYTES_MAX = 128 * 1024 * 1024;
 /** Records that are this close are read together. */
@@ -55,6 +56,14 @@ export async function loadPlaces(
   return places.flatMap((place) => loaded.get(placeText(place)) ?? []);
 }
 
+/** Like `loadPlaces`, with what their schemas make of them. */
+export async function loadDecoded(
+  topic: string,
+  places: readonly PlaceInTopic[],
+): Promise<readonly PlacedRecord[]> {
+  return await decodeRecords(topic, await loadPlaces(topic, places));
+}
+
 /** The rows of places that are in the order of their offsets. Leaves out what cannot be read. */
 export async function loadRows(
   topic: string,
@@ -74,7 +83,8 @@ export async function loadRows(
       );
       if (block === undefined) break;
       const wanted = block.records.filter(({ offset }) => offsets.includes(offset));
-      rows.push(...wanted.map((record) => recordRow(partition, record)));
+      const decoded = await decodeRecords(topic, wanted);
+      rows.push(...decoded.map((record) => recordRow(partition, record)));
       readEnd = block.end;
     }
   }

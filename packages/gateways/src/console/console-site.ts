@@ -1,12 +1,14 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { NEEDS, type Operation } from "@stratalog/access";
 import { ByteBudget, CodedError } from "@stratalog/base";
+import type { Registry } from "@stratalog/schemas";
 import { failureStatus } from "../http/failure-status.ts";
 import { type Page, plain, refused, type Site } from "../http/http-listener.ts";
 import { type HttpPath, isPathOf, PATH_OPERATIONS } from "../http/path-operations.ts";
 import type { CallTarget } from "./call-target.ts";
 import { ConsoleApi, demandRoom, failureAsJson } from "./console-api.ts";
 import { GUARD_HEADERS, refuseForeignCall, refuseHost } from "./request-guard.ts";
+import { LOOK_UP_BYTES_MAX, lookUpSchema } from "./schema-look-up.ts";
 import { StaticFiles } from "./static-files.ts";
 
 /** Where a console gets its files and answers, and whom it serves. */
@@ -17,6 +19,10 @@ export interface ConsoleSiteOptions {
     operation: Operation,
   ) => CallTarget | Promise<CallTarget>;
   readonly readFile: (name: string) => Promise<Uint8Array>;
+  /** Where the schemas of records come from. */
+  readonly registry?: Registry | undefined;
+  /** Throws unless the sender may read a topic. Default: every admitted sender may. */
+  readonly demandRead?: (request: IncomingMessage, topic: string) => Promise<void>;
   /** Host names besides those of loopback, in lower case. */
   readonly hosts: readonly string[];
   /** The address at which browsers reach the console, when a proxy may stand between. */
@@ -36,11 +42,12 @@ const CALLS_RESERVE_BYTES = 256 * 1024;
 /** Room for one message of SCRAM. */
 const LOG_IN_BYTES_MAX = 4 * 1024;
 
-/** For each path that takes a POST: the method of `ConsoleApi`, and the type of its answer. */
+/** For each path that takes a POST: what answers it, and the type of its answer. */
 const ROUTES = {
   "/api/v1/log-in": { method: "logIn", contentType: "application/json" },
   "/api/v1/calls": { method: "calls", contentType: "application/json" },
   "/api/v1/batches": { method: "batches", contentType: "application/octet-stream" },
+  "/api/v1/schemas": { method: "schemas", contentType: "application/octet-stream" },
 } as const satisfies { [Path in HttpPath]?: object };
 
 type ApiPath = keyof typeof ROUTES;
@@ -79,7 +86,8 @@ export class ConsoleSite implements Site {
   async #admit(path: ApiPath, request: IncomingMessage, response: ServerResponse): Promise<Page> {
     const operation = PATH_OPERATIONS[path];
     const { isPublic } = NEEDS[operation];
-    const bytesMax = isPublic ? LOG_IN_BYTES_MAX : CONSOLE_BODY_BYTES_MAX;
+    const userBytesMax = path === "/api/v1/schemas" ? LOOK_UP_BYTES_MAX : CONSOLE_BODY_BYTES_MAX;
+    const bytesMax = isPublic ? LOG_IN_BYTES_MAX : userBytesMax;
     const bodyBytes = Number(request.headers["content-length"]);
     if (Number.isNaN(bodyBytes))
       return refused(411, "a call needs a content-length, which a proxy must pass on");
@@ -111,6 +119,15 @@ export class ConsoleSite implements Site {
 
   async #call(path: ApiPath, request: IncomingMessage, target: CallTarget): Promise<Page> {
     const { method, contentType } = ROUTES[path];
+    if (method === "schemas") {
+      const { registry, demandRead } = this.#options;
+      const demand = (topic: string) => demandRead?.(request, topic);
+      return {
+        status: 200,
+        contentType,
+        body: await lookUpSchema(await bodyOf(request), registry, demand),
+      };
+    }
     const api = new ConsoleApi({
       target,
       isReadOnly: this.#options.isReadOnly,

@@ -11,6 +11,7 @@ const FILES = {
   "/console.js": { name: "console.js", type: "text/javascript" },
   "/worker.js": { name: "worker.js", type: "text/javascript" },
   "/scram-client.js": { name: "scram-client.js", type: "text/javascript" },
+  "/schema-decoders.js": { name: "schema-decoders.js", type: "text/javascript" },
   "/console.css": { name: "console.css", type: "text/css" },
   "/icon.svg": { name: "icon.svg", type: "image/svg+xml" },
 } satisfies { [Path in PublicPath]?: object };

@@ -40,11 +40,11 @@ export class HttpDoor {
   }
 
   /** Like `admit`, for a page that calls no service: also waits for the quota and checks the right. */
-  async demand(request: IncomingMessage, operation: Operation): Promise<void> {
+  async demand(request: IncomingMessage, operation: Operation, name?: string): Promise<void> {
     const principal = await this.admit(request, operation);
     const { access, quotas } = await this.#services.promise;
     const call = { principal, timeoutMs: PAGE_TIMEOUT_MS, signal: new AbortController().signal };
-    await quotas.run(call, operation, () => access.demand(principal, operation));
+    await quotas.run(call, operation, () => access.demand(principal, operation, name));
   }
 }
 

@@ -10,6 +10,7 @@ export const PATH_OPERATIONS = {
   "/console.js": "connect",
   "/worker.js": "connect",
   "/scram-client.js": "connect",
+  "/schema-decoders.js": "connect",
   "/console.css": "connect",
   "/icon.svg": "connect",
 
@@ -17,6 +18,7 @@ export const PATH_OPERATIONS = {
   /** Any user may send calls. Each of them needs the operation of its method besides. */
   "/api/v1/calls": "findBrokers",
   "/api/v1/batches": "fetch",
+  "/api/v1/schemas": "fetch",
 } as const satisfies Record<string, Operation>;
 
 /** A path that the HTTP port serves. */

@@ -23,3 +23,11 @@ export function schemaFrameOf(bytes: Uint8Array): SchemaFrame | undefined {
   if (schemaId === 0 || schemaId > SCHEMA_ID_MAX) return undefined;
   return { schemaId, payload: bytes.subarray(FRAME_HEADER_BYTES) };
 }
+
+/** A payload behind the id of its schema. */
+export function withSchemaId(schemaId: number, payload: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(FRAME_HEADER_BYTES + payload.length);
+  new DataView(bytes.buffer).setUint32(1, schemaId);
+  bytes.set(payload, FRAME_HEADER_BYTES);
+  return bytes;
+}

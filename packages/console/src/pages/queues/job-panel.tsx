@@ -20,7 +20,7 @@ import { MissingPartitions } from "./queue-problems.tsx";
 export function JobPanel({ queue, place }: { queue: QueueDescription; place: PlaceInTopic }) {
   const { topic } = queue;
   const loaded = useLoaded(() => loadJob(queue, place), [placeText(place)], QUEUE_POLL_MS);
-  const read = useLoaded(() => inWorker("loadPlaces", topic, [place]), [placeText(place)]);
+  const read = useLoaded(() => inWorker("loadDecoded", topic, [place]), [placeText(place)]);
   const { job, failures = [] } = loaded.data ?? {};
   const record = read.data?.[0];
   return (

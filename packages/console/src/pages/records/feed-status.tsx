@@ -3,6 +3,7 @@ import { countText, plural } from "../../core/count-text.ts";
 import type { FeedState, RecordFeed } from "../../data/record-feed.ts";
 import { Button } from "../../parts/controls.tsx";
 import { Badge, Callout, LoadNote } from "../../parts/notes.tsx";
+import { ClientText } from "../../parts/texts.tsx";
 
 const PROBLEMS_SHOWN = 3;
 
@@ -45,6 +46,8 @@ export function FeedProblems({ state: { progress, error } }: { state: FeedState 
     lost = new Map<number, string>(),
     late = [],
     unreadCount = 0,
+    undecodedCount = 0,
+    undecodedWhy = "",
   } = progress ?? {};
   const missing = [...new Map([...lost, ...problems])];
   const resumed = [...late];
@@ -74,11 +77,18 @@ export function FeedProblems({ state: { progress, error } }: { state: FeedState 
           </p>
         </Callout>
       )}
+      {undecodedCount > 0 && (
+        <Callout tone="warn">
+          <p>
+            Not decoded, in {plural(undecodedCount, "record")}: <ClientText text={undecodedWhy} />.
+          </p>
+        </Callout>
+      )}
       {unreadCount > 0 && (
         <Callout tone="warn">
           <p>
-            The filter asks for a field, and found no JSON in {plural(unreadCount, "record")}. Avro
-            and Protobuf are not decoded; a plain word finds the texts in them.
+            The filter asks for a field, and found no JSON in {plural(unreadCount, "record")}. A
+            plain word finds the texts in them.
           </p>
         </Callout>
       )}

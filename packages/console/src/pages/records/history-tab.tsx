@@ -21,6 +21,7 @@ import { ValueView } from "../../parts/value-view.tsx";
 import type { RecordQuery } from "../../worker/record-scan.ts";
 import { FeedProblems, FeedStatus } from "./feed-status.tsx";
 import { useTyped } from "./query-controls.tsx";
+import { SchemaProblem } from "./record-panel.tsx";
 
 const FIRST_RECORDS = 1_000;
 const PAGE_STEPS = 50;
@@ -115,7 +116,7 @@ function NoRecord() {
 function KeySearch({ query, isMerged }: { query: RecordQuery; isMerged: boolean }) {
   const [feed, state] = useRecordFeed(query, FIRST_RECORDS);
   const rows = state.status === "reading" ? undefined : state.rows;
-  const loaded = useLoaded(() => inWorker("loadPlaces", query.topic, rows ?? []), [rows]);
+  const loaded = useLoaded(() => inWorker("loadDecoded", query.topic, rows ?? []), [rows]);
   return (
     <>
       <FeedProblems state={state} />
@@ -132,10 +133,15 @@ function KeySearch({ query, isMerged }: { query: RecordQuery; isMerged: boolean 
   );
 }
 
-function comparedText({ value }: PlacedRecord): string | null {
+function isLarge({ value, decoded }: PlacedRecord): boolean {
+  return ((decoded?.value?.json ?? value)?.length ?? 0) > COMPARED_BYTES_MAX;
+}
+
+function comparedText(record: PlacedRecord): string | null {
+  const { value, decoded } = record;
   if (value === null) return null;
-  const text = value.length > COMPARED_BYTES_MAX ? undefined : contentText(value);
-  return text ?? previewOf(value, 64).text;
+  const text = isLarge(record) ? undefined : (decoded?.value?.json ?? contentText(value));
+  return text ?? previewOf(value, 64, decoded?.value).text;
 }
 
 function Timeline({
@@ -158,11 +164,9 @@ function Timeline({
   useShortcuts({ j: () => moveTo(index + 1), k: () => moveTo(index - 1) });
   const chosen = records[index];
   if (chosen === undefined) return null;
-  const bytes =
-    states[index] === comparedText(chosen) ? chosen.value : encodeUtf8(states[index] ?? "");
-  const lastLarge = records.findLastIndex(
-    ({ value }, at) => at <= index && (value?.length ?? 0) > COMPARED_BYTES_MAX,
-  );
+  const isOwn = states[index] === comparedText(chosen);
+  const bytes = isOwn ? chosen.value : encodeUtf8(states[index] ?? "");
+  const lastLarge = records.findLastIndex((record, at) => at <= index && isLarge(record));
   return (
     <div class="history">
       <Steps records={records} states={states} index={index} moveTo={moveTo} />
@@ -190,7 +194,12 @@ function Timeline({
             program under “As code” merges all.
           </p>
         )}
-        <ValueView bytes={bytes} fileName={`${topic}-state.bin`} />
+        <SchemaProblem part="value" record={chosen} />
+        <ValueView
+          bytes={bytes}
+          json={isOwn ? chosen.decoded?.value?.json : undefined}
+          fileName={`${topic}-state.bin`}
+        />
         <RecordLink topic={topic} place={chosen} />
       </section>
     </div>
@@ -223,7 +232,7 @@ function Steps(props: {
                 <Moment timeMs={record.timestampMs} />
               </button>
               {record.value === null && <Badge tone="bad">Deleted</Badge>}
-              <SchemaBadge bytes={record.value} />
+              <SchemaBadge record={record} />
             </div>
             <Changes changes={changes[at] ?? []} />
           </li>
@@ -239,8 +248,9 @@ function Steps(props: {
   );
 }
 
-function SchemaBadge({ bytes }: { bytes: Uint8Array | null }) {
-  const schemaId = bytes === null ? undefined : unframed(bytes).schemaId;
+function SchemaBadge({ record: { value, decoded } }: { record: PlacedRecord }) {
+  const schemaId =
+    decoded?.value?.schemaId ?? (value === null ? undefined : unframed(value).schemaId);
   return schemaId === undefined ? null : <Badge>Schema {schemaId}</Badge>;
 }
 

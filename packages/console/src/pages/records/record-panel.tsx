@@ -31,7 +31,10 @@ export function RecordPanel({
   place: PlaceInTopic;
   actions: (record: PlacedRecord) => ComponentChildren;
 }) {
-  const loaded = useLoaded(() => inWorker("loadPlaces", topic, [place]), [topic, placeText(place)]);
+  const loaded = useLoaded(
+    () => inWorker("loadDecoded", topic, [place]),
+    [topic, placeText(place)],
+  );
   const record = loaded.data?.[0];
   return (
     <SidePanel
@@ -47,8 +50,9 @@ export function RecordPanel({
 }
 
 export function RecordDetails({ topic, record }: { topic: string; record: PlacedRecord }) {
-  const { key, value } = record;
-  const schemaId = value === null ? undefined : unframed(value).schemaId;
+  const { key, value, decoded } = record;
+  const schemaId =
+    decoded?.value?.schemaId ?? (value === null ? undefined : unframed(value).schemaId);
   const letter = readDeadLetter(record.headers);
   const headers = letter === undefined ? record.headers : originalHeaders(record.headers);
   return (
@@ -58,7 +62,7 @@ export function RecordDetails({ topic, record }: { topic: string; record: Placed
         facts={{
           Key: (
             <div class="bar apart">
-              <PreviewText preview={previewOf(key, FIELD_BYTES)} whenNull="no key" />
+              <PreviewText preview={previewOf(key, FIELD_BYTES, decoded?.key)} whenNull="no key" />
               {key && key.length > 0 && key.length <= FIELD_BYTES && (
                 <a href={historyLink(letter?.topic ?? topic, key)}>History of this key</a>
               )}
@@ -67,9 +71,16 @@ export function RecordDetails({ topic, record }: { topic: string; record: Placed
           Time: <Moment timeMs={record.timestampMs} />,
           Size: formatBytes(payloadBytesOf(record)),
           ...(schemaId !== undefined && { "Schema id": schemaId }),
+          ...(decoded?.value?.message && { Message: <ClientText text={decoded.value.message} /> }),
         }}
       />
-      <ValueView bytes={value} fileName={`${topic}-${placeText(record)}.bin`} />
+      <SchemaProblem part="key" record={record} />
+      <SchemaProblem part="value" record={record} />
+      <ValueView
+        bytes={value}
+        json={decoded?.value?.json}
+        fileName={`${topic}-${placeText(record)}.bin`}
+      />
       {headers.length > 0 && (
         <div class="stack tight">
           <h3>Headers{headers.length > HEADERS_SHOWN && `, the first ${HEADERS_SHOWN}`}</h3>
@@ -88,6 +99,18 @@ export function RecordDetails({ topic, record }: { topic: string; record: Placed
         </div>
       )}
     </>
+  );
+}
+
+/** Why a key or value with the id of a schema is not shown as JSON, or not all of it. */
+export function SchemaProblem({ part, record }: { part: "key" | "value"; record: PlacedRecord }) {
+  const { problem, json } = record.decoded?.[part] ?? {};
+  if (problem === undefined) return null;
+  return (
+    <p role="note">
+      The {part} is {json === undefined ? "shown as bytes" : "not all shown"}:{" "}
+      <ClientText text={problem} />.
+    </p>
   );
 }
 

@@ -1,0 +1,1 @@
+export { MockRegistry } from "./mock-registry.ts";
