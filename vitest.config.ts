@@ -3,8 +3,11 @@ import { availableParallelism } from "node:os";
 import { defaultExclude, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-/** Tests run from source: the `@stratalog/source` export condition points at `src`, so no build is needed. */
-const conditions = ["@stratalog/source", "node", "import", "module", "default"];
+/**
+ * Tests run from source: the `@stratalog/source` export condition points at `src`, so no build is
+ * needed. Node gets this list too, so `import` or `module` in it would mislead every `require`.
+ */
+const conditions = ["@stratalog/source", "node"];
 
 /** Tests that replace functions, timers or modules, which other files in the same process could see. */
 const replacing = readdirSync("packages")
