@@ -37,10 +37,11 @@ const PROGRAMS = {
   },
 };
 
-/** By need: the script that installs its programs from conda-forge. */
-const FROM_CONDA = {
+/** By need: the script that installs its programs from conda-forge, npm or PyPI. */
+const INSTALLERS = {
   s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
   kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },
+  karapace: { script: "install-schema-clients.mjs", advice: "install python3-venv" },
 };
 
 const say = (line) => process.stdout.write(`${line}\n`);
@@ -67,7 +68,12 @@ for (const [need, programs] of Object.entries(PROGRAMS)) {
   const missing = missingOf(programs);
   if (missing.length > 0) reasons.set(need, `install ${missing.join(" ")}`);
 }
-for (const [need, { script, advice }] of Object.entries(FROM_CONDA)) {
+// Karapace is in no package registry.
+if (!process.env.KARAPACE_PYTHON) {
+  reasons.set("karapace", "set KARAPACE_PYTHON to a Python that has Karapace 6");
+}
+for (const [need, { script, advice }] of Object.entries(INSTALLERS)) {
+  if (reasons.has(need)) continue;
   const options = { capture: false, timeoutMs: INSTALL_MS_MAX };
   const installed = await runProgram([join(root, "scripts", script)], options);
   if (installed.code !== 0) reasons.set(need, advice);
@@ -75,7 +81,7 @@ for (const [need, { script, advice }] of Object.entries(FROM_CONDA)) {
 const engine = reasons.has("docker") ? undefined : await startEngine();
 if (engine?.problem !== undefined) reasons.set("docker", engine.problem);
 
-const required = Object.keys({ ...PROGRAMS, ...FROM_CONDA }).filter((need) => !reasons.has(need));
+const required = Object.keys({ ...PROGRAMS, ...INSTALLERS }).filter((need) => !reasons.has(need));
 const { code } = await runProgram([join(root, "scripts", "test.mjs"), ...process.argv.slice(2)], {
   capture: false,
   timeoutMs: TESTS_MS_MAX,

@@ -8,6 +8,7 @@ export type Need =
   | "data"
   | "kafka-messages"
   | "kafka-clients"
+  | "karapace"
   | "kubernetes"
   | "git"
   | "docker"

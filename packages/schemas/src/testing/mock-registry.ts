@@ -21,6 +21,7 @@ export class MockRegistry implements AsyncDisposable {
     const entry = {
       id: this.#entries.length + 1,
       subject,
+      version: 1,
       schemaType,
       schema: schemaType === "PROTOBUF" ? schema : JSON.stringify(schema),
       references: references.map((name) => ({ name, subject: name, version: 1 })),
@@ -37,7 +38,7 @@ export class MockRegistry implements AsyncDisposable {
   async listen(): Promise<string> {
     const server = createServer(({ url: path = "", headers: { authorization } }, response) => {
       this.requests.push({ path, authorization });
-      const [, kind, subject = "", id] = path.split("/").map(decodeURIComponent);
+      const [, kind, subject = "", id] = path.split(/[/?]/).map(decodeURIComponent);
       const body = this.#bodyOf(kind === "schemas" ? { id: Number(id) } : { subject, version: 1 });
       response.writeHead(body ? 200 : 404).end(body);
     });
