@@ -43,6 +43,12 @@ public class OldCluster {
           holder.close();
         }
         case "consume" -> answer = consume(words[1], words[2], Integer.parseInt(words[3]));
+        case "narrow" -> {
+          try (var admin = admin()) {
+            var right = acl(ResourceType.CLUSTER, "kafka-cluster", "mover", AclOperation.DESCRIBE, AclPermissionType.ALLOW);
+            admin.deleteAcls(List.of(right.toFilter())).all().get();
+          }
+        }
         case "groups" -> {
           try (var admin = admin()) {
             var ids = admin.listGroups().all().get().stream().map(GroupListing::groupId);

@@ -5,11 +5,14 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { silentLogger } from "@stratalog/base";
 import { connect } from "@stratalog/client";
+import kafkajs from "kafkajs";
 import { expect, it, onTestFinished } from "vitest";
 import { eventually } from "../../integration/eventually.ts";
 import { ProcessCluster } from "../../integration/process-cluster.ts";
 import { canRun, isRequired } from "../../skips.ts";
 import { localEnvironment, STRATA } from "../../strata-program.ts";
+import { ApacheKafka } from "../tools/apache-kafka.ts";
+import { kafkaJars } from "../tools/kafka-jars.ts";
 import { MOVER_PASSWORD, startOldCluster } from "./old-cluster.ts";
 
 const isPossible = canRun({
@@ -33,6 +36,22 @@ function placesOf(lines: readonly string[]): readonly string[] {
   return lines.filter((line) => !line.startsWith("[")).map((line) => line.split(" ", 2).join(":"));
 }
 
+function startImport(cluster: ProcessCluster, line: string, password = "") {
+  const variables = {
+    STRATALOG_BROKERS: cluster.addresses.join(","),
+    STRATALOG_FROM_PASSWORD: password,
+  };
+  const child = spawn(process.execPath, [STRATA, "import", "kafka", ...line.split(" ")], {
+    env: { ...localEnvironment(), ...variables },
+  });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  const printed = { text: "" };
+  for (const stream of [child.stdout, child.stderr])
+    stream.on("data", (text) => (printed.text += text));
+  const ended = once(child, "close").then(([code]) => ({ code, text: printed.text }));
+  return { child, printed, ended };
+}
+
 it.skipIf(!isPossible)(
   "a running Kafka moves here through kills, and its groups go on",
   async () => {
@@ -46,19 +65,7 @@ it.skipIf(!isPossible)(
     const bySasl = `--from ${old.saslAddress} --from-tls-ca ${file("ca.crt")} --from-user mover`;
 
     function strata(line: string, password = line.includes("--from-user") ? MOVER_PASSWORD : "") {
-      const variables = {
-        STRATALOG_BROKERS: cluster.addresses.join(","),
-        STRATALOG_FROM_PASSWORD: password,
-      };
-      const child = spawn(process.execPath, [STRATA, "import", "kafka", ...line.split(" ")], {
-        env: { ...localEnvironment(), ...variables },
-      });
-      onTestFinished(() => void child.kill("SIGKILL"));
-      const printed = { text: "" };
-      for (const stream of [child.stdout, child.stderr])
-        stream.on("data", (text) => (printed.text += text));
-      const ended = once(child, "close").then(([code]) => ({ code, text: printed.text }));
-      return { child, printed, ended };
+      return startImport(cluster, line, password);
     }
     async function expectEnd(line: string, code: number, text: RegExp, password?: string) {
       const result = await strata(line, password).ended;
@@ -163,8 +170,70 @@ it.skipIf(!isPossible)(
       const rest = await old.tell(`consume ${here} ${protocol} 0`);
       expect(`${read.get(protocol)} ${rest}`.split(" ").toSorted(), protocol).toEqual(all);
     }
+    await old.tell("narrow");
+    await eventually("the right is gone", async () => {
+      return (await strata(`plan live ${bySasl}`).ended).text.includes("are hidden too");
+    });
+    await expectEnd(`finish live ${bySasl}`, 0, /hides its ACLs, and so also any groups/);
     const { config } = await admin.describeTopic("codecs");
     expect(config.find(({ name }) => name === "retention.ms")?.value).toBe(String(48 * 3_600_000));
     expect(await old.tell("groups")).toBe(PROTOCOLS.join(" "));
+  },
+);
+
+it.skipIf(!isPossible)(
+  "a Kafka of three brokers may lose a leader, but not records that are proven",
+  async () => {
+    const settings = { "replica.lag.time.max.ms": 2_000, "unclean.leader.election.enable": "true" };
+    await using old = await ApacheKafka.start(await kafkaJars(), { brokers: 3, settings });
+    await using cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true });
+    const [doomed, lagging] = old.brokers;
+    const [, , survivor] = old.bootstrap.split(",");
+    const admin = new kafkajs.Kafka({ brokers: [survivor], logLevel: 0 }).admin();
+    const placed = (topic: string, ...lists: number[][]) => {
+      return {
+        topic,
+        replicaAssignment: lists.map((replicas, partition) => ({ partition, replicas })),
+      };
+    };
+    const topics = [placed("safe", [1, 3], [3, 1]), placed("lossy", [1, 2])];
+    await eventually("the topics exist", () => {
+      return admin.createTopics({ topics, waitForLeaders: false }).then(
+        () => true,
+        () => false,
+      );
+    });
+    await admin.disconnect();
+    async function produce(value: string, count: number): Promise<void> {
+      for (const place of ["safe -p 0", "safe -p 1", "lossy -p 0"]) {
+        const running = promisify(execFile)("kcat", `-b ${survivor} -P -t ${place}`.split(" "));
+        running.child.stdin?.end(`${value}\n`.repeat(count));
+        await running;
+      }
+    }
+
+    await produce("on both replicas", 10);
+    lagging.kill("SIGSTOP");
+    await produce("on the leader alone", 10);
+    const [safe, lossy] = ["safe", "lossy"].map((topic) => {
+      return startImport(cluster, `finish ${topic} --prove-first --from ${survivor}`);
+    });
+    for (const { printed } of [safe, lossy]) {
+      await eventually("the proof", () => printed.text.includes("press Enter"));
+    }
+    // The importer must not see the partition while it is shorter than its copy.
+    lossy.child.kill("SIGSTOP");
+    doomed.kill("SIGKILL");
+    lagging.kill("SIGCONT");
+    await produce("under the next leader", 30);
+    lossy.child.kill("SIGCONT");
+    for (const { child } of [safe, lossy]) child.stdin.write("\n");
+
+    expect(await lossy.ended).toEqual({
+      code: 1,
+      text: expect.stringMatching(/lossy\/0 has changed from offset \d+ on/),
+    });
+    expect(await safe.ended).toEqual({ code: 0, text: expect.stringMatching(/safe +2 +100/) });
+    expect(await kcat(cluster.kafkaAddresses[0], "safe")).toEqual(await kcat(survivor, "safe"));
   },
 );

@@ -1,10 +1,12 @@
 // The import, with the Kafka port of a second cluster as its source.
 import { silentLogger } from "@stratalog/base";
+import { loadBrokerConfig } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { finishKafkaImport, planKafkaImport, runKafkaImport } from "@stratalog/kafka-import";
 import { BatchBuilder, patchBaseOffset } from "@stratalog/record-batch";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { createProgram } from "../../../packages/cli/src/program.ts";
 import { runStrata } from "../../access/in-process-strata.ts";
 import { eventually } from "../../integration/eventually.ts";
 
@@ -151,6 +153,20 @@ it("a wrong command line, or a wrong address, says so and creates nothing", asyn
   expect(stderr).toContain("STRATALOG_FROM_PASSWORD");
 });
 
+it("a broker takes none of the source's variables for a setting", () => {
+  const names = createProgram({})
+    .commands.filter((command) => command.name() === "import")
+    .flatMap(({ commands: [kafka] }) => kafka.commands.flatMap(({ options }) => options))
+    .flatMap(({ envVar }) => envVar ?? []);
+  expect(names).toContain("STRATALOG_FROM_TLS_CA");
+  const variables = [...names, "STRATALOG_FROM_PASSWORD"].map((name) => [name, "x"]);
+  const sources = {
+    environment: Object.fromEntries(variables),
+    flags: ["node.id=1", "data.dir=d"],
+  };
+  expect(loadBrokerConfig(sources).nodeId).toBe(1);
+});
+
 it("two followers take new records, partitions and topics, while leaders die on both sides", async () => {
   await old.admin().createTopic({ name: "live-1", partitions: 3 });
   const stop = new AbortController();
@@ -235,6 +251,29 @@ it("a follower goes on when the source deletes what it is about to fetch", async
   await expectSame(topic);
 });
 
+it("a topic that the source deletes holds up no other, and is named", async () => {
+  for (const name of ["gone-1", "gone-2"]) await old.admin().createTopic({ name, partitions: 1 });
+  const stop = new AbortController();
+  const options = importOf("gone-*", { follows: true, signal: stop.signal });
+  const follower = runKafkaImport(options);
+  await send("gone-1", 1);
+  await caughtUp("gone-1");
+  await old.admin().deleteTopic("gone-1");
+  await expect.poll(() => options.notes).toHaveLength(1);
+  await old.admin().addPartitions("gone-2", 2);
+  await send("gone-2", 1, 1);
+  await caughtUp("gone-2");
+  stop.abort();
+  await follower;
+  const finishing = importOf("gone-*");
+  expect((await finishKafkaImport(finishing)).topics).toMatchObject([{ name: "gone-2" }]);
+  const named = expect.stringMatching(/deleted topic gone-1.*stays closed/);
+  expect([options.notes, finishing.notes]).toEqual([
+    [named, expect.stringContaining("gone-2 now has")],
+    [named],
+  ]);
+});
+
 it("a source that was made anew is refused", async () => {
   const topic = "anew";
   await old.admin().createTopic({ name: topic, partitions: 1 });
@@ -305,6 +344,17 @@ it("finish waits for the groups of both sides, and notices a record during the p
   const { topics, groups } = await finishKafkaImport(importOf(topic, { untilStopped }));
   expect([topics[0]?.recordCount, groups]).toEqual([9, [{ groupId: "readers", offsetCount: 1 }]]);
   await expectSame(topic);
+});
+
+it("a group with more metadata than one commit takes is copied", async () => {
+  const [topic, metadata] = ["wide", "m".repeat(4_096)];
+  await old.admin().createTopic({ name: topic, partitions: 65, replicationFactor: 1 });
+  const offsets = Array.from({ length: 65 }, (_, partition) => {
+    return { topic, partition, offset: 0n, metadata };
+  });
+  await Promise.all(offsets.map((offset) => old.admin().commitOffsets("wordy", [offset])));
+  await finishKafkaImport(importOf(topic, { replicationFactor: 1 }));
+  expect((await log.admin().describeGroup("wordy")).offsets).toMatchObject(offsets);
 });
 
 it("a finish that ends between two topics is completed by the next", async () => {

@@ -61,7 +61,9 @@ async function finish(context: CliContext, flags: ImportFlags): Promise<void> {
       ]),
     });
   }
-  for (const name of openBefore) output.note(`${name} was open already, and is left as it is`);
+  for (const name of openBefore) {
+    output.note(`${name} was open already: it is not proven, and no group is copied for it`);
+  }
   if (topics.length === 0) return;
   const copied = `${formatCounted(groups.length, "group")} copied`;
   output.note(

@@ -71,7 +71,10 @@ function differenceLines(topics: readonly TopicPlan[]): readonly string[] {
 
 function aclSection({ acls }: ImportPlan): readonly string[] {
   const left = "Users, passwords, quotas and ACLs are not copied.";
-  if (acls === undefined) return [`${left} The source's user may not list the ACLs.`];
+  if (acls === undefined) {
+    const hidden = "Groups that it may not describe are hidden too, and are not copied.";
+    return [`${left} The source's user may not list the ACLs.\n${hidden}`];
+  }
   if (acls.count === 0) return [`${left} The source has no ACLs.`];
   const takenCount = acls.count - acls.unequal.length;
   const taken = `${left} Of the source's ACLs, kafka-acls can create ${formatCount(takenCount)} here.`;

@@ -39,11 +39,14 @@ const AS_STORED = {
 export function committedBatches(fetched: CommittedFetch): {
   readonly batches: readonly Uint8Array[];
   readonly nextOffset: number;
+  /** The leader epoch of the last whole batch; −1 without one. */
+  readonly lastEpoch: number;
 } {
   const upcoming = fetched.aborted.toSorted((a, b) => b.firstOffset - a.firstOffset);
   const aborting = new Set<number>();
   const batches: Uint8Array[] = [];
   let nextOffset = fetched.fromOffset;
+  let lastEpoch = -1;
   for (const { batch, header } of wholeBatches(fetched)) {
     const endOffset = header.baseOffset + header.lastOffsetDelta + 1;
     for (let next = upcoming.at(-1); next && next.firstOffset < endOffset; next = upcoming.at(-1)) {
@@ -57,8 +60,9 @@ export function committedBatches(fetched: CommittedFetch): {
       batches.push(withoutProducer(batch, header));
     }
     nextOffset = Math.max(nextOffset, endOffset);
+    lastEpoch = header.leaderEpoch;
   }
-  return { batches, nextOffset };
+  return { batches, nextOffset, lastEpoch };
 }
 
 function* wholeBatches({ label, records }: CommittedFetch) {

@@ -13,11 +13,15 @@ export function matchesAny(patterns: readonly string[] = [], name: string): bool
   return patterns.some((pattern) => matches(pattern, name));
 }
 
+/** Whether a selection takes a topic of this name. */
+export function isChosen({ topics, excludedTopics }: ImportSelection, name: string): boolean {
+  return matchesAny(topics, name) && !matchesAny(excludedTopics, name);
+}
+
 /** The chosen topics, by name. Kafka's own topics are never among them. */
 export function chosenTopics(view: SourceView, selection: ImportSelection): readonly SourceTopic[] {
   return usersTopics(view)
-    .filter(({ name }) => matchesAny(selection.topics, name))
-    .filter(({ name }) => !matchesAny(selection.excludedTopics, name))
+    .filter(({ name }) => isChosen(selection, name))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 

@@ -10,8 +10,18 @@ export interface TargetTopic {
 export type TargetState = "absent" | "importing" | "foreign" | "open";
 
 /** The value of `import.source`. Another cluster, or a topic that was made again, has another. */
-export function sourceMark(clusterId: string, { topicId }: SourceTopic): string {
+export function sourceMark(clusterId: string, { topicId }: Pick<SourceTopic, "topicId">): string {
   return `kafka cluster ${clusterId} topic ${topicId}`;
+}
+
+/** Whether a topic here is being imported from that cluster. */
+export function isImportingFrom(target: TargetTopic, clusterId: string): boolean {
+  return settingIn(target, SOURCE_SETTING).startsWith(sourceMark(clusterId, { topicId: "" }));
+}
+
+/** The note for a topic whose import has begun, and which the source does not list. */
+export function goneText(name: string): string {
+  return `the source has deleted topic ${name}, or hides it from its user: it stays closed here`;
 }
 
 /** A setting's value; empty when the topic has none. */

@@ -1,9 +1,16 @@
 import { CodedError, sleep } from "@stratalog/base";
 import { importError } from "../core/import-error.ts";
 import { keptSettings, SOURCE_SETTING } from "../core/kept-settings.ts";
+import { isChosen } from "../core/selection.ts";
 import { labelOf, type SourceGroup, type SourceTopic } from "../core/source-facts.ts";
 import { checkIdle, movementBetween, type SourceMoment } from "../core/standstill.ts";
-import { settingIn, sourceMark, targetState } from "../core/topic-state.ts";
+import {
+  goneText,
+  isImportingFrom,
+  settingIn,
+  sourceMark,
+  targetState,
+} from "../core/topic-state.ts";
 import { type ImportOptions, ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
 import { TopicCopies } from "./topic-copies.ts";
@@ -28,7 +35,8 @@ export interface FinishedImport {
   readonly groups: readonly { readonly groupId: string; readonly offsetCount: number }[];
 }
 
-const OFFSETS_PER_COMMIT = 500;
+/** A commit takes 256 KiB of metadata, and an offset may have 4 KiB. */
+const OFFSETS_PER_COMMIT = 64;
 const PASS_INTERVAL_MS = 1_000;
 
 /**
@@ -39,6 +47,7 @@ export function finishKafkaImport(options: FinishImportOptions): Promise<Finishe
   return ImportSession.run(options, async (session) => {
     const { stillMs = 2_000, untilStopped, signal } = options;
     const openBefore = await openTopics(session);
+    await noteUnseen(session);
     const closed = () => session.chosen.filter(({ name }) => !openBefore.includes(name));
     if (closed().length === 0) return { topics: [], openBefore, groups: [] };
     const [copies, proofs] = [new TopicCopies(session), new TopicProofs(session)];
@@ -110,6 +119,21 @@ async function openTopics(session: ImportSession): Promise<readonly string[]> {
     );
   });
   return found.flat();
+}
+
+/** Tells of topics and groups that the source may hide, before anybody relies on their move. */
+async function noteUnseen(session: ImportSession): Promise<void> {
+  const { admin, patience, call, options, view } = session;
+  const here = await patience.insist(() => admin.listTopics(call));
+  const absent = here.filter(({ name }) => isChosen(options, name) && !view.topics.has(name));
+  await inParallel(absent, async ({ name }) => {
+    const target = await session.target(name);
+    if (target && isImportingFrom(target, view.clusterId)) options.note(goneText(name));
+  });
+  // Kafka asks for the same right to list ACLs as to list every group.
+  if ((await session.acls()) !== undefined) return;
+  const hidden = "groups that its user may not describe";
+  options.note(`the source hides its ACLs, and so also any ${hidden}: those are not copied`);
 }
 
 /** Either side may have been changed on purpose, so neither is overwritten. */

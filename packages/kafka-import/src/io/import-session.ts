@@ -2,11 +2,13 @@ import { setMaxListeners } from "node:events";
 import { CodedError, machineTime, type Time } from "@stratalog/base";
 import type { Admin, Stratalog, TopicDescription } from "@stratalog/client";
 import { importError } from "../core/import-error.ts";
+import type { PlanFacts } from "../core/import-plan.ts";
 import { checkSelection, chosenTopics, type ImportSelection } from "../core/selection.ts";
 import type { SourceRange, SourceSetting, SourceTopic, SourceView } from "../core/source-facts.ts";
+import { sourceAcls } from "../kafka/source-acls.ts";
 import { SourceCluster, type SourceOptions } from "../kafka/source-cluster.ts";
 import { type SourceGroups, sourceGroups } from "../kafka/source-groups.ts";
-import { sourceRanges, sourceSettings } from "../kafka/source-topics.ts";
+import { ignoreRefusal, sourceRanges, sourceSettings } from "../kafka/source-topics.ts";
 import { Patience } from "./patience.ts";
 
 /** How far the copy or the proof is. Offsets count from where this command began. */
@@ -132,6 +134,12 @@ export class ImportSession {
     const names = new Set(topics.map(({ name }) => name));
     const wanted = { topics: names, excluded: this.options.excludedGroups };
     return this.ask((view) => sourceGroups(this.source, view, wanted));
+  }
+
+  /** Undefined when the source's user may not list them. */
+  acls(): Promise<PlanFacts["acls"]> {
+    const asking = this.ask(({ brokerIds: [brokerId = -1] }) => sourceAcls(this.source, brokerId));
+    return asking.catch(ignoreRefusal);
   }
 
   /** The topic of that name in this cluster, if there is one. */

@@ -29,6 +29,7 @@ export class PartitionCopy implements PartitionRead {
   /** Where the work of this process began. */
   readonly firstOffset: number;
   offset: number;
+  lastEpoch = -1;
   startOffset: number;
   stableOffset: number;
   endOffset: number;

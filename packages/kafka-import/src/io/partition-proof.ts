@@ -27,6 +27,7 @@ export class PartitionProof implements PartitionRead {
   readonly firstOffset: number;
   readonly comparison: RecordComparison;
   offset: number;
+  lastEpoch = -1;
   startOffset: number;
   stableOffset = 0;
   endOffset = 0;

@@ -16,6 +16,8 @@ export interface PartitionRead extends Pick<SourcePartition, "topic" | "partitio
   readonly sourceTopic: SourceTopic;
   /** The end of the last chunk. */
   offset: number;
+  /** The leader epoch of the last batch read, by which Kafka tells that it has lost it; or −1. */
+  lastEpoch: number;
   /** The source's start and stable offset, as last seen. */
   startOffset: number;
   stableOffset: number;

@@ -2,8 +2,7 @@ import { CodedError, present } from "@stratalog/base";
 import { type ImportPlan, importPlanOf, type TopicFacts } from "../core/import-plan.ts";
 import { labelOf, type SourceTopic } from "../core/source-facts.ts";
 import { sourceMark, targetState } from "../core/topic-state.ts";
-import { sourceAcls } from "../kafka/source-acls.ts";
-import { ignoreRefusal, sourceSizes, transactionalTopics } from "../kafka/source-topics.ts";
+import { sourceSizes, transactionalTopics } from "../kafka/source-topics.ts";
 import { type ImportOptions, ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
 import { tryTopic } from "./target-topics.ts";
@@ -23,9 +22,7 @@ export function planKafkaImport(options: ImportOptions): Promise<ImportPlan> {
       hasTransactionalProducers: transactional.has(topic.name),
       ...(await prospectOf(session, topic)),
     }));
-    const acls = await session
-      .ask(({ brokerIds: [brokerId = -1] }) => sourceAcls(source, brokerId))
-      .catch(ignoreRefusal);
+    const acls = await session.acls();
     return importPlanOf({ topics, acls, ...(await session.groupsOf(chosen)) });
   });
 }

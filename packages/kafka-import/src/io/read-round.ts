@@ -34,15 +34,16 @@ const BY_NAME = { max: 12 };
 
 /**
  * Reads partitions from their present leaders, until they are at their ends or a round's time is
- * over. A round in which the source fails is repeated, from where each read stands.
+ * over. A round in which the source fails is repeated, from where each read stands. The partitions
+ * are chosen for each attempt, by its metadata.
  */
 export async function readRound(
   session: ImportSession,
-  reads: readonly PartitionRead[],
+  choose: () => readonly PartitionRead[],
 ): Promise<void> {
   const fatal = await session.patience.insist(async () => {
     await session.refresh();
-    return await new Round(session).run(reads);
+    return await new Round(session).run(choose());
   });
   if (fatal !== undefined) throw fatal;
 }
@@ -122,9 +123,10 @@ class Round {
       if (fetched === undefined) continue;
       try {
         const chunk = await this.#chunkOf(reading, fetched, isIdle);
-        if (chunk === undefined) continue;
-        deliveries.push({ read, chunk });
-        // A broker fills its answer in the order of the request, so the served ones go last.
+        if (chunk !== undefined) deliveries.push({ read, chunk });
+        else if (read.offset < read.stableOffset) continue;
+        // A broker fills its answer in the order of the request, and sends a large batch only at
+        // its front. So those that were passed over go first, and their topics with them.
         line.delete(reading);
         if (isUnfinished(read)) line.add(reading);
       } catch (error) {
@@ -146,9 +148,16 @@ class Round {
     if (fetched.errorCode === KAFKA_ERRORS.OFFSET_OUT_OF_RANGE) return await this.#locate(reading);
     checkAnswer(fetched.errorCode, `to read ${label}`);
     const fromOffset = fetchOffsetOf(read);
+    const { endOffset: sharedOffset } = fetched.divergingEpoch;
+    if (sharedOffset >= 0) throw lostRecords(`${label} has changed from offset ${sharedOffset} on`);
     const records = fetched.records ?? new Uint8Array();
     const aborted = fetched.abortedTransactions ?? [];
-    const { batches, nextOffset } = committedBatches({ label, fromOffset, records, aborted });
+    const { batches, nextOffset, lastEpoch } = committedBatches({
+      label,
+      fromOffset,
+      records,
+      aborted,
+    });
     const hasNewStart = fetched.logStartOffset > read.startOffset;
     read.startOffset = Math.max(read.startOffset, fetched.logStartOffset);
     read.stableOffset = Math.max(read.stableOffset, fetched.lastStableOffset);
@@ -159,6 +168,7 @@ class Round {
       throw importError("OFFSET_NOT_AVAILABLE", message);
     }
     if (nextOffset === read.offset && !hasNewStart) return undefined;
+    if (nextOffset > read.offset) read.lastEpoch = lastEpoch;
     read.offset = nextOffset;
     return { fromOffset, nextOffset, batches, startOffset: read.startOffset };
   }
@@ -168,6 +178,8 @@ class Round {
     const label = labelOf(place);
     const range = present((await sourceRanges(this.#session.source, [place])).get(label), label);
     checkNotAhead(label, read.offset, range.endOffset);
+    // Kafka gives the same error for an epoch that it cannot look up.
+    read.lastEpoch = -1;
     if (range.startOffset <= fetchOffsetOf(read)) {
       checkAnswer(KAFKA_ERRORS.OFFSET_OUT_OF_RANGE, `to read ${label}`);
     }
@@ -195,9 +207,12 @@ export function isUnfinished({ offset, endOffset }: PartitionRead): boolean {
 /** Throws when the source ends below what it has served, as after an unclean election. */
 export function checkNotAhead(label: string, offset: number, sourceEndOffset: number): void {
   if (offset <= sourceEndOffset) return;
-  const problem = `${label} ends at ${offset} here, but at ${sourceEndOffset} in the source`;
+  throw lostRecords(`${label} ends at ${offset} here, but at ${sourceEndOffset}`);
+}
+
+function lostRecords(problem: string): CodedError {
   const advice = "which has lost records: delete the topic here, and import it again";
-  throw importError("OFFSET_OUT_OF_RANGE", `${problem}, ${advice}`);
+  return importError("OFFSET_OUT_OF_RANGE", `${problem} in the source, ${advice}`);
 }
 
 function fetchOffsetOf({ offset, startOffset }: PartitionRead): number {
@@ -216,6 +231,7 @@ function requestFor(line: ReadonlySet<Reading>, maxBytes: number) {
       partition: place.partition,
       currentLeaderEpoch: place.leaderEpoch,
       fetchOffset: fetchOffsetOf(read),
+      lastFetchedEpoch: read.offset < read.startOffset ? -1 : read.lastEpoch,
       partitionMaxBytes: Math.min(maxBytes, PARTITION_BYTES),
     })),
   }));

@@ -1,5 +1,6 @@
-import { present } from "@stratalog/base";
+import { present, sleep } from "@stratalog/base";
 import { labelOf, type SourceRange, type SourceTopic } from "../core/source-facts.ts";
+import { goneText } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
 import { PartitionCopy } from "./partition-copy.ts";
@@ -14,10 +15,14 @@ export interface CopyTotals {
   readonly sizeBytes: number;
 }
 
+/** The pause between rounds that have nothing to read. */
+const IDLE_MS = 250;
+
 /** The copies of all partitions of an import. */
 export class TopicCopies {
   readonly #session: ImportSession;
   readonly #byTopic = new Map<string, PartitionCopy[]>();
+  #gone: readonly string[] = [];
   #recordCount = 0;
   #sizeBytes = 0;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
@@ -84,17 +89,24 @@ export class TopicCopies {
       copy.startOffset = Math.max(copy.startOffset, range.startOffset);
       copy.stableOffset = copy.endOffset = range.stableOffset;
     }
-    while (all.some(isUnfinished)) await readRound(this.#session, all);
+    while (all.some(isUnfinished)) await readRound(this.#session, () => all);
     await inParallel(all, (copy) => copy.trim(copy.startOffset));
     this.#report();
   }
 
-  /** Copies whatever arrives during one round. */
+  /** Copies whatever arrives during one round. A topic that is gone does not hold up the others. */
   async follow(): Promise<void> {
+    const session = this.#session;
+    const { signal, note } = session.options;
     const { all } = this;
+    const isThere = (name: string): boolean => session.view.topics.has(name);
     for (const copy of all) copy.endOffset = Number.POSITIVE_INFINITY;
-    await readRound(this.#session, all);
+    await readRound(session, () => all.filter(({ topic }) => isThere(topic)));
+    const gone = [...this.#byTopic.keys()].filter((name) => !isThere(name));
+    for (const name of gone) if (!this.#gone.includes(name)) note(goneText(name));
+    this.#gone = gone;
     this.#report();
+    if (gone.length === this.#byTopic.size) await sleep(session.time.timers, IDLE_MS, signal);
   }
 
   readonly #count = (recordCount: number, sizeBytes: number): void => {

@@ -47,7 +47,7 @@ export class TopicProofs {
       proof.endOffset = copy.storedOffset;
     }
     const all = [...this.#proofs.values()];
-    while (all.some(isUnfinished)) await readRound(this.#session, all);
+    while (all.some(isUnfinished)) await readRound(this.#session, () => all);
     this.#report();
   }
 
