@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { TopicDescription } from "@stratalog/client";
+import { LEVEL } from "@stratalog/metadata";
 import { importError } from "../core/import-error.ts";
 import { keptSettings, SOURCE_SETTING } from "../core/kept-settings.ts";
 import type { SourceSetting, SourceTopic } from "../core/source-facts.ts";
@@ -14,7 +15,15 @@ export async function tryTopic(
 ): Promise<number> {
   // The settings that suit one replica suit any number.
   const { config } = keptSettings(settings, 1);
-  return (await create(session, topic, { config, validateOnly: true })).replicationFactor;
+  try {
+    return (await create(session, topic, { config, validateOnly: true })).replicationFactor;
+  } catch (thrown) {
+    const { code, message } = CodedError.from(thrown);
+    // Older brokers refuse a setting that the user has never named.
+    if (code !== "INVALID_CONFIG" || !message.includes(SOURCE_SETTING)) throw thrown;
+    const level = `feature level ${LEVEL.kafkaTopicSettings}`;
+    throw importError(code, `an import needs ${level} here: upgrade this cluster first`, thrown);
+  }
 }
 
 /** Creates the importing topic or finds it, and gives it as many partitions as the source has. */
