@@ -50,6 +50,12 @@ describe("the command line", () => {
     },
   );
 
+  it("lists each command with a summary", () => {
+    const without = program().root.commands.filter((command) => command.summary() === "");
+    // `complete` is hidden: only the scripts of completion call it.
+    expect(without.map((command) => command.name())).toEqual(["complete"]);
+  });
+
   it.each([
     [["fly"], "unknown command"],
     [["dev", "--brokers", "0"], "whole number from 1 to 9"],

@@ -64,7 +64,8 @@ Examples:
   strata cluster health --wait 60 && ./deploy.sh
 
 Healthy: there is a controller, no broker is fenced, every partition has a leader, all replicas are
-in sync, none is damaged or lost, and no repair is blocked. Other moves are no problem.`,
+in sync, none is damaged or lost, no disk is full, compaction and the archive work, and no repair is
+blocked. Other moves are no problem.`,
     )
     .action(async (options: ClusterHealthOptions) => {
       const { checkHealth } = await import("../cluster/cluster-health.ts");

@@ -21,6 +21,7 @@ STRATALOG_FROM_USER and so on. STRATALOG_FROM_PASSWORD holds its password.`;
 export function addImportCommand(program: Command, context: CliContext): void {
   const kafka = program
     .command("import")
+    .summary("copy topics and groups from Kafka")
     .description("Copies topics and groups from another cluster.")
     .addHelpText("after", AFTER_HELP)
     .command("kafka")
