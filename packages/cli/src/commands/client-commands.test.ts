@@ -274,7 +274,8 @@ describe("strata topic", () => {
   it("says what a key index refuses, and waits until it is ready", async () => {
     await run("topic create grown -p 2");
     await run("stream append grown a 1");
-    const notice = /^With a key index grown refuses:.*murmur2_random.*NewMurmur2Partitioner/s;
+    const notice =
+      /^With a key index grown refuses:.*murmur2_random.*sarama.*kafka-go.*platformatic/s;
     expect((await run(`${turnOn("grown")} --dry-run`)).err).toMatch(notice);
     expect((await run("stream read grown a")).err).toContain("strata topic alter --set");
     const { code, err } = await run(turnOn("grown"));

@@ -2,8 +2,10 @@ import { formatBytes } from "@stratalog/base";
 import type { KeyIndexDescription } from "@stratalog/client";
 
 const PLACING_ALIKE = `The SDK and Kafka's Java client place keys alike. Other producers need a setting:
-  librdkafka      partitioner=murmur2_random
-  sarama 1.50+    config.Producer.Partitioner = sarama.NewMurmur2Partitioner`;
+  librdkafka           partitioner=murmur2_random
+  sarama 1.50+         config.Producer.Partitioner = sarama.NewMurmur2Partitioner
+  kafka-go             Balancer: kafka.Murmur2Balancer{}
+  @platformatic/kafka  partitioner: compatibilityPartitioner`;
 
 /** Whether these settings turn a key index on. Brokers read the value as leniently. */
 export function turnsIndexOn(settings: Readonly<Record<string, string>> | undefined): boolean {
