@@ -30,7 +30,9 @@ export const ERROR_CODES = {
   // Requests
   INVALID_REQUEST: no("A field of the request is missing, malformed or out of range."),
   INVALID_CONFIG: no("A configuration name is unknown or its value is not allowed."),
-  UNSUPPORTED_VERSION: no("The other side speaks another version of the protocol."),
+  UNSUPPORTED_VERSION: no(
+    "The other side speaks another version, or the cluster's feature level is too low.",
+  ),
   REQUEST_TIMED_OUT: unsure(true, "No answer came in time."),
   THROTTLED: again("A limit is reached; the same request may pass a little later."),
   CLOSED: no("The client, producer or consumer was closed."),
@@ -71,7 +73,7 @@ export const ERROR_CODES = {
   STORAGE_DAMAGED: again(
     "Stored bytes are missing or fail their checksum, or the archive cannot be read now.",
   ),
-  BUFFER_FULL: again("The producer's memory is full and stayed so for max.block.ms."),
+  BUFFER_FULL: again("The producer's memory is full and stayed so for maxBlockMs."),
   // Fetch
   OFFSET_OUT_OF_RANGE: no("The offset is outside the partition; the error has the valid range."),
   OFFSET_NOT_AVAILABLE: again("The new leader cannot confirm the partition's end yet."),
