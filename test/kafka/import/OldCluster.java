@@ -33,7 +33,8 @@ public class OldCluster {
           live.join();
         }
         case "open" -> {
-          holder = producer(Map.of("transactional.id", "holder"));
+          // Kafka would abort it after a minute, which the test takes on a busy machine.
+          holder = producer(Map.of("transactional.id", "holder", "transaction.timeout.ms", 900_000));
           holder.initTransactions();
           holder.beginTransaction();
           holder.send(record("paid", 0, "held", 0)).get();
