@@ -100,6 +100,6 @@ it("the archive, a queue, the key index and compaction pass the holes of an impo
   ]);
   await expect.poll(() => positionsIn("latest")).toEqual(all.slice(2));
   await admin.alterConfig("keyed", { set: { "index.keys": "true" } });
-  const { events } = await log.stream({ topic: "keyed" }).read("k");
-  expect(events.map(({ revision }) => Number(revision))).toEqual(imported);
+  const { records } = await log.stream({ topic: "keyed" }).read("k");
+  expect(records.map(({ position }) => position)).toEqual(imported);
 });
