@@ -1,4 +1,7 @@
+import { fork } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Stratalog } from "@stratalog/client";
 import type { BrokerProcess } from "../../test/integration/broker-process.ts";
@@ -36,11 +39,15 @@ export async function measureLongHistory(cluster: ProcessCluster, log: Stratalog
   const startMs = performance.now();
   await move(2);
   console.log(`new replica: ${((performance.now() - startMs) / 1_000).toFixed(1)} s until settled`);
+  const reader = fork(join(import.meta.dirname, "replay-process.ts"), [
+    TOPIC,
+    ...cluster.addresses,
+  ]);
+  const answer = () => Promise.race([once(reader, "message"), once(reader, "exit")]);
+  await answer();
   await report("cold replay", cluster.broker(2), mib, async () => {
-    let bytes = 0;
-    for await (const batch of log.replay({ topic: TOPIC }).batches()) {
-      for (const record of batch) bytes += record.value?.length ?? 0;
-    }
+    reader.send("begin");
+    const [bytes] = await answer();
     if (bytes !== mib * MIB) throw new Error(`replayed ${bytes} bytes`);
   });
 }

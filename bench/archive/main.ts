@@ -7,10 +7,12 @@
  *   --rounds 6     pairs of rounds for the producers' latency
  *   --delay-ms 30  added to each request to the store
  */
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
 import { connect } from "@stratalog/client";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { startDelayingProxy } from "../../test/object-store/delaying-proxy.ts";
 import { needsS3Server, S3Server } from "../../test/object-store/s3-server.ts";
 import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
 import { describeMachine, machine } from "../report/machine.ts";
@@ -23,11 +25,13 @@ const { isMet, reason } = needsS3Server("the benchmark");
 if (!isMet) throw new Error(reason);
 console.log(describeMachine(machine()));
 await using server = await S3Server.start();
-const proxy = await startDelayingProxy(server.endpoint, options["delay-ms"]);
+const proxyArguments = [server.endpoint, String(options["delay-ms"])];
+const proxy = fork(join(import.meta.dirname, "proxy-process.ts"), proxyArguments);
 try {
+  const [endpoint] = await once(proxy, "message");
   const settings = {
     ...PRODUCTION_SETTINGS,
-    ...server.settings("bench", proxy.endpoint),
+    ...server.settings("bench", String(endpoint)),
     "auto.replica.rebalance.enable": "false",
   };
   await using cluster = await ProcessCluster.start({ brokers: 3, settings });
@@ -35,5 +39,5 @@ try {
   if (options.rounds > 0) await measureProducers(log, options.rounds);
   if (options.mib > 0) await measureLongHistory(cluster, log, options.mib);
 } finally {
-  await proxy.stop();
+  proxy.disconnect();
 }
