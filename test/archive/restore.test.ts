@@ -139,6 +139,9 @@ test("a cluster comes back from its archive: beside itself, for good, and once m
     .toBe(true);
   expect(await readdir(second!)).toEqual([]);
 
+  await expect(strata("cluster", "restore", "--from", "./history", second!)).rejects.toThrow(
+    "file:///path for a directory",
+  );
   const { stdout, stderr } = await restore(second!, "--json", "--execute");
   const { formerClusterId, clusterId, partitions } = JSON.parse(stdout);
   expect(stderr).toContain("come back empty: last, scratch");

@@ -34,6 +34,10 @@ export async function useStore<T>(
   { output, signal }: CliContext,
   action: (source: ArchiveSource, config: BrokerConfig) => Promise<T>,
 ): Promise<T> {
+  if (options.from?.includes("://") === false) {
+    const message = "--from takes a URL: s3://bucket/prefix, or file:///path for a directory";
+    throw new CodedError("INVALID_REQUEST", message);
+  }
   const variables = Object.entries(process.env).filter(([name]) =>
     /^STRATALOG_(?:REMOTE_STORAGE_|NODE_ID$)/.test(name),
   );
