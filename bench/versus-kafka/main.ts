@@ -1,6 +1,6 @@
 /**
  * Stratalog with its SDK beside Apache Kafka with its clients for Java and Node:
- * `npm run bench -- versus-kafka`. It needs Java 17, Maven and Linux, and takes about eleven
+ * `npm run bench -- versus-kafka`. It needs Java 17, Maven and Linux, and takes about thirteen
  * minutes. Progress goes to standard error, and the tables for docs/performance.md to standard
  * output. The exit code is 1 when a row has failed.
  *
@@ -15,8 +15,8 @@
  *       sdk, java, platformatic, kafkajs
  *       synced               Java with `flush.messages=1`; the rows batch-* and latency
  *       confluent            where NODE_PATH leads to @confluentinc/kafka-javascript
- *   --runs 2               that count
- *   --warm-seconds 60      load on Kafka, before a short run of each other side; 0 for neither
+ *   --runs 3               that count
+ *   --warm-seconds 200     load on Kafka, before a short run of each other side; 0 for neither
  *   --batch-bytes 1000000  the largest batch of Kafka's clients
  *   --scale 1              multiplies the times; 0.01 shows whether the program works
  */
@@ -44,8 +44,8 @@ const LIBRARY_WARM_ROWS: readonly RowName[] = ["batch-100"];
 const options = toolOptions({
   rows: String,
   sides: String,
-  runs: 2,
-  "warm-seconds": 60,
+  runs: 3,
+  "warm-seconds": 200,
   "batch-bytes": 1_000_000,
   scale: 1,
 });
