@@ -37,7 +37,8 @@ export async function runStreamRead(
       } while (from !== undefined && leftCount > 0);
       if (from !== undefined) notes.rest = `; --from ${from} reads on`;
     }
-    await printRecords(records(), options, context);
+    // The pages end at `max` by themselves, and then note where the next read begins.
+    await printRecords(records(), { ...options, max: Infinity }, context);
   });
   if (signal.aborted) return EXIT.interrupted;
   output.note(`${notes.revision}${notes.deletion}${notes.rest}`);
