@@ -78,6 +78,22 @@ async function archived(log: Stratalog, topic: string): Promise<void> {
   await expect.poll(pending).toBe(0);
 }
 
+test("a record counts as waiting from its acknowledgement on", async () => {
+  const [store, directory] = await Promise.all([1, 2].map(temporaryFolder));
+  await using broker = await start(directory!, pathToFileURL(store!).href);
+  const config = { ...ARCHIVED, "remote.log.copy.disable": "true" };
+  await broker.log.admin().createTopic({ name: "orders", partitions: 5, config });
+  await using producer = broker.log.producer();
+  const describe = () => broker.log.admin().describeTopicArchive("orders");
+  await expect
+    .poll(async () => (await describe()).map((one) => one.isPaused))
+    .toEqual(Array(5).fill(true));
+  for (let partition = 0; partition < 5; partition++) {
+    await producer.send({ topic: "orders", partition, value: "new" });
+    expect((await describe())[partition]?.pendingBytes).toBeGreaterThan(0);
+  }
+});
+
 async function fill(log: Stratalog): Promise<void> {
   for (const [name, config] of Object.entries(TOPICS)) {
     await log.admin().createTopic({ name, partitions: 1, config });

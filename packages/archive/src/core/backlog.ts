@@ -48,6 +48,22 @@ export function bytesBetween(segments: readonly SegmentSpan[], from: number, end
   return Math.round(bytes);
 }
 
+/**
+ * About how many bytes between two offsets wait for the store; 0 only when no record does. The
+ * newest records of a log of `logBytes` may be in no segment yet.
+ */
+export function waitingBytes(
+  segments: readonly SegmentSpan[],
+  logBytes: number,
+  from: number,
+  end: number,
+): number {
+  if (from >= end) return 0;
+  const unwrittenBytes = segments.reduce((left, { sizeBytes }) => left - sizeBytes, logBytes);
+  const isWritten = end <= (segments.at(-1)?.nextOffset ?? 0);
+  return Math.max(1, bytesBetween(segments, from, end) + (isWritten ? 0 : unwrittenBytes));
+}
+
 /** A time by which the records below an offset were written: when the next segment began. */
 export function writtenByMs(segments: readonly SegmentSpan[], end: number, nowMs: number): number {
   return Math.min(nowMs, segments.find(({ baseOffset }) => baseOffset >= end)?.createdMs ?? nowMs);

@@ -11,7 +11,13 @@ import {
 } from "@stratalog/partition";
 import type { ArchiveSettings } from "../core/archive-settings.ts";
 import type { ArchiveState } from "../core/archive-state.ts";
-import { UploadBacklog, bytesBetween, shortDiskStart, writtenByMs } from "../core/backlog.ts";
+import {
+  UploadBacklog,
+  bytesBetween,
+  shortDiskStart,
+  waitingBytes,
+  writtenByMs,
+} from "../core/backlog.ts";
 import type { QueueProgress } from "../core/object-format.ts";
 import type { ArchivePlace } from "../core/object-name.ts";
 import { ArchiveEnding } from "./archive-ending.ts";
@@ -87,7 +93,9 @@ export class RunningArchive implements ArchivedRecords {
 
   get segments() {
     if (this.state.isWhole || this.#isEnding) return undefined;
-    return this.#leader?.oldest?.segments(this.state, this.#pendingBytes) ?? [];
+    const { log, highWatermark } = this.#context.state;
+    const localBytes = bytesBetween(log.segments(), this.state.endOffset, highWatermark);
+    return this.#leader?.oldest?.segments(this.state, localBytes) ?? [];
   }
 
   get isRebasing(): boolean {
@@ -98,8 +106,9 @@ export class RunningArchive implements ArchivedRecords {
     const { state: replica, clock } = this.#context;
     const { endOffset, isWhole, begunMs } = this.state;
     const { isPaused, uploadIntervalMs } = this.#host.settings();
+    const segments = replica.log.segments();
     // The backlog forgets its times at a restart. Those of the segments last.
-    const writtenMs = writtenByMs(replica.log.segments(), endOffset + 1, clock.wallMs());
+    const writtenMs = writtenByMs(segments, endOffset + 1, clock.wallMs());
     const waitedMs = this.#backlog.waitedMs(endOffset, clock.monotonicMs());
     const own = this.#leader?.trouble ?? this.#ending?.trouble ?? this.#reader?.trouble;
     const pendingMs = Math.round(Math.max(waitedMs, clock.wallMs() - writtenMs));
@@ -109,7 +118,7 @@ export class RunningArchive implements ArchivedRecords {
       endOffset,
       localStartOffset: replica.log.logStartOffset,
       sizeBytes: this.startOffset >= endOffset ? 0 : this.#leader?.sizeBytes,
-      pendingBytes: this.#pendingBytes,
+      pendingBytes: waitingBytes(segments, replica.log.sizeBytes, endOffset, replica.highWatermark),
       pendingMs,
       isOverdue: !isPaused && dueMs > OVERDUE_MS,
       isPaused,
@@ -168,11 +177,6 @@ export class RunningArchive implements ArchivedRecords {
 
   get #isEnding(): boolean {
     return this.#host.settings().turn > this.state.turn;
-  }
-
-  get #pendingBytes(): number {
-    const { log, highWatermark } = this.#context.state;
-    return bytesBetween(log.segments(), this.state.endOffset, highWatermark);
   }
 
   /** Each replica decides for its own disk. A wrong clock costs nothing but a cold read. */
