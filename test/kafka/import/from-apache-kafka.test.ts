@@ -214,7 +214,9 @@ it.skipIf(!isPossible)(
 
     await produce("on both replicas", 10);
     lagging.kill("SIGSTOP");
-    await produce("on the leader alone", 10);
+    // The stopped follower may have a fetch open, whose answer it reads when it goes on.
+    await produce("perhaps on both", 5);
+    await produce("on the leader alone", 5);
     const [safe, lossy] = ["safe", "lossy"].map((topic) => {
       return startImport(cluster, `finish ${topic} --prove-first --from ${survivor}`);
     });
