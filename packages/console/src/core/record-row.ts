@@ -1,6 +1,7 @@
 import { type DeadLetter, readDeadLetter } from "@stratalog/client";
 import { type RecordView, schemaFrameOf } from "@stratalog/record-batch";
 import type { DecodedPart } from "@stratalog/schemas";
+import { unframed } from "./byte-content.ts";
 import { type Preview, previewOf } from "./byte-text.ts";
 
 const KEY_PREVIEW_BYTES = 80;
@@ -55,6 +56,11 @@ function withShortZeros(preview: Preview): Preview {
 /** Whether its key or value begins like the id of a schema. */
 export function hasSchemaId({ key, value }: RecordView): boolean {
   return [key, value].some((bytes) => bytes !== null && schemaFrameOf(bytes) !== undefined);
+}
+
+/** The id of the schema that its value was written by; undefined without one. */
+export function valueSchemaId({ value, decoded }: DecodedRecord): number | undefined {
+  return decoded?.value?.schemaId ?? (value === null ? undefined : unframed(value).schemaId);
 }
 
 /** Size of key and value. */

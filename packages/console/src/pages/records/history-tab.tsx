@@ -4,11 +4,11 @@ import { useLoaded } from "../../browser/loading.ts";
 import { parameter, setParameters } from "../../browser/route.ts";
 import { useShortcuts } from "../../browser/shortcuts.ts";
 import { inWorker } from "../../browser/worker-client.ts";
-import { contentText, unframed } from "../../core/byte-content.ts";
+import { contentText } from "../../core/byte-content.ts";
 import { previewOf } from "../../core/byte-text.ts";
 import { plural } from "../../core/count-text.ts";
 import { type FieldChange, fieldChanges, foldStates } from "../../core/key-history.ts";
-import { type PlacedRecord, placeText } from "../../core/record-row.ts";
+import { type PlacedRecord, placeText, valueSchemaId } from "../../core/record-row.ts";
 import { stateSnippet } from "../../core/snippets.ts";
 import { keyOfHex, NOTHING_READ, readKeyOn } from "../../data/key-index.ts";
 import { useRecordFeed } from "../../data/record-feed.ts";
@@ -248,9 +248,8 @@ function Steps(props: {
   );
 }
 
-function SchemaBadge({ record: { value, decoded } }: { record: PlacedRecord }) {
-  const schemaId =
-    decoded?.value?.schemaId ?? (value === null ? undefined : unframed(value).schemaId);
+function SchemaBadge({ record }: { record: PlacedRecord }) {
+  const schemaId = valueSchemaId(record);
   return schemaId === undefined ? null : <Badge>Schema {schemaId}</Badge>;
 }
 

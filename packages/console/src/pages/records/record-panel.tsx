@@ -4,13 +4,14 @@ import type { ComponentChildren } from "preact";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, setParameters } from "../../browser/route.ts";
 import { inWorker } from "../../browser/worker-client.ts";
-import { plainText, unframed } from "../../core/byte-content.ts";
+import { plainText } from "../../core/byte-content.ts";
 import { hexText, previewOf } from "../../core/byte-text.ts";
 import {
   type PlacedRecord,
   payloadBytesOf,
   placeText,
   type PlaceInTopic,
+  valueSchemaId,
 } from "../../core/record-row.ts";
 import { CopyButton } from "../../parts/controls.tsx";
 import { FactList, SidePanel } from "../../parts/layout.tsx";
@@ -51,8 +52,7 @@ export function RecordPanel({
 
 export function RecordDetails({ topic, record }: { topic: string; record: PlacedRecord }) {
   const { key, value, decoded } = record;
-  const schemaId =
-    decoded?.value?.schemaId ?? (value === null ? undefined : unframed(value).schemaId);
+  const schemaId = valueSchemaId(record);
   const letter = readDeadLetter(record.headers);
   const headers = letter === undefined ? record.headers : originalHeaders(record.headers);
   return (
