@@ -6,7 +6,7 @@ const NUMBER_MAX = 2 ** 31 - 1;
 
 /** Which schema registry a command asks. No flag takes a secret. */
 export interface RegistryOptions {
-  /** False: none, whatever the profile says. */
+  /** The registry's address. `--no-schema-registry` makes it false, which overrides the profile. */
   readonly schemaRegistry?: string | false | undefined;
   readonly schemaRegistryAuthFile?: string | undefined;
   readonly schemaRegistryCa?: string | undefined;

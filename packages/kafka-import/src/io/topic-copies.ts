@@ -94,7 +94,7 @@ export class TopicCopies {
     this.#report();
   }
 
-  /** Copies whatever arrives during one round. A topic that is gone does not hold up the others. */
+  /** Copies new records for one round. Topics that the source no longer lists are skipped. */
   async follow(): Promise<void> {
     const session = this.#session;
     const { signal, note } = session.options;
