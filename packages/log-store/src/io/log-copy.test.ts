@@ -147,6 +147,18 @@ test("of two copies that fit only one by one the later is refused", async () => 
   });
 });
 
+test("a copy whose room is taken meanwhile ends before it has used a small reserve", async () => {
+  const { log } = await setUp();
+  const { store, fileSystem } = await StoreFixture.open({ diskReserveBytes: 8_000 });
+  const copying = store.copies.fill(COPIED, async (copy) => {
+    await pullFrom(log, copy, () => copy.nextIndex < 5);
+    fileSystem.capacityBytes = fileSystem.usedBytes() + 8_000;
+    await pullFrom(log, copy);
+  });
+  await expect(copying).rejects.toThrow("no room for the copy");
+  expect((await fileSystem.space()).freeBytes).toBeGreaterThan(4_000);
+});
+
 test("a failed sync of a copy fails the store", async () => {
   const { log, target } = await setUp();
   target.fileSystem.observer = ({ operation, path }) => {

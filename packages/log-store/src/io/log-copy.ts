@@ -17,6 +17,7 @@ import { firstCheckpoint, makeGroupDirectory } from "./group-creator.ts";
 import { cutGroup, finishDrop } from "./group-recovery.ts";
 import type { GroupTable } from "./group-table.ts";
 import type { SegmentSet } from "./segment-set.ts";
+import type { LogStoreSettings } from "./store-options.ts";
 import type { OpenStoreParts } from "./store-parts.ts";
 
 /** What the copies of a store share. */
@@ -162,9 +163,10 @@ export class LogCopy {
         beginsSegment &&= frames.length === 0;
         this.#sizeBytes += frameBytes;
         if (error !== undefined) throw error;
-        const { copyCommitBytes } = this.#parts.store.settings;
-        if (this.#sizeBytes - this.#checkedBytes >= copyCommitBytes)
+        const uncheckedBytes = this.#sizeBytes - this.#checkedBytes;
+        if (uncheckedBytes >= uncheckedBytesMax(this.#parts.store.settings)) {
           await this.expect(this.leftBytes);
+        }
       };
     };
   }
@@ -271,6 +273,11 @@ export class LogCopy {
       throw error;
     }
   }
+}
+
+/** Records may take a copy's room meanwhile, so it writes at most 1/8 of the reserve unchecked. */
+function uncheckedBytesMax({ copyCommitBytes, diskReserveBytes }: LogStoreSettings): number {
+  return diskReserveBytes === 0 ? copyCommitBytes : Math.min(copyCommitBytes, diskReserveBytes / 8);
 }
 
 function ignoreDamage(error: unknown): void {
