@@ -47,17 +47,20 @@ class SmallCluster implements AsyncDisposable {
     this.client = connect({ brokers: processes.addresses });
   }
 
-  static async start(brokers: 1 | 3): Promise<SmallCluster> {
+  static async start(
+    brokers: 1 | 3,
+    { partitions = 3, diskMib = DISK_MIB } = {},
+  ): Promise<SmallCluster> {
     const processes = await ProcessCluster.create({ brokers, settings: SETTINGS });
     const disks = processes.brokers.map(
-      ({ plan }) => new SmallDisk(join(plan.directory, "data"), DISK_MIB),
+      ({ plan }) => new SmallDisk(join(plan.directory, "data"), diskMib),
     );
     const cluster = new SmallCluster(processes, disks);
     try {
       await processes.startAll();
       const admin = cluster.client.admin();
       await admin.createTopic({ name: "kept", partitions: 1, replicationFactor: brokers });
-      await admin.createTopic({ name: "filler", partitions: 3, replicationFactor: brokers });
+      await admin.createTopic({ name: "filler", partitions, replicationFactor: brokers });
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       throw error;
@@ -217,6 +220,27 @@ describe.skipIf(!runs)("a follower's disk that is fuller than the others", () =>
       const stored = await storedRecords(plan, "kept");
       expect([...stored.values()]).toEqual([...cluster.kept.values()]);
     }
+  });
+});
+
+describe.skipIf(!runs)("a follower that has missed more than its disk takes", () => {
+  test("catches up on many partitions at once without using up its reserve", async () => {
+    await using cluster = await SmallCluster.start(3, { partitions: 12, diskMib: 2 * DISK_MIB });
+    const [follower, small] = [cluster.processes.broker(3), cluster.disks[2]!];
+    await cluster.keep(20);
+    await follower.kill();
+    small.take("other", small.freeBytes - RESERVE_BYTES - 4 * MIB);
+    await cluster.keep(1);
+    expect(await cluster.fill(2 * RESERVE_BYTES)).toBeUndefined();
+
+    await follower.start();
+    await until("its reserve", () => small.freeBytes < RESERVE_BYTES);
+    expect(await quietFreeBytes(small)).toBeGreaterThan(RESERVE_BYTES / 3);
+
+    small.remove("other");
+    await cluster.keep(20);
+    await settled(cluster.processes);
+    expect(await cluster.readKept()).toEqual(cluster.kept);
   });
 });
 

@@ -229,8 +229,8 @@ export class Peers {
       onDurable: () => this.#confirmations.confirm(),
       // A full disk stops only clients' records. Those of the controller and of consumer groups are
       // small, and some of them free space.
-      takesRecords: (group, which) =>
-        (which === "new" ? logs.takesRecords : logs.takesAwaitedRecords) ||
+      takesRecords: (group, urgency, comingBytes) =>
+        logs.takesRecords(urgency, comingBytes) ||
         logs.group(group)?.descriptor.kind !== "partition",
       holdsEntries: (group, leader) => this.#audits.holds(group, leader),
     });

@@ -17,20 +17,24 @@ const FOLLOWER_DIVISOR = 2;
 /** Down to 1/8 they take records that a group waits for. */
 const LAST_DIVISOR = 8;
 /** A written byte can take disk space twice: in the write-ahead log (WAL) and in a segment. */
-const COPIES_PER_BYTE = 2;
+export const COPIES_PER_BYTE = 2;
+
+/** "awaited": records that hold up a group's commands, because no majority has stored them. */
+export type RecordUrgency = "new" | "awaited";
 
 /**
  * Monitors the free space of the data directory. Below the reserve, producers are refused. Below
  * half of it, followers refuse records as well. The rest stays free for votes, truncations,
  * retention and checkpoints, which free space.
  *
- * Between two checks it counts the written bytes: a fast disk fills a reserve before the next
- * check.
+ * A write claims its space when it is accepted. The file system shows it too late: a follower that
+ * catches up receives more than a reserve before the first bytes are on its disk.
  */
 export class DiskReserve {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
   readonly #reserveBytes: number;
+  readonly #unwrittenBytes: () => number;
   readonly #timers: Timers;
   readonly #logger: Logger;
   #timer: Timer | undefined;
@@ -38,21 +42,25 @@ export class DiskReserve {
   #isIdle = false;
   #isReached = false;
   #isStopped = false;
-  #freeBytes = Number.POSITIVE_INFINITY;
-  #writtenBytes = 0;
-  #writtenAtCheck = 0;
-  #writtenAtTimer = 0;
+  /** What is free at least once all accepted writes are on the disk. */
+  #unclaimedBytes = Number.POSITIVE_INFINITY;
+  /** All claims since the start. */
+  #claimedBytes = 0;
+  #claimedAtTimer = 0;
 
   constructor(options: {
     readonly fileSystem: FileSystem;
     readonly directory: string;
     readonly diskReserveBytes: number;
+    /** Disk space that accepted writes have yet to take. */
+    readonly unwrittenBytes: () => number;
     readonly timers: Timers;
     readonly logger: Logger;
   }) {
     this.#fileSystem = options.fileSystem;
     this.#directory = options.directory;
     this.#reserveBytes = options.diskReserveBytes;
+    this.#unwrittenBytes = options.unwrittenBytes;
     this.#timers = options.timers;
     this.#logger = options.logger;
   }
@@ -62,17 +70,15 @@ export class DiskReserve {
     return this.#isReached;
   }
 
-  /**
-   * Whether free space is below half of the reserve, so that followers should refuse records too.
-   */
-  get isHalfUsed(): boolean {
-    return this.#isReached && this.#freeBytes < this.#reserveBytes / FOLLOWER_DIVISOR;
+  /** Whether accepted writes may take the free space below the reserve. */
+  get isClaimed(): boolean {
+    return this.#unclaimedBytes < this.#reserveBytes;
   }
 
-  /** Counts what was written since the last check, because no check follows it here. */
-  get isNearlyUsed(): boolean {
-    const grownBytes = COPIES_PER_BYTE * (this.#writtenBytes - this.#writtenAtCheck);
-    return this.#isReached && this.#freeBytes - grownBytes < this.#reserveBytes / LAST_DIVISOR;
+  /** Whether enough of the reserve would be left after a claim of so many bytes. */
+  hasRoom(urgency: RecordUrgency, bytes: number): boolean {
+    const keptBytes = this.#reserveBytes / (urgency === "new" ? FOLLOWER_DIVISOR : LAST_DIVISOR);
+    return this.#unclaimedBytes - bytes >= keptBytes;
   }
 
   /** Checks once, then periodically until `stop`. A reserve of 0 disables the checks. */
@@ -88,23 +94,23 @@ export class DiskReserve {
   }
 
   /**
-   * Reports the bytes written to the WAL since the store was opened, which soon go to segments as
-   * well. Checks at once when they may reach into the reserve, or into its second half.
+   * Counts disk space that an accepted write may take. Checks at once when that reaches into the
+   * reserve, or into its second half.
    */
-  wrote(totalBytes: number): void {
-    this.#writtenBytes = totalBytes;
-    if (this.#reserveBytes === 0 || this.#isStopped || this.isHalfUsed) return;
+  claim(bytes: number): void {
+    const wasRefusingAll = this.#isReached && !this.hasRoom("new", 0);
+    this.#claimedBytes += bytes;
+    this.#unclaimedBytes -= bytes;
+    if (this.#isStopped || wasRefusingAll) return;
     if (this.#isIdle) this.#checkAndRepeat();
-    const limitBytes = this.#isReached ? this.#reserveBytes / FOLLOWER_DIVISOR : this.#reserveBytes;
-    const grownBytes = COPIES_PER_BYTE * (totalBytes - this.#writtenAtCheck);
-    if (this.#freeBytes - grownBytes < limitBytes) void this.#check();
+    if (this.#isReached ? !this.hasRoom("new", 0) : this.isClaimed) void this.#check();
   }
 
   #setTimer(): void {
     if (this.#isStopped) return;
-    const isRoomy = this.#freeBytes > IDLE_FREE_RESERVES * this.#reserveBytes;
-    this.#isIdle = isRoomy && this.#writtenBytes === this.#writtenAtTimer;
-    this.#writtenAtTimer = this.#writtenBytes;
+    const isRoomy = this.#unclaimedBytes > IDLE_FREE_RESERVES * this.#reserveBytes;
+    this.#isIdle = isRoomy && this.#claimedBytes === this.#claimedAtTimer;
+    this.#claimedAtTimer = this.#claimedBytes;
     const intervalMs = this.#isIdle ? IDLE_INTERVAL_MS : CHECK_INTERVAL_MS;
     this.#timer = afterPeriod(this.#timers, intervalMs, () => this.#checkAndRepeat());
   }
@@ -124,16 +130,19 @@ export class DiskReserve {
   }
 
   async #checkNow(): Promise<void> {
-    const written = this.#writtenBytes;
+    // Read before the file system is asked: a write that ends meanwhile then counts twice, not never.
+    const unwrittenBytes = this.#unwrittenBytes();
+    const claimedBefore = this.#claimedBytes;
     let freeBytes: number;
     try {
       ({ freeBytes } = await this.#fileSystem.space(this.#directory));
     } catch (error) {
       this.#logger.warn({ error }, "the free space of the data directory is not known");
+      // Claims would otherwise add up until every record is refused.
+      if (!this.#isReached) this.#unclaimedBytes = Number.POSITIVE_INFINITY;
       return;
     }
-    this.#freeBytes = freeBytes;
-    this.#writtenAtCheck = written;
+    this.#unclaimedBytes = freeBytes - unwrittenBytes - (this.#claimedBytes - claimedBefore);
     const reserveBytes = this.#reserveBytes;
     const resumeBytes = reserveBytes + Math.floor(reserveBytes / RESUME_DIVISOR);
     const isReached = freeBytes < (this.#isReached ? resumeBytes : reserveBytes);

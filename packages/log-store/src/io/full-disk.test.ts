@@ -87,16 +87,19 @@ test("WAL files that grew for large batches are not recycled", async () => {
 
 test("below half of the reserve followers refuse records too, until there is space", async () => {
   const { fixture, fileSystem } = await nearlyFull(RESERVE_BYTES - 1);
-  expect(fixture.store.takesRecords).toBe(true);
+  expect(fixture.store.takesRecords()).toBe(true);
   fileSystem.capacityBytes = fileSystem.usedBytes() + RESERVE_BYTES / 2 - 1;
   await fixture.time.advanceAsync(1500);
-  expect([fixture.store.takesRecords, fixture.store.takesAwaitedRecords]).toEqual([false, true]);
+  expect([fixture.store.takesRecords(), fixture.store.takesRecords("awaited")]).toEqual([
+    false,
+    true,
+  ]);
   fileSystem.capacityBytes = fileSystem.usedBytes() + RESERVE_BYTES / 8 - 1;
   await fixture.time.advanceAsync(1500);
-  expect(fixture.store.takesAwaitedRecords).toBe(false);
+  expect(fixture.store.takesRecords("awaited")).toBe(false);
   fileSystem.capacityBytes = Number.POSITIVE_INFINITY;
   await fixture.time.advanceAsync(1500);
-  expect(fixture.store.takesRecords).toBe(true);
+  expect(fixture.store.takesRecords()).toBe(true);
 });
 
 test("a burst that may reach into the reserve is noticed before a second is over", async () => {
@@ -114,6 +117,24 @@ test("a burst that may reach into the reserve is noticed before a second is over
   // The store checks only when the writes may have used the space, so it notices a little later.
   expect(writes).toBeLessThan(30);
   expect((await fileSystem.space()).freeBytes).toBeGreaterThan(RESERVE_BYTES / 2);
+});
+
+test.each([
+  ["new", RESERVE_BYTES / 2],
+  ["awaited", RESERVE_BYTES / 8],
+] as const)("%s records are refused before any of them is on the disk", async (urgency, kept) => {
+  const { fixture, group, fileSystem } = await nearlyFull(2 * RESERVE_BYTES);
+  const writes: Promise<void>[] = [];
+  while (writes.length < 1_000 && fixture.store.takesRecords(urgency, 1_200)) {
+    writes.push(fixture.write([fixture.dataWrite(group, 500)]));
+  }
+  expect([fixture.store.isOverloaded, fixture.store.stats().isDiskFull]).toEqual([true, false]);
+  expect(writes.length).toBeGreaterThan(50);
+  expect(writes.length).toBeLessThan(100);
+  await Promise.all(writes);
+  await fixture.time.advanceAsync(1500);
+  // The next WAL file begins with a block that no record has claimed.
+  expect((await fileSystem.space()).freeBytes).toBeGreaterThan(kept / 2);
 });
 
 describe("a disk without a free byte", () => {
@@ -147,7 +168,7 @@ describe("a disk without a free byte", () => {
     };
     await time.advanceAsync(5000);
     await checkpoint;
-    expect([store.takesRecords, store.isOverloaded]).toEqual([true, false]);
+    expect([store.takesRecords(), store.isOverloaded]).toEqual([true, false]);
   });
 
   test("gets its next WAL file as soon as there is room for a small one", async () => {

@@ -5,7 +5,7 @@ import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import type { GroupChange } from "../core/group-state.ts";
 import { Checkpointer } from "./checkpointer.ts";
 import { LogCleaner } from "./compaction/log-cleaner.ts";
-import { DiskReserve } from "./disk-reserve.ts";
+import { COPIES_PER_BYTE, DiskReserve, type RecordUrgency } from "./disk-reserve.ts";
 import { isRefusedAtStop, putWal } from "./checkpoint-store.ts";
 import { FlushScheduler } from "./flush-scheduler.ts";
 import type { GroupEntry } from "./group-entry.ts";
@@ -63,7 +63,7 @@ export class LogStore {
 
   private constructor(
     parts: OpenStoreParts,
-    wal: WalWriter,
+    { wal, reserve }: { readonly wal: WalWriter; readonly reserve: DiskReserve },
     recovered: Recovered,
     groups: Map<number, GroupEntry>,
   ) {
@@ -77,7 +77,7 @@ export class LogStore {
       durableBatch: () => wal.durableBatch,
       onFatal: parts.fail,
     });
-    this.#reserve = new DiskReserve(settings);
+    this.#reserve = reserve;
     const checkpointer = new Checkpointer({ ...settings, wal, groups });
     this.#checkpointer = checkpointer;
     const { damaged } = recovered;
@@ -96,11 +96,16 @@ export class LogStore {
     const { settings } = parts;
     const recovered = await new Recovery(parts, parts.point).run();
     const { fileSystem, clock, timers, logger } = settings;
+    const reserve: DiskReserve = new DiskReserve({
+      ...settings,
+      unwrittenBytes: () => wal.queuedBytes + parts.budget.pinnedBytes,
+    });
     const files = new WalFiles({
       fileSystem,
       directory: `${settings.directory}/wal`,
       fileBytes: settings.walFileBytes,
       sparesMax: settings.walFilesMax,
+      reserve,
       timers,
       logger,
       nextFileNumber: recovered.nextFileNumber,
@@ -127,12 +132,12 @@ export class LogStore {
       else await files.retireUnknown(path);
     }
     parts.point.follow(wal);
-    const store = new LogStore(parts, wal, recovered, groups);
+    const store = new LogStore(parts, { wal, reserve }, recovered, groups);
     parts.onDurable = () => store.#onDurable();
     parts.onDamaged = () => store.#checkpointSoon();
     parts.budget.trim();
     store.#setCheckpointTimer();
-    await store.#reserve.start();
+    await reserve.start();
     return store;
   }
 
@@ -176,6 +181,7 @@ export class LogStore {
   write(writes: readonly GroupWrite[], onDurable: () => void): void {
     assert(!this.#isClosed, "write to a closed log store");
     const batch = this.#wal.currentBatch;
+    const bytesBefore = batch.sizeBytes;
     for (const change of writes) {
       const entry = this.#groups.get(change.group);
       assert(entry !== undefined && !entry.isDropped, () => `no group ${change.group} to write to`);
@@ -192,17 +198,20 @@ export class LogStore {
       }
     }
     this.#wal.commit(onDurable);
+    this.#reserve.claim(COPIES_PER_BYTE * (batch.sizeBytes - bytesBefore));
   }
 
   /**
    * Whether producers should be slowed down: the unflushed frames or the WAL's queue exceed
-   * `tailCacheBytes`, checkpoints lag behind, or the disk is full. Replication and votes continue.
+   * `tailCacheBytes`, checkpoints lag behind, or the disk is full or about to be. Replication and
+   * votes continue.
    */
   get isOverloaded(): boolean {
     const { budget, settings } = this.#parts;
     return (
       budget.isOverloaded ||
       this.#isDiskFull ||
+      this.#reserve.isClaimed ||
       this.#wal.queuedBytes > budget.limitBytes ||
       this.#wal.liveFileCount > settings.walFilesMax * OVERLOAD_FILES_FACTOR
     );
@@ -213,16 +222,13 @@ export class LogStore {
   }
 
   /**
-   * Whether followers should accept records. With half of the reserve used, or a full disk, the
-   * remaining space is for votes and for work that frees space.
+   * Whether followers should accept records, with `comingBytes` more than were written so far. With
+   * half of the reserve used, or a full disk, the remaining space is for votes, for work that frees
+   * space, and for the records that such work waits for.
    */
-  get takesRecords(): boolean {
-    return !this.#reserve.isHalfUsed && !this.#scheduler.isDiskFull;
-  }
-
-  /** Whether there is room for records that hold up a group's commands. */
-  get takesAwaitedRecords(): boolean {
-    return !this.#reserve.isNearlyUsed && !this.#scheduler.isDiskFull;
+  takesRecords(urgency: RecordUrgency = "new", comingBytes = 0): boolean {
+    if (this.#scheduler.isDiskFull) return false;
+    return this.#reserve.hasRoom(urgency, COPIES_PER_BYTE * comingBytes);
   }
 
   /**
@@ -337,9 +343,8 @@ export class LogStore {
 
   #onDurable(): void {
     this.#scheduler.pump();
-    const { bytes, bypassedBytes } = this.#wal.stats;
+    const { bypassedBytes } = this.#wal.stats;
     const { walFilesMax, walFileBytes } = this.#parts.settings;
-    this.#reserve.wrote(bytes + bypassedBytes);
     // Recovery reads the bypassed bytes too, so they have the same limit as those in the WAL.
     const hasBypassedMuch = bypassedBytes - this.#bypassedAtCheckpoint > walFilesMax * walFileBytes;
     if (hasBypassedMuch || this.#wal.liveFileCount > walFilesMax) this.#checkpointSoon();

@@ -10,7 +10,7 @@ const FILE_BYTES = 8 * MIB;
 /** Calls of the file system in memory take no time, so all possible work is done after this. */
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-async function withNextBegun() {
+async function withNextBegun(roomBytes = Number.POSITIVE_INFINITY) {
   const fileSystem = new MemoryFileSystem();
   await fileSystem.makeDirectory("/wal");
   const files = new WalFiles({
@@ -18,6 +18,7 @@ async function withNextBegun() {
     directory: "/wal",
     fileBytes: FILE_BYTES,
     sparesMax: 4,
+    reserve: { hasRoom: (_, bytes) => bytes <= roomBytes, claim: (bytes) => (roomBytes -= bytes) },
     timers: new ManualTime(),
     logger: silentLogger,
     nextFileNumber: 1,
@@ -50,6 +51,12 @@ test("a caller that needs the next file earlier gets the whole file", async () =
   const { files, nextBytes } = await withNextBegun();
   const next = await files.take();
   expect([next.fileNumber, next.capacityBytes, nextBytes()]).toEqual([2, FILE_BYTES, FILE_BYTES]);
+});
+
+test("a file ends where the disk has no room for records", async () => {
+  // The first file takes 4 MiB.
+  const { files } = await withNextBegun(7 * MIB);
+  expect((await files.take()).capacityBytes).toBe(3 * MIB);
 });
 
 test("a close does not wait for the next file's zeros", async () => {

@@ -1,6 +1,7 @@
 import type { Logger, Timers } from "@stratalog/base";
 import { parseWalFileName, walFileName } from "../core/file-names.ts";
 import { type FileHandle, type FileSystem, isDiskFull } from "../ports/file-system.ts";
+import type { DiskReserve } from "./disk-reserve.ts";
 import { removeIfThere } from "./remove-if-there.ts";
 
 const ZERO_BLOCK_BYTES = 1024 * 1024;
@@ -41,6 +42,7 @@ export class WalFiles {
   readonly #directory: string;
   readonly #fileBytes: number;
   readonly #sparesMax: number;
+  readonly #reserve: Pick<DiskReserve, "hasRoom" | "claim">;
   readonly #timers: Timers;
   readonly #logger: Logger;
   #nextFileNumber: number;
@@ -64,6 +66,7 @@ export class WalFiles {
      * should be as many as one checkpoint frees.
      */
     readonly sparesMax: number;
+    readonly reserve: Pick<DiskReserve, "hasRoom" | "claim">;
     readonly timers: Timers;
     readonly logger: Logger;
     readonly nextFileNumber: number;
@@ -72,6 +75,7 @@ export class WalFiles {
     this.#directory = options.directory;
     this.#fileBytes = options.fileBytes;
     this.#sparesMax = options.sparesMax;
+    this.#reserve = options.reserve;
     this.#timers = options.timers;
     this.#logger = options.logger;
     this.#nextFileNumber = options.nextFileNumber;
@@ -226,8 +230,8 @@ export class WalFiles {
   }
 
   /**
-   * Each block is synced by itself, so a commit waits for one block at most. After `close` the
-   * filling stops; a file that is too small is not reused.
+   * Each block is synced by itself, so a commit waits for one block at most. The filling stops
+   * after `close`, and where records would be refused; a file that is too small is not reused.
    */
   async #fillWithZeros(handle: FileHandle, sizeBytes: number): Promise<void> {
     const zeros = new Uint8Array(Math.min(ZERO_BLOCK_BYTES, sizeBytes));
@@ -235,8 +239,9 @@ export class WalFiles {
       while (position > this.#filledShareMax * sizeBytes && !this.#isClosed) {
         await new Promise<void>((resolve) => (this.#resumeFilling = resolve));
       }
-      if (this.#isClosed && position > 0) return;
       const part = zeros.subarray(0, Math.min(zeros.length, sizeBytes - position));
+      if (position > 0 && (this.#isClosed || !this.#reserve.hasRoom("new", part.length))) return;
+      this.#reserve.claim(part.length);
       await handle.appendUncached([part], position);
     }
   }

@@ -73,9 +73,23 @@ describe("a follower that takes no records", () => {
     expect(cluster.group(1).group.term).toBe(1);
   });
 
+  it("counts what it has taken in the same turn, and no longer once its storage has that", async () => {
+    const asked: number[] = [];
+    const { cluster, propose } = await formed({
+      limits: { appendBytesMax: 1 },
+      takesRecords: (broker, _, comingBytes) => broker !== 3 || asked.push(comingBytes) > 0,
+    });
+    for (let value = 0; value < 5; value++) propose(String(value));
+    await cluster.until(() => cluster.group(3).listener.texts().length === 5);
+    expect(Math.max(...asked)).toBeGreaterThan(0);
+    propose("later");
+    await cluster.until(() => cluster.group(3).listener.texts().length === 6);
+    expect(asked.at(-1)).toBe(0);
+  });
+
   it("takes those that no majority can commit without it, so that a command gets through", async () => {
     const full = new Set([3]);
-    const takesRecords = (broker, which) => !full.has(broker) || which === "awaited";
+    const takesRecords = (broker, urgency) => !full.has(broker) || urgency === "awaited";
     const { cluster, propose } = await formed({ takesRecords });
     propose("a");
     await cluster.time.advanceAsync(3_000);

@@ -72,9 +72,14 @@ export interface RaftHostOptions {
   /**
    * Whether this host may store records of other leaders for a group now. While it may not, appends
    * with records are dropped as if they were lost: the leader sends them again. "awaited" asks about
-   * records that no majority has stored for a while. Default: always.
+   * records that no majority has stored for a while. `comingBytes` are to be stored too, and the
+   * storage does not know of them yet. Default: always.
    */
-  readonly takesRecords?: (group: GroupNumber, which: "new" | "awaited") => boolean;
+  readonly takesRecords?: (
+    group: GroupNumber,
+    urgency: "new" | "awaited",
+    comingBytes: number,
+  ) => boolean;
   /**
    * Whether a replica must not take entries from this leader yet, other than the empty first one of
    * a term. The leader sends them again after its next heartbeat. Default: never.

@@ -25,6 +25,8 @@ export interface InboxOptions {
   readonly elections: Elections;
   readonly markDirty: (group: HostedGroup) => void;
   readonly takesRecords: NonNullable<RaftHostOptions["takesRecords"]>;
+  /** Rises whenever the storage has been given the entries received so far. */
+  readonly drainCount: () => number;
   readonly holdsEntries: (group: GroupNumber, leader: BrokerId) => boolean;
   /** Called with a message for a replica that does not run here. */
   readonly onStray: (message: WireMessage) => void;
@@ -40,6 +42,8 @@ export class Inbox {
   readonly #nowMs: () => number;
   /** The leader's commit index at refused appends, and since when it has been that. */
   readonly #refusals = new WeakMap<HostedGroup, { commit: number; sinceMs: number }>();
+  /** The records that were taken since a drain. The storage gets them with the next one. */
+  readonly #coming = { drainCount: 0, bytes: 0 };
 
   constructor(options: InboxOptions) {
     this.#options = options;
@@ -87,7 +91,7 @@ export class Inbox {
       const whole = this.#snapshots.add(group, message);
       if (whole !== undefined) hosted.receive(hosted.members.withNewest(whole));
     } else {
-      const isRefused = message.type === "append" && this.#refuses(hosted, group, message);
+      const isRefused = message.type === "append" && !this.#admit(hosted, group, message);
       // The leader repeats a refused append after its next heartbeat.
       if (!isRefused) hosted.receive(this.#withoutHeld(group, from, message));
       if (hosted.hasFailed) return;
@@ -100,20 +104,32 @@ export class Inbox {
     else this.#options.hibernation.agree(hosted, message.from);
   }
 
+  /** Whether the disk has room for an append. Counts its records if so. */
+  #admit(hosted: HostedGroup, group: GroupNumber, append: Append): boolean {
+    const bytes = recordBytesOf(append);
+    if (bytes === 0) return true;
+    const { takesRecords, drainCount } = this.#options;
+    const coming = this.#coming;
+    if (coming.drainCount !== drainCount()) coming.bytes = 0;
+    coming.drainCount = drainCount();
+    // A new append's own size does not count: a large one would be refused by a disk that is not
+    // reported as full.
+    const isTaken =
+      takesRecords(group, "new", coming.bytes) ||
+      (this.#isAwaited(hosted, append) && takesRecords(group, "awaited", coming.bytes + bytes));
+    if (isTaken) coming.bytes += bytes;
+    return isTaken;
+  }
+
   /**
    * A command that frees space commits only after the records before it. So a full disk still takes
    * those that the group cannot commit without it, for as long as it can.
    */
-  #refuses(hosted: HostedGroup, group: GroupNumber, append: Append): boolean {
-    const { takesRecords } = this.#options;
-    const { commit, prevIndex, entries } = append;
-    if (takesRecords(group, "new")) return false;
-    if (!entries.some((entry) => frameIn(entry)?.kind === "data")) return false;
+  #isAwaited(hosted: HostedGroup, { commit, prevIndex }: Append): boolean {
     const last = this.#refusals.get(hosted);
     const sinceMs = last?.commit === commit ? last.sinceMs : this.#nowMs();
     this.#refusals.set(hosted, { commit, sinceMs });
-    const isAwaited = commit <= prevIndex && this.#nowMs() - sinceMs >= AWAITED_MS;
-    return !isAwaited || !takesRecords(group, "awaited");
+    return commit <= prevIndex && this.#nowMs() - sinceMs >= AWAITED_MS;
   }
 
   /** An append without its entries still names the leader, who sends them again. */
@@ -122,6 +138,15 @@ export class Inbox {
     const isEmpty = message.entries.every((entry) => frameIn(entry)?.kind === "noop");
     return isEmpty ? message : { ...message, entries: [] };
   }
+}
+
+function recordBytesOf({ entries }: Append): number {
+  let bytes = 0;
+  for (const entry of entries) {
+    const frame = frameIn(entry);
+    if (frame?.kind === "data") bytes += frame.byteLength;
+  }
+  return bytes;
 }
 
 /**

@@ -127,6 +127,7 @@ export class RaftHost {
       elections: this.#elections,
       markDirty: (group) => this.#markDirty(group),
       takesRecords: options.takesRecords ?? (() => true),
+      drainCount: () => this.#turns.count,
       holdsEntries: options.holdsEntries ?? (() => false),
       onStray: (message) => this.#stopped.answer(message, this.#groups.get(message.group)?.self),
     });

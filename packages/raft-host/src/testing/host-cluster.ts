@@ -69,7 +69,11 @@ export interface HostClusterOptions {
   /** Write time of a broker's disk; undefined: the same as the others'. */
   readonly syncMsOf?: (broker: number) => number | undefined;
   /** Whether a broker stores records of other leaders. Default always. */
-  readonly takesRecords?: (broker: number, which: "new" | "awaited") => boolean;
+  readonly takesRecords?: (
+    broker: number,
+    urgency: "new" | "awaited",
+    comingBytes: number,
+  ) => boolean;
   readonly limits?: Partial<HostLimits>;
   readonly residentCount?: number;
   readonly seed?: number;
@@ -128,7 +132,9 @@ export class HostCluster {
       codec: plainFrameCodec,
       peers: link,
       logger: this.#options.logger ?? silentLogger,
-      ...(takesRecords !== undefined && { takesRecords: (_, which) => takesRecords(id, which) }),
+      ...(takesRecords !== undefined && {
+        takesRecords: (_, urgency, comingBytes) => takesRecords(id, urgency, comingBytes),
+      }),
       ...(limits !== undefined && { limits }),
     });
     void link.start({

@@ -48,7 +48,7 @@ export class ArchiveReplicas implements ReplicaExtension {
     const isDiskShort = (): boolean => {
       const isShort = log.sizeBytes > (shape.shortDiskBytes[member.id - 1] ?? Infinity);
       if (isShort) coverage.add("disk short");
-      return isShort || member.process?.store.takesRecords === false;
+      return isShort || member.process?.store.takesRecords() === false;
     };
     const replica = await PartitionReplica.open({
       ...options,

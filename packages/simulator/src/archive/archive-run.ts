@@ -164,7 +164,7 @@ export class ArchiveRun implements ArchiveWorld {
     bucket.maintain();
     part.maintain();
     replica.maintain();
-    const isFull = member.process?.store.takesRecords === false;
+    const isFull = member.process?.store.takesRecords() === false;
     if (isFull) this.coverage.add("disk full");
     // A leader tells a broker with a full disk what it may drop.
     const leader = this.cluster.leader?.process?.replica;

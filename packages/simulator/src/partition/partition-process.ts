@@ -84,8 +84,7 @@ export class PartitionProcess {
       codec: member.disk.codec,
       limits: PROCESS_LIMITS,
       ...world.extension?.hostOptions,
-      takesRecords: (_, which) =>
-        which === "new" ? store.takesRecords : store.takesAwaitedRecords,
+      takesRecords: (_, urgency, comingBytes) => store.takesRecords(urgency, comingBytes),
       onGroupFailed: (_group, { reason }) => {
         must(false, `no replica stops: ${member.id}: ${reason}`);
       },

@@ -160,7 +160,7 @@ export class QueueRun implements QueueWorld, DeskWorld {
     const { replica, queues } = served;
     replica.maintain();
     queues.maintain();
-    if (member.process?.store.takesRecords === false) this.coverage.add("disk full");
+    if (member.process?.store.takesRecords() === false) this.coverage.add("disk full");
     for (const { number } of this.topic.newest.queues) {
       for (const bound of queues.status(number)?.bounds ?? []) this.coverage.add(`bound ${bound}`);
     }
