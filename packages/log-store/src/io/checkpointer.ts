@@ -57,6 +57,17 @@ export class Checkpointer {
     await this.run();
   }
 
+  /** Takes the segments that are no longer needed from the logs. True if any file can go. */
+  findRemovable(): boolean {
+    let isFound = false;
+    for (const { isDropped, log, writer } of this.#groups.values()) {
+      if (isDropped) continue;
+      log.removeDroppable();
+      isFound ||= writer.hasDetached;
+    }
+    return isFound;
+  }
+
   /** The store takes no more writes: checkpoints may use the whole disk. */
   hurry(): void {
     this.#concurrencyMin = CLOSING_CONCURRENCY;

@@ -7,7 +7,7 @@ import { DiskReserve } from "./disk-reserve.ts";
 async function start(freeBytes: number, unwrittenBytes = () => 0) {
   const [timers, fileSystem] = [new ManualTime(), new MemoryFileSystem()];
   const space = vi.spyOn(fileSystem, "space").mockResolvedValue({ freeBytes, totalBytes: 2e6 });
-  const options = { fileSystem, timers, directory: "/", logger: silentLogger };
+  const options = { fileSystem, timers, directory: "/", logger: silentLogger, onLow() {} };
   const reserve = new DiskReserve({ ...options, diskReserveBytes: 1_000, unwrittenBytes });
   await reserve.start();
   return { timers, space, reserve };

@@ -16,6 +16,8 @@ const RESUME_DIVISOR = 8;
 const FOLLOWER_DIVISOR = 2;
 /** Down to 1/8 they take records that a group waits for. */
 const LAST_DIVISOR = 8;
+/** With fewer reserves free the disk is low. */
+const LOW_FREE_RESERVES = 2;
 /** A written byte can take disk space twice: in the write-ahead log (WAL) and in a segment. */
 export const COPIES_PER_BYTE = 2;
 
@@ -35,6 +37,7 @@ export class DiskReserve {
   readonly #directory: string;
   readonly #reserveBytes: number;
   readonly #unwrittenBytes: () => number;
+  readonly #onLow: () => void;
   readonly #timers: Timers;
   readonly #logger: Logger;
   #timer: Timer | undefined;
@@ -54,6 +57,8 @@ export class DiskReserve {
     readonly diskReserveBytes: number;
     /** Disk space that accepted writes have yet to take. */
     readonly unwrittenBytes: () => number;
+    /** Called periodically while the disk is low: what can be freed should be freed now. */
+    readonly onLow: () => void;
     readonly timers: Timers;
     readonly logger: Logger;
   }) {
@@ -61,6 +66,7 @@ export class DiskReserve {
     this.#directory = options.directory;
     this.#reserveBytes = options.diskReserveBytes;
     this.#unwrittenBytes = options.unwrittenBytes;
+    this.#onLow = options.onLow;
     this.#timers = options.timers;
     this.#logger = options.logger;
   }
@@ -118,7 +124,10 @@ export class DiskReserve {
   #checkAndRepeat(): void {
     this.#isIdle = false;
     this.#timer?.cancel();
-    void this.#check().then(() => this.#setTimer());
+    void this.#check().then(() => {
+      if (this.#unclaimedBytes < LOW_FREE_RESERVES * this.#reserveBytes) this.#onLow();
+      this.#setTimer();
+    });
   }
 
   /** Only one check at a time: calls to a file system that does not answer must not pile up. */

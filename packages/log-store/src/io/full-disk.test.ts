@@ -52,14 +52,24 @@ describe("below the disk reserve", () => {
     expect(fixture.store.isOverloaded).toBe(true);
     const log = fixture.store.view(group);
     log.dropPrefix(55);
-    await fixture.store.checkpoint();
-    await fixture.store.checkpoint();
+    // Far less than the interval of checkpoints.
     await fixture.time.advanceAsync(1500);
     expect(fixture.store.isOverloaded).toBe(false);
     await fixture.appendData(group, 2, 1000);
     expect(log.lastIndex).toBe(62);
     expect(fixture.fatal).toEqual([]);
   });
+});
+
+test.each([
+  ["go at once from a low disk", 1.5 * RESERVE_BYTES, true],
+  ["wait for the next checkpoint on a roomy one", 3 * RESERVE_BYTES, false],
+])("the files of dropped segments %s", async (_name, freeBytes, areRemoved) => {
+  const { fixture, group, fileSystem } = await nearlyFull(freeBytes);
+  const usedBytes = fileSystem.usedBytes();
+  fixture.store.view(group).dropPrefix(55);
+  await fixture.time.advanceAsync(500);
+  expect(fileSystem.usedBytes() < usedBytes).toBe(areRemoved);
 });
 
 test("WAL files that grew for large batches are not recycled", async () => {

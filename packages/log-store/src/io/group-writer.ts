@@ -107,6 +107,11 @@ export class GroupWriter {
     return this.#dirtyFrom !== undefined || this.#hasNewFacts;
   }
 
+  /** Whether the next checkpoint removes files. */
+  get hasDetached(): boolean {
+    return this.#detached.length > 0;
+  }
+
   /** A change of the group was added to a WAL batch. */
   changed(batch: number): void {
     this.#dirtyFrom ??= batch;

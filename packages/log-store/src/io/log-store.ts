@@ -99,6 +99,7 @@ export class LogStore {
     const reserve: DiskReserve = new DiskReserve({
       ...settings,
       unwrittenBytes: () => wal.queuedBytes + parts.budget.pinnedBytes,
+      onLow: () => parts.onLowDisk(),
     });
     const files = new WalFiles({
       fileSystem,
@@ -135,6 +136,7 @@ export class LogStore {
     const store = new LogStore(parts, { wal, reserve }, recovered, groups);
     parts.onDurable = () => store.#onDurable();
     parts.onDamaged = () => store.#checkpointSoon();
+    parts.onLowDisk = () => store.#freeSpace();
     parts.budget.trim();
     store.#setCheckpointTimer();
     await reserve.start();
@@ -348,6 +350,12 @@ export class LogStore {
     // Recovery reads the bypassed bytes too, so they have the same limit as those in the WAL.
     const hasBypassedMuch = bypassedBytes - this.#bypassedAtCheckpoint > walFilesMax * walFileBytes;
     if (hasBypassedMuch || this.#wal.liveFileCount > walFilesMax) this.#checkpointSoon();
+  }
+
+  /** The files of dropped segments go with the next checkpoint, which producers may be waiting for. */
+  #freeSpace(): void {
+    if (this.#isClosed || this.#parts.hasFailed) return;
+    if (this.#checkpointer.findRemovable()) this.#checkpointSoon();
   }
 
   #checkpointSoon(): void {

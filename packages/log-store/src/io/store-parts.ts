@@ -65,6 +65,8 @@ export interface OpenStoreParts extends StoreParts {
   isBroken: boolean;
   /** Called when damage of a group was found, so that a checkpoint stores it. */
   onDamaged: () => void;
+  /** Called periodically while the disk is low. */
+  onLowDisk: () => void;
 }
 
 /** Creates what all groups share. */
@@ -90,6 +92,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
     point,
     onDurable: () => {},
     onDamaged: () => {},
+    onLowDisk: () => {},
     handleDamage: (group, reason) => {
       logger.error({ group, reason }, "damaged replica: it no longer votes, leads or acknowledges");
       parts.onDamaged();
