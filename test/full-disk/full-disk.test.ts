@@ -1,10 +1,12 @@
 // Brokers on disks of a few MiB: at the reserve producers are refused with an error that they may retry, and nothing
 // else stops; what frees space brings producers back, without a restart.
-import { statSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
 import { CodedError, connect, type Stratalog } from "@stratalog/client";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { ProcessCluster } from "../integration/process-cluster.ts";
 import { settled } from "../integration/settled.ts";
 import { storedRecords } from "../integration/stored-records.ts";
@@ -49,9 +51,12 @@ class SmallCluster implements AsyncDisposable {
 
   static async start(
     brokers: 1 | 3,
-    { partitions = 3, diskMib = DISK_MIB } = {},
+    { partitions = 3, diskMib = DISK_MIB, settings = {} } = {},
   ): Promise<SmallCluster> {
-    const processes = await ProcessCluster.create({ brokers, settings: SETTINGS });
+    const processes = await ProcessCluster.create({
+      brokers,
+      settings: { ...SETTINGS, ...settings },
+    });
     const disks = processes.brokers.map(
       ({ plan }) => new SmallDisk(join(plan.directory, "data"), diskMib),
     );
@@ -276,6 +281,30 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     expect(broker.pid).toBe(pid);
     await broker.kill();
     await broker.start();
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+  });
+
+  test("drops archived segments by itself, long before a checkpoint is due", async () => {
+    const archive = mkdtempSync(join(tmpdir(), "stratalog-archive-"));
+    onTestFinished(() => rmSync(archive, { recursive: true }));
+    const settings = {
+      "remote.storage.url": pathToFileURL(archive).href,
+      "wal.checkpoint.interval.ms": 3_600_000,
+    };
+    await using cluster = await SmallCluster.start(1, { diskMib: 3 * DISK_MIB, settings });
+    const disk = cluster.disks[0]!;
+    const set = { "remote.storage.enable": "true", "segment.bytes": String(MIB) };
+    await cluster.client.admin().alterConfig("filler", { set });
+    await cluster.keep(20);
+    await until("the ballast", () => isBallastWhole(disk));
+    expect(await cluster.fill(3 * RESERVE_BYTES)).toBeUndefined();
+
+    // These are in no segment yet, so the checkpoint that frees space has to write them first.
+    await cluster.keep(20);
+    disk.fill("other");
+    await until("room for producers", () => disk.freeBytes > RESERVE_BYTES);
+    await until("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
+    await cluster.keep(20);
     expect(await cluster.readKept()).toEqual(cluster.kept);
   });
 

@@ -21,10 +21,12 @@ async function opened(
   const time = new ManualTime();
   await fileSystem.makeDirectory(DIRECTORY);
   if (fileSystem.capacityBytes === Number.POSITIVE_INFINITY) fileSystem.capacityBytes = DISK_BYTES;
+  const refuseRecords = vi.fn<() => Promise<void>>().mockResolvedValue();
   const ballast = new DiskBallast({
     fileSystem,
     directory: DIRECTORY,
     reserveBytes,
+    refuseRecords,
     random: new SeededRandom(1),
     timers: time,
     logger,
@@ -32,7 +34,7 @@ async function opened(
   await ballast.open();
   await time.advanceAsync(6_000);
   const isThere = (): Promise<boolean> => fileSystem.exists(`${DIRECTORY}/${BALLAST_FILE}`);
-  return { fileSystem, time, ballast, isThere };
+  return { fileSystem, time, ballast, isThere, refuseRecords };
 }
 
 /** Another program fills the disk except for this many bytes. */
@@ -58,6 +60,18 @@ describe("the ballast", () => {
     await leave(fileSystem, RESERVE_BYTES + 3 * BALLAST_BYTES);
     await time.advanceAsync(1_100);
     expect(await isThere()).toBe(true);
+  });
+
+  test("stays until records are refused", async () => {
+    const { fileSystem, time, isThere, refuseRecords } = await opened();
+    const refused = deferred<void>();
+    refuseRecords.mockReturnValue(refused.promise);
+    await leave(fileSystem, 0);
+    await time.advanceAsync(1_100);
+    expect(await isThere()).toBe(true);
+    refused.resolve();
+    await time.advanceAsync(0);
+    expect(await isThere()).toBe(false);
   });
 
   test("goes at the start on a disk that is full, before anything else needs room", async () => {

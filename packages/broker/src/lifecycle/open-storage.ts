@@ -36,11 +36,13 @@ export async function openStorage(
 ): Promise<Storage> {
   const { fileSystem, random, clock, timers, logger } = environment;
   const objects = config.archive && environment.openObjectStore(config.archive);
+  let checkFreeSpace = (): Promise<void> => Promise.resolve();
   // The ballast is a file that is deleted to make room when the disk is completely full.
   const ballast = new DiskBallast({
     fileSystem,
     directory: config.dataDir,
     reserveBytes: config.storage.diskReserveBytes,
+    refuseRecords: () => checkFreeSpace(),
     random: random.fork("ballast"),
     timers: environment.steadyTime.timers,
     logger: logger.child({ part: "disk" }),
@@ -82,6 +84,7 @@ export async function openStorage(
     segmentBytes: config.topicDefaults.segmentBytes,
   });
   stops.add("log store", () => logs.close());
+  checkFreeSpace = () => logs.checkFreeSpace();
   const durationMs = Math.round(clock.monotonicMs() - startMs);
   logger.info({ groups: logs.groups().length, durationMs }, "logs recovered");
   const runs = await EarlierRuns.open(directory.keyValue, recoveredBatch(logs));

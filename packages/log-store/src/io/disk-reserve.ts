@@ -1,11 +1,7 @@
 import { afterPeriod, type Logger, type Timer, type Timers } from "@stratalog/base";
 import type { FileSystem } from "../ports/file-system.ts";
 
-/**
- * Interval between checks when little is written. On a full disk the broker deletes a ballast file
- * to free space. This check runs more often than the ballast's, so that producers are refused
- * before they can use that space.
- */
+/** Interval between checks when little is written. */
 const CHECK_INTERVAL_MS = 250;
 /** Interval while nothing is written and so many reserves are free. A write ends it at once. */
 const IDLE_INTERVAL_MS = 1_000;
@@ -97,6 +93,12 @@ export class DiskReserve {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+  }
+
+  /** Makes a check that begins after this call. */
+  async refresh(): Promise<void> {
+    await this.#checking;
+    await this.#check();
   }
 
   /**

@@ -112,6 +112,17 @@ test("below half of the reserve followers refuse records too, until there is spa
   expect(fixture.store.takesRecords()).toBe(true);
 });
 
+test("a disk that another program has filled refuses records once it is checked", async () => {
+  const { fixture, fileSystem } = await nearlyFull(3 * RESERVE_BYTES);
+  fileSystem.capacityBytes = fileSystem.usedBytes();
+  expect(fixture.store.takesRecords()).toBe(true);
+  await fixture.store.checkFreeSpace();
+  expect([fixture.store.takesRecords("awaited"), fixture.store.isOverloaded]).toEqual([
+    false,
+    true,
+  ]);
+});
+
 test("a burst that may reach into the reserve is noticed before a second is over", async () => {
   const fixture = await StoreFixture.open({ diskReserveBytes: RESERVE_BYTES, flushMs: 10 });
   const group = await fixture.group(1);

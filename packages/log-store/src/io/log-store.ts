@@ -233,6 +233,11 @@ export class LogStore {
     return this.#reserve.hasRoom(urgency, COPIES_PER_BYTE * comingBytes);
   }
 
+  /** Reads the free space now, so that a disk that another program has filled refuses records. */
+  checkFreeSpace(): Promise<void> {
+    return this.#reserve.refresh();
+  }
+
   /**
    * Creates a group's log, durable when the promise resolves. Returns the existing log of the same
    * replica. A partial copy of the group is discarded.

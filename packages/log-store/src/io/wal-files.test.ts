@@ -59,6 +59,11 @@ test("a file ends where the disk has no room for records", async () => {
   expect((await files.take()).capacityBytes).toBe(3 * MIB);
 });
 
+test("a file is small on a disk that takes no record at all", async () => {
+  const { first } = await withNextBegun(-1);
+  expect(first.capacityBytes).toBe(MIB / 4);
+});
+
 test("a close does not wait for the next file's zeros", async () => {
   const { files, first, nextBytes } = await withNextBegun();
   await files.close();

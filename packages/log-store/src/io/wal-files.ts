@@ -188,6 +188,7 @@ export class WalFiles {
   async #affordable(sizeBytes: number): Promise<number> {
     const { freeBytes } = await this.#fileSystem.space(this.#directory);
     const smallestBytes = Math.min(sizeBytes, SMALLEST_FILE_BYTES);
+    if (!this.#reserve.hasRoom("awaited", 0)) return smallestBytes;
     return Math.max(smallestBytes, Math.min(sizeBytes, Math.floor(freeBytes / FREE_DIVISOR)));
   }
 
