@@ -28,13 +28,12 @@ import { StoppedReplicas } from "./liveness/stopped-replicas.ts";
 import { TickSource } from "./liveness/tick-source.ts";
 import { FetchQueue } from "./log-adapter.ts";
 import { Outbox } from "./outbox.ts";
+import { OversizedSnapshots } from "./oversized-snapshots.ts";
 import { SnapshotSender } from "./snapshot-transfer.ts";
 import { Turns } from "./turns.ts";
 
 /** Ticks between writes of commit indexes that changed without any other write. */
 const COMMIT_WRITE_TICKS = 20;
-/** Pause before a snapshot that was too large is made again: making one blocks the event loop. */
-const TOO_LARGE_PAUSE_MS = 60_000;
 
 /**
  * Runs many Raft groups on one event loop. A message, tick or proposal marks its group as dirty. At
@@ -54,8 +53,7 @@ export class RaftHost {
   readonly #hibernation: Hibernation;
   readonly #budgets: ProposalBudgets;
   readonly #snapshotSender: SnapshotSender;
-  /** When a group's snapshot was last found too large to send. */
-  readonly #tooLargeMs = new Map<GroupNumber, number>();
+  readonly #oversized: OversizedSnapshots;
   readonly #inbox: Inbox;
   readonly #stopped: StoppedReplicas;
   readonly #ticks: TickSource;
@@ -94,6 +92,7 @@ export class RaftHost {
         this.#markDirty(this.#groups.get(group));
       },
     });
+    this.#oversized = new OversizedSnapshots(options, this.#limits.snapshotBytesMax);
     this.#elections = new Elections({
       clock,
       timers,
@@ -290,7 +289,7 @@ export class RaftHost {
       },
       send: (to, message) => this.#send(to, message),
       sendSnapshot: (group, message) => this.#sendSnapshot(group, message),
-      wasTooLarge: (group) => this.#wasTooLarge(group),
+      wasTooLarge: (group) => this.#oversized.isRecent(group),
       fetch: (group, want) => this.#fetch(group, want),
       onFailed: (group, failure) => {
         // A write of a removed group may still fail, as on a full disk while the broker stops.
@@ -331,27 +330,8 @@ export class RaftHost {
 
   #sendSnapshot(group: GroupNumber, message: SnapshotMessage): void {
     const bytes = present(message.snapshot.data, "snapshot data").byteLength;
-    if (bytes <= this.#limits.snapshotBytesMax) {
-      this.#snapshotSender.send(group, message);
-      return;
-    }
-    this.#logTooLarge(group, message.to, bytes);
-    this.#groups.get(group)?.node.reportSnapshot(message.to, "failed");
-  }
-
-  #logTooLarge(group: GroupNumber, to: number, bytes: number): void {
-    if (this.#wasTooLarge(group)) return;
-    this.#tooLargeMs.set(group, this.#options.clock.monotonicMs());
-    const follower = replicaIdentity(to).brokerId;
-    this.#options.logger.error(
-      { group, follower, bytes, maxBytes: this.#limits.snapshotBytesMax },
-      "a state is too large to send, and a follower stays behind: delete unused topics or groups",
-    );
-  }
-
-  #wasTooLarge(group: GroupNumber): boolean {
-    const sinceMs = this.#tooLargeMs.get(group) ?? Number.NEGATIVE_INFINITY;
-    return this.#options.clock.monotonicMs() - sinceMs < TOO_LARGE_PAUSE_MS;
+    if (this.#oversized.admit(group, message.to, bytes)) this.#snapshotSender.send(group, message);
+    else this.#groups.get(group)?.node.reportSnapshot(message.to, "failed");
   }
 
   #fetch(hosted: HostedGroup, want: Want): void {
@@ -391,7 +371,7 @@ export class RaftHost {
     this.#elections.drop(group);
     this.#fetches.drop(group);
     this.#snapshotSender.drop(group);
-    this.#tooLargeMs.delete(group);
+    this.#oversized.drop(group);
     this.#inbox.drop(group);
     hosted.close();
   }
