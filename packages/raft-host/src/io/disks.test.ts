@@ -55,6 +55,26 @@ describe("a leader whose own disk is slow", () => {
   });
 });
 
+describe("a leader with little room", () => {
+  it("ends a burst of records there, and takes commands and the next turn's records", async () => {
+    const takesRecords = (broker, _, comingBytes) => broker !== 1 || comingBytes < 2_500;
+    const { cluster, propose } = await formed({ takesRecords });
+    const { group, listener } = cluster.group(1);
+    const record = { kind: "data", payload: new Uint8Array(1_000), span: 1 } as const;
+    const answers = Array.from({ length: 4 }, () => group.propose(record));
+    expect(answers.map((answer) => answer.ok || answer.reason)).toEqual([
+      true,
+      true,
+      true,
+      "overloaded",
+    ]);
+    expect(group.propose({ kind: "command", payload: text("free"), span: 0 }).ok).toBe(true);
+    await cluster.until(() => group.commitIndex === group.lastIndex);
+    propose("later");
+    await cluster.until(() => listener.texts().includes("later"));
+  });
+});
+
 describe("a follower that takes no records", () => {
   it("keeps its leader, gets one append per heartbeat, and catches up when it has space", async () => {
     const full = new Set<number>();

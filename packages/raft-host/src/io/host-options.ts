@@ -70,10 +70,10 @@ export interface RaftHostOptions {
   /** Defaults to DEFAULT_HOST_LIMITS. */
   readonly limits?: Partial<HostLimits>;
   /**
-   * Whether this host may store records of other leaders for a group now. While it may not, appends
-   * with records are dropped as if they were lost: the leader sends them again. "awaited" asks about
-   * records that no majority has stored for a while. `comingBytes` are to be stored too, and the
-   * storage does not know of them yet. Default: always.
+   * Whether this host may store more records of a group now. While it may not, appends with records
+   * are dropped as if they were lost, and a burst of proposals ends as overloaded. "awaited" asks
+   * about records that no majority has stored for a while. `comingBytes` are to be stored too, and
+   * the storage does not know of them yet. Default: always.
    */
   readonly takesRecords?: (
     group: GroupNumber,

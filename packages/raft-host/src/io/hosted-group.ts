@@ -87,8 +87,7 @@ export class HostedGroup implements RaftGroup {
     this.#storage = new GroupStorage({ group, view, codec, adapter: this.#adapter });
     const node = createNode(options, this.#adapter, this.members);
     this.node = node;
-    const { budgets, clock, electionMs } = options;
-    this.#leadership = new Leadership({ group, node, view, codec, budgets, clock, electionMs });
+    this.#leadership = new Leadership({ ...options, node });
     this.#applier = new Applier({
       listener,
       storage: this.#storage,

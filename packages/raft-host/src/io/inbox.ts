@@ -1,13 +1,14 @@
 import type { BrokerId, Clock, GroupNumber } from "@stratalog/base";
 import type { Message, VoteRequest } from "raft-ts";
 import { frameIn } from "../core/entry-frames.ts";
-import type { HostLimits, RaftHostOptions } from "./host-options.ts";
+import type { HostLimits } from "./host-options.ts";
 import { decodeWireMessages } from "../core/wire-codec.ts";
 import type { WireMessage } from "../core/wire-message.ts";
 import type { FrameCodec } from "../ports/frame.ts";
 import type { Elections } from "./liveness/elections.ts";
 import type { HostedGroup } from "./hosted-group.ts";
 import type { Hibernation } from "./liveness/hibernation.ts";
+import type { RecordRoom } from "./record-room.ts";
 import { SnapshotReceiver } from "./snapshot-transfer.ts";
 
 /** Refused records count as awaited when no majority has stored them for so long. */
@@ -24,9 +25,7 @@ export interface InboxOptions {
   readonly hibernation: Hibernation;
   readonly elections: Elections;
   readonly markDirty: (group: HostedGroup) => void;
-  readonly takesRecords: NonNullable<RaftHostOptions["takesRecords"]>;
-  /** Rises whenever the storage has been given the entries received so far. */
-  readonly drainCount: () => number;
+  readonly room: RecordRoom;
   readonly holdsEntries: (group: GroupNumber, leader: BrokerId) => boolean;
   /** Called with a message for a replica that does not run here. */
   readonly onStray: (message: WireMessage) => void;
@@ -42,8 +41,6 @@ export class Inbox {
   readonly #nowMs: () => number;
   /** The leader's commit index at refused appends, and since when it has been that. */
   readonly #refusals = new WeakMap<HostedGroup, { commit: number; sinceMs: number }>();
-  /** The records that were taken since a drain. The storage gets them with the next one. */
-  readonly #coming = { drainCount: 0, bytes: 0 };
 
   constructor(options: InboxOptions) {
     this.#options = options;
@@ -108,16 +105,10 @@ export class Inbox {
   #admit(hosted: HostedGroup, group: GroupNumber, append: Append): boolean {
     const bytes = recordBytesOf(append);
     if (bytes === 0) return true;
-    const { takesRecords, drainCount } = this.#options;
-    const coming = this.#coming;
-    if (coming.drainCount !== drainCount()) coming.bytes = 0;
-    coming.drainCount = drainCount();
-    // A new append's own size does not count: a large one would be refused by a disk that is not
-    // reported as full.
+    const { room } = this.#options;
     const isTaken =
-      takesRecords(group, "new", coming.bytes) ||
-      (this.#isAwaited(hosted, append) && takesRecords(group, "awaited", coming.bytes + bytes));
-    if (isTaken) coming.bytes += bytes;
+      room.takesNew(group) || (this.#isAwaited(hosted, append) && room.takesAwaited(group, bytes));
+    if (isTaken) room.count(bytes);
     return isTaken;
   }
 

@@ -29,6 +29,7 @@ import { TickSource } from "./liveness/tick-source.ts";
 import { FetchQueue } from "./log-adapter.ts";
 import { Outbox } from "./outbox.ts";
 import { OversizedSnapshots } from "./oversized-snapshots.ts";
+import { RecordRoom } from "./record-room.ts";
 import { SnapshotSender } from "./snapshot-transfer.ts";
 import { Turns } from "./turns.ts";
 
@@ -52,6 +53,7 @@ export class RaftHost {
   readonly #elections: Elections;
   readonly #hibernation: Hibernation;
   readonly #budgets: ProposalBudgets;
+  readonly #room: RecordRoom;
   readonly #snapshotSender: SnapshotSender;
   readonly #oversized: OversizedSnapshots;
   readonly #inbox: Inbox;
@@ -69,6 +71,7 @@ export class RaftHost {
     const { electionTicks, heartbeatTicks } = this.#timing;
     this.#fetches = new FetchQueue(this.#limits.fetchCountMax);
     this.#budgets = proposalBudgets(this.#limits);
+    this.#room = new RecordRoom(options.takesRecords ?? (() => true), () => this.#turns.count);
     this.#outbox = new Outbox({
       peers,
       codec,
@@ -116,20 +119,7 @@ export class RaftHost {
       this.#send(to, message);
       this.#turns.schedule();
     });
-    this.#inbox = new Inbox({
-      brokerId: options.brokerId,
-      clock,
-      codec,
-      limits: this.#limits,
-      group: (group) => this.#groups.get(group),
-      hibernation: this.#hibernation,
-      elections: this.#elections,
-      markDirty: (group) => this.#markDirty(group),
-      takesRecords: options.takesRecords ?? (() => true),
-      drainCount: () => this.#turns.count,
-      holdsEntries: options.holdsEntries ?? (() => false),
-      onStray: (message) => this.#stopped.answer(message, this.#groups.get(message.group)?.self),
-    });
+    this.#inbox = this.#createInbox();
     this.#ticks = this.#createTicks();
   }
 
@@ -168,6 +158,7 @@ export class RaftHost {
       codec: this.#options.codec,
       limits: this.#limits,
       budgets: this.#budgets,
+      room: this.#room,
       clock: this.#options.clock,
       ...this.#timing,
       random: (bound) => this.#options.random.below(bound),
@@ -259,6 +250,23 @@ export class RaftHost {
   /** Called when a full lane has room again. */
   onDrained(peer: BrokerId, lane: Lane): void {
     if (lane === "bulk") this.#snapshotSender.resume(peer);
+  }
+
+  #createInbox(): Inbox {
+    const { brokerId, clock, codec, holdsEntries = () => false } = this.#options;
+    return new Inbox({
+      brokerId,
+      clock,
+      codec,
+      limits: this.#limits,
+      group: (group) => this.#groups.get(group),
+      hibernation: this.#hibernation,
+      elections: this.#elections,
+      markDirty: (group) => this.#markDirty(group),
+      room: this.#room,
+      holdsEntries,
+      onStray: (message) => this.#stopped.answer(message, this.#groups.get(message.group)?.self),
+    });
   }
 
   #createTicks(): TickSource {
