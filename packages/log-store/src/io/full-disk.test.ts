@@ -72,6 +72,11 @@ test.each([
   expect(fileSystem.usedBytes() < usedBytes).toBe(areRemoved);
 });
 
+test("an idle store with exactly its reserve free does not slow producers down", async () => {
+  const { fixture } = await nearlyFull(RESERVE_BYTES);
+  expect(fixture.store.stats()).toMatchObject({ isDiskFull: false, isOverloaded: false });
+});
+
 test("WAL files that grew for large batches are not recycled", async () => {
   const fixture = await StoreFixture.open();
   const group = await fixture.group(1);

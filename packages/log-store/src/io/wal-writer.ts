@@ -131,7 +131,8 @@ export class WalWriter {
 
   /** Bytes that wait to be written. */
   get queuedBytes(): number {
-    let bytes = this.#currentBatch.sizeBytes + (this.#writing?.sizeBytes ?? 0);
+    let bytes = this.#writing?.sizeBytes ?? 0;
+    if (!this.#currentBatch.isEmpty) bytes += this.#currentBatch.sizeBytes;
     for (const batch of this.#queue) bytes += batch.sizeBytes;
     return bytes;
   }
