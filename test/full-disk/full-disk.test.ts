@@ -96,8 +96,9 @@ class SmallCluster implements AsyncDisposable {
   async fill(
     bytes = Number.POSITIVE_INFINITY,
     place: { readonly partition?: number } = {},
+    deliveryTimeoutMs = 2_000,
   ): Promise<CodedError | undefined> {
-    await using producer = this.client.producer({ deliveryTimeoutMs: 2_000 });
+    await using producer = this.client.producer({ deliveryTimeoutMs });
     let refusal: CodedError | undefined;
     let sentBytes = 0;
     const work = async (): Promise<void> => {
@@ -113,6 +114,11 @@ class SmallCluster implements AsyncDisposable {
     };
     await Promise.all(Array.from({ length: WINDOW }, work));
     return refusal;
+  }
+
+  /** Sends filler for which there is room, and outlasts elections. */
+  async store(bytes: number): Promise<void> {
+    expect(await this.fill(bytes, {}, WAIT_MS_MAX)).toBeUndefined();
   }
 
   leaderOfKept(): Promise<number | undefined> {
@@ -235,8 +241,7 @@ describe.skipIf(!runs)("a follower that has missed more than its disk takes", ()
     await cluster.keep(20);
     await follower.kill();
     small.take("other", small.freeBytes - RESERVE_BYTES - 4 * MIB);
-    await cluster.keep(1);
-    expect(await cluster.fill(2 * RESERVE_BYTES)).toBeUndefined();
+    await cluster.store(2 * RESERVE_BYTES);
 
     await follower.start();
     await until("its reserve", () => small.freeBytes < RESERVE_BYTES);
@@ -297,7 +302,7 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     await cluster.client.admin().alterConfig("filler", { set });
     await cluster.keep(20);
     await until("the ballast", () => isBallastWhole(disk));
-    expect(await cluster.fill(3 * RESERVE_BYTES)).toBeUndefined();
+    await cluster.store(3 * RESERVE_BYTES);
 
     // These are in no segment yet, so the checkpoint that frees space has to write them first.
     await cluster.keep(20);
