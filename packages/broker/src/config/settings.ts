@@ -213,8 +213,8 @@ export const brokerSettings = z.object({
     .default(256 * MIB)
     .describe(
       "Free bytes of the data directory's disk below which producers are refused. The reserve " +
-        "is for votes, truncation, retention and checkpoints. At most half of the disk; 0: no " +
-        "reserve.",
+        "is for votes, truncation, retention and checkpoints. At most half of the disk, and best " +
+        "16 times max.message.bytes or more; 0: no reserve.",
     ),
 
   "num.partitions": whole(1, PARTITIONS_PER_TOPIC_MAX)

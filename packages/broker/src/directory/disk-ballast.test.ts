@@ -21,12 +21,12 @@ async function opened(
   const time = new ManualTime();
   await fileSystem.makeDirectory(DIRECTORY);
   if (fileSystem.capacityBytes === Number.POSITIVE_INFINITY) fileSystem.capacityBytes = DISK_BYTES;
-  const refuseRecords = vi.fn<() => Promise<void>>().mockResolvedValue();
+  const onFull = vi.fn<() => Promise<void>>().mockResolvedValue();
   const ballast = new DiskBallast({
     fileSystem,
     directory: DIRECTORY,
     reserveBytes,
-    refuseRecords,
+    onFull,
     random: new SeededRandom(1),
     timers: time,
     logger,
@@ -34,7 +34,7 @@ async function opened(
   await ballast.open();
   await time.advanceAsync(6_000);
   const isThere = (): Promise<boolean> => fileSystem.exists(`${DIRECTORY}/${BALLAST_FILE}`);
-  return { fileSystem, time, ballast, isThere, refuseRecords };
+  return { fileSystem, time, ballast, isThere, onFull };
 }
 
 /** Another program fills the disk except for this many bytes. */
@@ -62,10 +62,10 @@ describe("the ballast", () => {
     expect(await isThere()).toBe(true);
   });
 
-  test("stays until records are refused", async () => {
-    const { fileSystem, time, isThere, refuseRecords } = await opened();
+  test("stays until the log store knows of the full disk", async () => {
+    const { fileSystem, time, isThere, onFull } = await opened();
     const refused = deferred<void>();
-    refuseRecords.mockReturnValue(refused.promise);
+    onFull.mockReturnValue(refused.promise);
     await leave(fileSystem, 0);
     await time.advanceAsync(1_100);
     expect(await isThere()).toBe(true);

@@ -30,8 +30,8 @@ export interface DiskBallastOptions {
   readonly directory: string;
   /** The setting `disk.reserve.bytes`; 0 disables the ballast as well. */
   readonly reserveBytes: number;
-  /** Awaited before the file is deleted. No record may be accepted then: it would take the room. */
-  readonly refuseRecords: () => Promise<void>;
+  /** Awaited before the file is deleted: a log store that knows of the full disk takes no records. */
+  readonly onFull: () => Promise<void>;
   readonly random: Random;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -49,7 +49,7 @@ export class DiskBallast {
   readonly #path: string;
   readonly #reserveBytes: number;
   readonly #sizeBytes: number;
-  readonly #refuseRecords: () => Promise<void>;
+  readonly #onFull: () => Promise<void>;
   readonly #random: Random;
   readonly #timers: Timers;
   readonly #logger: Logger;
@@ -70,7 +70,7 @@ export class DiskBallast {
     this.#path = `${options.directory}/${BALLAST_FILE}`;
     this.#reserveBytes = options.reserveBytes;
     this.#sizeBytes = Math.min(BALLAST_BYTES_MAX, Math.floor(options.reserveBytes / RESERVE_PART));
-    this.#refuseRecords = options.refuseRecords;
+    this.#onFull = options.onFull;
     this.#random = options.random;
     this.#timers = options.timers;
     this.#logger = options.logger;
@@ -177,7 +177,7 @@ export class DiskBallast {
   }
 
   async #release(): Promise<void> {
-    await this.#refuseRecords();
+    await this.#onFull();
     this.#exists = false;
     try {
       await this.#fileSystem.remove(this.#path);

@@ -42,7 +42,7 @@ export async function openStorage(
     fileSystem,
     directory: config.dataDir,
     reserveBytes: config.storage.diskReserveBytes,
-    refuseRecords: () => checkFreeSpace(),
+    onFull: () => checkFreeSpace(),
     random: random.fork("ballast"),
     timers: environment.steadyTime.timers,
     logger: logger.child({ part: "disk" }),

@@ -97,6 +97,7 @@ export class DiskReserve {
 
   /** Makes a check that begins after this call. */
   async refresh(): Promise<void> {
+    if (this.#reserveBytes === 0) return;
     await this.#checking;
     await this.#check();
   }

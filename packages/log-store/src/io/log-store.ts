@@ -224,8 +224,8 @@ export class LogStore {
   }
 
   /**
-   * Whether followers should accept records, with `comingBytes` more than were written so far. With
-   * half of the reserve used, or a full disk, the remaining space is for votes, for work that frees
+   * Whether there is room for records after `comingBytes`, which `write` has not got yet. With half
+   * of the reserve used, or a full disk, the remaining space is for votes, for work that frees
    * space, and for the records that such work waits for.
    */
   takesRecords(urgency: RecordUrgency = "new", comingBytes = 0): boolean {

@@ -226,9 +226,9 @@ export class PartSet {
 
   /**
    * The records below an offset are deleted. A snapshot preserves what the parts derived from them,
-   * so that a retry is recognised even after a restart. It is durable before the files go: their
-   * removal waits for a synced checkpoint, which is written after the snapshot, also on a full
-   * disk.
+   * so that a retry is recognised even after a restart. The files go with a later checkpoint,
+   * which syncs the snapshot too. A snapshot that has to wait may miss that checkpoint, so the
+   * frames of keyed parts stay until it is stored.
    */
   #saveBeforeRemoval(offset: number): void {
     const { log, appliedIndex } = this.#state;
