@@ -9,7 +9,12 @@ import type { TransactionRecord } from "./records.ts";
 import { replayTransactions } from "./replay.ts";
 import type { InstanceRequest, TransactionCommand } from "./transaction-command.ts";
 import { transactionsFormat } from "./transactions-format.ts";
-import { emptyTransactions, isDecided, type TransactionsState } from "./transactions-state.ts";
+import {
+  ENDINGS_MAX,
+  emptyTransactions,
+  isDecided,
+  type TransactionsState,
+} from "./transactions-state.ts";
 
 const ID = "billing";
 const CONTEXT = { nowMs: 1_000, partition: 0, partitionCount: 1, limits: TRANSACTION_LIMITS };
@@ -33,6 +38,8 @@ class World {
   readonly #calledAborted = new Set<string>();
   /** The epochs whose requests have no number, so that the epoch names the transaction. */
   readonly #unnumbered = new Set<string>();
+  /** The epochs that have decided a transaction, the latest last. */
+  readonly #decidingEpochs = new Set<string>();
 
   step(action: string, pick: number): void {
     const process = this.#processes.at(-1 - (pick % 4 === 0 ? pick % this.#processes.length : 0))!;
@@ -74,14 +81,21 @@ class World {
   #deliver(command: TransactionCommand) {
     const decision = handleTransactionCommand(this.state, command, CONTEXT);
     if (!decision.ok) {
-      const isCertain = CERTAIN_ABORTS.includes(decision.code);
-      if (command.type === "end" && command.outcome === "committed" && isCertain)
+      const isCommit = command.type === "end" && command.outcome === "committed";
+      if (isCommit && this.#claimsAbort(decision.code, command))
         this.#calledAborted.add(keyOf(command));
     } else {
       for (const record of decision.records) this.#apply(record, command);
       if (!decision.response.mustWait) this.#checkAnswer(command);
     }
     return decision.ok ? decision.response : undefined;
+  }
+
+  /** Kafka has no error for a forgotten outcome, so its clients are fenced then (docs/limits.md). */
+  #claimsAbort(code: string, commit: InstanceRequest): boolean {
+    const forgotten = [...this.#decidingEpochs].slice(0, -ENDINGS_MAX);
+    const isForgotten = commit.number === undefined && forgotten.includes(keyOf(commit));
+    return CERTAIN_ABORTS.includes(code) && !(isForgotten && code === "PRODUCER_FENCED");
   }
 
   #checkAnswer(command: TransactionCommand): void {
@@ -107,8 +121,9 @@ class World {
     // A decision stays as it is until its own `finish`.
     if (isDecided(before)) expect(command).toMatchObject({ type: "finish", number: before.number });
     if (before.phase !== "open" || !isDecided(after)) return;
-    const isUnnumbered = this.#unnumbered.has(keyOf(unnumbered(before)));
-    const key = keyOf(isUnnumbered ? unnumbered(before) : before);
+    const epochKey = keyOf(unnumbered(before));
+    const key = this.#unnumbered.has(epochKey) ? epochKey : keyOf(before);
+    this.#decidingEpochs.add(epochKey);
     expect(this.#outcomes.has(key)).toBe(false);
     this.#outcomes.set(key, after.phase === "committing" ? "committed" : "aborted");
     expect(after.participants).toEqual(this.#acknowledged.get(key) ?? new Set());

@@ -235,6 +235,14 @@ describe("a transaction", () => {
     expect(core.end(first)).toBe("OUTCOME_UNKNOWN");
   });
 
+  it("of Kafka's clients is fenced once its outcome is forgotten, or they would retry for ever", () => {
+    const core = new Core();
+    const first = unnumbered(core.init());
+    core.commit(first);
+    for (let count = 0; count < ENDINGS_MAX; count++) core.commit(core.init());
+    expect(core.end(first)).toBe("PRODUCER_FENCED");
+  });
+
   it("of another producer id is not found", () => {
     const core = new Core();
     const stranger = { ...core.init(), producerId: core.init("other").producerId };
