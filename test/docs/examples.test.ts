@@ -54,12 +54,11 @@ it("the guide's examples compile", async () => {
   for (const [number, { code }] of examples.entries()) {
     await writeFile(join(folder, `example-${number + 1}.mts`), `export {};\n${code}`);
   }
-  const sources = (name: string): string[] => [
-    join(repositoryRoot, `packages/${name}/src/index.ts`),
+  const types = (name: string): string[] => [
+    join(repositoryRoot, `packages/${name}/lib/index.d.cts`),
   ];
   const compilerOptions = {
-    customConditions: ["@stratalog/source"],
-    paths: { "@stratalog/client": sources("client"), "@stratalog/testing": sources("testing") },
+    paths: { "@stratalog/client": types("client"), "@stratalog/testing": types("testing") },
     typeRoots: [join(repositoryRoot, "node_modules/@types")],
   };
   const config = {
