@@ -54,6 +54,7 @@ const tests = await runProgram(
   [
     VITEST,
     "run",
+    "--mode=compiled",
     "--reporter=default",
     "--reporter=json",
     `--reporter=${join(root, "scripts", "test-progress.mjs")}`,

@@ -8,6 +8,7 @@ import { type Answer, Visitor } from "./visitor.ts";
 const NAME = "payroll";
 /** The count of all changes in the cluster, as JSON and as the last field of protobuf. */
 const METADATA_VERSION = /"version":\d+|0.$/s;
+const SERVING_CODE = /(?:services|gateways)\/(?:src|dist)/;
 
 /**
  * An answer, and for each look-up of `NAME` on the way whether it found something. Brokers keep
@@ -19,7 +20,7 @@ async function observe(ask: () => Promise<Answer>) {
   const counted = (original: PropertyDescriptor): PropertyDescriptor => ({
     value(this: Map<unknown, unknown>, key: unknown): unknown {
       const found: unknown = original.value.call(this, key);
-      if (key === NAME && /(?:services|gateways)\/src/.test(new Error("trace").stack ?? ""))
+      if (key === NAME && SERVING_CODE.test(new Error("trace").stack ?? ""))
         lookUps.push(Boolean(found));
       return found;
     },
