@@ -23,6 +23,8 @@ const isPossible = canRun({
 });
 const TOPICS = ["codecs", "history", "large", "latest", "live", "paid", "stamped"];
 const PROTOCOLS = ["classic", "consumer"];
+/** Java's programs and twenty commands take many minutes beside the other opt-in tests. */
+const MOVE_MS_MAX = 900_000;
 
 /** Every committed record, and where each partition ends. */
 async function kcat(brokers: string, topic: string): Promise<readonly string[]> {
@@ -54,6 +56,7 @@ function startImport(cluster: ProcessCluster, line: string, password = "") {
 
 it.skipIf(!isPossible)(
   "a running Kafka moves here through kills, and its groups go on",
+  { timeout: MOVE_MS_MAX },
   async () => {
     await using old = await startOldCluster();
     const settings = { "group.initial.rebalance.delay.ms": 0 };
