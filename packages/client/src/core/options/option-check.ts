@@ -1,11 +1,23 @@
 import { CodedError, type ErrorCode, nearestName } from "@stratalog/base";
+import { isDryRunName, turnsDryRunOff } from "./dry-run.ts";
 import type { OptionKind } from "./option-kind.ts";
 
 /** One option, for the check and for docs/client-options.md. */
 interface OptionRule {
   readonly kind: OptionKind;
-  /** Names that other clients use for it. The check refuses them and suggests the right name. */
+  /**
+   * Names that other clients use for it. The check refuses them and suggests the right name; for a
+   * new option, and in a lenient set, it warns instead. Do not add to the list of an option that
+   * 0.3.0 checked, which would turn a warning into an error: use `hints`. Do not remove from it
+   * either: a name that has become an option can stay, because rules are looked up first.
+   */
   readonly otherWords?: readonly string[];
+  /**
+   * The option was added after 0.3.0. Released programs may pass names that resemble it, so such a
+   * name gets a warning that suggests the option, and no refusal. A value of the wrong kind is
+   * refused, also in a lenient set; the kind's `convert` can return null to ignore it instead.
+   */
+  readonly isNew?: boolean;
   readonly isRequired?: boolean;
   /** Messages do not show its value. */
   readonly isSecret?: boolean;
@@ -19,7 +31,32 @@ export interface OptionSet {
   readonly owner: string;
   readonly code: ErrorCode;
   readonly rules: Readonly<Record<string, OptionRule>>;
-  /** Options that other clients take in this call but this client does not: advice, by name. */
+  /**
+   * No release up to 0.3.0 checked this argument, so whatever worked must go on working. Unknown
+   * names get a warning with a suggestion. An argument that is no object, such as the index that
+   * `Array.map` passes, counts as empty. A value of the wrong kind is converted if its meaning is
+   * evident, and otherwise passed on as it is. Each of these gets a warning. Only `refused`, a dry
+   * run, a missing required option and a bad value of a new option are refused.
+   */
+  readonly isLenient?: boolean;
+  /**
+   * The call stores or deletes something and has no dry run. `dryRun` and `validateOnly` are refused
+   * in every spelling, unless their value is false. A call that has one spreads `DRY_RUN_RULES`
+   * into its rules instead.
+   */
+  readonly refusesDryRun?: boolean;
+  /**
+   * Names that are refused because ignoring them would change what is stored or deleted: advice, by
+   * name. Case and separators do not matter, but names that only resemble them are not refused. The
+   * values null and false ask for nothing, and pass.
+   */
+  readonly refused?: Readonly<Record<string, string>>;
+  /** Advice, by name, for the warning about an unknown name. It never causes a refusal. */
+  readonly hints?: Readonly<Record<string, string>>;
+  /**
+   * Options that other clients take in this call but this client does not: advice, by name. They
+   * and the names that resemble them are refused, so new entries belong in `hints` or `refused`.
+   */
   readonly elsewhere?: Readonly<Record<string, string>>;
   /**
    * Options of other clients that get a warning and no refusal, because ignoring them changes no
@@ -53,22 +90,24 @@ export interface OptionWarning {
 /**
  * Checks options against their rules, because JavaScript programs have no types. Throws for a
  * missing option, for a value without an evident meaning, and for an unknown name that resembles a
- * known one. Other unknown names are ignored. Null counts as left out.
+ * known one or must not be ignored. Other unknown names get a warning. Null counts as left out.
+ * `isNew` and `isLenient` turn refusals into warnings where released programs need that.
  */
 export function checkOptions<Options>(set: OptionSet, options: Options): CheckedOptions<Options> {
-  const { owner, rules } = set;
+  const { rules } = set;
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
+    if (set.isLenient === true) return withoutOptions(set, options);
     throw refusal(set, `give an object with options, not ${shown(options)}`);
   }
+  if (set.isLenient === true && isSignal(options)) return withoutOptions(set, options);
   const warnings: OptionWarning[] = [];
   const given: [string, unknown][] = Object.entries(options);
   const taken = given.map(([name, value]): [string, unknown] => {
     if (value === undefined) return [name, value];
     const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
     if (rule !== undefined) return [name, takeValue(set, { name, rule, value }, warnings)];
-    const advice = isHarmless(set, name, value) ? undefined : adviceFor(set, name, options);
-    if (advice !== undefined) throw refusal(set, `there is no option "${name}": ${advice}`);
-    warnings.push({ option: name, text: `${owner} has no option "${name}": it is ignored` });
+    const text = judgeUnknown(set, name, value, options);
+    if (text !== undefined) warnings.push({ option: name, text });
     return [name, value];
   });
   for (const [name, { isRequired, kind }] of Object.entries(rules)) {
@@ -81,6 +120,76 @@ export function checkOptions<Options>(set: OptionSet, options: Options): Checked
   // The type stays the same, because only programs without types give other forms.
   const usable = Object.fromEntries(taken.filter(([, value]) => value !== null)) as Options;
   return { options: usable, warnings };
+}
+
+/**
+ * Whether `checkOptions` would return the options as they are, without a warning. It allocates
+ * nothing, so calls that run for each record can afford it. False only means that it cannot tell.
+ */
+export function needsNoCheck({ rules }: OptionSet, options: unknown): boolean {
+  if (typeof options !== "object" || options === null || Array.isArray(options)) return false;
+  for (const name in options) {
+    const value: unknown = Reflect.get(options, name);
+    if (value === undefined) continue;
+    const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
+    if (rule === undefined || rule.parts !== undefined) return false;
+    if (value === null || !rule.kind.accepts(value)) return false;
+  }
+  for (const name in rules) {
+    if (rules[name]?.isRequired === true && !isGiven(options, name)) return false;
+  }
+  return true;
+}
+
+/** The result for an argument of a lenient set that holds no options. */
+function withoutOptions<Options>(set: OptionSet, given: unknown): CheckedOptions<Options> {
+  const { options } = checkOptions(set, {} as Options);
+  if (given === undefined || given === null) return { options, warnings: [] };
+  // The text names the type and not the value, so that a loop over a list warns only once.
+  const type = Array.isArray(given) ? "list" : typeof given;
+  const problem = isSignal(given)
+    ? "an AbortSignal: it is ignored; write { signal }"
+    : `a ${type}: it is ignored`;
+  const text = `${set.owner} takes an object with options, not ${problem}`;
+  return { options, warnings: [{ option: "options", text }] };
+}
+
+function isSignal(value: unknown): boolean {
+  return typeof value === "object" && value !== null && "throwIfAborted" in value;
+}
+
+/** The warning about an unknown name, if it needs one. Throws if the name is refused. */
+function judgeUnknown(
+  set: OptionSet,
+  name: string,
+  value: unknown,
+  options: object,
+): string | undefined {
+  const refuse = (advice: string): CodedError =>
+    refusal(set, `there is no option "${name}": ${advice}`);
+  const plain = plainName(name);
+  const hasDryRun = Object.hasOwn(set.rules, "dryRun");
+  // A misspelt dry run must not make the change, but what 0.3.0 warned of stays a warning.
+  const editsMax = set.isLenient === true && value === true ? EDITS_MAX.long : 0;
+  if ((hasDryRun || set.refusesDryRun === true) && isDryRunName(plain, editsMax)) {
+    if (turnsDryRunOff(value)) return undefined;
+    throw refuse(hasDryRun ? 'write "dryRun"' : "this call has no dry run, so nothing was done");
+  }
+  const ignored = `${set.owner} has no option "${name}": it is ignored`;
+  if (isHarmless(set, name, value)) return ignored;
+  const refused = Object.entries(set.refused ?? {}).find(([word]) => plainName(word) === plain);
+  if (refused !== undefined && value !== null && value !== false) throw refuse(refused[1]);
+  if (set.isLenient !== true) {
+    const released = Object.entries(set.rules).filter(([, { isNew }]) => isNew !== true);
+    const advice = adviceFor(name, options, released, set.elsewhere);
+    if (advice !== undefined) throw refuse(advice);
+  }
+  const others = { ...set.refused, ...set.elsewhere, ...set.hints };
+  const hint = adviceFor(name, options, Object.entries(set.rules), others);
+  // "form" is two edits away from "from", which is too far for a short name.
+  const swapped = Object.keys(set.rules).find((known) => hasSameLetters(plainName(known), plain));
+  const advice = hint ?? (swapped === undefined ? undefined : `write "${swapped}"`);
+  return advice === undefined ? ignored : `${ignored}; ${advice}`;
 }
 
 /** The accepted form of one option's value; null when it counts as left out. */
@@ -96,7 +205,9 @@ function takeValue(
     const problem = `${name} is ${given}; it may be ${kind.allowed}`;
     taken = rule.isSecret === true ? undefined : kind.convert?.(value);
     if (taken === undefined || (taken !== null && !kind.accepts(taken))) {
-      throw refusal(set, problem);
+      if (set.isLenient !== true || rule.isNew === true) throw refusal(set, problem);
+      warnings.push({ option: name, text: `${set.owner}: ${problem}` });
+      return value;
     }
     const outcome = taken === null ? "left out" : shown(taken);
     warnings.push({ option: name, text: `${set.owner}: ${problem}, and is taken as ${outcome}` });
@@ -116,9 +227,14 @@ function isHarmless({ harmless = {} }: OptionSet, name: string, value: unknown):
 }
 
 /** What to write instead of an unknown name; undefined when it resembles no known name. */
-function adviceFor(set: OptionSet, name: string, options: object): string | undefined {
+function adviceFor(
+  name: string,
+  options: object,
+  rules: readonly (readonly [string, OptionRule])[],
+  others: Readonly<Record<string, string>> = {},
+): string | undefined {
   const adviceByName = new Map<string, string>();
-  for (const [known, { otherWords = [] }] of Object.entries(set.rules)) {
+  for (const [known, { otherWords = [] }] of rules) {
     // An option that is given already is not suggested: the unknown name must mean something else.
     if (isGiven(options, known)) {
       if (otherWords.includes(name)) return undefined;
@@ -126,12 +242,20 @@ function adviceFor(set: OptionSet, name: string, options: object): string | unde
     }
     for (const word of [known, ...otherWords]) adviceByName.set(word, `write "${known}"`);
   }
-  for (const [word, advice] of Object.entries(set.elsewhere ?? {})) adviceByName.set(word, advice);
-  // Without separators, Kafka's "linger.ms" matches `lingerMs`.
-  const plain = name.replaceAll(/[._-]/g, "");
+  for (const [word, advice] of Object.entries(others)) adviceByName.set(word, advice);
+  const plain = plainName(name);
   const editsMax = plain.length < SHORT_LENGTH ? EDITS_MAX.short : EDITS_MAX.long;
   const nearest = nearestName(plain, [...adviceByName.keys()], editsMax);
   return nearest === undefined ? undefined : adviceByName.get(nearest);
+}
+
+/** A name without case and separators, so that Kafka's "linger.ms" matches `lingerMs`. */
+function plainName(name: string): string {
+  return name.replaceAll(/[._-]/g, "").toLowerCase();
+}
+
+function hasSameLetters(a: string, b: string): boolean {
+  return a.split("").sort().join("") === b.split("").sort().join("");
 }
 
 /** Reads the property, so that getters of a class count. */

@@ -1,0 +1,43 @@
+import { nearestName } from "@stratalog/base";
+import { flag, orForms } from "./option-kind.ts";
+
+/** Options of a call that can check a change without making it. */
+export interface DryRunOptions {
+  /** Checks the request and changes nothing. Default false. */
+  readonly dryRun?: boolean | undefined;
+  /** Another name for `dryRun`. Default false. */
+  readonly validateOnly?: boolean | undefined;
+}
+
+/** The value often comes from an environment variable. */
+const DRY_RUN_FLAG = orForms(flag, ["1", true], ["0", false]);
+
+/**
+ * The rules of a call that honours a dry run: spread them into its rules, and ask `isDryRun`. The
+ * check then refuses other spellings, such as `dry_run`, because ignoring one would make the change.
+ */
+export const DRY_RUN_RULES = {
+  dryRun: { kind: DRY_RUN_FLAG, isNew: true },
+  validateOnly: { kind: DRY_RUN_FLAG, isNew: true },
+} as const;
+
+const SPELLINGS = ["dryrun", "isdryrun", "validateonly", "isvalidateonly"];
+
+/** Whether checked options ask for a dry run. If the two names disagree, nothing is changed. */
+export function isDryRun({ dryRun, validateOnly }: DryRunOptions): boolean {
+  return Boolean(dryRun) || Boolean(validateOnly);
+}
+
+/** Whether a name without separators means a dry run, allowing for `editsMax` typing errors. */
+export function isDryRunName(plainName: string, editsMax: number): boolean {
+  // Comparing first letters keeps other words out, such as "rerun".
+  const spellings = SPELLINGS.filter((spelling) => spelling[0] === plainName[0]);
+  return nearestName(plainName, spellings, editsMax) !== undefined;
+}
+
+/** Whether the value of `dryRun` asks for the real change, which every call can honour. */
+export function turnsDryRunOff(value: unknown): boolean {
+  const meant =
+    typeof value === "boolean" || value === null ? value : DRY_RUN_FLAG.convert?.(value);
+  return meant === false || meant === null;
+}
