@@ -139,6 +139,31 @@ export class BlockCursor implements PostingCursor {
     return true;
   }
 
+  /**
+   * Steps to the next entry of a hash. False when there is none: the cursor then stands before the
+   * first greater hash. No block before `block` has the hash, so those are not opened.
+   */
+  nextOf(hash: KeyHash, block: number): boolean {
+    if (block - this.#firstBlock >= this.#openedCount) {
+      this.#openedCount = block - this.#firstBlock;
+      this.#position = this.#blockEnd;
+    }
+    const [bytes, view] = [this.#bytes, this.#view];
+    while (this.#position < this.#blockEnd || this.#openBlock()) {
+      const start = this.#position + 1;
+      const order =
+        view.getUint32(start) - (hash[0] as number) ||
+        view.getUint32(start + 4) - (hash[1] as number) ||
+        view.getUint32(start + 8) - (hash[2] as number);
+      if (order >= 0) return order === 0 && this.next();
+      // The first posting may be 0. After it, only the mark of the next hash is a zero byte.
+      let position = start + 4 * HASH_WORDS + 1;
+      while (position < this.#blockEnd && bytes[position] !== 0) position++;
+      this.#position = position;
+    }
+    return false;
+  }
+
   /** Up to the next hash, or the end of the block. */
   #readPostings(): void {
     const bytes = this.#bytes;

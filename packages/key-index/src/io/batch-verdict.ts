@@ -6,7 +6,7 @@ import { compareHashes, isMessageId, type KeyHash } from "../core/key-hash.ts";
 import { isFlagged, offsetOfPosting, type Posting } from "../core/posting.ts";
 import type { KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
 import { KnownMessageIds, orNotReady, wrongRevision } from "./index-errors.ts";
-import type { Lookup } from "./posting-store.ts";
+import type { Lookup, Lookups } from "./posting-store.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
 
 /** An id has several postings only after aborts, or when a producer of Kafka has repeated it. */
@@ -29,8 +29,9 @@ export class BatchVerdict {
   readonly #request: KeyedRequest;
   readonly #key: KeyHash | undefined;
   readonly #head: Lookup | undefined;
-  /** By the record's place in the batch. */
-  readonly #ids = new Map<number, Lookup>();
+  readonly #ids: Lookups;
+  /** For each of the ids, its record's place in the batch. */
+  readonly #idPlaces: readonly number[];
   /** The batches of ids that were sent in transactions; undefined when compaction has removed it. */
   readonly #batches = new Map<Posting, Uint8Array | undefined>();
 
@@ -61,14 +62,13 @@ export class BatchVerdict {
     const key = request.expected === undefined ? undefined : onlyKey(keys, request.batch);
     this.#key = key;
     this.#head = key && index.store.lookUp(key, this.#keySpan, 1);
-    for (const [at, hash] of ids) {
-      this.#ids.set(at, index.store.lookUp(hash, index.idSpan, ID_POSTINGS_MAX));
-    }
+    this.#ids = index.store.lookUpAll([...ids.values()], index.idSpan, ID_POSTINGS_MAX);
+    this.#idPlaces = [...ids.keys()];
   }
 
   /** Reads what `check` needs of the disk. Undefined when that is nothing. */
   prepare(): Promise<void> | undefined {
-    const searches = [this.#head, ...this.#ids.values()].flatMap((one) => one?.ready ?? []);
+    const searches = [this.#head, this.#ids].flatMap((one) => one?.ready ?? []);
     if (searches.length === 0 && this.#transactionalIds().length === 0) return undefined;
     return Promise.all(searches).then(() => this.#readBatches());
   }
@@ -76,10 +76,11 @@ export class BatchVerdict {
   /** Throws the refusal. Ids come first: the retry of a stored append no longer meets its condition. */
   check(): void {
     const known = new Map<number, number>();
-    for (const [at, lookup] of this.#ids) {
-      const first = lookup.postings(this.#index.idSpan).findLast((one) => this.#counts(one));
+    const { idSpan } = this.#index;
+    for (const [at, place] of this.#idPlaces.entries()) {
+      const first = this.#ids.postings(at, idSpan).findLast((one) => this.#counts(one));
       if (first === undefined) continue;
-      known.set(at, offsetOfPosting(first));
+      known.set(place, offsetOfPosting(first));
       this.seenOffset = Math.max(this.seenOffset, offsetOfPosting(first));
     }
     if (known.size > 0) throw new KnownMessageIds(this.#state.name, known);
@@ -113,7 +114,7 @@ export class BatchVerdict {
 
   #transactionalIds(): readonly Posting[] {
     const { idSpan } = this.#index;
-    return [...this.#ids.values()].flatMap((one) => one.postings(idSpan).filter(isFlagged));
+    return this.#idPlaces.flatMap((_place, at) => this.#ids.postings(at, idSpan).filter(isFlagged));
   }
 
   async #readBatches(): Promise<void> {

@@ -187,6 +187,20 @@ describe("message ids", () => {
     expect(replica.proposeLogStart(21)).toBe(true);
   });
 
+  it("of a repeated batch are found with few reads, wherever they lie in the runs", async () => {
+    const index = await IndexHarness.open({ settings, tableRows: 4_000 });
+    const ids = others(30_000).map(({ key }) => ({ id: key }));
+    for (let at = 0; at < ids.length; at += 3_000) await index.append(ids.slice(at, at + 3_000));
+    for (const step of [10, 7_001]) {
+      const offsets = ids.map((_id, offset) => offset).filter((offset) => offset % step === 0);
+      const again = offsets.flatMap((offset) => [{ id: `k${offset}` }, { id: `new-${offset}` }]);
+      const before = index.fileSystem.callCount;
+      const refusal = await index.append(again, { checksIds });
+      expect(index.fileSystem.callCount - before).toBeLessThan(30);
+      expect([...refusal.offsets]).toEqual(offsets.map((offset, at) => [2 * at, offset]));
+    }
+  });
+
   it("of a batch that is not checked count, with their first offset", async () => {
     const index = await IndexHarness.open({ settings });
     expect([await index.append([{ id: "x" }]), await index.append([{ id: "x" }])]).toEqual([0, 1]);

@@ -9,7 +9,7 @@ import { IndexDamage } from "../core/run-blocks.ts";
 import type { RunOrigin } from "../core/run-footer.ts";
 import { nextMerge, type Obsolete, runChain, runName } from "../core/run-plan.ts";
 import type { MakeRun } from "./make-run.ts";
-import { asDamage, RunFile } from "./run-file.ts";
+import { asDamage, type HashSearch, RunFile } from "./run-file.ts";
 
 /** Where the runs of one replica are. */
 export interface RunPlace {
@@ -35,6 +35,12 @@ export interface Lookup {
   readonly ready: Promise<void> | undefined;
   /** Newest first, as of now. */
   postings(span: IndexSpan): readonly Posting[];
+}
+
+/** Like `Lookup`, for a list of hashes. */
+export interface Lookups extends Pick<Lookup, "ready"> {
+  /** Those of the hash at an index of the list. */
+  readonly postings: (at: number, span: IndexSpan) => readonly Posting[];
 }
 
 /**
@@ -135,31 +141,41 @@ export class PostingStore {
 
   /** Searches for the newest `countMax` postings of a hash within a span. */
   lookUp(hash: KeyHash, span: IndexSpan, countMax: number): Lookup {
-    const first = this.#oldest;
-    const inTables = (within: IndexSpan): Posting[] => {
-      const tables: PostingTable[] = [];
-      for (let table: PostingTable | undefined = first; table; table = table.successor) {
-        tables.unshift(table);
-      }
+    const { ready, postings } = this.lookUpAll([hash], span, countMax);
+    return { ready, postings: (within) => postings(0, within) };
+  }
+
+  /** The same for different hashes, which share their reads of the disk. */
+  lookUpAll(hashes: readonly KeyHash[], span: IndexSpan, countMax: number): Lookups {
+    const oldest = this.#oldest;
+    const inTables = (hash: KeyHash, within: IndexSpan): Posting[] => {
       const found: Posting[] = [];
-      for (const table of tables) table.find(hash, within, found, countMax);
+      findInTables(oldest, { hash, found, countMax }, within);
       return found;
     };
     // A posting that is only proposed may be dropped, but that ends every search of its leadership.
-    const missingCount = countMax - inTables(span).length;
-    const runs = missingCount > 0 ? this.#runs.filter((run) => run.mayHave(hash, span)) : [];
-    const inRuns: Posting[] = [];
+    const searches = hashes.map((hash): HashSearch => {
+      return { hash, found: [], countMax: countMax - inTables(hash, span).length };
+    });
+    const isOpen = (search: HashSearch): boolean => search.found.length < search.countMax;
+    const visits = this.#runs
+      .map((run) => ({ run, own: searches.filter((s) => isOpen(s) && run.mayHave(s.hash, span)) }))
+      .filter(({ own }) => own.length > 0);
     const search = async (): Promise<void> => {
-      for (const run of runs.toReversed()) {
-        if (inRuns.length >= missingCount) return;
-        await this.#watch(run, run.find(hash, span, inRuns, missingCount));
+      for (const { run, own } of visits.toReversed()) {
+        await this.#watch(run, run.find(own.filter(isOpen), span));
       }
     };
     return {
-      ready: runs.length === 0 ? undefined : this.#track(search()),
-      postings: (within) => {
-        const older = inRuns.filter((posting) => offsetOfPosting(posting) >= within.fromOffset);
-        return [...inTables(within), ...older].slice(0, countMax);
+      ready: visits.length === 0 ? undefined : this.#track(search()),
+      postings: (at, within) => {
+        const { hash, found: inRuns } = searches[at] as HashSearch;
+        const found = inTables(hash, within);
+        for (const posting of inRuns) {
+          if (found.length >= countMax || offsetOfPosting(posting) < within.fromOffset) break;
+          found.push(posting);
+        }
+        return found;
       },
     };
   }
@@ -238,4 +254,10 @@ export class PostingStore {
     this.#searches.add(tracked);
     return tracked;
   }
+}
+
+/** Searches a table and its successors, the newest first. */
+function findInTables(table: PostingTable, search: HashSearch, span: IndexSpan): void {
+  if (table.successor !== undefined) findInTables(table.successor, search, span);
+  table.find(search.hash, span, search.found, search.countMax);
 }

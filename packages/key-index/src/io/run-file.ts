@@ -6,9 +6,10 @@ import {
   isUnreadable,
 } from "@stratalog/log-store";
 import { filterMayHave } from "../core/bloom-filter.ts";
-import { compareHashes, type KeyHash } from "../core/key-hash.ts";
+import type { KeyHash } from "../core/key-hash.ts";
 import { offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
-import { BlockCursor, blocksOf, IndexDamage, RUN_BLOCK_BYTES } from "../core/run-blocks.ts";
+import { type PlannedRead, planReads } from "../core/read-plan.ts";
+import { BlockCursor, IndexDamage, RUN_BLOCK_BYTES } from "../core/run-blocks.ts";
 import {
   decodeRunFooter,
   RUN_TRAILER_BYTES,
@@ -21,6 +22,16 @@ import { runName } from "../core/run-plan.ts";
 /** Most hashes lie in one block or two. Further reads for one hash are larger. */
 const FIRST_READ_BLOCKS = 2;
 const READ_BLOCKS = 64;
+/** Reads of one call that are in flight together. Other work gets its turn between them. */
+const PARALLEL_READS = 4;
+
+/** A search for the postings of one hash. It ends when `found` has `countMax` of them. */
+export interface HashSearch {
+  readonly hash: KeyHash;
+  /** Newest first. */
+  readonly found: Posting[];
+  readonly countMax: number;
+}
 
 /**
  * One run on the disk, with its footer in memory. Its file is open only while it is read often,
@@ -70,24 +81,19 @@ export class RunFile {
     return overlaps && filterMayHave(this.#footer.filter, hash);
   }
 
-  /** Appends a hash's postings within a span to `found`, newest first, until it has `countMax`. */
-  async find(hash: KeyHash, span: IndexSpan, found: Posting[], countMax: number): Promise<void> {
-    const { first, end } = blocksOf(this.#footer.fences, hash);
-    for (let block = first; block < end; ) {
-      const count = Math.min(end - block, block === first ? FIRST_READ_BLOCKS : READ_BLOCKS);
-      const cursor = await this.#read(block, count);
-      block += count;
-      while (cursor.next()) {
-        const order = compareHashes(cursor.hash, hash);
-        if (order < 0) continue;
-        if (order > 0) return;
-        for (let at = cursor.start; at < cursor.end; at++) {
-          const posting = cursor.postings[at] as Posting;
-          const offset = offsetOfPosting(posting);
-          if (offset < span.fromOffset) return;
-          if (offset < span.endOffset && found.push(posting) >= countMax) return;
-        }
-      }
+  /**
+   * Adds to each search its hash's postings within a span. The hashes must differ. Searches share
+   * the reads of their blocks, because a repeated batch has thousands of known message ids.
+   */
+  async find(searches: readonly HashSearch[], span: IndexSpan): Promise<void> {
+    const reads = planReads(this.#footer.fences, searches, READ_BLOCKS).values();
+    const work = async (): Promise<void> => {
+      for (const read of reads) await this.#search(read, span);
+    };
+    // The file may be closed once this call has ended, so a failure waits for the other reads.
+    const count = Math.min(PARALLEL_READS, searches.length);
+    for (const outcome of await Promise.allSettled(Array.from({ length: count }, work))) {
+      if (outcome.status === "rejected") throw outcome.reason;
     }
   }
 
@@ -114,6 +120,21 @@ export class RunFile {
     await opened?.then((handle) => handle.close()).catch(() => {});
   }
 
+  async #search({ first, end, searches }: PlannedRead<HashSearch>, span: IndexSpan): Promise<void> {
+    const [only] = searches;
+    if (only === undefined || searches.length > 1) {
+      const cursor = await this.#read(first, end - first);
+      for (const { search, block } of searches) collect(cursor, search, block, span);
+      return;
+    }
+    // A key may fill many blocks, of which a search for its newest postings needs only the first.
+    for (let block = first; block < end; ) {
+      const count = Math.min(end - block, block === first ? FIRST_READ_BLOCKS : READ_BLOCKS);
+      if (collect(await this.#read(block, count), only.search, block, span)) return;
+      block += count;
+    }
+  }
+
   async #read(block: number, count: number): Promise<BlockCursor> {
     this.#readCount++;
     this.#wasRead = true;
@@ -129,6 +150,20 @@ export class RunFile {
       this.#readCount--;
     }
   }
+}
+
+/** Adds a search's postings from `block` on. True when it needs no further ones. */
+function collect(cursor: BlockCursor, search: HashSearch, block: number, span: IndexSpan): boolean {
+  const { hash, found, countMax } = search;
+  while (cursor.nextOf(hash, block)) {
+    for (let at = cursor.start; at < cursor.end; at++) {
+      const posting = cursor.postings[at] as Posting;
+      const offset = offsetOfPosting(posting);
+      if (offset < span.fromOffset) return true;
+      if (offset < span.endOffset && found.push(posting) >= countMax) return true;
+    }
+  }
+  return false;
 }
 
 async function readWhole(handle: FileHandle, position: number, size: number): Promise<Uint8Array> {
