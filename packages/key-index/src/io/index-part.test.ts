@@ -69,6 +69,21 @@ describe("reading a key", () => {
     expect(await index.read("unknown")).toMatchObject({ offsets: [], revision: "none" });
   });
 
+  it("names the newest deletion that lies beyond a page, in a run or in memory", async () => {
+    const index = await IndexHarness.open();
+    const liveOffset = async (request: object) =>
+      (await index.read("a", { findsDeletion: true, maxRecords: 1, ...request })).liveOffset;
+    await index.append([a, a, ...others(10)]);
+    expect(await liveOffset({})).toBe(0);
+    await index.append([{ key: "a", value: null }, a, ...others(10)]);
+    await index.append([a, ...others(10)]);
+    expect(await liveOffset({})).toBe(13);
+    expect(await liveOffset({ direction: "backwards", fromOffset: 1 })).toBe(13);
+    await index.append([{ key: "a", value: null }, a]);
+    expect(await liveOffset({})).toBe(36);
+    expect(await liveOffset({ findsDeletion: false })).toBeUndefined();
+  });
+
   it("opens compressed batches, and ends at its size", async () => {
     const index = await IndexHarness.open();
     const batch = await compressBatch(

@@ -6,7 +6,7 @@ import {
   endOffsetOf,
   recordCountOf,
 } from "@stratalog/record-batch";
-import { offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
+import { isFlagged, offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
 import type { KeyReadRequest, KeyReadResult } from "../ports/partition-keys.ts";
 import { revisionOf } from "./batch-verdict.ts";
 import { orNotReady } from "./index-errors.ts";
@@ -40,7 +40,7 @@ export class KeyReader {
   }
 
   async read(): Promise<KeyReadResult> {
-    const { direction, maxRecords } = this.#request;
+    const { direction, maxRecords, findsDeletion } = this.#request;
     const [[newest], postings] = await Promise.all([
       this.#find(this.#whole, 1),
       direction === "forwards" ? this.#forwards() : this.#backwards(),
@@ -48,7 +48,26 @@ export class KeyReader {
     const offsets = postings.map(offsetOfPosting);
     const { batches, count } = await this.#records(offsets.slice(0, maxRecords));
     const { endOffset } = this.#whole;
-    return { batches, revision: revisionOf(newest), endOffset, nextOffset: offsets[count] };
+    const page = { batches, revision: revisionOf(newest), endOffset, nextOffset: offsets[count] };
+    if (findsDeletion !== true) return page;
+    const oldestOffset = offsets[direction === "forwards" ? 0 : count - 1] ?? endOffset;
+    return { ...page, liveOffset: await this.#afterNewestTombstone(oldestOffset) };
+  }
+
+  /** 0 when the key has no tombstone from an offset on. Holds the postings of one run at a time. */
+  async #afterNewestTombstone(oldestOffset: number): Promise<number> {
+    const ends = this.#index.store.runs.map(({ facts }) => facts.endOffset);
+    let { endOffset } = this.#whole;
+    for (const fromOffset of [
+      ...ends.filter((end) => end > oldestOffset).toReversed(),
+      oldestOffset,
+    ]) {
+      if (fromOffset >= endOffset) continue;
+      const tombstone = (await this.#find({ fromOffset, endOffset }, Infinity)).find(isFlagged);
+      if (tombstone !== undefined) return offsetOfPosting(tombstone) + 1;
+      endOffset = fromOffset;
+    }
+    return 0;
   }
 
   #backwards(): Promise<readonly Posting[]> {

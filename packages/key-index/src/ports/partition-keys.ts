@@ -22,6 +22,8 @@ export interface KeyReadRequest {
   readonly maxRecords: number;
   /** No further batch is read once the result has this size. */
   readonly maxBytes: number;
+  /** Asks for `liveOffset`, which costs a search through all of the key's later postings. */
+  readonly findsDeletion?: boolean | undefined;
 }
 
 export interface KeyReadResult {
@@ -35,6 +37,8 @@ export interface KeyReadResult {
   readonly endOffset: number;
   /** Where the next read begins; undefined when the key has no further record. */
   readonly nextOffset: number | undefined;
+  /** The result's records below this offset are tombstones, or have a later one. */
+  readonly liveOffset?: number | undefined;
 }
 
 export interface IndexStatus {

@@ -43,6 +43,11 @@ export interface ReadStreamRequest {
   readonly wholeBatches: boolean;
   /** As in BatchAppend. */
   readonly topicId: string;
+  /**
+   * Asks for `live_offset`, so that a reader of pages can leave deleted events out. Default false.
+   * Since 0.4.0.
+   */
+  readonly findDeletion: boolean;
 }
 
 /** Records of one key. A record without a value is a tombstone: the key was deleted there. */
@@ -65,6 +70,11 @@ export interface ReadStreamResponse {
   readonly nextOffset?: number;
   /** End of the partition as this read saw it. */
   readonly endOffset: number;
+  /**
+   * With find_deletion: the records of this answer below this offset are tombstones, or are followed
+   * by one, which may lie outside the answer. Absent from brokers before 0.4.0.
+   */
+  readonly liveOffset?: number;
 }
 
 /** Events for one key. */

@@ -34,6 +34,7 @@ export function streamMethods({
         fromOffset: from === undefined ? undefined : offsetFromWire(from, "from_offset"),
         maxRecords: numberFromWire(request.maxRecords, MAX_RECORDS),
         maxBytes: numberFromWire(request.maxBytes, MAX_BYTES),
+        findsDeletion: request.findDeletion,
       } as const;
       const read = await streams.read(asked, call.principal);
       const { batches, revision, ...place } = read;
