@@ -19,7 +19,7 @@ export const SUBCODE = {
   directoryRefused: "directory-refused",
   /** A data directory has no log of the topic. */
   topicNotStored: "topic-not-stored",
-  /** A job's signal has aborted because of the worker's `timeoutMs`. */
+  /** A handler has not finished within the `timeoutMs` of its worker or run. */
   handlerTimedOut: "handler-timed-out",
   /** QUEUE_FULL on a produce stream, where SDKs before 0.3.0 would take that code for INTERNAL. */
   queueFull: "queue-full",

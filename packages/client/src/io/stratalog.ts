@@ -16,6 +16,7 @@ import { QUEUE_OPTIONS, type QueueOptions } from "./queue/queue-options.ts";
 import { Replay } from "./replay/replay.ts";
 import { REPLAY_OPTIONS, type ReplayOptions } from "./replay/replay-options.ts";
 import { Scope } from "./scope.ts";
+import { type ClientPart, closeChecked, closeInOrder } from "./shutdown.ts";
 import { EventStream } from "./stream/event-stream.ts";
 import { STREAM_OPTIONS } from "./stream/stream-options.ts";
 import type { StreamOptions } from "./stream/stream-types.ts";
@@ -33,11 +34,6 @@ export interface ClientOptions {
   readonly requestTimeoutMs?: number;
 }
 
-/** A producer, consumer, queue or stream, which the client closes. */
-interface Closable {
-  close(options?: { readonly timeoutMs?: number }): Promise<void>;
-}
-
 const REQUEST_TIMEOUT_MS = 30_000;
 
 /**
@@ -48,7 +44,7 @@ export class Stratalog implements AsyncDisposable {
   readonly #scope: Scope;
   readonly #cluster: Cluster;
   readonly #logger: Logger;
-  readonly #open = new Set<Closable>();
+  readonly #open = new Set<ClientPart>();
   #closing: Promise<void> | undefined;
 
   constructor(environment: ClientEnvironment, options: ClientOptions) {
@@ -160,20 +156,24 @@ export class Stratalog implements AsyncDisposable {
   }
 
   /**
-   * Closes producers and consumers, then every socket. Takes at most about `timeoutMs` (default
-   * 10,000), whatever the brokers do. Rejects with the first failure of a producer or consumer.
+   * Shuts down gracefully. Workers and consumers stop taking new work. Running handlers and
+   * transactions may finish, and can still send. Then producers flush, and every socket closes.
+   *
+   * With `timeoutMs` all of that takes at most about this long, whatever the brokers do, and
+   * handlers may use all but its last second, unless they have a `drainTimeoutMs`. Without it, job
+   * handlers get 1 second, record handlers 3, and transactions and unsent records 10 more.
+   * Rejects with the first failure of a producer or consumer.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    this.#closing ??= this.#close(options);
-    return this.#closing;
+    return closeChecked(options, this.#logger, (ms) => (this.#closing ??= this.#close(ms)));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  async #close(options: { readonly timeoutMs?: number }): Promise<void> {
-    const outcomes = await Promise.allSettled([...this.#open].map((part) => part.close(options)));
+  async #close(timeoutMs: number | undefined): Promise<void> {
+    const outcomes = await closeInOrder(this.#cluster, () => [...this.#open], timeoutMs);
     this.#open.clear();
     this.#scope.close();
     this.#cluster.close();
@@ -181,7 +181,7 @@ export class Stratalog implements AsyncDisposable {
     if (failure !== undefined) throw CodedError.from(failure.reason);
   }
 
-  #keep<Part extends Closable & { readonly closed: Promise<void> }>(part: Part): Part {
+  #keep<Part extends ClientPart & { readonly closed: Promise<void> }>(part: Part): Part {
     this.#open.add(part);
     void part.closed.then(() => this.#open.delete(part));
     return part;

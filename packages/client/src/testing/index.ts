@@ -10,3 +10,4 @@ export { KillableClient } from "./killable-client.ts";
 export { FakeOrders } from "./fake-orders.ts";
 export { take } from "./take.ts";
 export { delay, until } from "./waiting.ts";
+export { clientOn } from "./client-on.ts";

@@ -1,3 +1,4 @@
+import type { CodedError } from "@stratalog/base";
 import { onAbort } from "../abort-watch.ts";
 import type { HandlerContext } from "./run-options.ts";
 
@@ -26,6 +27,13 @@ export class CallContext implements HandlerContext {
       else this.#unlink = onAbort(this.#laneSignal, abort);
     }
     return this.#controller.signal;
+  }
+
+  /** Ends the call while its handler still runs, and aborts the signal. */
+  abort(reason: CodedError): void {
+    this.end();
+    this.#controller ??= new AbortController();
+    this.#controller.abort(reason);
   }
 
   /** Ends the call; its signal no longer aborts. */

@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { type CloseTimes, closeTimes } from "../../core/close-times.ts";
 import type { ConsumedBatch } from "../../core/consumed-batch.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
@@ -8,6 +9,7 @@ import type { Cluster } from "../cluster.ts";
 import { BatchQueue } from "../fetch/batch-queue.ts";
 import { listOffsets, offsetSpecOf } from "../list-offsets.ts";
 import { Scope } from "../scope.ts";
+import { type Closing, closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { newTransform, type RunParts } from "../transaction/new-transform.ts";
 import type { OffsetClaim } from "../transaction/running-transaction.ts";
@@ -35,9 +37,7 @@ import { RecordLoop } from "./record-loop.ts";
 import { RUN_OPTIONS, type RunOptions, runSettings } from "./run-options.ts";
 import { startSpecOf } from "./start-offsets.ts";
 
-const CLOSE_TIMEOUT_MS = 5_000;
-/** Share of the close timeout for handlers; the last commit and the leave get the rest. */
-const DRAIN_SHARE = 0.6;
+const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
 
 interface Run<Key, Value> {
   readonly reader: HandlerRun<Key, Value>;
@@ -67,7 +67,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   readonly #loop: RecordLoop<Key, Value>;
   readonly #commits: AskedCommits;
   #run: Run<Key, Value> | undefined;
-  #closing: Promise<void> | undefined;
+  #closing: Closing | undefined;
 
   constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>) {
     this.#cluster = cluster;
@@ -302,13 +302,23 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Ends the loop or the run, commits the records that are done, and leaves the group. Takes at
-   * most about `timeoutMs` (default 5,000), whatever the brokers and the handlers do. Do not await
-   * it in a handler, because it waits for the handlers.
+   * Ends the loop or the run, commits the records that are done, and leaves the group. Running
+   * handlers get `drainTimeoutMs` if it is set, otherwise all but the last second of `timeoutMs`,
+   * otherwise 3 seconds. Takes at most about `timeoutMs`, by default 2,000 more than the handlers
+   * get, whatever the brokers do. Do not await it in a handler, because it waits for the handlers.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    this.#closing ??= this.#close(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
-    return this.#closing;
+    const { logger } = this.#cluster.environment;
+    return closeChecked(options, logger, (ms) => (this.#closing ??= this.#close(ms, false)).closed);
+  }
+
+  /**
+   * @internal Begins to close, and resolves when the application works on no record. A loop is
+   * awaited only with a `timeoutMs`, because programs also close their client inside of a loop.
+   */
+  drain(timeoutMs: number | undefined): Promise<void> {
+    this.#closing ??= this.#close(timeoutMs, timeoutMs !== undefined);
+    return this.#closing.drained;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -369,15 +379,17 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     throw new TypeError("a run reads this consumer: wait for its end, or make two consumers");
   }
 
-  async #close(timeoutMs: number): Promise<void> {
-    const leave = async (): Promise<void> => {
-      this.#owner.close();
-      // The caller of `run` gets its error.
-      const over = this.#run?.over.catch(() => {});
-      await this.#scope.waitFor(over, timeoutMs * DRAIN_SHARE);
-      await this.#owner.leave(timeoutMs);
-    };
-    await this.#scope.waitFor(leave(), timeoutMs);
-    this.#scope.close();
+  #close(timeoutMs: number | undefined, awaitsLoop: boolean): Closing {
+    const run = this.#run;
+    const drainTimeoutMs = run?.reader.drainTimeoutMs;
+    const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
+    run?.reader.limitDrain(drainMs);
+    this.#owner.close();
+    const names = new Set(awaitsLoop ? this.assignment.map(partitionName) : []);
+    // The caller of `run` gets its error. A transform commits once more after its last handler.
+    const over = run?.over.catch(() => {}) ?? this.#delivery.drain(names);
+    const drained = this.#scope.waitFor(over, (drainMs + totalMs) / 2);
+    const left = drained.then(() => this.#owner.leave(totalMs));
+    return { drained, closed: this.#scope.waitFor(left, totalMs).then(() => this.#scope.close()) };
   }
 }

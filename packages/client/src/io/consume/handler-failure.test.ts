@@ -35,6 +35,42 @@ function lettersIn(topic: string): readonly Letter[] {
   );
 }
 
+describe("a handler that outlasts timeoutMs", () => {
+  test("has its signal aborted and is called again; its late outcome does not count", async () => {
+    await orders.fill(2, 1);
+    const consumer = orders.member();
+    const calls: string[] = [];
+    let late: { signal: AbortSignal; fail: (error: Error) => void } | undefined;
+    const running = consumer.run({
+      timeoutMs: 50,
+      retry: { attempts: 2, backoffMs: 0 },
+      handler: (record, { attempt, signal }) => {
+        calls.push(`${record.position}#${attempt}`);
+        if (late !== undefined) return late.fail(new Error("too late"));
+        return new Promise((_done, fail) => (late = { signal, fail }));
+      },
+    });
+    await until(() => calls.length === 3);
+    await consumer.close();
+    await running;
+    expect(calls).toEqual(["0#1", "0#2", "1#1"]);
+    expect(late?.signal.reason).toMatchObject({
+      code: "ABORTED",
+      details: { subcode: "handler-timed-out" },
+    });
+  });
+
+  test("ends the run after its last attempt, with an error that names the record", async () => {
+    await orders.fill(1, 1);
+    const handler = () => new Promise(() => {});
+    const running = orders.member().run({ timeoutMs: 10, retry: { attempts: 1 }, handler });
+    await expect(running).rejects.toMatchObject({
+      code: "REQUEST_TIMED_OUT",
+      message: expect.stringContaining("orders/0 at offset 0 did not finish within timeoutMs"),
+    });
+  });
+});
+
 describe("a handler that fails", () => {
   test("is called again, later each time, while other keys go on", async () => {
     await orders.fill(30, 3);

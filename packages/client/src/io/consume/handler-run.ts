@@ -1,14 +1,14 @@
 import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
+import { MORE_TIME_ADVICE } from "../../core/close-times.ts";
 import { retryDelayMs } from "../../core/retry-policy.ts";
 import { partitionName } from "../../core/topic-partition.ts";
-import type { Work } from "../../core/work-window.ts";
 import { WorkScheduler } from "../../core/work-scheduler.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
-import { CallContext } from "./call-context.ts";
 import type { CommitOffset } from "./committer.ts";
 import type { DeadLetterSender } from "./dead-letter-sink.ts";
+import { HandlerCalls, type RecordWork } from "./handler-calls.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { ResultSink } from "./result-sink.ts";
@@ -31,7 +31,7 @@ export interface HandlerRunOptions<Key, Value> {
   readonly signal: AbortSignal | undefined;
 }
 
-type RecordWork<Key, Value> = Work<HandledRecord<Key, Value>>;
+const DRAIN_TIMEOUT_MS = 10_000;
 
 /**
  * Calls a handler for every record of a consumer's partitions, several at a time, in the configured
@@ -43,11 +43,14 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #cluster: Cluster;
   readonly #options: HandlerRunOptions<Key, Value>;
   readonly #scheduler: WorkScheduler<HandledRecord<Key, Value>>;
+  readonly #calls: HandlerCalls<Key, Value>;
   readonly #lanes = new Map<string, RunLane<Key, Value>>();
   /** Timers of the records that wait for a retry. */
   readonly #backoffs = new Map<RecordWork<Key, Value>, Timer>();
   /** Aborts when the run starts no more handlers. */
   readonly #stop = new AbortController();
+  /** Milliseconds that running handlers get when they must end. */
+  #drainMs: number;
   #failure: unknown;
   #isStarting = false;
   #idle: Deferred<void> | undefined;
@@ -56,7 +59,25 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   constructor(options: HandlerRunOptions<Key, Value>) {
     this.#cluster = options.cluster;
     this.#options = options;
+    this.#drainMs = options.settings.drainTimeoutMs ?? DRAIN_TIMEOUT_MS;
     this.#scheduler = new WorkScheduler(options.settings.concurrency);
+    this.#calls = new HandlerCalls({
+      time: options.cluster.environment,
+      handler: options.handler,
+      timeoutMs: options.settings.timeoutMs,
+      onDone: (work, result) => this.#onDone(work, result),
+      onFailed: (work, error) => this.#onFailed(work, error),
+    });
+  }
+
+  /** The run's option of that name, if it was set. */
+  get drainTimeoutMs(): number | undefined {
+    return this.#options.settings.drainTimeoutMs;
+  }
+
+  /** Sets the time that handlers get from now on, because the consumer closes. */
+  limitDrain(drainMs: number): void {
+    this.#drainMs = drainMs;
   }
 
   /** Runs until the consumer closes, the signal aborts, or a record fails permanently. */
@@ -90,6 +111,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     await this.drain(new Set(this.#lanes.keys()), this.#failure === undefined ? "all" : "running");
     for (const timer of this.#backoffs.values()) timer.cancel();
     this.#backoffs.clear();
+    this.#calls.stop();
   }
 
   /**
@@ -111,7 +133,9 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     for (const work of this.#backoffs.keys()) if (work.item.lane.isLeaving) this.#retryNow(work);
     this.proceed();
     const idle = Promise.all(lanes.map((lane) => lane.whenIdle()));
-    await this.#options.scope.waitFor(idle, this.#options.settings.drainTimeoutMs);
+    const drainMs = this.#drainMs;
+    await this.#options.scope.waitFor(idle, drainMs);
+    this.#warnOfRunningHandlers(lanes, drainMs);
     for (const lane of lanes.filter(({ isDiscarded }) => !isDiscarded)) {
       lane.abort(
         new CodedError("ABORTED", `the consumer gives ${partitionName(lane.position)} up`),
@@ -183,6 +207,17 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     }
   }
 
+  #warnOfRunningHandlers(lanes: readonly RunLane<Key, Value>[], drainMs: number): void {
+    const busy = lanes.filter((lane) => !lane.signal.aborted && lane.isBusy);
+    if (busy.length === 0) return;
+    const partitions = busy.map(({ position }) => partitionName(position));
+    this.#cluster.environment.logger.warn(
+      { partitions },
+      `the consumer gives up ${partitions.join(", ")} while handlers still run after ` +
+        `${Math.round(drainMs)} ms, so their records will be handled again. ${MORE_TIME_ADVICE}`,
+    );
+  }
+
   #addBatch(taken: OwnedBatch<Key, Value>): void {
     const lane = this.#laneOf(taken);
     lane.addBatch(taken.batch);
@@ -229,7 +264,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     while (results?.isFull !== true) {
       const work = this.#scheduler.next();
       if (work === undefined) break;
-      this.#call(work);
+      this.#calls.call(work);
       if (!yielder.isDue) continue;
       void yielder.yield().finally(() => {
         this.#isStarting = false;
@@ -238,36 +273,6 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       return;
     }
     this.#isStarting = false;
-  }
-
-  #call(work: RecordWork<Key, Value>): void {
-    const { item } = work;
-    item.attempts++;
-    item.startedMs = this.#nowMs();
-    const context = new CallContext(item.attempts, item.lane.signal);
-    let outcome: unknown;
-    try {
-      outcome = this.#options.handler(item.record, context);
-    } catch (error) {
-      context.end();
-      this.#onFailed(work, error);
-      return;
-    }
-    if (!isThenable(outcome)) {
-      context.end();
-      this.#onDone(work, outcome);
-      return;
-    }
-    Promise.resolve(outcome).then(
-      (result) => {
-        context.end();
-        this.#onDone(work, result);
-      },
-      (error: unknown) => {
-        context.end();
-        this.#onFailed(work, error);
-      },
-    );
   }
 
   #onDone(work: RecordWork<Key, Value>, result: unknown): void {
@@ -383,8 +388,4 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   #nowMs(): number {
     return this.#cluster.environment.clock.monotonicMs();
   }
-}
-
-function isThenable(value: unknown): value is PromiseLike<unknown> {
-  return typeof value === "object" && value !== null && "then" in value;
 }

@@ -91,6 +91,11 @@ export class RunLane<Key, Value> {
     return this.#waiting.length > 0;
   }
 
+  /** Whether it has unfinished records whose outcome still counts. */
+  get isBusy(): boolean {
+    return !this.window.isIdle && !this.isDiscarded;
+  }
+
   /** Adds a fetched batch. */
   addBatch(batch: OpenedFeedBatch<Key, Value>): void {
     this.#waiting.push({ batch, unfinishedCount: 0, isExhausted: false });
@@ -144,7 +149,7 @@ export class RunLane<Key, Value> {
 
   /** Resolves when the window has no unfinished record, or the lane is discarded. */
   whenIdle(): Promise<void> {
-    if (this.window.isIdle || this.isDiscarded) return Promise.resolve();
+    if (!this.isBusy) return Promise.resolve();
     this.#idle ??= deferred<void>();
     return this.#idle.promise;
   }

@@ -21,7 +21,7 @@ export interface HandlerContext {
   readonly attempt: number;
   /**
    * Aborts when the outcome no longer counts: the partition is lost, the handler took longer than
-   * `maxPollIntervalMs`, or the consumer closes or gives up the partition and has waited
+   * `timeoutMs` or `maxPollIntervalMs`, or the consumer closes or gives up the partition and has waited
    * `drainTimeoutMs`.
    */
   readonly signal: AbortSignal;
@@ -75,6 +75,12 @@ export interface RunOptions<Key = Uint8Array, Value = Uint8Array> {
    * 100,000. Default 1,000. After a crash at most this many finished records are handled again.
    */
   readonly readAhead?: number;
+  /**
+   * Milliseconds for one attempt. Then the handler's signal aborts, and the attempt has failed with
+   * REQUEST_TIMED_OUT, so `retry` applies. The run does not wait for a handler that ignores its
+   * signal. Default: no limit.
+   */
+  readonly timeoutMs?: number;
   /** When a failed handler is called again. */
   readonly retry?: RetryOptions;
   /**
@@ -84,7 +90,8 @@ export interface RunOptions<Key = Uint8Array, Value = Uint8Array> {
   readonly deadLetter?: boolean | DeadLetterOptions;
   /**
    * Milliseconds that handlers get to finish when their partition is revoked, the run ends or the
-   * consumer closes; then their signals abort. Default 10,000.
+   * consumer closes; then their signals abort. Default 10,000; at a close, what its `timeoutMs`
+   * allows, or 3,000 without one.
    */
   readonly drainTimeoutMs?: number;
   /** Ends the run with ABORTED. */
@@ -124,6 +131,7 @@ export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
     },
     orderBy: { kind: oneOf("partition", "key", "none") },
     readAhead: { kind: numberFrom(1, 100_000) },
+    timeoutMs: { kind: numberFrom(1, 2 ** 31 - 1), isNew: true, otherWords: ["timeout"] },
     retry: {
       kind: orForms(objectWith("an object"), [true, null], [false, { attempts: 1 }]),
       parts: RETRY_OPTIONS,
@@ -149,9 +157,11 @@ export interface RunSettings {
   readonly concurrency: number;
   readonly orderBy: WorkOrder;
   readonly readAhead: number;
+  readonly timeoutMs: number | undefined;
   readonly retry: RetryPolicy;
   readonly deadLetter: DeadLetterOptions | undefined;
-  readonly drainTimeoutMs: number;
+  /** Undefined when it was not set, because its default depends on why the handlers must end. */
+  readonly drainTimeoutMs: number | undefined;
 }
 
 /** Fills in defaults of checked options. */
@@ -164,6 +174,7 @@ export function runSettings<Key, Value>(
     concurrency: options.concurrency ?? 1,
     orderBy: options.orderBy ?? "partition",
     readAhead: options.readAhead ?? 1_000,
+    timeoutMs: options.timeoutMs,
     retry: {
       attempts: retry?.attempts ?? (commit === "before" ? 1 : 5),
       backoffMs: retry?.backoffMs ?? 200,
@@ -171,6 +182,6 @@ export function runSettings<Key, Value>(
       retriable: retry?.retriable ?? isRetriable,
     },
     deadLetter: deadLetter === true ? {} : deadLetter === false ? undefined : deadLetter,
-    drainTimeoutMs: options.drainTimeoutMs ?? 10_000,
+    drainTimeoutMs: options.drainTimeoutMs,
   };
 }

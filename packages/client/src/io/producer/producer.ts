@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { CodedError, type Logger, present } from "@stratalog/base";
 import type { KnownRecord } from "../../core/known-ids.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
@@ -6,6 +6,7 @@ import { fromPublicOffset } from "../../core/public-offset.ts";
 import type { SendResult } from "../../core/send-result.ts";
 import type { Cluster } from "../cluster.ts";
 import { Scope } from "../scope.ts";
+import { closeChecked } from "../shutdown.ts";
 import { Transaction } from "../transaction/transaction.ts";
 import { TransactionRunner } from "../transaction/transaction-runner.ts";
 import { abortableWait } from "./abortable-wait.ts";
@@ -38,6 +39,7 @@ const CLOSE_TIMEOUT_MS = 10_000;
  */
 export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable {
   readonly #scope: Scope;
+  readonly #logger: Logger;
   readonly #settings: ProducerSettings;
   readonly #memory: BufferMemory;
   readonly #accumulator: RecordAccumulator<Key, Value>;
@@ -50,6 +52,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   /** @internal Use `Stratalog.producer`. */
   constructor(cluster: Cluster, options: ProducerOptions<Key, Value>, gate?: SendGate) {
     this.#scope = new Scope("producer", cluster.environment.timers, cluster.scope);
+    this.#logger = cluster.environment.logger;
     this.#settings = producerSettings(options, {
       sendTimeoutMs: cluster.options.requestTimeoutMs,
       onBatchClosed: (queue) => this.#accumulator.onBatchClosed(queue),
@@ -209,8 +212,15 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    * result was not awaited.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    this.#closing ??= this.#close(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
-    return this.#closing;
+    return closeChecked(options, this.#logger, (timeoutMs = CLOSE_TIMEOUT_MS) => {
+      this.#closing ??= this.#close(timeoutMs);
+      return this.#closing;
+    });
+  }
+
+  /** @internal Resolves when the transactions that have been called so far have ended. */
+  async idle(): Promise<void> {
+    await this.#transactions?.idle();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

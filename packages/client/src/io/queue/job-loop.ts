@@ -1,4 +1,5 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { drainShareOf } from "../../core/close-times.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
 import type { Cluster } from "../cluster.ts";
 import type { HeldJob } from "./held-job.ts";
@@ -75,21 +76,47 @@ export class JobLoop implements JobTaker {
   async leave(): Promise<void> {
     this.#stop();
     this.supply.stopRenewing();
-    const { scope } = this.#cluster;
-    while (this.#given.some((job) => !job.isSettled && !job.lock.isLost)) {
-      await scope.waitFor(this.supply.ended, LINGER_MS);
-    }
+    await this.#allSettled();
     // A release would let a job that makes the loop throw come again without end.
     for (const job of this.#given)
       job.settle({ action: "retry", failure: jobErrorOf(job.abortReason) });
     await this.close();
   }
 
+  /**
+   * Ends the loop. With a `timeoutMs`, a loop that was running gets the time to settle its jobs.
+   * Without one nothing waits for it, because the close may have been called inside of the loop.
+   */
+  async drain(timeoutMs: number | undefined): Promise<void> {
+    const wasRunning = !this.#isOver;
+    this.#stop();
+    if (timeoutMs === undefined || !wasRunning) return;
+    await this.#cluster.scope.waitFor(this.#allSettled(), drainShareOf(timeoutMs));
+  }
+
   /** Ends the loop, and gives back the jobs that have not been settled. */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     this.#stop();
+    this.#warnOfUnsettledJobs();
     const reason = new CodedError("CLOSED", "the queue was closed");
     return this.supply.close(reason, options.timeoutMs ?? CLOSE_TIMEOUT_MS);
+  }
+
+  /** Resolves when every job of the loop is settled or has lost its lock. */
+  async #allSettled(): Promise<void> {
+    while (this.#given.some((job) => !job.isSettled && !job.lock.isLost)) {
+      await this.#cluster.scope.waitFor(this.supply.ended, LINGER_MS);
+    }
+  }
+
+  #warnOfUnsettledJobs(): void {
+    const count = this.#given.filter(({ isSettled }) => !isSettled).length;
+    if (count === 0) return;
+    this.#cluster.environment.logger.warn(
+      { queue: this.#queue, count },
+      `a loop over queue ${this.#queue} closes, and gives back its unsettled jobs (${count}), ` +
+        "so they will run again. To let the loop finish first, close the client with a timeoutMs",
+    );
   }
 
   #stop(): void {

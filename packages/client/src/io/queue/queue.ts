@@ -7,6 +7,7 @@ import type { ProducerRecord } from "../producer/producer-record.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
 import type { SendResult } from "../../core/send-result.ts";
 import { Scope } from "../scope.ts";
+import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { warnOnce } from "../warn-once.ts";
 import { HandlerSlots } from "./handler-slots.ts";
@@ -32,7 +33,6 @@ import { CLOSE_TIMEOUT_MS, Worker } from "./worker.ts";
 /** Without a serde, jobs are read as bytes, and anything can be written. */
 type Written<Read> = [Read] extends [Uint8Array] ? unknown : Read;
 
-const DRAIN_TIMEOUT_MS = 1_000;
 /** `work` waits this long for a leader to accept the worker, which then goes on trying. */
 const ACCEPT_MS = 2_000;
 /** A name has at most 128 bytes. */
@@ -53,6 +53,8 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   readonly #takers = new Set<Worker | JobLoop>();
   /** `work` has resolved in this turn. */
   #hasNewWorker = false;
+  /** The queue or its client is closing, so no worker or loop may start. */
+  #isDraining = false;
   #closing: Promise<void> | undefined;
 
   /** @internal */
@@ -123,14 +125,14 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     const cluster = this.#cluster;
     const { logger, timers } = cluster.environment;
     const taken = takeOptions(WORK_OPTIONS, options, logger);
-    const { concurrency = 1, timeoutMs, drainTimeoutMs = DRAIN_TIMEOUT_MS, signal } = taken;
+    const { concurrency = 1, timeoutMs, drainTimeoutMs, signal } = taken;
     // The supply reads the jobs with this queue's serdes.
     const handler = taken.handler as JobHandler<unknown, unknown>;
     const supply = await this.#supplyOptions(taken);
     this.#scope.check(signal);
-    if (this.#closing !== undefined) throw this.#scope.closedError();
+    if (this.#isDraining) throw this.#scope.closedError();
     const slots = new HandlerSlots(supply, { handler, concurrency, timeoutMs });
-    const worker = new Worker(cluster, slots, { drainTimeoutMs, signal });
+    const worker = new Worker(cluster, slots, { queue: this.name, drainTimeoutMs, signal });
     this.#keep(worker, slots.supply.ended);
     await cluster.scope.waitFor(slots.supply.accepted, ACCEPT_MS);
     if (slots.supply.hasEnded) await worker.finished;
@@ -151,7 +153,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
     const { signal } = taken;
     const supply = await this.#supplyOptions(taken);
-    if (this.#closing !== undefined) return;
+    if (this.#isDraining) return;
     const loop = new JobLoop(supply, taken.timeoutMs);
     this.#keep(loop, loop.supply.ended);
     try {
@@ -184,12 +186,18 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
 
   /** Closes this object's workers and loops, and waits until its added jobs are stored. */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    this.#closing ??= this.#close(options);
-    return this.#closing;
+    const { logger } = this.#cluster.environment;
+    return closeChecked(options, logger, (timeoutMs) => (this.#closing ??= this.#close(timeoutMs)));
+  }
+
+  /** @internal Closes the workers and loops, while jobs can still be added. */
+  async drain(timeoutMs: number | undefined): Promise<void> {
+    this.#isDraining = true;
+    await Promise.all([...this.#takers].map((taker) => taker.drain(timeoutMs)));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    if (this.#hasNewWorker && this.#closing === undefined) {
+    if (this.#hasNewWorker && !this.#isDraining) {
       const text =
         "a queue is disposed of right after work(), which resolves when the worker has started: " +
         "await worker.finished to keep it running";
@@ -198,12 +206,14 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     return this.close();
   }
 
-  async #close(options: { readonly timeoutMs?: number }): Promise<void> {
-    const leftMs = this.#cluster.timeLeft(options.timeoutMs);
+  async #close(timeoutMs: number | undefined): Promise<void> {
+    const leftMs = this.#cluster.timeLeft(timeoutMs);
+    const options = timeoutMs === undefined ? {} : { timeoutMs };
+    this.#isDraining = true;
     // Handlers that are finishing may still add jobs, so the producer closes last.
     await Promise.all([...this.#takers].map((taker) => taker.close(options)));
     this.#scope.close();
-    await this.#sender.close(options.timeoutMs === undefined ? CLOSE_TIMEOUT_MS : leftMs());
+    await this.#sender.close(timeoutMs === undefined ? CLOSE_TIMEOUT_MS : leftMs());
   }
 
   async #supplyOptions({ name, lockMs, signal }: JobsOptions): Promise<SupplyOptions> {

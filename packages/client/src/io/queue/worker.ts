@@ -1,11 +1,20 @@
 import { CodedError } from "@stratalog/base";
+import { type CloseTimes, closeTimes, MORE_TIME_ADVICE } from "../../core/close-times.ts";
 import { onAbort } from "../abort-watch.ts";
 import type { Cluster } from "../cluster.ts";
 import { abortedError } from "../scope.ts";
+import { type Closing, closeChecked } from "../shutdown.ts";
 import type { HandlerSlots } from "./handler-slots.ts";
 
 /** Default timeout of `close`, beyond the time that handlers get. */
 export const CLOSE_TIMEOUT_MS = 10_000;
+const DEFAULT_TIMES: CloseTimes = { drainMs: 1_000, totalMs: 1_000 + CLOSE_TIMEOUT_MS };
+
+interface WorkerOptions {
+  readonly queue: string;
+  readonly drainTimeoutMs: number | undefined;
+  readonly signal: AbortSignal | undefined;
+}
 
 /** Runs a handler for the jobs of a queue until it is closed. Made by `Queue.work`. */
 export class Worker implements AsyncDisposable {
@@ -16,20 +25,17 @@ export class Worker implements AsyncDisposable {
   readonly finished: Promise<void>;
   readonly #cluster: Cluster;
   readonly #slots: HandlerSlots;
-  readonly #drainTimeoutMs: number;
-  #closing: Promise<void> | undefined;
+  readonly #options: WorkerOptions;
+  #closing: Closing | undefined;
 
   /** @internal */
-  constructor(
-    cluster: Cluster,
-    slots: HandlerSlots,
-    options: { readonly drainTimeoutMs: number; readonly signal: AbortSignal | undefined },
-  ) {
+  constructor(cluster: Cluster, slots: HandlerSlots, options: WorkerOptions) {
     this.#cluster = cluster;
     this.#slots = slots;
-    this.#drainTimeoutMs = options.drainTimeoutMs;
+    this.#options = options;
     const { signal } = options;
-    const forget = signal && onAbort(signal, () => void this.#close(abortedError(signal)));
+    const forget =
+      signal && onAbort(signal, () => void this.#close(undefined, abortedError(signal)));
     this.finished = slots.supply.ended.then((error) => {
       forget?.();
       if (error !== undefined && this.#closing === undefined) throw error;
@@ -39,30 +45,50 @@ export class Worker implements AsyncDisposable {
   }
 
   /**
-   * Gives back at once the jobs that have not begun. Running handlers get `drainTimeoutMs`; then
-   * their signals abort, and their jobs go back too. None of that counts as an attempt. Takes at
-   * most about `timeoutMs`, by default 10,000 more than `drainTimeoutMs`.
+   * Gives back at once the jobs that have not begun, and waits for the running handlers. They get
+   * `drainTimeoutMs` if it is set, otherwise all but the last second of `timeoutMs`, otherwise one
+   * second. Then their signals abort, and their jobs go back with a warning. None of that counts as
+   * an attempt. Takes at most about `timeoutMs`, by default 10,000 more than the handlers get.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return this.#close(new CodedError("CLOSED", "the worker was closed"), options.timeoutMs);
+    const { logger } = this.#cluster.environment;
+    return closeChecked(options, logger, (timeoutMs) => this.#close(timeoutMs).closed);
+  }
+
+  /** @internal Begins to close, and resolves when no handler counts as running any more. */
+  drain(timeoutMs: number | undefined): Promise<void> {
+    return this.#close(timeoutMs).drained;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  #close(reason: CodedError, timeoutMs?: number): Promise<void> {
-    this.#closing ??= this.#drain(reason, timeoutMs ?? this.#drainTimeoutMs + CLOSE_TIMEOUT_MS);
+  #close(timeoutMs: number | undefined, aborted?: CodedError): Closing {
+    if (this.#closing !== undefined) return this.#closing;
+    const { drainTimeoutMs } = this.#options;
+    const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
+    const leftMs = this.#cluster.timeLeft(totalMs);
+    const { supply } = this.#slots;
+    supply.stop();
+    const drained = this.#cluster.scope.waitFor(this.#slots.idle(), drainMs);
+    const closed = drained.then(() => {
+      this.#warnOfRunningJobs(drainMs);
+      const reason = aborted ?? new CodedError("CLOSED", "the worker was closed");
+      return supply.close(reason, Math.max(0, leftMs()));
+    });
+    this.#closing = { drained, closed };
     return this.#closing;
   }
 
-  async #drain(reason: CodedError, timeoutMs: number): Promise<void> {
-    const { supply } = this.#slots;
-    const leftMs = this.#cluster.timeLeft(timeoutMs);
-    supply.stop();
-    // Part of a short timeout is kept for giving jobs back.
-    const drainMs = Math.min(this.#drainTimeoutMs, Math.max(timeoutMs / 2, timeoutMs - 1_000));
-    await this.#cluster.scope.waitFor(this.#slots.idle(), drainMs);
-    await supply.close(reason, Math.max(0, leftMs()));
+  #warnOfRunningJobs(drainMs: number): void {
+    const count = this.#slots.supply.locks.jobs().length;
+    if (count === 0) return;
+    const { queue } = this.#options;
+    this.#cluster.environment.logger.warn(
+      { queue, count },
+      `a worker of queue ${queue} closes, and gives back its running jobs (${count}) after ` +
+        `${Math.round(drainMs)} ms, so they will run again. ${MORE_TIME_ADVICE}`,
+    );
   }
 }

@@ -7,6 +7,7 @@ import { Producer } from "../producer/producer.ts";
 import { PRODUCER_OPTIONS } from "../producer/producer-options.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
 import { Scope } from "../scope.ts";
+import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { appendOf } from "./append-request.ts";
 import { follow } from "./follow.ts";
@@ -161,12 +162,16 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
   }
 
   /** Waits for the appends in flight, for at most `timeoutMs` (default 10,000), and ends the rest. */
-  async close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    try {
-      await this.#producer.close(options);
-    } finally {
-      this.#scope.close();
-    }
+  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    return closeChecked(options, this.#cluster.environment.logger, (timeoutMs) => {
+      const closed = this.#producer.close(timeoutMs === undefined ? {} : { timeoutMs });
+      return closed.finally(() => this.#scope.close());
+    });
+  }
+
+  /** @internal Resolves when the updates that have been called so far have ended. */
+  idle(): Promise<void> {
+    return this.#updates.idle();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -55,6 +55,11 @@ export class Updates<Event> {
     this.#newest.set(name, ended);
     return result;
   }
+
+  /** Resolves when the updates that have been called so far have ended. */
+  async idle(): Promise<void> {
+    await Promise.all(this.#newest.values());
+  }
 }
 
 /** One command on one entity: read, decide, append, and again after a conflict. */

@@ -91,6 +91,11 @@ export class TransactionRunner {
     }
   }
 
+  /** Resolves when the calls so far have ended. */
+  idle(): Promise<void> {
+    return this.#last;
+  }
+
   /** Lets the calls so far end, and aborts the rest, within `timeoutMs`. */
   async close(timeoutMs: number): Promise<void> {
     const leftMs = this.#cluster.timeLeft(timeoutMs);
