@@ -103,6 +103,96 @@ describe("transform", { timeout: 90_000 }, () => {
     await running;
   });
 
+  it.each([
+    ["are too large", { value: "x".repeat(5_000) }],
+    ["lack a key", { key: null }],
+    ["name an impossible topic", { topic: "no such name" }],
+  ])("finds many results that %s at once, and reports each letter once", async (_name, flaw) => {
+    const line = await newPipeline(1);
+    const topic = `${line.output}-compacted`;
+    const config = { "max.message.bytes": "4096", "cleanup.policy": "compact" };
+    await log.admin().createTopic({ name: topic, partitions: 2, config });
+    await line.feed(400);
+    await using client = await watchedClient(cluster);
+    let callCount = 0;
+    void client.log.consumer(line.reading).transform({
+      deadLetter: true,
+      handler({ position, value }) {
+        callCount++;
+        return { topic, key: `${position}`, value, ...(position % 20 === 4 && flaw) };
+      },
+    });
+    await line.untilCommitted();
+    await client.log.close();
+    expect(await valuesOf(log, topic)).toHaveLength(380);
+    expect(await valuesOf(log, `${line.input}.dlq`)).toHaveLength(20);
+    expect(client.logged.filter((text) => text.includes(" went to "))).toHaveLength(20);
+    expect(callCount).toBeLessThan(3 * 400);
+  });
+
+  it("does not report a dead letter whose transaction is aborted", async () => {
+    const line = await newPipeline(1);
+    await line.feed(1);
+    await using client = await watchedClient(cluster);
+    client.intercept = async (method, pass) => {
+      if (method !== "commitTransactionOffsets") return await pass();
+      client.intercept = undefined;
+      throw new CodedError("INVALID_TRANSACTION_STATE", "planted");
+    };
+    const handler = () => Promise.reject(new Error("poison"));
+    const options = { handler, deadLetter: true, retry: { attempts: 1 } };
+    void client.log.consumer(line.reading).transform(options);
+    await line.untilCommitted();
+    await client.log.close();
+    expect(client.logged.filter((text) => text.includes(" went to "))).toHaveLength(1);
+  });
+
+  it.each(["missing", "no such name"])("names the input of a result for topic %s", async (name) => {
+    const line = await newPipeline(1);
+    await line.feed(3);
+    await using client = await watchedClient(cluster, { requestTimeoutMs: 2_000 });
+    const running = client.log.consumer(line.reading).transform({
+      handler: ({ position, value }) => ({ topic: position === 2 ? name : line.output, value }),
+    });
+    await expect(running).rejects.toMatchObject({
+      message: expect.stringContaining(`${line.input}/0 at offset 2`),
+      details: { inputTopic: line.input, inputPartition: 0, inputOffset: 2 },
+    });
+  });
+
+  it("commits between handlers that block the event loop", async () => {
+    const line = await newPipeline(1);
+    await line.feed(3);
+    await using client = await watchedClient(cluster);
+    const commitsBefore: number[] = [];
+    void client.log.consumer(line.reading).transform({
+      handler(record) {
+        commitsBefore.push(client.calls.filter((each) => each === "endTransaction").length);
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 550);
+        return line.copy(record);
+      },
+    });
+    await line.expectExact();
+    expect(new Set(commitsBefore).size).toBe(3);
+  });
+
+  it("commits although concurrent handlers together block for longer than its timeout", async () => {
+    const line = await newPipeline(1);
+    await line.feed(8);
+    await using consumer = log.consumer(line.reading);
+    void consumer.transform({
+      concurrency: 8,
+      orderBy: "none",
+      producer: { transactionTimeoutMs: 1_500 },
+      async handler(record) {
+        await sleep(1 + record.position);
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 350);
+        return line.copy(record);
+      },
+    });
+    await line.expectExact();
+  });
+
   it("ends with a handler's last error, after it has committed the records before", async () => {
     const line = await newPipeline(1);
     await line.feed(5);

@@ -59,11 +59,13 @@ export class DeadLetterSink implements DeadLetterSender {
     this.#warn(record, topic, failure);
   }
 
-  /** The copy of a record, for a transaction to send. */
-  async letterOf(record: FailedRecord, failure: Failure): Promise<Letter> {
+  /** The copy of a record for a transaction to send, and what to call once that has committed. */
+  async letterOf(
+    record: FailedRecord,
+    failure: Failure,
+  ): Promise<{ readonly letter: Letter; readonly onStored: () => void }> {
     const letter = await this.#copy(record, failure);
-    this.#warn(record, letter.topic, failure);
-    return letter;
+    return { letter, onStored: () => this.#warn(record, letter.topic, failure) };
   }
 
   async #copy(record: FailedRecord, failure: Failure): Promise<Letter> {

@@ -46,7 +46,10 @@ export function newTransform<Key, Value>(
   });
   const reader = new HandlerRun({
     ...run,
-    handler: handler.handle,
+    handler: (record, context) => {
+      transform.blocks.watch();
+      return handler.handle(record, context);
+    },
     deadLetters: run.deadLetters && handler.lettersOf(run.deadLetters, reading),
     results: transform,
   });

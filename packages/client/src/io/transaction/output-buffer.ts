@@ -2,11 +2,17 @@ import type { PartitionPosition } from "../../core/positions.ts";
 import { headerList } from "../producer/producer-record.ts";
 import type { EncodedOutput } from "./output-encoder.ts";
 
+/** The records that a transform sends for one input. */
+export interface Outputs extends ReadonlyArray<EncodedOutput> {
+  /** Only a dead letter has it. Called when the letter's transaction has committed. */
+  readonly onCommitted?: () => void;
+}
+
 /** The outputs of the record at `offset`. */
 export interface RecordOutputs {
   readonly position: PartitionPosition;
   readonly offset: number;
-  readonly outputs: readonly EncodedOutput[];
+  readonly outputs: Outputs;
 }
 
 /** No handler starts while more than this waits. */

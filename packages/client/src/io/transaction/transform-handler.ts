@@ -1,4 +1,4 @@
-import { CodedError, type ErrorCode } from "@stratalog/base";
+import { CodedError, type ErrorCode, SUBCODE } from "@stratalog/base";
 import { RETRY_BACKOFF } from "../../core/backoff.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { isPromiseLike } from "../../core/json-form.ts";
@@ -6,11 +6,11 @@ import { partitionName } from "../../core/topic-partition.ts";
 import type { DeadLetterSink, Failure } from "../consume/dead-letter-sink.ts";
 import type { RecordHandler } from "../consume/run-options.ts";
 import type { Scope } from "../scope.ts";
-import type { RecordOutputs } from "./output-buffer.ts";
-import type { EncodedOutput, OutputEncoder } from "./output-encoder.ts";
+import type { Outputs, RecordOutputs } from "./output-buffer.ts";
+import type { OutputEncoder } from "./output-encoder.ts";
 
-/** Refusals that a record has earned by its own size or content. */
-const OWN_FAULTS: readonly ErrorCode[] = ["MESSAGE_TOO_LARGE", "INVALID_REQUEST"];
+/** Refusals that a record has earned by its own size, content or topic name. */
+const OWN_FAULTS: readonly ErrorCode[] = ["MESSAGE_TOO_LARGE", "INVALID_REQUEST", "INVALID_TOPIC"];
 const REFUSALS_MAX = 10_000;
 
 /** Turns a record into outputs: those of the application's handler, or its dead letter. */
@@ -19,7 +19,6 @@ export class TransformHandler<Key, Value> {
   readonly #encoder: OutputEncoder;
   /** Why a broker has refused an output, by the place of its input. */
   readonly #refusals = new Map<string, CodedError>();
-  readonly #letters = new WeakSet<readonly EncodedOutput[]>();
 
   constructor(handler: RecordHandler<Key, Value>, encoder: OutputEncoder) {
     this.#handler = handler;
@@ -38,7 +37,9 @@ export class TransformHandler<Key, Value> {
 
   /** Makes a refused output the failure of its record's next attempt, if it is that record's fault. */
   readonly blame = ({ position, offset, outputs }: RecordOutputs, error: CodedError): boolean => {
-    if (!OWN_FAULTS.includes(error.code) || this.#letters.has(outputs)) return false;
+    const isDeadLetter = outputs.onCommitted !== undefined;
+    const isTopicsFault = error.details["subcode"] === SUBCODE.settingMissing;
+    if (isDeadLetter || isTopicsFault || !OWN_FAULTS.includes(error.code)) return false;
     const [oldest] = this.#refusals.keys();
     if (oldest !== undefined && this.#refusals.size >= REFUSALS_MAX) this.#refusals.delete(oldest);
     this.#refusals.set(`${partitionName(position)}@${offset}`, error);
@@ -47,12 +48,14 @@ export class TransformHandler<Key, Value> {
 
   /** Dead letters as outputs. The search for their topic outlasts an outage. */
   lettersOf(sink: DeadLetterSink, reading: Scope) {
-    const send = async (record: ConsumedRecord<unknown, unknown>, failure: Failure) => {
+    const send = async (
+      record: ConsumedRecord<unknown, unknown>,
+      failure: Failure,
+    ): Promise<Outputs> => {
       for (;;) {
         try {
-          const outputs = [await sink.letterOf(record, failure)];
-          this.#letters.add(outputs);
-          return outputs;
+          const { letter, onStored } = await sink.letterOf(record, failure);
+          return Object.assign([letter], { onCommitted: onStored });
         } catch (thrown) {
           const { retriable, code } = CodedError.from(thrown);
           if (!retriable || code === "UNKNOWN_TOPIC_OR_PARTITION") throw thrown;

@@ -10,9 +10,10 @@ import { fetchStored } from "../consume/start-offsets.ts";
 import { Producer } from "../producer/producer.ts";
 import type { ProducerOptions } from "../producer/producer-options.ts";
 import type { Scope } from "../scope.ts";
-import type { RunningTransaction, RecordWriter } from "./running-transaction.ts";
-import { OutputBuffer, type RecordOutputs } from "./output-buffer.ts";
-import type { EncodedOutput } from "./output-encoder.ts";
+import { BlockWatch } from "./block-watch.ts";
+import { OutputBuffer, type Outputs } from "./output-buffer.ts";
+import { type Blame, OutputWriter } from "./output-writer.ts";
+import type { RunningTransaction } from "./running-transaction.ts";
 import { TransactionRunner } from "./transaction-runner.ts";
 
 /** The run of handlers whose results a transform sends. */
@@ -20,6 +21,8 @@ interface Handlers {
   run(): Promise<void>;
   /** Starts the handlers that a full buffer has held back. */
   proceed(): void;
+  /** Zero while no handler runs. */
+  busyMs(): number;
   lose(name: string): void;
   fail(error: unknown): void;
 }
@@ -35,8 +38,7 @@ export interface TransformParts {
   /** Without serdes: outputs are bytes. */
   readonly producer: Omit<ProducerOptions, "key" | "value">;
   readonly commitIntervalMs: number;
-  /** Whether the refusal of a record's output goes back to that record, as its handler's failure. */
-  readonly blame: (entry: RecordOutputs, error: CodedError) => boolean;
+  readonly blame: Blame;
   /** The offsets of the consumer are in doubt, so it must not be read again. */
   readonly onDoubt: (error: CodedError) => void;
 }
@@ -52,6 +54,8 @@ interface Cut {
 const TRANSACTION_BYTES = { min: 16 * 1024, max: 16 * 1024 * 1024 };
 /** Interval of the look for progress that no handler made: a new partition, a hole, a seek. */
 const LOOK_MS = 1_000;
+/** Interval of the check whether handlers still run. */
+const BUSY_LOOK_MS = 20;
 const CLOSE_MS = 2_000;
 /** Causes of an abort that are not retriable, and yet do not stop the next transaction. */
 const PASSING: readonly ErrorCode[] = [
@@ -70,12 +74,19 @@ const PASSING: readonly ErrorCode[] = [
  * transaction after the other. Handlers go on during a commit: their results wait in the buffer.
  * After a failure the buffer is dropped, and each partition is read again from its first record
  * whose outputs are not committed.
+ *
+ * A transaction needs many turns of the event loop, and would time out among handlers that block
+ * it. So after such a block no handler starts until the results so far are committed.
  */
 export class Transform implements ResultSink {
   readonly #cluster: Cluster;
   readonly #parts: TransformParts;
   readonly #runner: TransactionRunner;
   readonly #buffer = new OutputBuffer();
+  readonly blocks: BlockWatch;
+  #handlers: Handlers | undefined;
+  /** Of the latest transaction. */
+  #outputs: OutputWriter | undefined;
   #limitBytes = TRANSACTION_BYTES.max;
   /** Of the transaction that is ending. */
   #cut: Cut | undefined;
@@ -84,7 +95,12 @@ export class Transform implements ResultSink {
   /** Those that wait for the transaction that is ending. */
   #flushing: Deferred<void> | undefined;
   #wake: (() => void) | undefined;
-  #hasBlamed = false;
+  /** Commits that handlers wait for because they have blocked the event loop. */
+  #holdCount = 0;
+  /** Whether the event loop was blocked since the last commit. */
+  #wasBlocked = false;
+  /** Whether transactions wait for running handlers, because a blocked one has failed. */
+  #commitsAlone = false;
   #isEnding = false;
   #hasEnded = false;
 
@@ -96,14 +112,21 @@ export class Transform implements ResultSink {
       scope: parts.scope,
       newWriter: (...settings) => new Producer(cluster, ...settings),
     });
+    this.blocks = new BlockWatch(cluster.environment, {
+      isBusy: () => this.#isBusy(),
+      onBlocked: () => {
+        this.#wasBlocked = true;
+        if (this.#holdCount === 0) this.#holdHandlers(this.flush());
+      },
+    });
   }
 
   get isFull(): boolean {
-    return this.#buffer.isFull(this.#limitBytes);
+    return this.#holdCount > 0 || this.#buffer.isFull(this.#limitBytes);
   }
 
   add(position: PartitionPosition, offset: number, result: unknown): void {
-    const outputs = result as readonly EncodedOutput[];
+    const outputs = result as Outputs;
     if (outputs.length > 0) this.#buffer.add({ position, offset, outputs });
     this.#wake?.();
   }
@@ -119,6 +142,7 @@ export class Transform implements ResultSink {
   /** Runs the handlers to their end, and commits what they have finished. */
   async run(handlers: Handlers): Promise<void> {
     const { reading, signal, committer } = this.#parts;
+    this.#handlers = handlers;
     try {
       await this.#cluster.contact(signal);
       await committer.idle();
@@ -136,6 +160,7 @@ export class Transform implements ResultSink {
       const { code } = CodedError.from(error);
       if (!reading.isClosed || (code !== "CLOSED" && code !== "OUTCOME_UNKNOWN")) throw error;
     } finally {
+      this.blocks.stop();
       this.#rewind(handlers);
       this.#endFlushes();
       await this.#runner.close(CLOSE_MS);
@@ -153,11 +178,15 @@ export class Transform implements ResultSink {
           continue;
         }
         try {
+          this.#outputs = undefined;
+          if (this.#commitsAlone) await this.#stopHandlers();
           await this.#runner.run((open) => this.#fill(open, handlers));
           this.#onCommitted();
           failureCount = 0;
         } catch (error) {
-          await this.#recover(CodedError.from(error), handlers, ++failureCount);
+          // Finding bad results is progress, so it causes no backoff.
+          failureCount = this.#outputs?.refusal === undefined ? failureCount + 1 : 1;
+          await this.#recover(CodedError.from(error), handlers, failureCount);
           if (this.#isEnding) return;
         }
       }
@@ -171,14 +200,16 @@ export class Transform implements ResultSink {
     const { table, committer, commitIntervalMs } = this.#parts;
     const { timers } = this.#cluster.environment;
     const leftMs = this.#cluster.timeLeft(commitIntervalMs);
+    const outputs = new OutputWriter(open, this.#parts.blame);
+    this.#outputs = outputs;
     for (let sizeBytes = 0, isLast = false; !isLast; ) {
       await new Promise<void>((resolve) => timers.endOfTurn(resolve));
       if (open.failure !== undefined) throw open.failure;
       sizeBytes += this.#buffer.sizeBytes;
-      const isAsked = this.#flushed !== undefined || this.#isEnding;
+      const isAsked =
+        this.#flushed !== undefined || this.#isEnding || outputs.refusal !== undefined;
       isLast = isAsked || leftMs() <= 0 || sizeBytes >= this.#limitBytes || table.isCaughtUp();
-      const entries = this.#buffer.take();
-      const writing = open.write((writer) => this.#write(entries, writer, open));
+      const writing = outputs.write(this.#buffer.take());
       open.listGroup(committer.groupId);
       if (isLast) this.#claimOffsets(open);
       // After the sender's turn, so that the handlers work while the brokers do.
@@ -187,25 +218,25 @@ export class Transform implements ResultSink {
       const isIdle = this.#buffer.sizeBytes === 0 && !table.isCaughtUp();
       if (!isLast && isIdle) await this.#changed(leftMs());
     }
-    await open.write((writer) => writer.flush());
+    await outputs.finish();
   }
 
-  async #write(
-    entries: readonly RecordOutputs[],
-    writer: RecordWriter,
-    open: RunningTransaction,
-  ): Promise<void> {
-    for (const entry of entries) {
-      const onFailed = (error: CodedError): void => {
-        if (open.failure === undefined) this.#hasBlamed = this.#parts.blame(entry, error);
-        open.fail(error);
-      };
-      const options = { waiter: { onStored: ignore, onFailed } };
-      for (const output of entry.outputs) {
-        const admitted = writer.enqueue(output, options);
-        if (admitted !== undefined) await admitted;
-      }
-    }
+  #isBusy(): boolean {
+    return (this.#handlers?.busyMs() ?? 0) > 0;
+  }
+
+  #holdHandlers(until: Promise<void>): void {
+    this.#holdCount++;
+    void until.then(() => {
+      this.#holdCount--;
+      this.#handlers?.proceed();
+    });
+  }
+
+  /** Waits for the running handlers, and starts no others until the next transaction has ended. */
+  async #stopHandlers(): Promise<void> {
+    this.#holdHandlers(this.flush());
+    while (this.#isBusy() && !this.#isEnding) await this.#parts.scope.sleep(BUSY_LOOK_MS);
   }
 
   /** Must run in the same step as the last `take`, so that offsets and outputs match. */
@@ -225,6 +256,9 @@ export class Transform implements ResultSink {
   #onCommitted(): void {
     for (const [position, offset] of this.#cut?.offsets ?? []) position.markCommitted(offset);
     this.#cut = undefined;
+    this.#outputs?.onCommitted();
+    this.#commitsAlone &&= this.#wasBlocked;
+    this.#wasBlocked = false;
     this.#flushing?.resolve();
     this.#limitBytes = Math.min(TRANSACTION_BYTES.max, this.#limitBytes * 2);
   }
@@ -239,11 +273,11 @@ export class Transform implements ResultSink {
         onDoubt(error);
         throw error;
       });
-    } else if (!this.#hasBlamed && !passes(error)) {
+    } else if (this.#outputs?.refusal === undefined && !passes(error)) {
       throw error;
     }
     logger.warn({ code: error.code }, `transform reads records again: ${error.message}`);
-    this.#hasBlamed = false;
+    this.#commitsAlone ||= this.#wasBlocked;
     this.#limitBytes = Math.max(TRANSACTION_BYTES.min, this.#limitBytes / 4);
     this.#rewind(handlers);
     this.#releaseFlushes();
@@ -264,6 +298,7 @@ export class Transform implements ResultSink {
       if (stored.committed.get(partitionName(position)) !== offset) continue;
       position.markCommitted(offset);
       this.#cut?.firstOffsets.delete(position);
+      this.#outputs?.onCommitted(position);
     }
   }
 
@@ -324,5 +359,3 @@ function passes(error: CodedError): boolean {
   const { code, retriable } = isWrapped ? CodedError.from(error.cause) : error;
   return retriable ? code !== "UNKNOWN_TOPIC_OR_PARTITION" : PASSING.includes(code);
 }
-
-function ignore(): void {}
