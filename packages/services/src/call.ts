@@ -9,5 +9,10 @@ export interface Call {
   readonly signal: AbortSignal;
 }
 
+/** A call of a method that can also check its change without making it. */
+export interface ChangeCall extends Call {
+  readonly isDryRun?: boolean;
+}
+
 /** Share of `timeoutMs` that a service may spend waiting; the rest is for sending the answer. */
 export const ANSWER_SHARE = 0.8;

@@ -64,6 +64,7 @@ function adminRows({ name, topicId }: Subject): GrpcRows["AdminService"] {
     listTopicClients: [["seeTopic", { topic }]],
     addPartitions: [["manageTopic", { name, partitionCount: 1 }, { meets: "INVALID_PARTITIONS" }]],
     alterTopicConfig: [["manageTopic", { name, reset: ["retention.ms"] }]],
+    validateTopicChange: [["manageTopic", { deleteTopic: { name } }]],
     alterReplicationFactor: [["manageTopic", { name, replicationFactor: 1, validateOnly: true }]],
     deleteRecords: [["manageTopic", { deletions: [{ topic, offset: 0 }] }]],
     initProducerId: [["writeAny", {}]],
@@ -140,6 +141,7 @@ function queueRows({ name }: Subject): GrpcRows["QueueService"] {
     createQueue: [["deleteOffsets", queue, { meets: "QUEUE_ALREADY_EXISTS" }]],
     alterQueue: [["deleteOffsets", { ...queue, settings: { attempts: 5 } }]],
     deleteQueue: [["deleteOffsets", queue, { deletes: true }]],
+    validateQueueChange: [["deleteOffsets", { deleteQueue: queue }]],
     listQueues: [["seeOffsets", {}, { lists: true }]],
     describeQueue: [["seeOffsets", queue]],
     peekJobs: [["consume", { ...queue, withoutRecords: true }]],
@@ -168,6 +170,7 @@ function accessRows({ name }: Subject): GrpcRows["AccessService"] {
     deleteUser: [["administer", { name }, { deletes: true }]],
     createToken: [["administer", { user: name }]],
     revokeToken: [["administer", { id: "0123456789abcdef" }, { meets: "TOKEN_NOT_FOUND" }]],
+    validateAccessChange: [["administer", { changeDefaultQuota: { quota: {} } }]],
     changeDefaultQuota: [["administer", { quota: {} }]],
   };
 }

@@ -34,6 +34,11 @@ export interface AccessService {
   readonly revokeToken: UnaryMethod<RevokeTokenRequest, AccessChanged>;
   /** Changes the limits of users who have none of their own. */
   readonly changeDefaultQuota: UnaryMethod<ChangeDefaultQuotaRequest, AccessChanged>;
+  /**
+   * Checks a change as its own method would, permissions included, and does not make it. This is a
+   * method and not a flag, because a broker before 0.4.0 would ignore a flag and make the change.
+   */
+  readonly validateAccessChange: UnaryMethod<ValidateAccessChangeRequest, AccessChanged>;
 }
 
 /** The change is committed, and the brokers in reach have it. */
@@ -298,4 +303,28 @@ export interface RevokeTokenRequest {
 export interface ChangeDefaultQuotaRequest {
   /** The limits to set or remove. */
   readonly quota: QuotaLimits | null;
+}
+
+/** A change of users, permissions or the mode to check. */
+export interface ValidateAccessChangeRequest {
+  /** Which of the fields of this choice is set; absent: none. */
+  readonly change?:
+    | "initAccess"
+    | "setAccessMode"
+    | "changeUser"
+    | "deleteUser"
+    | "revokeToken"
+    | "changeDefaultQuota";
+  /** As in InitAccess. */
+  readonly initAccess?: InitAccessRequest;
+  /** As in SetAccessMode. */
+  readonly setAccessMode?: SetAccessModeRequest;
+  /** As in ChangeUser. */
+  readonly changeUser?: ChangeUserRequest;
+  /** As in DeleteUser. */
+  readonly deleteUser?: DeleteUserRequest;
+  /** As in RevokeToken. */
+  readonly revokeToken?: RevokeTokenRequest;
+  /** As in ChangeDefaultQuota. */
+  readonly changeDefaultQuota?: ChangeDefaultQuotaRequest;
 }

@@ -31,6 +31,11 @@ export interface AdminService {
   /** Sets and resets configuration of a topic; other settings stay. */
   readonly alterTopicConfig: UnaryMethod<AlterTopicConfigRequest, AlterTopicConfigResponse>;
   /**
+   * Checks a change as its own method would, permissions included, and does not make it. This is a
+   * method and not a flag, because a broker before 0.4.0 would ignore a flag and make the change.
+   */
+  readonly validateTopicChange: UnaryMethod<ValidateTopicChangeRequest, ValidateTopicChangeResponse>;
+  /**
    * Deletes the first records of partitions, for good and on all replicas. Each is deleted or fails
    * by itself. Only the leader of a partition can do it: ask as for ListOffsets.
    */
@@ -676,4 +681,27 @@ export interface InitProducerIdResponse {
   readonly producerId: number;
   /** Producer epoch for the headers of its batches, from 0. */
   readonly producerEpoch: number;
+}
+
+/** A change of a topic to check. */
+export interface ValidateTopicChangeRequest {
+  /** Which of the fields of this choice is set; absent: none. */
+  readonly change?:
+    | "deleteTopic"
+    | "addPartitions"
+    | "alterTopicConfig";
+  /** As in DeleteTopic. */
+  readonly deleteTopic?: DeleteTopicRequest;
+  /** As in AddPartitions. */
+  readonly addPartitions?: AddPartitionsRequest;
+  /** As in AlterTopicConfig. */
+  readonly alterTopicConfig?: AlterTopicConfigRequest;
+}
+
+/** What the change would answer. */
+export interface ValidateTopicChangeResponse {
+  /** The topic as it would be. Absent for a deletion. */
+  readonly topic: TopicDescription | null;
+  /** As in AddPartitionsResponse. Empty for the other changes. */
+  readonly warning: string;
 }

@@ -33,6 +33,11 @@ export interface QueueService {
   readonly alterQueue: UnaryMethod<AlterQueueRequest, AlterQueueResponse>;
   /** Deletes a queue. Its topic and the records stay. */
   readonly deleteQueue: UnaryMethod<DeleteQueueRequest, DeleteQueueResponse>;
+  /**
+   * Checks a change as its own method would, permissions included, and does not make it. This is a
+   * method and not a flag, because a broker before 0.4.0 would ignore a flag and make the change.
+   */
+  readonly validateQueueChange: UnaryMethod<ValidateQueueChangeRequest, ValidateQueueChangeResponse>;
   /** Lists the queues that the caller may describe. */
   readonly listQueues: UnaryMethod<ListQueuesRequest, ListQueuesResponse>;
   /** A queue's settings and its counts. */
@@ -651,4 +656,25 @@ export interface CancelJobResponse {
    * "cancelled"; "locked": a worker holds it; "not-found": it is done, or there is no such record.
    */
   readonly outcome: string;
+}
+
+/** A change of a queue to check. */
+export interface ValidateQueueChangeRequest {
+  /** Which of the fields of this choice is set; absent: none. */
+  readonly change?:
+    | "createQueue"
+    | "alterQueue"
+    | "deleteQueue";
+  /** As in CreateQueue. */
+  readonly createQueue?: CreateQueueRequest;
+  /** As in AlterQueue. */
+  readonly alterQueue?: AlterQueueRequest;
+  /** As in DeleteQueue. */
+  readonly deleteQueue?: DeleteQueueRequest;
+}
+
+/** What the change would answer. */
+export interface ValidateQueueChangeResponse {
+  /** The queue as it would be. Absent for a deletion. */
+  readonly queue: QueueDescription | null;
 }

@@ -17,7 +17,8 @@ import {
 } from "@stratalog/access";
 import { CodedError, refusalError } from "@stratalog/base";
 import { refuseEarlyAccess } from "@stratalog/metadata";
-import type { Call } from "../call.ts";
+import type { Call, ChangeCall } from "../call.ts";
+import { dryRun } from "../cluster/dry-run.ts";
 import { checkCurrent, checkFormed, followChange } from "../cluster/metadata-wait.ts";
 import type { Controller } from "../ports/cluster.ts";
 import type { Access } from "./access.ts";
@@ -29,7 +30,7 @@ import type { Quotas, QuotaUsage } from "./quotas.ts";
 const OWN_CHANGES_PER_SECOND = 2;
 
 type Caller = Pick<Call, "principal">;
-type TimedCaller = Pick<Call, "principal" | "timeoutMs">;
+type TimedCaller = Pick<ChangeCall, "principal" | "timeoutMs" | "isDryRun">;
 
 /** A user without keys and hashes. */
 export interface UserView extends Pick<User, "name" | "isEnabled" | "grants" | "quota"> {
@@ -179,9 +180,11 @@ export class UserService {
     const { controller, metadata, audit, host } = this.#options;
     const { principal, timeoutMs } = call;
     this.#authorize(change, call);
-    if (!managesAccess(metadata.image.access, principal)) this.#chargeOwnChange(principal.user);
     const actor = { user: principal.user, credential: principal.credential };
-    const submitting = controller.submit({ type: "change-access", change, actor }, { timeoutMs });
+    const command = { type: "change-access", change, actor } as const;
+    if (call.isDryRun === true) return void dryRun(this.#options, command);
+    if (!managesAccess(metadata.image.access, principal)) this.#chargeOwnChange(principal.user);
+    const submitting = controller.submit(command, { timeoutMs });
     const { revision } = await submitting.catch((error: unknown) => {
       if (CodedError.from(error).outcomeUnknown) audit.changed(principal, change, "unknown");
       throw error;

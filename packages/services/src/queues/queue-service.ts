@@ -1,4 +1,4 @@
-import { CodedError, type Random, randomUuid } from "@stratalog/base";
+import { CodedError, present, type Random, randomUuid } from "@stratalog/base";
 import {
   allQueues,
   checkQueueName,
@@ -10,7 +10,8 @@ import {
   type TopicImage,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
-import type { Call } from "../call.ts";
+import type { Call, ChangeCall } from "../call.ts";
+import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
 import { checkGroupId } from "../groups/group-service.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
@@ -61,6 +62,7 @@ export interface QueueServiceOptions extends QueuePartitionsOptions {
 }
 
 type CreateQueue = Extract<ControllerCommand, { readonly type: "create-queue" }>;
+type AlterQueue = Extract<ControllerCommand, { readonly type: "alter-queue" }>;
 
 /**
  * What operators do with queues. Any broker answers for a whole queue: settings are the
@@ -74,7 +76,7 @@ export class QueueService {
   }
 
   /** Creates a queue, and its topic when that is missing. The topic's default name is the queue's. */
-  async create(creation: QueueCreation, call: Call): Promise<QueueInfo> {
+  async create(creation: QueueCreation, call: ChangeCall): Promise<QueueInfo> {
     const { finder, metadata, topics } = this.#options;
     const { name, from = "earliest", isOrderedByKey = false } = creation;
     const topic = creation.topic === undefined || creation.topic === "" ? name : creation.topic;
@@ -109,12 +111,13 @@ export class QueueService {
     return await this.#create({ ...queue, changes: {} }, call);
   }
 
-  async alter(name: QueueName, wanted: QueueChanges, call: Call): Promise<QueueInfo> {
+  async alter(name: QueueName, wanted: QueueChanges, call: ChangeCall): Promise<QueueInfo> {
     const { finder, controller } = this.#options;
     const { topic, queue } = finder.named(name, "manageQueue", call.principal);
     const address = { topicId: topic.topicId, number: queue.number };
     const changes = this.#checkedChanges(topic.name, wanted, call);
     const command = { type: "alter-queue", ...address, changes } as const;
+    if (call.isDryRun === true) return this.#preview(topic.name, command);
     const altered = await controller.submit(command, { timeoutMs: call.timeoutMs });
     await this.#follow(call, () => {
       const shown = finder.current(address);
@@ -125,11 +128,13 @@ export class QueueService {
   }
 
   /** Deletes a queue with what it knows of its jobs. The topic and its records stay. */
-  async delete(name: QueueName, call: Call): Promise<void> {
+  async delete(name: QueueName, call: ChangeCall): Promise<void> {
     const { finder, controller } = this.#options;
     const { topic, queue } = finder.named(name, "manageQueue", call.principal);
     const address = { topicId: topic.topicId, number: queue.number };
-    await controller.submit({ type: "delete-queue", ...address }, { timeoutMs: call.timeoutMs });
+    const command = { type: "delete-queue", ...address } as const;
+    if (call.isDryRun === true) return void dryRun(this.#options, command);
+    await controller.submit(command, { timeoutMs: call.timeoutMs });
     await this.#follow(call, () => finder.current(address) === undefined);
   }
 
@@ -195,10 +200,14 @@ export class QueueService {
   }
 
   /** Answers when the leaders have opened the queue, so that "latest" misses no later record. */
-  async #create(wanted: Omit<CreateQueue, "type" | "queueId">, call: Call): Promise<QueueInfo> {
+  async #create(
+    wanted: Omit<CreateQueue, "type" | "queueId">,
+    call: ChangeCall,
+  ): Promise<QueueInfo> {
     const { finder, controller, random, clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + call.timeoutMs;
     const command = { type: "create-queue", queueId: randomUuid(random), ...wanted } as const;
+    if (call.isDryRun === true) return this.#preview(wanted.topic, command);
     const { topicId, queue } = await controller.submit(command, { timeoutMs: call.timeoutMs });
     const shown = (): PlacedQueue | undefined => finder.current({ topicId, number: queue.number });
     const rest = (): Call => ({
@@ -224,6 +233,13 @@ export class QueueService {
     const partitions = new QueuePartitions(this.#options, wanted.topic, rest(), leaderWaitMs);
     await partitions.tryAll(placed.topic.partitions, (queues) => queues.describe(queue.number));
     return queueInfo(placed);
+  }
+
+  /** The queue as a command would leave it. */
+  #preview(topicName: string, command: CreateQueue | AlterQueue): QueueInfo {
+    const { response, image } = dryRun(this.#options, command);
+    const topic = present(topicByName(image, topicName), "the topic of an accepted queue");
+    return queueInfo({ topic, queue: response.queue });
   }
 
   #checkedChanges(topic: string, wanted: QueueChanges, { principal }: Call): QueueChangeFields {

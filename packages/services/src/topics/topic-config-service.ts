@@ -1,14 +1,14 @@
-import { CodedError, refusalError, type Timers, type Random } from "@stratalog/base";
+import { CodedError, type Timers, type Random } from "@stratalog/base";
 import {
   ALL_TOPIC_SETTINGS,
   checkTopicSettingName,
-  handleControllerCommand,
   topicByName,
   type TopicConfigOverrides,
   topicSettingRule,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
+import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import { existingTopic } from "./partition-finder.ts";
@@ -126,7 +126,7 @@ export class TopicConfigService {
   }
 
   async #change(change: TopicConfigChange, call: Call): Promise<void> {
-    const { access, metadata, controller, random, timers } = this.#options;
+    const { access, metadata, controller, timers } = this.#options;
     checkFormed(metadata);
     const { name, set, reset, isDryRun = false } = change;
     access.demand(call.principal, "alterTopic", name);
@@ -136,11 +136,7 @@ export class TopicConfigService {
       throw new CodedError("INVALID_REQUEST", `${both} is both set and reset`);
     }
     const command = { type: "alter-topic-config", name, set, reset } as const;
-    if (isDryRun) {
-      const verdict = handleControllerCommand(metadata.image, command, { random });
-      if (!verdict.ok) throw refusalError(verdict);
-      return;
-    }
+    if (isDryRun) return void dryRun(this.#options, command);
     await controller.submit(command, { timeoutMs: call.timeoutMs });
     // Waits until this broker's metadata has the change, so that the client's next read sees it.
     await followChange(metadata, { ...call, timers }, () => {

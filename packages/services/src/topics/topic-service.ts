@@ -1,6 +1,7 @@
 import {
   type Clock,
   CodedError,
+  present,
   type Random,
   randomUuid,
   refusalError,
@@ -10,8 +11,8 @@ import {
 import {
   type ControllerCommand,
   type ControllerResponseOf,
-  handleControllerCommand,
   idWindowMsOf,
+  type MetadataImage,
   type PartitionImage,
   resolveTopicConfig,
   topicByName,
@@ -24,6 +25,7 @@ import {
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
+import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange, waitForChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
 import { existingTopic, type PartitionFinder } from "./partition-finder.ts";
@@ -160,7 +162,8 @@ export class TopicService {
     const { config } = creation;
     const deadlineMs = this.#deadlineMs(call);
     const command = this.creationCommand(creation, call);
-    if (creation.isDryRun) return this.#basicDetails(this.#dryRun(command), config);
+    if (creation.isDryRun)
+      return this.#basicDetails(dryRun(this.#options, command).response, config);
     const created = await controller.submit(command, { timeoutMs: call.timeoutMs });
     const basics = this.#basicDetails(created, config);
     // Searched by id, because this broker's copy may still have a deleted topic with the same name.
@@ -179,15 +182,17 @@ export class TopicService {
    * that topic.
    */
   async delete(
-    topic: { readonly name?: string; readonly topicId?: string },
+    deletion: { readonly name?: string; readonly topicId?: string; readonly isDryRun?: boolean },
     call: Call,
   ): Promise<void> {
     const { access, metadata, controller } = this.#options;
+    const { isDryRun = false, ...topic } = deletion;
     checkFormed(metadata);
     const name = topic.name ?? this.#options.finder.nameOf(topic.topicId ?? "", call.principal);
     access.demand(call.principal, "deleteTopic", name);
     // The controller compares the ids, because this broker's copy may be outdated.
     const command = { type: "delete-topic", ...topic, name } as const;
+    if (isDryRun) return void dryRun(this.#options, command);
     const deleted = await controller.submit(command, { timeoutMs: call.timeoutMs });
     await this.#follow(call, () => !metadata.image.topics.has(deleted.topicId));
   }
@@ -242,8 +247,9 @@ export class TopicService {
       ...(placement && { placement }),
     } as const;
     if (isDryRun) {
-      const { previousPartitionCount } = this.#dryRun(command);
-      return { topic: this.#describe(name), previousPartitionCount };
+      const { response, image } = dryRun(this.#options, command);
+      const { previousPartitionCount } = response;
+      return { topic: this.#preview(name, { image }), previousPartitionCount };
     }
     const grown = await controller.submit(command, { timeoutMs: call.timeoutMs });
     await this.#follow(call, () => {
@@ -256,10 +262,15 @@ export class TopicService {
     return { topic: this.#describe(name), previousPartitionCount };
   }
 
-  /** Sets and resets configuration. */
+  /** Sets and resets configuration. A dry run describes the topic as it would be. */
   async alterConfig(change: TopicConfigChange, call: Call): Promise<TopicDetails> {
     await this.#options.topicConfig.change(change, call);
-    return this.#describe(change.name);
+    const { name, set, reset, isDryRun = false } = change;
+    if (!isDryRun) return this.#describe(name);
+    return this.#preview(
+      name,
+      dryRun(this.#options, { type: "alter-topic-config", name, set, reset }),
+    );
   }
 
   /** What is known of a new topic without this broker's metadata; its partitions are not listed. */
@@ -274,18 +285,16 @@ export class TopicService {
     return { ...basics, partitionCount, replicationFactor, settings };
   }
 
-  /** A dry run: computes the controller's response from this broker's copy of the metadata. */
-  #dryRun<C extends ControllerCommand>(command: C): ControllerResponseOf<C> {
-    const { metadata, random } = this.#options;
-    const verdict = handleControllerCommand(metadata.image, command, { random });
-    if (!verdict.ok) throw refusalError(verdict);
-    // The type of the response follows from that of the command.
-    return verdict.response as ControllerResponseOf<C>;
-  }
-
   #describe(name: string): TopicDetails {
     const { metadata, leaders, defaults } = this.#options;
     return describeTopic(existingTopic(metadata, name), leaders, defaults.config);
+  }
+
+  /** A topic as a dry run has left it. */
+  #preview(name: string, { image }: { readonly image: MetadataImage }): TopicDetails {
+    const { leaders, defaults } = this.#options;
+    const topic = present(topicByName(image, name), "the topic of an accepted change");
+    return describeTopic(topic, leaders, defaults.config);
   }
 
   /** Waits until this broker's copy of the metadata shows a change, or the wait times out. */

@@ -32,7 +32,7 @@ export function accessMethods({
   sessions,
   users,
 }: Services): ServiceMethods<Contract["AccessService"]> {
-  return {
+  const methods: Omit<ServiceMethods<Contract["AccessService"]>, "validateAccessChange"> = {
     beginLogIn: unary(({ mechanism, clientFirst }, { principal }) =>
       sessions.begin(oneOf(SCRAM_MECHANISMS, mechanism, "mechanism"), clientFirst, principal),
     ),
@@ -86,6 +86,25 @@ export function accessMethods({
       changed(users.change({ type: "change-default-quota", quota: quotaFromWire(quota) }, call)),
     ),
   };
+  return { ...methods, validateAccessChange: validation(methods) };
+}
+
+/** Answers a change by its own method, as a dry run. */
+function validation(
+  methods: Omit<ServiceMethods<Contract["AccessService"]>, "validateAccessChange">,
+): ServiceMethods<Contract["AccessService"]>["validateAccessChange"] {
+  return unary((request, call) => {
+    const { initAccess, setAccessMode, changeUser, deleteUser, revokeToken, changeDefaultQuota } =
+      request;
+    const dryCall = { ...call, isDryRun: true };
+    if (initAccess) return methods.initAccess.answer(initAccess, dryCall);
+    if (setAccessMode) return methods.setAccessMode.answer(setAccessMode, dryCall);
+    if (changeUser) return methods.changeUser.answer(changeUser, dryCall);
+    if (deleteUser) return methods.deleteUser.answer(deleteUser, dryCall);
+    if (revokeToken) return methods.revokeToken.answer(revokeToken, dryCall);
+    if (changeDefaultQuota) return methods.changeDefaultQuota.answer(changeDefaultQuota, dryCall);
+    throw invalidRequest("name the change to validate");
+  });
 }
 
 async function changed(change: Promise<void>): Promise<Record<string, never>> {

@@ -1,9 +1,12 @@
 import type { TopicConfigOverrides, TopicImage } from "@stratalog/metadata";
 import {
+  type AddPartitionsRequest,
+  type AlterTopicConfigRequest,
   type BrokerDescription,
   type ConfigEntry,
   checkCount,
   type CreateTopicRequest,
+  type DeleteTopicRequest,
   type Input,
   type LedPartition,
   invalidRequest,
@@ -16,6 +19,7 @@ import {
 } from "@stratalog/protocol";
 import {
   type BrokerLoad,
+  type Call,
   isInternal,
   type LedPartitionView,
   TOPIC_SETTINGS_MAX,
@@ -46,26 +50,13 @@ export function adminMethods(
     createTopic: unary(async (request, call) => ({
       topic: topicToWire(await topics.create(creationFromWire(request), call)),
     })),
-    deleteTopic: unary(async ({ name, topicId }, call) => {
-      await topics.delete(topicId === "" ? { name } : { name, topicId }, call);
-      return {};
-    }),
+    ...topicChanges(environment),
     describeTopic: unary(({ name }, call) => ({ topic: topicToWire(topics.describe(name, call)) })),
     listTopics: unary(({ includeInternal, prefix, pageSize, pageToken }, call) => {
       const limit = numberFromWire(pageSize, PAGE_TOPICS);
       const page = topics.list({ includeInternal, prefix, after: pageToken, limit }, call);
       const nextPageToken = page.hasMore ? (page.topics.at(-1)?.name ?? "") : "";
       return { topics: page.topics.map(summaryToWire), nextPageToken };
-    }),
-    addPartitions: unary(async ({ name, partitionCount }, call) => {
-      const grown = await topics.addPartitions({ name, partitionCount }, call);
-      const growth = `from ${grown.previousPartitionCount} to ${partitionCount} partitions`;
-      return { topic: topicToWire(grown.topic), warning: `${name} grew ${growth}: ${MOVED_KEYS}` };
-    }),
-    alterTopicConfig: unary(async ({ name, set, reset }, call) => {
-      checkCount(reset, { name: "reset", min: 0, max: TOPIC_SETTINGS_MAX });
-      const change = { name, set: settingsFromWire(set), reset };
-      return { topic: topicToWire(await topics.alterConfig(change, call)) };
     }),
     deleteRecords: recordDeletion(environment),
     describeCluster: clusterDescription(environment),
@@ -95,6 +86,42 @@ export function adminMethods(
       producerId: await cluster.nextProducerId(call),
       producerEpoch: 0,
     })),
+  };
+}
+
+type TopicChange = "deleteTopic" | "addPartitions" | "alterTopicConfig" | "validateTopicChange";
+
+/** The changes of an existing topic, and their dry run. */
+function topicChanges({
+  services: { topics },
+}: MethodEnvironment): Pick<ServiceMethods<Contract["AdminService"]>, TopicChange> {
+  const remove = async ({ name, topicId }: DeleteTopicRequest, call: Call, isDryRun = false) => {
+    await topics.delete({ name, ...(topicId !== "" && { topicId }), isDryRun }, call);
+    return {};
+  };
+  const grow = async (request: AddPartitionsRequest, call: Call, isDryRun = false) => {
+    const { name, partitionCount } = request;
+    const grown = await topics.addPartitions({ name, partitionCount, isDryRun }, call);
+    const growth = `from ${grown.previousPartitionCount} to ${partitionCount} partitions`;
+    const warning = `${name} ${isDryRun ? "would grow" : "grew"} ${growth}: ${MOVED_KEYS}`;
+    return { topic: topicToWire(grown.topic), warning };
+  };
+  const alter = async (request: AlterTopicConfigRequest, call: Call, isDryRun = false) => {
+    const { name, set, reset } = request;
+    checkCount(reset, { name: "reset", min: 0, max: TOPIC_SETTINGS_MAX });
+    const change = { name, set: settingsFromWire(set), reset, isDryRun };
+    return { topic: topicToWire(await topics.alterConfig(change, call)) };
+  };
+  return {
+    deleteTopic: unary(remove),
+    addPartitions: unary(grow),
+    alterTopicConfig: unary(alter),
+    validateTopicChange: unary(({ deleteTopic, addPartitions, alterTopicConfig }, call) => {
+      if (deleteTopic) return remove(deleteTopic, call, true);
+      if (addPartitions) return grow(addPartitions, call, true);
+      if (alterTopicConfig) return alter(alterTopicConfig, call, true);
+      throw invalidRequest("name the change to validate");
+    }),
   };
 }
 

@@ -26,6 +26,7 @@ export const METHOD_OPERATIONS: {
     listTopicClients: "describeTopic",
     addPartitions: "alterTopic",
     alterTopicConfig: "alterTopic",
+    validateTopicChange: "alterTopic",
     alterReplicationFactor: "alterTopic",
     deleteRecords: "deleteRecords",
     initProducerId: "initProducer",
@@ -75,6 +76,7 @@ export const METHOD_OPERATIONS: {
     createQueue: "manageQueue",
     alterQueue: "manageQueue",
     deleteQueue: "manageQueue",
+    validateQueueChange: "manageQueue",
     listQueues: "describeQueue",
     describeQueue: "describeQueue",
     peekJobs: "handleJobs",
@@ -100,5 +102,6 @@ export const METHOD_OPERATIONS: {
     createToken: "manageAccess",
     revokeToken: "manageAccess",
     changeDefaultQuota: "manageAccess",
+    validateAccessChange: "manageAccess",
   },
 };

@@ -1,6 +1,8 @@
 import {
+  type AlterQueueRequest,
   type Contract,
   type CreateQueueRequest,
+  type DeleteQueueRequest,
   type Input,
   invalidRequest,
   type JobFilter,
@@ -17,6 +19,7 @@ import {
 } from "@stratalog/protocol";
 import { JOB_STATES } from "@stratalog/queues";
 import {
+  type Call,
   type JobAddress,
   type JobChoice,
   type JobQuery,
@@ -43,16 +46,7 @@ export function queueMethods(
     });
   return {
     ...workMethods(environment),
-    createQueue: unary(async (request, call) => {
-      return { queue: queueToWire(await queues.create(creationOf(request), call)) };
-    }),
-    alterQueue: unary(async (request, call) => ({
-      queue: queueToWire(await queues.alter(nameOf(request), changesOf(request.settings), call)),
-    })),
-    deleteQueue: unary(async (request, call) => {
-      await queues.delete(nameOf(request), call);
-      return {};
-    }),
+    ...queueChanges(environment),
     listQueues: unary(({ topic }, call) => ({
       queues: queues.list({ topic: topic || undefined }, call).map(queueToWire),
     })),
@@ -93,6 +87,36 @@ export function queueMethods(
     cancelJob: unary(async (request, call) => ({
       outcome: await queues.cancel(nameOf(request), addressOf(request.job), call),
     })),
+  };
+}
+
+type QueueChange = "createQueue" | "alterQueue" | "deleteQueue" | "validateQueueChange";
+
+/** The changes of a queue's existence and settings, and their dry run. */
+function queueChanges({
+  services: { queues },
+}: MethodEnvironment): Pick<ServiceMethods<Contract["QueueService"]>, QueueChange> {
+  const create = async (request: CreateQueueRequest, call: Call) => ({
+    queue: queueToWire(await queues.create(creationOf(request), call)),
+  });
+  const alter = async (request: AlterQueueRequest, call: Call) => ({
+    queue: queueToWire(await queues.alter(nameOf(request), changesOf(request.settings), call)),
+  });
+  const remove = async (request: DeleteQueueRequest, call: Call) => {
+    await queues.delete(nameOf(request), call);
+    return {};
+  };
+  return {
+    createQueue: unary(create),
+    alterQueue: unary(alter),
+    deleteQueue: unary(remove),
+    validateQueueChange: unary(({ createQueue, alterQueue, deleteQueue }, call) => {
+      const dryCall = { ...call, isDryRun: true };
+      if (createQueue) return create(createQueue, dryCall);
+      if (alterQueue) return alter(alterQueue, dryCall);
+      if (deleteQueue) return remove(deleteQueue, dryCall);
+      throw invalidRequest("name the change to validate");
+    }),
   };
 }
 
