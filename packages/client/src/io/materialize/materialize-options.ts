@@ -1,5 +1,6 @@
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
-import type { OptionSetOf } from "../../core/options/option-check.ts";
+import { signalOptions } from "../../core/options/call-options.ts";
+import type { OptionSet, OptionSetOf } from "../../core/options/option-check.ts";
 import { aFunction, numberFrom, objectWith, aText } from "../../core/options/option-kind.ts";
 import type { Deserializer, Serde } from "../../core/serde.ts";
 import {
@@ -16,7 +17,8 @@ export interface MaterializeOptions<State, Key = Uint8Array, Value = Uint8Array>
   /**
    * Returns the next state of a record's key. `state` is undefined for a new key; returning
    * undefined removes the key. Called in the order of each partition, never awaited. If it throws,
-   * the call rejects and the view stays as it was before the record.
+   * the call rejects and the view stays as it was before the record, except for what the fold has
+   * changed in place. A fold that changes states in place must make a new one for each key.
    */
   readonly fold: (
     state: State | undefined,
@@ -70,4 +72,28 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
     state: { kind: objectWith("a serde", "serialize", "deserialize") },
     snapshotEvery: { kind: numberFrom(1) },
   },
+  hints: {
+    initial: "fold gets undefined for a new key, so give its parameter a default",
+    from: "a view begins at its snapshot, or else at the earliest record",
+  },
+};
+
+/** The same with a `store`, where the call writes snapshots. */
+export const STORED_VIEW_OPTIONS: OptionSet = { ...MATERIALIZE_OPTIONS, refusesDryRun: true };
+
+/** Options of `MaterializedView.refresh`. */
+export interface RefreshOptions {
+  /** Where the fold ends, as for `materialize`. Default "end". */
+  readonly to?: ReplayEnd;
+  /** Ends the fold with ABORTED. Default: the view's signal. */
+  readonly signal?: AbortSignal;
+}
+
+const WAITING = signalOptions("refresh");
+
+/** The rules of `refresh`, which changes the view and its snapshots. */
+export const REFRESH_OPTIONS: OptionSetOf<RefreshOptions> = {
+  ...WAITING,
+  rules: { ...WAITING.rules, to: REPLAY_OPTIONS.rules.to },
+  refusesDryRun: true,
 };

@@ -9,7 +9,14 @@ import { Replay } from "../replay/replay.ts";
 import { newestTopic } from "../replay/newest-topic.ts";
 import type { ReplayEnd } from "../replay/replay-options.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
-import type { MaterializeOptions } from "./materialize-options.ts";
+import { takeOptions } from "../take-options.ts";
+import { warnOnce } from "../warn-once.ts";
+import {
+  type MaterializeOptions,
+  REFRESH_OPTIONS,
+  type RefreshOptions,
+} from "./materialize-options.ts";
+import { SharedStateWatch } from "./shared-state-watch.ts";
 import { MemorySnapshotStore } from "./snapshot-store.ts";
 import { ViewSnapshots } from "./view-snapshots.ts";
 
@@ -45,6 +52,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   readonly #cluster: Cluster;
   readonly #options: MaterializeOptions<State, Key, Value>;
   readonly #snapshots: ViewSnapshots<State>;
+  readonly #sharing = new SharedStateWatch();
   #folded = new Folded<State>();
   /** What the application sees. During a rebuild it is the previous result. */
   #published = this.#folded;
@@ -114,11 +122,12 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
    * past `to`, or compaction is. When compaction has removed tombstones that the view lacks, the
    * view is folded again from the start.
    */
-  refresh(options: { readonly to?: ReplayEnd; readonly signal?: AbortSignal } = {}): Promise<void> {
-    const run = this.#refreshing.then(() => this.#foldNewRecords(options));
+  async refresh(options: RefreshOptions = {}): Promise<void> {
+    const taken = takeOptions(REFRESH_OPTIONS, options, this.#cluster.environment.logger);
+    const run = this.#refreshing.then(() => this.#foldNewRecords(taken));
     // The next call waits for this one, whatever its outcome.
     this.#refreshing = run.catch(() => {});
-    return run;
+    await run;
   }
 
   /**
@@ -132,7 +141,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     this.#resumedKeys = this.#folded.states.size;
   }
 
-  async #foldNewRecords(options: { to?: ReplayEnd; signal?: AbortSignal }): Promise<void> {
+  async #foldNewRecords(options: RefreshOptions): Promise<void> {
     const { topic } = this.#options;
     const { to = "end", signal = this.#options.signal } = options;
     for (let rebuildCount = 0, passCount = 1; ; passCount++) {
@@ -146,6 +155,12 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       // So the view is complete only after a pass that lacked no record.
       if (outcome === "dense" || typeof to === "object") break;
       if (passCount >= PASSES_MAX) throw outrunByCompaction(topic, "min.compaction.lag.ms");
+    }
+    if (this.#sharing.isSharedAndChanged) {
+      const text =
+        `the fold of ${topic} changes one object in place that is the state of several keys: ` +
+        "make a new state for each key, as in (state = { items: [] }, record) => ...";
+      warnOnce(this.#cluster.environment.logger, { topic }, text);
     }
     this.#published = this.#folded;
     if (this.#snapshots.changeCount > 0) await this.#save();
@@ -235,7 +250,9 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   #apply(record: ConsumedRecord<Key, Value>): void {
     const key = this.#keyOf(record);
     if (key !== null) {
-      const next = this.#options.fold(this.#folded.states.get(key), record);
+      const before = this.#folded.states.get(key);
+      const next = this.#options.fold(before, record);
+      if (before === undefined) this.#sharing.noteNewKey(next);
       if (next === undefined) this.#folded.states.delete(key);
       else this.#folded.states.set(key, next);
     }

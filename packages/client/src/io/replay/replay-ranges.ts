@@ -1,12 +1,15 @@
 import { CodedError } from "@stratalog/base";
+import { partitionOfKey } from "@stratalog/record-batch";
+import type { KnownTopic } from "../../core/metadata-cache.ts";
 import { fromPublicOffset } from "../../core/public-offset.ts";
 import { planReplay, type ReplayPartition, type PartitionRange } from "../../core/replay-plan.ts";
 import type { Cluster } from "../cluster.ts";
 import { listOffsets, offsetSpecOf, type OffsetSpec } from "../list-offsets.ts";
+import { streamKey } from "../stream/read-key.ts";
 import { newestTopic } from "./newest-topic.ts";
 import { REPLAY_END, type ReplayEnd, type ReplayOptions } from "./replay-options.ts";
 
-type RangeOptions = Pick<ReplayOptions, "topic" | "partitions" | "from" | "to">;
+type RangeOptions = Pick<ReplayOptions, "topic" | "partitions" | "keys" | "from" | "to">;
 
 /** The range of each partition that a replay reads. Throws OFFSET_OUT_OF_RANGE. */
 export function rangesOf(bounds: readonly ReplayPartition[]): readonly PartitionRange[] {
@@ -43,9 +46,12 @@ export async function resolveBounds(
   // A start by time may find a record that was appended after `latest` was looked up. Clamping
   // makes such a range empty instead of out of range.
   const start = await resolvePoint(options.from ?? "earliest", { ...place, named: earliest });
-  const wantedStart = start.map((offset, index) =>
-    isTime(options.from) ? clamp(offset, earliest[index] ?? 0, latest[index] ?? 0) : offset,
-  );
+  // So does a key's revision in the partitions that cannot have the keys.
+  const homes = homesOf(known, options.keys);
+  const wantedStart = start.map((offset, index) => {
+    const isLoose = isTime(options.from) || homes?.has(partitions[index] ?? 0) === false;
+    return isLoose ? clamp(offset, earliest[index] ?? 0, latest[index] ?? 0) : offset;
+  });
   return partitions.map((partition, index) => ({
     topic,
     partition,
@@ -56,6 +62,12 @@ export async function resolveBounds(
     agreedCleanOffset: starts[index]?.agreedCleanOffset ?? 0,
     isCompacted: Boolean(starts[index]?.compaction),
   }));
+}
+
+/** The partitions of the keys. Only a key index promises that a key is in no other. */
+function homesOf({ keyIndex, leaders }: KnownTopic, keys: RangeOptions["keys"]) {
+  if (keys === undefined || keyIndex === "off") return undefined;
+  return new Set(keys.map((key) => partitionOfKey(streamKey(key), leaders.length)));
 }
 
 function isTime(point: ReplayOptions["from"]): boolean {

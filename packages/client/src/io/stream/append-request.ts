@@ -5,17 +5,23 @@ import type { RecordContent } from "../producer/producer-record.ts";
 import type { AppendOptions } from "./stream-types.ts";
 
 /** The records and the condition of an append. Throws INVALID_REQUEST. */
-export function appendOf<Value>(
+export function appendOf<Value, Written>(
   key: Uint8Array,
   values: readonly Value[],
   options: AppendOptions<Value>,
+  write: (value: Value, at: number) => Written,
 ) {
   const { headers } = options;
   const ids = idsOf(values.length, options);
-  const records = values.map((value, at): RecordContent<Uint8Array, Value> => {
+  const records = values.map((value, at): RecordContent<Uint8Array, Written> => {
     const own = typeof headers === "function" ? headers(value) : headers;
     const id = ids[at];
-    return { key, value, ...(own && { headers: own }), ...(id !== undefined && { id }) };
+    return {
+      key,
+      value: write(value, at),
+      ...(own && { headers: own }),
+      ...(id !== undefined && { id }),
+    };
   });
   return { records, condition: { revision: revisionOf(options) } };
 }

@@ -1,7 +1,6 @@
-import { CodedError, present } from "@stratalog/base";
-import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
+import type { OptionSet } from "../../core/options/option-check.ts";
 import { publicResult } from "../../core/public-result.ts";
-import { json, type Serde, string } from "../../core/serde.ts";
+import { type Deserializer, json, string } from "../../core/serde.ts";
 import type { Cluster } from "../cluster.ts";
 import { Producer } from "../producer/producer.ts";
 import { PRODUCER_OPTIONS } from "../producer/producer-options.ts";
@@ -9,10 +8,19 @@ import type { WaitOptions } from "../producer/producer-requests.ts";
 import { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
-import { appendOf } from "./append-request.ts";
+import { EventAppender } from "./event-appender.ts";
+import { EVENT_WRITERS, type EventWriter } from "./event-codec.ts";
+import { EventReader } from "./event-reader.ts";
 import { follow } from "./follow.ts";
 import { readKey, streamKey } from "./read-key.ts";
-import { APPEND_OPTIONS, FOLLOW_OPTIONS, READ_OPTIONS, UPDATE_OPTIONS } from "./stream-options.ts";
+import {
+  APPEND_OPTIONS,
+  DELETE_OPTIONS,
+  FOLLOW_OPTIONS,
+  LAST_OPTIONS,
+  READ_OPTIONS,
+  UPDATE_OPTIONS,
+} from "./stream-options.ts";
 import type * as Stream from "./stream-types.ts";
 import { Updates } from "./updates.ts";
 
@@ -25,27 +33,47 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
   readonly topic: string;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
-  readonly #serdes: { readonly key: Serde<string>; readonly value: Serde<Event> };
-  readonly #producer: Producer<Uint8Array, Event | null>;
+  readonly #serdes: { readonly key: Deserializer<string>; readonly value: Deserializer<Event> };
+  readonly #producer: Producer<Uint8Array, EventWriter | null>;
+  readonly #reader: EventReader<Event>;
+  readonly #appender: EventAppender<Event>;
   readonly #updates: Updates<Event>;
 
   /** @internal Use `Stratalog.stream`. */
-  constructor(cluster: Cluster, options: Stream.StreamOptions<Event>) {
+  constructor(cluster: Cluster, options: Stream.StreamOptions<Event, Stream.EventSerde<Event>>) {
     const { environment } = cluster;
-    const { value = json<Event>() } = options;
+    const { topic, value = json<Event>(), readBack = true } = options;
     const sending = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, environment.logger);
-    this.topic = options.topic;
+    this.topic = topic;
     this.#cluster = cluster;
     this.#scope = new Scope("stream", environment.timers, cluster.scope);
-    this.#serdes = { key: string, value };
+    // The value of a record may be a promise, which `read` and `follow` await for their events.
+    this.#serdes = { key: string, value: value as Deserializer<Event> };
     this.#producer = new Producer(cluster, {
       ...sending,
       // Retries rely on idempotence, so a JavaScript caller cannot turn it off.
       idempotent: true,
-      // The producer writes null as a tombstone, and does not pass it to the serde.
-      value: value as Serde<Event | null>,
+      value: EVENT_WRITERS,
     });
-    this.#updates = new Updates(this, { scope: this.#scope, random: environment.random });
+    this.#reader = new EventReader(
+      (query) => readKey(cluster, { ...query, topic, serdes: this.#serdes }),
+      this.#scope,
+    );
+    this.#appender = new EventAppender({
+      topic,
+      serde: value,
+      readsBack: readBack,
+      producer: this.#producer,
+      logger: environment.logger,
+    });
+    this.#updates = new Updates<Event>(
+      {
+        read: (...call) => this.#reader.read(...call),
+        append: (...call) => this.#appender.append(...call),
+        hasId: (...call) => this.#appender.hasId(...call),
+      },
+      { scope: this.#scope, random: environment.random },
+    );
   }
 
   /** Resolves when the stream or its client is closed. */
@@ -58,61 +86,34 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     key: Stream.StreamKey,
     options: Stream.ReadOptions = {},
   ): Promise<Stream.ReadResult<Event>> {
-    const { logger } = this.#cluster.environment;
-    const { direction, from, max = Infinity, signal } = takeOptions(READ_OPTIONS, options, logger);
-    const backwards = direction === "backwards";
-    const query = {
-      topic: this.topic,
-      key: streamKey(key),
-      backwards,
-      serdes: this.#serdes,
-      signal,
-    };
-    let fromOffset = from === undefined ? undefined : fromPublicOffset(from, "from");
-    const records: Stream.EventRecord<Event>[] = [];
-    let revision: number | "none" | undefined;
-    do {
-      this.#scope.check(signal);
-      const maxRecords = max - records.length;
-      const page = await readKey(this.#cluster, { ...query, fromOffset, maxRecords });
-      for (const record of page.records) records.push(record);
-      // The revision comes from the page that has the newest records.
-      if (!backwards || revision === undefined) revision = page.revision;
-      fromOffset = page.nextOffset;
-    } while (fromOffset !== undefined && records.length < max);
-    return publicResult({
-      events: eventsOf(records, backwards),
-      records,
-      revision: revision === "none" ? revision : toPublicOffset(revision),
-      next: fromOffset === undefined ? undefined : toPublicOffset(fromOffset),
-    });
+    const taken = takeOptions(READ_OPTIONS, options, this.#cluster.environment.logger);
+    return await this.#reader.read(streamKey(key), taken);
   }
 
   /** An entity's newest event and its revision, as of the call. */
   async last(key: Stream.StreamKey, options: WaitOptions = {}): Promise<Stream.LastResult<Event>> {
-    const read = await this.read(key, { ...options, direction: "backwards", max: 1 });
-    const { events, records, revision } = read;
-    const record = revision === "none" ? undefined : records[0];
-    return publicResult({ event: record && events[0], record, revision });
+    // The copy turns what is no object, such as the index that `Array.map` passes, into no options.
+    const taken = takeOptions(LAST_OPTIONS, { ...options }, this.#cluster.environment.logger);
+    const newest = { ...taken, direction: "backwards", max: 1 } as const;
+    const { events, records, revision } = await this.#reader.read(streamKey(key), newest);
+    const record = events.length === 0 ? undefined : records[0];
+    return publicResult({ event: events[0], record, revision });
   }
 
   /**
    * Appends events to an entity, all or none. With `expected` it rejects with
    * WRONG_EXPECTED_REVISION unless the entity is at that revision; `details.actualRevision` has the
-   * actual one. The client retries safely: events that were stored are not stored again.
+   * actual one. The client retries safely: events that were stored are not stored again. It rejects
+   * with SERDE_FAILED if the serde could not read an event back.
    */
   async append(
     key: Stream.StreamKey,
     events: readonly Event[],
     options: Stream.AppendOptions<Event> = {},
   ): Promise<Stream.AppendResult> {
-    if (!Array.isArray(events) || events.length === 0 || events.includes(null)) {
-      const advice =
-        "give a list of at least one event, none of them null; `delete` ends an entity";
-      throw new CodedError("INVALID_REQUEST", `append: ${advice}`);
-    }
-    const { offset, duplicate = false } = await this.#write(key, events, options);
-    return publicResult({ revision: offset, duplicate });
+    const taken = this.#takeWrite(APPEND_OPTIONS, options);
+    const { revision, duplicate } = await this.#appender.append(streamKey(key), events, taken);
+    return publicResult({ revision, duplicate });
   }
 
   /**
@@ -123,7 +124,8 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     key: Stream.StreamKey,
     options: Omit<Stream.AppendOptions<null>, "ids"> = {},
   ): Promise<Stream.AppendResult> {
-    const { duplicate = false } = await this.#write(key, [null], options);
+    const taken = this.#takeWrite(DELETE_OPTIONS, options);
+    const duplicate = await this.#appender.delete(streamKey(key), taken);
     return publicResult({ revision: "none", duplicate } as const);
   }
 
@@ -178,22 +180,10 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     return this.close();
   }
 
-  /** Resolves with the place of the last record. */
-  async #write<Written extends Event | null>(
-    key: Stream.StreamKey,
-    values: readonly Written[],
-    options: Stream.AppendOptions<Written>,
-  ) {
-    const taken = takeOptions(APPEND_OPTIONS, options, this.#cluster.environment.logger);
+  #takeWrite<Written>(set: OptionSet, options: Stream.AppendOptions<Written>) {
+    const taken = takeOptions(set, options, this.#cluster.environment.logger);
     this.#scope.check(taken.signal);
-    const append = { topic: this.topic, ...appendOf(streamKey(key), values, options) };
-    return present((await this.#producer.appendAtomically(append, taken)).at(-1), "a result");
+    // The check leaves null out, but a revision that is null must be refused.
+    return options.expected === null ? options : taken;
   }
-}
-
-/** The events after the newest deletion among the records. */
-function eventsOf<Event>(records: readonly Stream.EventRecord<Event>[], backwards: boolean) {
-  const ascending = backwards ? records.toReversed() : records;
-  const alive = ascending.slice(ascending.findLastIndex((one) => one.valueBytes === null) + 1);
-  return (backwards ? alive.toReversed() : alive).map(({ value }) => value as Event);
 }

@@ -1,5 +1,6 @@
 import { CodedError, encodeUtf8 } from "@stratalog/base";
 import { partitionOfKey } from "@stratalog/record-batch";
+import { isPromiseLike } from "../../core/json-form.ts";
 import { KeyFilter } from "../../core/key-filter.ts";
 import type { ReplayPartition } from "../../core/replay-plan.ts";
 import type { Deserializer } from "../../core/serde.ts";
@@ -35,9 +36,20 @@ export async function* follow<Event>(
   const stopListening = signal && onAbort(signal, () => scope.close());
   if (signal?.aborted === true) scope.close();
   const accepts = filterOf(options);
+  // An async generator awaits what it yields.
+  const itemOf = (record: EventRecord<Event>): FollowItem<Event> | Promise<FollowItem<Event>> => {
+    const key = record.keyText() ?? "";
+    if (record.valueBytes === null) return { kind: "deleted", key, record };
+    const withEvent = (event: unknown): FollowItem<Event> => {
+      return { kind: "event", key, event: event as Event, record };
+    };
+    const { value } = record;
+    if (!isPromiseLike(value)) return withEvent(value);
+    return scope.race(Promise.resolve(value)).then(withEvent);
+  };
   try {
     const isLatest = from === "latest";
-    const wanted = { topic, ...(isLatest ? {} : { from }) };
+    const wanted = { topic, ...(keys && { keys }), ...(isLatest ? {} : { from }) };
     const all = await resolveBounds(cluster, wanted, scope.signal);
     const bounds = isLatest ? all.map((one) => ({ ...one, wantedStart: one.latest })) : all;
     const history = { topic, ...serdes, ...(keys && { keys }), signal: scope.signal };
@@ -110,12 +122,6 @@ function filterOf({ keys, prefix = "" }: FollowOptions): (record: EventRecord<un
       filter?.accepts(record) !== false
     );
   };
-}
-
-function itemOf<Event>(record: EventRecord<Event>): FollowItem<Event> {
-  const key = record.keyText() ?? "";
-  if (record.valueBytes === null) return { kind: "deleted", key, record };
-  return { kind: "event", key, event: record.value as Event, record };
 }
 
 function recreated(topic: string): CodedError {

@@ -16,6 +16,8 @@ export interface KeyQuery<Key, Value> {
   readonly fromOffset?: number | undefined;
   readonly maxRecords?: number;
   readonly maxBytes?: number;
+  /** Asks for `liveOffset`. */
+  readonly findsDeletion?: boolean;
   readonly serdes: ConsumerSerdes<Key, Value>;
   readonly signal: AbortSignal | undefined;
 }
@@ -27,6 +29,8 @@ export interface KeyPage<Key, Value> {
   readonly revision: number | "none";
   /** Undefined when the key has no further record. */
   readonly nextOffset: number | undefined;
+  /** The page's records below it are deleted. Undefined from brokers before 0.4.0. */
+  readonly liveOffset?: number | undefined;
 }
 
 const PAGE_RECORDS_MAX = 10_000;
@@ -60,7 +64,7 @@ export async function readKey<Key, Value>(
     const request = { topic, topicId, key, backwards, fromOffset, maxRecords, maxBytes };
     const timeoutMs = answerTimeoutMs(attempt, limits.leftMs());
     try {
-      const whole = { ...request, wholeBatches: true };
+      const whole = { ...request, wholeBatches: true, findDeletion: query.findsDeletion };
       const value = await leader.call("StreamService", "read", whole, { timeoutMs, signal });
       return { ok: true, value };
     } catch (thrown) {
@@ -72,12 +76,13 @@ export async function readKey<Key, Value>(
       return { ok: false, error };
     }
   };
-  const { partition, batches, revision, nextOffset } = await retryUntil(cluster, limits, ask);
+  const answer = await retryUntil(cluster, limits, ask);
+  const { partition, batches, revision, nextOffset, liveOffset } = answer;
   const records = batches.flatMap((batch) => {
     const ascending = recordsIn(batch, { topic, partition, serdes });
     return backwards === true ? ascending.toReversed() : ascending;
   });
-  return { records, revision: revision ?? "none", nextOffset };
+  return { records, revision: revision ?? "none", nextOffset, liveOffset };
 }
 
 function recordsIn<Key, Value>(batch: Uint8Array, origin: RecordOrigin<Key, Value>) {

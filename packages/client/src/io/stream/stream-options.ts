@@ -4,6 +4,7 @@ import {
   aText,
   checkedLater,
   either,
+  flag,
   listOf,
   objectWith,
   oneOf,
@@ -11,6 +12,7 @@ import {
   signal,
   wholeNumberFrom,
 } from "../../core/options/option-kind.ts";
+import { conditionWords, idWords } from "../../core/options/write-words.ts";
 import type {
   AppendOptions,
   FollowOptions,
@@ -19,6 +21,8 @@ import type {
   UpdateOptions,
 } from "./stream-types.ts";
 
+const USE_A_SIGNAL = { timeoutMs: "to limit the wait, pass signal: AbortSignal.timeout(ms)" };
+
 /** The rules of the options of `log.stream`. */
 export const STREAM_OPTIONS: OptionSetOf<StreamOptions> = {
   owner: "stream",
@@ -26,8 +30,11 @@ export const STREAM_OPTIONS: OptionSetOf<StreamOptions> = {
   rules: {
     topic: { kind: aText, isRequired: true, otherWords: ["name", "stream"] },
     value: { kind: objectWith("a serde", "serialize", "deserialize") },
+    readBack: { kind: flag, isNew: true },
     producer: { kind: objectWith("an object") },
   },
+  refusesDryRun: true,
+  refused: conditionWords('give "expected" to each append'),
   elsewhere: { key: "give the key to each call, as text or bytes" },
 };
 
@@ -44,12 +51,36 @@ export const READ_OPTIONS: OptionSetOf<ReadOptions> = {
     max: { kind: wholeNumberFrom(1), otherWords: ["maxCount", "limit", "count"] },
     signal: { kind: signal },
   },
+  hints: USE_A_SIGNAL,
+};
+
+/** The rules of `last`. */
+export const LAST_OPTIONS: OptionSetOf<Pick<ReadOptions, "from" | "signal">> = {
+  ...READ_OPTIONS,
+  owner: "last",
+  rules: { from: READ_OPTIONS.rules.from, signal: READ_OPTIONS.rules.signal },
 };
 
 const WRITE_RULES = {
   id: { kind: checkedLater("a text"), otherWords: ["messageId", "idempotencyKey"] },
   headers: { kind: checkedLater("headers, or a function"), otherWords: ["metadata"] },
   signal: { kind: signal },
+};
+
+const OTHER_EXPECTED_WORDS = [
+  "expectedRevision",
+  "expectedVersion",
+  "expectedOffset",
+  "expectedStreamVersion",
+  "streamState",
+  "revision",
+  "version",
+];
+
+/** What no write may ignore. */
+const REFUSED_IN_WRITES = {
+  ...without(idWords('write "id"'), WRITE_RULES.id.otherWords),
+  timestamp: "an event gets the time of its append; put another time into the event or a header",
 };
 
 /** The rules of `append`. A condition under another name must not be ignored. */
@@ -59,20 +90,23 @@ export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
   rules: {
     expected: {
       kind: checkedLater('a revision, "none", "some" or "any"'),
-      otherWords: [
-        "expectedRevision",
-        "expectedVersion",
-        "expectedOffset",
-        "expectedStreamVersion",
-        "streamState",
-        "revision",
-        "version",
-      ],
+      otherWords: OTHER_EXPECTED_WORDS,
     },
     ids: { kind: listOf(checkedLater("a text"), "a list of texts") },
     ...WRITE_RULES,
   },
+  refusesDryRun: true,
+  refused: {
+    ...without(conditionWords('write "expected"'), OTHER_EXPECTED_WORDS),
+    ...REFUSED_IN_WRITES,
+  },
+  hints: { ...USE_A_SIGNAL, eventId: 'write "id"' },
 };
+
+/** The rules of `delete`. */
+export const DELETE_OPTIONS: typeof APPEND_OPTIONS = { ...APPEND_OPTIONS, owner: "delete" };
+
+const CHECKS_ITSELF = "update expects the revision that it has read; check the state in decide";
 
 /** The rules of `update`. */
 export const UPDATE_OPTIONS: OptionSetOf<UpdateOptions<unknown, unknown>> = {
@@ -89,7 +123,10 @@ export const UPDATE_OPTIONS: OptionSetOf<UpdateOptions<unknown, unknown>> = {
     attempts: { kind: wholeNumberFrom(1), otherWords: ["retries", "maxAttempts"] },
     ...WRITE_RULES,
   },
-  elsewhere: { expected: "update expects the revision that it has read" },
+  refusesDryRun: true,
+  refused: { ...conditionWords(CHECKS_ITSELF), ...REFUSED_IN_WRITES },
+  elsewhere: { expected: CHECKS_ITSELF },
+  hints: { ...USE_A_SIGNAL, retry: 'write "attempts"' },
 };
 
 /** The rules of `follow`. */
@@ -103,3 +140,8 @@ export const FOLLOW_OPTIONS: OptionSetOf<FollowOptions> = {
     signal: { kind: signal },
   },
 };
+
+/** A rule's `otherWords` are refused already, except beside the option that they stand for. */
+function without(advice: Readonly<Record<string, string>>, words: readonly string[]) {
+  return Object.fromEntries(Object.entries(advice).filter(([word]) => !words.includes(word)));
+}

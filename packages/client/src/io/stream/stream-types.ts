@@ -1,5 +1,5 @@
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
-import type { Serde } from "../../core/serde.ts";
+import type { Serde, Serializer } from "../../core/serde.ts";
 import type { ProducerOptions } from "../producer/producer-options.ts";
 import type { HeadersInput } from "../producer/producer-record.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
@@ -7,12 +7,23 @@ import type { ReplayPoint } from "../replay/replay-options.ts";
 
 type SendingOption = "compression" | "deliveryTimeoutMs" | "maxBufferBytes" | "maxBlockMs";
 
-/** Options of `log.stream`. */
-export interface StreamOptions<Event = unknown> {
+/** Writes and reads events. Either function may return a promise, which the stream awaits. */
+export interface EventSerde<Event> {
+  serialize(event: Event): ReturnType<Serializer<Event>["serialize"]>;
+  deserialize(bytes: Uint8Array): Event | PromiseLike<Event>;
+}
+
+/** Options of `log.stream`. For an asynchronous serde, write `StreamOptions<E, EventSerde<E>>`. */
+export interface StreamOptions<Event = unknown, ValueSerde = Serde<Event>> {
   /** Name of the topic. Reads and expected revisions need `index.keys=true` on it. */
   readonly topic: string;
-  /** Writes and reads events. Default: JSON. */
-  readonly value?: Serde<Event> | undefined;
+  /** Writes and reads events. Its functions may return promises. Default: JSON. */
+  readonly value?: ValueSerde | undefined;
+  /**
+   * Whether each event is deserialized before it is appended, and refused with SERDE_FAILED if that
+   * fails. Turn it off for a serde that can only write. Default true.
+   */
+  readonly readBack?: boolean | undefined;
   /** How events are sent: `compression`, `deliveryTimeoutMs`, `maxBufferBytes` and `maxBlockMs`. */
   readonly producer?: Pick<ProducerOptions, SendingOption> | undefined;
 }
@@ -23,7 +34,10 @@ export type StreamKey = string | Uint8Array;
 /** The offset of an entity's newest event; "none" before its first, and after it was deleted. */
 export type Revision = bigint | "none";
 
-/** A stored event with its offset, time and headers. Its value is null where the entity was deleted. */
+/**
+ * A stored event with its offset, time and headers. Its value is null where the entity was deleted,
+ * and a promise if the serde is asynchronous.
+ */
 export type EventRecord<Event> = ConsumedRecord<string, Event>;
 
 /** Options of `read`. */
@@ -38,7 +52,10 @@ export interface ReadOptions extends WaitOptions {
 
 /** What `read` found. */
 export interface ReadResult<Event> {
-  /** The events in the direction of the read, without those that lie before a deletion. */
+  /**
+   * The events in the direction of the read, without those that lie before a deletion. A page can
+   * therefore have none although `next` is set.
+   */
   readonly events: readonly Event[];
   /** Everything that was read, deletions included. */
   readonly records: readonly EventRecord<Event>[];
@@ -99,9 +116,12 @@ type Decision<Event> = readonly Event[] | undefined | void;
 
 /** Options of `update`. `Before` is the state that `fold` and `decide` get. */
 export interface UpdateOptions<Event, State, Before = State> extends WriteOptions<Event> {
-  /** The state of an entity without events. Default: undefined. */
+  /**
+   * The state of an entity without events. Entities can share it: plain data that `fold` changes in
+   * place is restored. Default: undefined.
+   */
   readonly initial?: Before;
-  /** Returns the state after an event. It gets stored events only. */
+  /** Returns the state after an event. It gets stored events only, as the serde reads them. */
   readonly fold: (state: Before, event: Event) => State;
   /**
    * Returns the events to append, or none. What it throws ends the call. It runs again after each

@@ -1,9 +1,9 @@
 import { CodedError, decodeUtf8, type Random } from "@stratalog/base";
 import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
 import { type BackoffLimits, backoffMs } from "../../core/backoff.ts";
-import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import type { Scope } from "../scope.ts";
+import { EntityState } from "./entity-state.ts";
 import type * as Stream from "./stream-types.ts";
 
 const ATTEMPTS = 100;
@@ -17,7 +17,14 @@ interface Store<Event> {
     key: Uint8Array,
     events: readonly Event[],
     options: Stream.AppendOptions<Event>,
-  ): Promise<Stream.AppendResult>;
+  ): Promise<Appended<Event>>;
+  /** Whether the topic's window has a message id for this key. It stores nothing. */
+  hasId(key: Uint8Array, id: string, signal: AbortSignal | undefined): Promise<boolean>;
+}
+
+/** An append with its events as a reader gets them. */
+export interface Appended<Event> extends Stream.AppendResult {
+  readonly stored: readonly Event[];
 }
 
 interface UpdateContext {
@@ -68,8 +75,7 @@ class Update<Event, State> {
   readonly #context: UpdateContext;
   readonly #key: Uint8Array;
   readonly #command: Command<Event, State>;
-  #state: State;
-  #revision: Stream.Revision = "none";
+  readonly #entity: EntityState<Event, State>;
   /** Whether a record that was read has the command's id. */
   #isKnown = false;
 
@@ -83,10 +89,7 @@ class Update<Event, State> {
     this.#context = context;
     this.#key = key;
     this.#command = command;
-    const { from = { state: command.initial, revision: "none" } } = command;
-    this.#state = from.state;
-    if (from.revision === "none") return;
-    this.#revision = toPublicOffset(fromPublicOffset(from.revision, "from.revision"));
+    this.#entity = new EntityState(command);
   }
 
   async run(): Promise<Stream.UpdateResult<Event, State>> {
@@ -96,7 +99,7 @@ class Update<Event, State> {
     for (let attempt = 1; ; attempt++) {
       if (events === undefined) {
         await this.#readOn();
-        events = this.#isKnown ? [] : await this.#decide();
+        events = this.#isKnown ? [] : await this.#decideUnlessRepeat();
       }
       try {
         if (events.length > 0) await this.#append(events);
@@ -119,49 +122,62 @@ class Update<Event, State> {
     return events.length > 0 ? events : undefined;
   }
 
+  /**
+   * A kept state may already have the command's events, whose id is then in no record that was read.
+   * An append would find it out, but a refusal or a decision to do nothing makes none.
+   */
+  async #decideUnlessRepeat(): Promise<readonly Event[]> {
+    const decision = this.#decide();
+    const events = await decision.catch(() => []);
+    const { id, from, signal } = this.#command;
+    if (events.length === 0 && id !== undefined && from !== undefined) {
+      this.#isKnown = await this.#store.hasId(this.#key, id, signal);
+    }
+    if (!this.#isKnown) return await decision;
+    // The first call may have been stored after the read.
+    await this.#readOn();
+    return [];
+  }
+
   async #decide(): Promise<readonly Event[]> {
-    const events = (await this.#command.decide(this.#state)) ?? [];
+    const events = (await this.#command.decide(this.#entity.state)) ?? [];
     if (Array.isArray(events)) return events as readonly Event[];
     throw new CodedError("INVALID_REQUEST", "decide returns a list of events, or nothing");
   }
 
   /** Folds the events after the known revision. */
   async #readOn(): Promise<void> {
-    const { initial, fold, id, signal } = this.#command;
-    const known = this.#revision;
+    const { id, signal } = this.#command;
+    const entity = this.#entity;
+    const known = entity.revision;
     const from = known === "none" ? undefined : known + 1n;
     const read = await this.#store.read(this.#key, { from, ...(signal && { signal }) });
     const { records, events, revision } = read;
     // The kept state is void when the entity was deleted, or its revision is not the log's.
     if (known !== "none" && records.length === 0 && revision !== known) {
-      this.#revision = "none";
+      entity.reset();
       return await this.#readOn();
     }
-    const isAnew = known === "none" || events.length < records.length;
-    this.#state = events.reduce(
-      (state, event) => fold(state, event),
-      isAnew ? initial : this.#state,
-    );
-    this.#revision = revision;
+    if (known === "none" || events.length < records.length) entity.reset();
+    await entity.apply(events, revision);
     if (id === undefined) return;
     this.#isKnown ||= records.some((record) => record.header(MESSAGE_ID_HEADER) === String(id));
   }
 
   async #append(events: readonly Event[]): Promise<void> {
-    const { fold, id, headers, signal } = this.#command;
-    const options = { expected: this.#revision, id, headers, ...(signal && { signal }) };
-    const { revision, duplicate } = await this.#store.append(this.#key, events, options);
+    const { id, headers, signal } = this.#command;
+    const options = { expected: this.#entity.revision, id, headers, ...(signal && { signal }) };
+    const { revision, duplicate, stored } = await this.#store.append(this.#key, events, options);
     if (duplicate) {
       await this.#readOn();
       this.#isKnown = true;
       return;
     }
-    this.#state = events.reduce((state, event) => fold(state, event), this.#state);
-    this.#revision = revision;
+    await this.#entity.apply(stored, revision);
   }
 
   #result(events: readonly Event[]): Stream.UpdateResult<Event, State> {
-    const duplicate = this.#isKnown;
-    return publicResult({ state: this.#state, revision: this.#revision, events, duplicate });
+    const { state, revision } = this.#entity;
+    return publicResult({ state, revision, events, duplicate: this.#isKnown });
   }
 }
