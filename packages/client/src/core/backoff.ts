@@ -15,12 +15,13 @@ export const LEADER_BACKOFF: BackoffLimits = { firstMs: 20, maxMs: 500, factor: 
 
 /**
  * The wait before a retry; `attempt` is 1 for the first retry. The wait varies at random by 20%
- * either way, so that clients that failed together do not retry together.
+ * either way, so that clients that failed together do not retry together, but never exceeds `maxMs`.
  */
 export function backoffMs(limits: BackoffLimits, attempt: number, random: Random): number {
   const exponent = Math.min(Math.max(attempt, 1) - 1, 30);
   const plain = Math.min(limits.maxMs, limits.firstMs * limits.factor ** exponent);
-  return plain * (0.8 + 0.4 * random.fraction());
+  const [leastMs, mostMs] = [plain * 0.8, Math.min(plain * 1.2, limits.maxMs)];
+  return leastMs + (mostMs - leastMs) * random.fraction();
 }
 
 /** Errors that pass once the partition has a leader again, or the client knows its leader. */

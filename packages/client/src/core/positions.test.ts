@@ -94,7 +94,7 @@ describe("back-off", () => {
     ] as const) {
       const waitMs = backoffMs(RETRY_BACKOFF, attempt, random);
       expect(waitMs).toBeGreaterThanOrEqual(plain * 0.8);
-      expect(waitMs).toBeLessThanOrEqual(plain * 1.2);
+      expect(waitMs).toBeLessThanOrEqual(Math.min(plain * 1.2, RETRY_BACKOFF.maxMs));
     }
   });
 });
