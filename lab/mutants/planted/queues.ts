@@ -136,8 +136,8 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "a new leader forgets which keys are out",
     path: "packages/queues/src/core/key-order.ts",
-    find: '["waiting", "locked", "retrying"]',
-    replace: '["waiting", "retrying"]',
+    find: '["waiting", "locked", "retrying",',
+    replace: '["waiting", "retrying",',
   },
   {
     id: "a dead job holds its key",

@@ -60,6 +60,8 @@ export const LEVEL = {
   transactions: 3,
   /** The archive: its records in the metadata, and its commands and state in partitions. */
   archive: 3,
+  /** Marks in a partition's queues: when a lock's jobs start, suspects, and released jobs. */
+  jobMarks: 4,
 } as const;
 
 /** The release that introduced each level, the first one first. */

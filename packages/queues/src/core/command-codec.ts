@@ -6,8 +6,24 @@ import { VarintReader, VarintWriter } from "./varints.ts";
 
 /** The first byte of a command of queues. The partition's own commands begin with "{". */
 const COMMAND_TAG = 0x02;
-const TYPES = ["open", "drop", "scan", "take", "done", "back", "due", "revive", "skip"] as const;
-const BACK_STATES = ["waiting", "retrying", "dead"] as const;
+const TYPES = [
+  "open",
+  "drop",
+  "scan",
+  "take",
+  "done",
+  "back",
+  "due",
+  "revive",
+  "skip",
+  // From feature level 4 on. The first two are "take" with its `start`, and "crash" is a "back".
+  "take-at-once",
+  "take-ahead",
+  "crash",
+  "begin",
+] as const;
+/** The last two need feature level 4. */
+const BACK_STATES = ["waiting", "retrying", "dead", "yielded", "resting"] as const;
 
 export function isQueueCommand(payload: Uint8Array): boolean {
   return payload[0] === COMMAND_TAG;
@@ -20,7 +36,7 @@ export function beginCommand(): VarintWriter {
 
 /** Adds a change to a command. */
 export function writeChange(writer: VarintWriter, change: QueueChange): void {
-  writer.number(TYPES.indexOf(change.type)).number(change.queue);
+  writer.number(TYPES.indexOf(storedTypeOf(change))).number(change.queue);
   if ("ranges" in change) writeRanges(writer, change.ranges);
   switch (change.type) {
     case "open":
@@ -53,7 +69,15 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
     case "drop":
     case "done":
     case "due":
+    case "begin":
   }
+}
+
+function storedTypeOf(change: QueueChange): (typeof TYPES)[number] {
+  if (change.type === "take" && change.start !== undefined) {
+    return change.start === "ahead" ? "take-ahead" : "take-at-once";
+  }
+  return change.type === "back" && change.isCrash === true ? "crash" : change.type;
 }
 
 /** The changes of a command. Throws UNSUPPORTED_VERSION for one that this build does not know. */
@@ -76,19 +100,25 @@ function readChange(reader: VarintReader): QueueChange {
       const runs = readRanges(reader).map((range) => readRun(reader, range));
       return { type, queue, runs, endOffset: reader.number() };
     }
-    case "take": {
+    case "take":
+    case "take-at-once":
+    case "take-ahead": {
+      const start = type === "take" ? undefined : type === "take-ahead" ? "ahead" : "at-once";
       const [ranges, token, worker] = [readRanges(reader), reader.number(), reader.text()];
       const [lockMs, timeMs] = [reader.number(), reader.number()];
-      return { type, queue, ranges, token, worker, lockMs, timeMs };
+      return { type: "take", queue, ranges, token, worker, lockMs, timeMs, start };
     }
     case "done":
     case "due":
+    case "begin":
       return { type, queue, ranges: readRanges(reader) };
-    case "back": {
+    case "back":
+    case "crash": {
       const [ranges, state] = [readRanges(reader), known(BACK_STATES[reader.number()])];
       const [timeMs, isCounted] = [reader.number(), reader.flag()];
       const failure = reader.flag() ? { code: reader.text(), message: reader.text() } : undefined;
-      return { type, queue, ranges, state, timeMs, isCounted, failure };
+      const isCrash = type === "crash";
+      return { type: "back", queue, ranges, state, timeMs, isCounted, failure, isCrash };
     }
     case "revive":
       return { type, queue, ranges: readRanges(reader), timeMs: reader.number() };
@@ -119,7 +149,17 @@ function readRanges(reader: VarintReader): readonly JobRange[] {
 function readRun(reader: VarintReader, { offset, count }: JobRange): JobRun {
   const [kind, stamp, keyHash] = [reader.number(), reader.number(), reader.number()];
   const [state, priority] = [known(RUN_STATES[kind >> 4]), kind & 0x0f];
-  return { offset, count, state, priority, failedCount: 0, stamp, keyHash, codeNumber: 0 };
+  return {
+    offset,
+    count,
+    state,
+    priority,
+    failedCount: 0,
+    suspicion: 0,
+    stamp,
+    keyHash,
+    codeNumber: 0,
+  };
 }
 
 function known<T>(value: T | undefined): T {

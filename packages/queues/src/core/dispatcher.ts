@@ -1,25 +1,42 @@
 import type { Random } from "@stratalog/base";
 import { DUE_MS_MAX } from "@stratalog/record-batch";
+import { isBlamed, isSuspect } from "./crash-blame.ts";
 import { cutFailure, cutText, LOCK_EXPIRED } from "./failures.ts";
 import type {
   JobFailure,
   JobRange,
+  JobStart,
   LockHolder,
   RefusedRange,
   Settlement,
   TakenRange,
 } from "./job.ts";
+import { backoffRange } from "./job-backoff.ts";
 import { JobPicker, waitingJobs } from "./job-picker.ts";
-import { ascending, countOf, endOf, type JobRun, sharesOf, sliceOf } from "./job-run.ts";
+import { ascending, countOf, endOf, type JobRun, sharesOf, sliceOf, SUSPICION } from "./job-run.ts";
 import { KeyOrder } from "./key-order.ts";
 import { isFullOfFailures, type QueueDraft } from "./queue-draft.ts";
 import { WORKER_BYTES_MAX } from "./queue-limits.ts";
+import { YieldedJobs } from "./yielded-jobs.ts";
 
-/** A back-off is longer by up to this share, so that jobs which failed together come back apart. */
-const JITTER_SHARE = 0.25;
 /** Each time costs a change and an entry, and one lock may have thousands of jobs. */
 const JITTER_TIMES_MAX = 16;
+const EXPIRED_LOCKS_MAX = 1_000;
 const NO_FAILURE: JobFailure = { code: "", message: "" };
+
+/** How jobs come back from a worker. With a failure an attempt is spent. */
+interface Return {
+  readonly failure?: JobFailure | undefined;
+  readonly isCrash?: boolean | undefined;
+  readonly yields?: boolean | undefined;
+}
+
+interface LockRequest {
+  readonly worker: string;
+  readonly maxJobs: number;
+  readonly lockMs: number;
+  readonly start?: JobStart | undefined;
+}
 
 /** A lock that was decided. */
 export interface NewLock {
@@ -41,16 +58,20 @@ export class Dispatcher {
   readonly #random: Random;
   readonly #timer: LockTimer;
   readonly #picker = new JobPicker();
+  readonly #yielded: YieldedJobs;
   /** By token: where the jobs of a lock lie. Some may have left it since. */
   readonly #lockRanges = new Map<number, readonly JobRange[]>();
+  /** By token, oldest first: the jobs that the latest expired locks still had. */
+  readonly #expired = new Map<number, readonly JobRange[]>();
 
   /** Locks of earlier leaders get their whole time again: renewals are not in the log. */
   constructor(draft: QueueDraft, random: Random, timer: LockTimer) {
     this.#draft = draft;
     this.#random = random;
     this.#timer = timer;
+    this.#yielded = new YieldedJobs(draft);
     const { jobs, locks, isOrderedByKey } = draft.state;
-    this.keyOrder = isOrderedByKey ? new KeyOrder(jobs) : undefined;
+    this.keyOrder = isOrderedByKey ? new KeyOrder(jobs, draft.limits.lookAheadMax) : undefined;
     const ranges = new Map([...locks.keys()].map((token): [number, JobRun[]] => [token, []]));
     for (const run of jobs.runs(["locked"])) ranges.get(run.stamp)?.push(run);
     for (const [token, runs] of ranges) {
@@ -62,28 +83,34 @@ export class Dispatcher {
   get hasWork(): boolean {
     const { definition, state, set, limits } = this.#draft;
     if (definition.isPaused || set.lockCount >= limits.locksMax) return false;
-    return this.keyOrder?.hasReady ?? state.jobs.counts.waiting > 0;
+    const { waiting, yielded } = state.jobs.counts;
+    return yielded > 0 || (this.keyOrder?.hasReady ?? waiting > 0);
   }
 
-  take(request: { worker: string; maxJobs: number; lockMs: number }, nowMs: number) {
+  take(request: LockRequest, nowMs: number): NewLock | undefined {
     if (!this.hasWork) return undefined;
     const draft = this.#draft;
-    // A job that has an entry of its own needs no further one, whatever becomes of it.
-    const maySplit = !isFullOfFailures(draft);
-    const ready =
-      this.keyOrder ?? waitingJobs(draft.state.jobs, ({ count }) => maySplit || count === 1);
-    const picked = this.#picker.pick(ready, request.maxJobs, draft.definition.attempts);
+    this.#yielded.admitInTurn(request.maxJobs);
+    let picked = this.#pick(request.maxJobs);
+    if (picked.length === 0 && this.#yielded.admit(request.maxJobs)) {
+      picked = this.#pick(request.maxJobs);
+    }
+    this.#yielded.noteTaken(countOf(picked));
     if (picked.length === 0) return undefined;
     const [token, ranges, { lockMs }] = [draft.set.lastToken + 1, ascending(picked), request];
     const worker = cutText(request.worker, WORKER_BYTES_MAX);
-    draft.decide({ type: "take", ranges, token, worker, lockMs, timeMs: nowMs });
+    const start = draft.mayMark ? request.start : undefined;
+    draft.decide({ type: "take", ranges, token, worker, lockMs, timeMs: nowMs, start });
     draft.count("taken", countOf(ranges));
     this.#lockRanges.set(token, ranges);
     this.renew(token);
-    const jobs = picked.map(({ offset, count, priority, failedCount }) => {
-      return { offset, count, priority, attempt: failedCount + 1 };
+    const jobs = picked.map((run): TakenRange => {
+      const { offset, count, priority, failedCount } = run;
+      const range = { offset, count, priority, attempt: failedCount + 1 };
+      const runsAlone = start !== undefined && isSuspect(run, draft.definition.attempts);
+      return runsAlone ? { ...range, isSuspect: true } : range;
     });
-    return { token, lockMs, jobs } satisfies NewLock;
+    return { token, lockMs, jobs };
   }
 
   /** Returns false when the lock has ended. */
@@ -97,21 +124,36 @@ export class Dispatcher {
     const refused: RefusedRange[] = [];
     for (const [index, settlement] of settlements.entries()) {
       const held = this.#held(settlement, settlement.holder, (range, reason) => {
-        refused.push({ offset: range.offset, count: range.count, index, reason });
+        const refusal = { offset: range.offset, count: range.count, index, reason };
+        const isExpired = this.#hasExpired(settlement.holder, range);
+        refused.push(isExpired ? { ...refusal, isExpired } : refusal);
       });
       this.#act(held, settlement, nowMs);
     }
     return refused;
   }
 
-  /** The lock's time is over. That counts as a failed attempt, or a crash would repeat for ever. */
+  /**
+   * The lock's time is over. That is a failed attempt, or a crash would repeat for ever. If the
+   * worker has said when it starts its jobs, only those that can be blamed fail.
+   */
   expire(token: number, nowMs: number): void {
     const lock = this.#draft.state.locks.get(token);
     const held = this.#heldUnder(token);
     if (lock === undefined) return;
     const message = `${lock.worker} neither answered nor renewed its lock within ${lock.lockMs} ms`;
     this.#draft.count("expired", lock.jobCount);
-    this.#act(held, { action: "retry", failure: { code: LOCK_EXPIRED, message } }, nowMs);
+    const [{ start }, { attempts }] = [lock, this.#draft.definition];
+    const isCrash = start !== undefined;
+    const fails = (run: JobRun): boolean => !isCrash || isBlamed(run, start, attempts);
+    const spared = held.filter((run) => !fails(run));
+    if (spared.length > 0) this.#back(ascending(spared), nowMs, 0, { isCrash });
+    const how = { failure: cutFailure({ code: LOCK_EXPIRED, message }), isCrash };
+    for (const runs of byFailedCount(held.filter(fails))) this.#fail(runs, how, undefined, nowMs);
+    this.#forget(token);
+    this.#expired.set(token, ascending(held));
+    const [oldest = token] = this.#expired.keys();
+    if (this.#expired.size > EXPIRED_LOCKS_MAX) this.#expired.delete(oldest);
   }
 
   giveBack(worker: string, action: "retry" | "release", nowMs: number): void {
@@ -126,6 +168,22 @@ export class Dispatcher {
     for (const token of this.#lockRanges.keys()) {
       if (!this.#draft.state.locks.has(token)) this.#forget(token);
     }
+  }
+
+  #pick(maxJobs: number): readonly JobRun[] {
+    const draft = this.#draft;
+    // A job that has an entry of its own needs no further one, whatever becomes of it.
+    const maySplit = !isFullOfFailures(draft);
+    const ready =
+      this.keyOrder ?? waitingJobs(draft.state.jobs, ({ count }) => maySplit || count === 1);
+    return this.#picker.pick(ready, maxJobs, draft.definition.attempts);
+  }
+
+  #hasExpired(holder: LockHolder, range: JobRange): boolean {
+    const ranges = "token" in holder ? this.#expired.get(holder.token) : undefined;
+    return (
+      ranges?.some((each) => each.offset < endOf(range) && range.offset < endOf(each)) ?? false
+    );
   }
 
   #heldUnder(token: number): readonly JobRun[] {
@@ -173,16 +231,25 @@ export class Dispatcher {
       for (const { stamp } of held) this.renew(stamp);
       return;
     }
+    if (action === "begin") {
+      const suspects = held.filter(({ suspicion, stamp }) => {
+        const isMarked = suspicion !== SUSPICION.none && suspicion !== SUSPICION.alone;
+        return isMarked && draft.state.locks.get(stamp)?.start !== undefined;
+      });
+      if (suspects.length > 0) draft.decide({ type: "begin", ranges: ascending(suspects) });
+      return;
+    }
     if (action === "done") {
       draft.decide({ type: "done", ranges: ascending(held) });
       draft.count("done", countOf(held));
     } else if (action === "release") {
-      this.#back(ascending(held), now, delayMs ?? 0, undefined);
+      const yields = answer.yields === true && draft.mayMark;
+      this.#back(ascending(held), now, delayMs ?? 0, { yields });
       draft.count("released", countOf(held));
     } else {
       const failure = cutFailure(answer.failure ?? NO_FAILURE);
       const delay = action === "fail" ? "never" : delayMs;
-      for (const runs of byFailedCount(held)) this.#fail(runs, failure, delay, now);
+      for (const runs of byFailedCount(held)) this.#fail(runs, { failure }, delay, now);
     }
     for (const { stamp } of held) if (!draft.state.locks.has(stamp)) this.#forget(stamp);
   }
@@ -190,37 +257,39 @@ export class Dispatcher {
   /** `runs` have all failed equally often. */
   #fail(
     runs: readonly JobRun[],
-    failure: JobFailure,
+    how: Return & { readonly failure: JobFailure },
     delay: number | "never" | undefined,
     nowMs: number,
   ) {
     const draft = this.#draft;
-    const { attempts, backoffMs, backoffMaxMs } = draft.definition;
+    const { attempts, backoffMs } = draft.definition;
     const [ranges, failedCount] = [ascending(runs), runs[0]?.failedCount ?? 0];
     if (delay === "never" || failedCount + 1 >= attempts) {
-      const dead = { state: "dead", timeMs: nowMs, isCounted: true, failure } as const;
+      const dead = { state: "dead", timeMs: nowMs, isCounted: true, ...how } as const;
       draft.decide({ type: "back", ranges, ...dead });
       draft.count("dead", countOf(ranges));
       return;
     }
     draft.count("retried", countOf(ranges));
     if (delay !== undefined || backoffMs === 0) {
-      this.#back(ranges, nowMs, delay ?? 0, failure);
+      this.#back(ranges, nowMs, delay ?? 0, how);
       return;
     }
-    const waitMs = Math.min(backoffMs * 2 ** failedCount, backoffMaxMs);
+    const { leastMs, mostMs } = backoffRange(draft.definition, failedCount);
     for (const share of sharesOf(ranges, JITTER_TIMES_MAX)) {
-      const jitterMs = waitMs * JITTER_SHARE * this.#random.fraction();
-      this.#back(share, nowMs, waitMs + jitterMs, failure);
+      this.#back(share, nowMs, leastMs + (mostMs - leastMs) * this.#random.fraction(), how);
     }
   }
 
-  /** With a failure an attempt is spent. */
-  #back(ranges: readonly JobRange[], nowMs: number, delayMs: number, failure?: JobFailure): void {
-    const state = delayMs > 0 ? "retrying" : "waiting";
+  #back(ranges: readonly JobRange[], nowMs: number, delayMs: number, how: Return): void {
+    const { failure, isCrash, yields = false } = how;
+    const [now, later] = yields
+      ? (["yielded", "resting"] as const)
+      : (["waiting", "retrying"] as const);
+    const state = delayMs > 0 ? later : now;
     const timeMs = delayMs > 0 ? Math.min(nowMs + Math.ceil(delayMs), DUE_MS_MAX) : nowMs;
     const isCounted = failure !== undefined;
-    this.#draft.decide({ type: "back", ranges, state, timeMs, isCounted, failure });
+    this.#draft.decide({ type: "back", ranges, state, timeMs, isCounted, failure, isCrash });
   }
 
   #forget(token: number): void {

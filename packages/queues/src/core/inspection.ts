@@ -1,8 +1,10 @@
 import { scanBound } from "./intake.ts";
 import type { JobFilter, JobRange, JobView, QueueBound, QueueStatus } from "./job.ts";
-import { endOf, type JobRun, sliceOf } from "./job-run.ts";
+import { endOf, type JobRun, RUN_STATES, shownState, sliceOf } from "./job-run.ts";
 import type { QueueDraft } from "./queue-draft.ts";
 import type { QueueState } from "./queue-state.ts";
+
+const OPEN_STATES = RUN_STATES.filter((state) => state !== "dead");
 
 /** One step of a search. `nextOffset` is undefined when the search has reached its end. */
 export interface Selected {
@@ -20,15 +22,21 @@ export interface Backlog {
 export function queueStatus(draft: QueueDraft, backlog: Backlog, nowMs: number): QueueStatus {
   const { state, set, limits } = draft;
   const { jobs, scannedTo, doneOffset, lostCount } = state;
-  const { waiting, delayed, folded, locked, retrying, dead } = jobs.counts;
-  const [open] = jobs.runs(["waiting", "delayed", "folded", "locked", "retrying"]);
+  const { waiting, delayed, folded, locked, retrying, dead, yielded, resting } = jobs.counts;
+  const [open] = jobs.runs(OPEN_STATES);
   const bounds: QueueBound[] = [];
   const bound = scanBound(draft);
   if (bound !== undefined) bounds.push(bound);
   if (set.lockCount >= limits.locksMax) bounds.push("locks");
   const unscanned = unscannedCount(state, 0, backlog);
   return {
-    counts: { waiting: waiting + unscanned, delayed: delayed + folded, locked, retrying, dead },
+    counts: {
+      waiting: waiting + yielded + unscanned,
+      delayed: delayed + folded,
+      locked,
+      retrying: retrying + resting,
+      dead,
+    },
     oldestMs: Math.max(0, nowMs - jobs.oldestWaitingMs),
     startOffset: open?.offset ?? scannedTo,
     doneOffset,
@@ -53,9 +61,7 @@ export function unscannedCount(state: QueueState, from: number, backlog: Backlog
 /** Up to `maxJobs` jobs of a filter. It looks at no more than a step's worth of runs. */
 export function select(draft: QueueDraft, filter: JobFilter, maxJobs: number): Selected {
   const { state, limits } = draft;
-  const states = filter.states.flatMap((each) =>
-    each === "delayed" ? (["delayed", "folded"] as const) : [each],
-  );
+  const states = RUN_STATES.filter((each) => filter.states.includes(shownState(each)));
   const runs: JobRun[] = [];
   let [jobsLeft, looksLeft] = [maxJobs, limits.stepJobsMax];
   for (const whole of state.jobs.runs(states, filter.fromOffset, filter.endOffset)) {
@@ -84,7 +90,7 @@ export function viewsOf(state: QueueState, run: JobRun, facts: LeaderFacts): rea
     const offset = run.offset + at;
     return {
       offset,
-      state: run.state === "folded" ? "delayed" : run.state,
+      state: shownState(run.state),
       priority,
       failedCount,
       timeMs: timeOf(state, run),

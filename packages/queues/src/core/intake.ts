@@ -72,7 +72,7 @@ export function admit(draft: QueueDraft, { found, endOffset }: ScanResult, nowMs
 export function admitDue(draft: QueueDraft, nowMs: number): boolean {
   const due: JobRun[] = [];
   let jobCount = 0;
-  for (const run of draft.state.jobs.dueRuns(["delayed", "retrying"], nowMs)) {
+  for (const run of draft.state.jobs.dueRuns(["delayed", "retrying", "resting"], nowMs)) {
     due.push(run);
     jobCount += run.count;
     if (jobCount >= draft.limits.stepJobsMax) break;
@@ -95,5 +95,15 @@ function runOf(jobs: FoundJobs, folds: boolean, nowMs: number): JobRun {
   const { offset, count, priority, dueMs, keyHash } = jobs;
   const later = folds ? "folded" : "delayed";
   const [state, stamp] = [dueMs > nowMs ? later : "waiting", Math.max(dueMs, nowMs)] as const;
-  return { offset, count, state, priority, failedCount: 0, stamp, keyHash, codeNumber: 0 };
+  return {
+    offset,
+    count,
+    state,
+    priority,
+    failedCount: 0,
+    suspicion: 0,
+    stamp,
+    keyHash,
+    codeNumber: 0,
+  };
 }

@@ -3,8 +3,10 @@ import type { JobRange, JobState } from "./job.ts";
 /**
  * folded: delayed jobs that share one entry to save room. Their times are read from the log again
  * when the earliest one has come.
+ * yielded: released jobs that wait for their turn. resting: released jobs that wait for the end of
+ * their delay, and are then yielded.
  */
-export type RunState = JobState | "folded";
+export type RunState = JobState | "folded" | "yielded" | "resting";
 
 /** The states by their stored numbers. */
 export const RUN_STATES: readonly RunState[] = [
@@ -14,16 +16,28 @@ export const RUN_STATES: readonly RunState[] = [
   "retrying",
   "dead",
   "folded",
+  "yielded",
+  "resting",
 ];
+
+/** The state that users see. */
+export function shownState(state: RunState): JobState {
+  if (state === "folded") return "delayed";
+  if (state === "yielded") return "waiting";
+  return state === "resting" ? "retrying" : state;
+}
+
+/** The values of `JobRun.suspicion`. "alone" occurs only while the job is locked. */
+export const SUSPICION = { none: 0, once: 1, twice: 2, alone: 3 } as const;
 
 /** Neighbouring jobs that are alike: one entry of a queue. A job that is done has none. */
 export interface JobRun extends JobRange {
   readonly state: RunState;
   readonly priority: number;
   readonly failedCount: number;
-  /**
-   * Waiting and dead: since when. Delayed, retrying and folded: when it is due. Locked: the token.
-   */
+  /** How many workers in a row have died with the job, or that it runs alone. See `SUSPICION`. */
+  readonly suspicion: number;
+  /** Waiting, yielded and dead: since when. Locked: the token. Otherwise: when it is due. */
   readonly stamp: number;
   /** 0 unless the queue is ordered by key. */
   readonly keyHash: number;
@@ -58,7 +72,8 @@ export function joined(a: JobRun, b: JobRun, toleranceMs: number): JobRun | unde
     const stamp = Math.min(a.stamp, b.stamp);
     return count > FOLDED_JOBS_MAX ? undefined : { ...a, count, stamp };
   }
-  const isAlike = a.priority === b.priority && a.keyHash === b.keyHash && a.failedCount === 0;
+  const isNew = a.failedCount === 0 && a.suspicion === SUSPICION.none;
+  const isAlike = a.priority === b.priority && a.keyHash === b.keyHash && isNew;
   const apartMs = Math.abs(a.stamp - b.stamp);
   return isAlike && apartMs <= (a.state === "waiting" ? toleranceMs : 0)
     ? { ...a, count }

@@ -24,7 +24,16 @@ export class JobTable {
   #blocks: RunBlock[];
   #nextBlockId: number;
   #entryCount = 0;
-  #counts = { waiting: 0, delayed: 0, locked: 0, retrying: 0, dead: 0, folded: 0 };
+  #counts = {
+    waiting: 0,
+    delayed: 0,
+    locked: 0,
+    retrying: 0,
+    dead: 0,
+    folded: 0,
+    yielded: 0,
+    resting: 0,
+  };
   /** By priority: no job below this offset waits. Searches raise it. */
   #waitingFrom = Array.from({ length: PRIORITY_MAX + 1 }, () => Infinity);
 
@@ -59,8 +68,8 @@ export class JobTable {
 
   /** Infinity when no job waits for a time. */
   get earliestDueMs(): number {
-    const { delayed, retrying, folded } = this.#counts;
-    if (delayed + retrying + folded === 0) return Infinity;
+    const { delayed, retrying, folded, resting } = this.#counts;
+    if (delayed + retrying + folded + resting === 0) return Infinity;
     return this.#blocks.reduce((ms, { summary }) => Math.min(ms, summary.earliestDueMs), Infinity);
   }
 
@@ -87,6 +96,8 @@ export class JobTable {
 
   /** The runs in some states, cut to [from, end). The table must not change meanwhile. */
   *runs(states: readonly RunState[], from = 0, end = Infinity): Generator<JobRun> {
+    // A run that spans an empty range would be cut to no jobs.
+    if (from >= end) return;
     const mask = stateMask(states);
     for (let at = this.#blockAfter(from); at < this.#blocks.length; at++) {
       const block = this.#blockAt(at);

@@ -24,7 +24,15 @@ export interface TakenRange extends JobRange {
   /** From 1. A release does not count. */
   readonly attempt: number;
   readonly priority: number;
+  /** The jobs may crash their worker, which should run each alone and send `begin` first. */
+  readonly isSuspect?: boolean;
 }
+
+/**
+ * When a worker starts the jobs of a take. at-once: it has a free slot for each. ahead: they may
+ * have to wait in the worker. This decides which jobs lose an attempt when the lock expires.
+ */
+export type JobStart = "at-once" | "ahead";
 
 /** Whose lock a call means. Kafka's protocol has no token, and names the worker. */
 export type LockHolder = { readonly token: number } | { readonly worker: string };
@@ -35,9 +43,11 @@ export interface Settlement extends JobRange {
   /**
    * done: never handed out again. retry: a failed attempt; the last one makes a dead letter.
    * fail: a dead letter at once. release: given back without counting. renew: extends the lock, for
-   * all of its jobs.
+   * all of its jobs. begin: the worker is about to run a suspect alone.
    */
-  readonly action: "done" | "retry" | "fail" | "release" | "renew";
+  readonly action: "done" | "retry" | "fail" | "release" | "renew" | "begin";
+  /** For release: the jobs take turns with the other waiting jobs, instead of going first again. */
+  readonly yields?: boolean | undefined;
   /** For retry, in place of the back-off, and for release, in place of 0. */
   readonly delayMs?: number | undefined;
   /** For retry and fail. */
@@ -53,6 +63,11 @@ export interface RefusedRange extends JobRange {
   /** The settlement's place in its call. */
   readonly index: number;
   readonly reason: "lost" | "finished";
+  /**
+   * The lock expired before it had an answer for these jobs, so no earlier try of the settlement
+   * has counted. A leader knows this only of the latest expiries of its own term.
+   */
+  readonly isExpired?: boolean;
 }
 
 /** Selects jobs. Every field that is given must fit. */

@@ -13,9 +13,9 @@ export interface QueueDefinition {
   /** A paused queue hands out nothing. Jobs in hand can still be renewed and settled. */
   readonly isPaused: boolean;
   readonly lockMs: number;
-  /** A job is dead when this many attempts have failed. Runs count them in 16 bits. */
+  /** A job is dead when this many attempts have failed. Runs count them in 14 bits. */
   readonly attempts: number;
-  /** The wait after the first failure. It doubles up to `backoffMaxMs`, and is jittered. */
+  /** The wait after the first failure. It doubles and is jittered, within `backoffMaxMs`. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
 }

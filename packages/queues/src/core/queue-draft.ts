@@ -12,6 +12,8 @@ export interface QueueDraft {
   readonly state: QueueState;
   /** All queues of the partition. */
   readonly set: QueueSet;
+  /** Whether the cluster's feature level allows changes that put marks on locks and jobs. */
+  readonly mayMark: boolean;
   /** Applies a change to the draft, and has it replicated. */
   decide(change: JobChange): void;
   count(event: JobEvent, jobCount: number): void;
@@ -34,6 +36,7 @@ export function isOverfull({ set, limits }: QueueDraft): boolean {
 
 /** Whether a queue's failed jobs fill the margin, so that more failures would find no room. */
 export function isFullOfFailures(draft: QueueDraft): boolean {
-  const { retrying, dead } = draft.state.jobs.counts;
-  return isOverfull(draft) && retrying + dead >= draft.limits.entriesMax * (OVERFULL_SHARE - 1);
+  const { retrying, resting, dead } = draft.state.jobs.counts;
+  const margin = draft.limits.entriesMax * (OVERFULL_SHARE - 1);
+  return isOverfull(draft) && retrying + resting + dead >= margin;
 }

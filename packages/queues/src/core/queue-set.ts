@@ -1,5 +1,5 @@
 import { present } from "@stratalog/base";
-import type { QueueChange } from "./queue-change.ts";
+import { isMarking, type QueueChange } from "./queue-change.ts";
 import { FAILURES_MAX } from "./queue-limits.ts";
 import { QueueState } from "./queue-state.ts";
 
@@ -10,6 +10,8 @@ export class QueueSet {
   /** The highest number ever opened. A queue at or below it that is missing was dropped. */
   lastNumber = 0;
   lastToken = 0;
+  /** A change has put a mark on a lock or a job, so releases before 0.4.0 cannot read the state. */
+  hasMarks = false;
 
   get entryCount(): number {
     return this.#sum(({ jobs }) => jobs.entryCount);
@@ -29,6 +31,7 @@ export class QueueSet {
     for (const [number, state] of this.queues) fork.queues.set(number, state.fork());
     fork.lastNumber = this.lastNumber;
     fork.lastToken = this.lastToken;
+    fork.hasMarks = this.hasMarks;
     return fork;
   }
 
@@ -47,6 +50,7 @@ export class QueueSet {
       this.queues.delete(change.queue);
     } else {
       present(this.queues.get(change.queue), "the queue of a change").apply(change);
+      this.hasMarks ||= isMarking(change);
       if (change.type === "take") this.lastToken = change.token;
       if (change.type === "back") this.#boundFailures();
     }

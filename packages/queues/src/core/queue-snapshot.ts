@@ -8,7 +8,10 @@ import { VarintReader, VarintWriter } from "./varints.ts";
 
 type Chunks = ReadonlyMap<string, Uint8Array>;
 
-const VERSION = 1;
+const FIRST_VERSION = 1;
+/** Feature level 4. Locks have their `start`, and runs may have a suspicion or a newer state. */
+const MARKS_VERSION = 2;
+const STARTS = [undefined, "at-once", "ahead"] as const;
 const ROOT = "root";
 
 /**
@@ -17,14 +20,16 @@ const ROOT = "root";
  */
 export function saveQueues(set: QueueSet): Chunks {
   const chunks = new Map<string, Uint8Array>();
-  const root = new VarintWriter().number(VERSION).number(set.lastNumber).number(set.lastToken);
+  const version = set.hasMarks ? MARKS_VERSION : FIRST_VERSION;
+  const root = new VarintWriter().number(version).number(set.lastNumber).number(set.lastToken);
   root.number(set.queues.size);
   for (const [number, state] of set.queues) {
     const { jobs, locks, cancelled } = state;
     root.number(number).number(state.scannedTo).flag(state.isOrderedByKey).number(state.lostCount);
     root.number(locks.size);
-    for (const [token, { worker, lockMs, takenMs, jobCount }] of locks) {
+    for (const [token, { worker, lockMs, takenMs, jobCount, start }] of locks) {
       root.number(token).text(worker).number(lockMs).number(takenMs).number(jobCount);
+      if (set.hasMarks) root.number(STARTS.indexOf(start));
     }
     root.number(cancelled.size);
     for (const offset of cancelled) root.number(offset);
@@ -42,8 +47,12 @@ export function saveQueues(set: QueueSet): Chunks {
 export function restoreQueues(chunks: Chunks): QueueSet {
   const chunkOf = (name: string) => present(chunks.get(name), `the chunk ${name} of the queues`);
   const root = new VarintReader(chunkOf(ROOT));
-  if (root.number() !== VERSION) throw laterRelease("the state of a partition's queues");
+  const version = root.number();
+  if (version !== FIRST_VERSION && version !== MARKS_VERSION) {
+    throw laterRelease("the state of a partition's queues");
+  }
   const set = new QueueSet();
+  set.hasMarks = version === MARKS_VERSION;
   set.lastNumber = root.number();
   set.lastToken = root.number();
   for (let left = root.number(); left > 0; left--) {
@@ -53,7 +62,9 @@ export function restoreQueues(chunks: Chunks): QueueSet {
     state.locks = new Map(
       root.list(() => {
         const [token, worker, lockMs] = [root.number(), root.text(), root.number()];
-        return [token, { worker, lockMs, takenMs: root.number(), jobCount: root.number() }];
+        const [takenMs, jobCount] = [root.number(), root.number()];
+        const start = set.hasMarks ? STARTS[root.number()] : undefined;
+        return [token, { worker, lockMs, takenMs, jobCount, start }];
       }),
     );
     state.cancelled = new Set(root.list(() => root.number()));

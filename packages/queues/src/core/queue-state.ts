@@ -1,7 +1,7 @@
 import { present } from "@stratalog/base";
 import { Failures } from "./failures.ts";
-import type { JobRange } from "./job.ts";
-import { endOf, type JobRun } from "./job-run.ts";
+import type { JobRange, JobStart } from "./job.ts";
+import { endOf, type JobRun, SUSPICION } from "./job-run.ts";
 import { JobTable } from "./job-table.ts";
 import type { JobChange } from "./queue-change.ts";
 
@@ -11,6 +11,8 @@ export interface Lock {
   readonly lockMs: number;
   readonly takenMs: number;
   jobCount: number;
+  /** Undefined when the worker has not said it. Then every job counts as started. */
+  readonly start: JobStart | undefined;
 }
 
 /**
@@ -56,14 +58,19 @@ export class QueueState {
       case "scan":
         return this.#scan(change.runs, change.endOffset);
       case "take": {
-        const { token, worker, lockMs, timeMs } = change;
-        const lock = { worker, lockMs, takenMs: timeMs, jobCount: 0 };
+        const { token, worker, lockMs, timeMs, start } = change;
+        const lock = { worker, lockMs, takenMs: timeMs, jobCount: 0, start };
         this.locks.set(token, lock);
         return this.#update(change.ranges, (run) => {
           lock.jobCount += run.count;
           return { ...run, state: "locked", stamp: token };
         });
       }
+      case "begin":
+        for (const range of change.ranges) {
+          this.jobs.update(range, (run) => ({ ...run, suspicion: SUSPICION.alone }));
+        }
+        return;
       case "done":
         for (const range of change.ranges) {
           for (let at = Math.max(range.offset, this.scannedTo); at < endOf(range); at++) {
@@ -74,11 +81,14 @@ export class QueueState {
       case "back":
         return this.#update(change.ranges, (run) => this.#back(run, change));
       case "due":
-        return this.#update(change.ranges, (run) => ({ ...run, state: "waiting" }));
+        return this.#update(change.ranges, (run) => {
+          return { ...run, state: run.state === "resting" ? "yielded" : "waiting" };
+        });
       case "revive":
         return this.#update(change.ranges, (run) => {
           this.failures.remove(run);
-          return { ...run, state: "waiting", stamp: change.timeMs, failedCount: 0, codeNumber: 0 };
+          const fresh = { stamp: change.timeMs, failedCount: 0, suspicion: 0, codeNumber: 0 };
+          return { ...run, state: "waiting", ...fresh };
         });
       case "skip":
         return this.#skip(change.offset);
@@ -120,7 +130,10 @@ export class QueueState {
     const { state, timeMs: stamp, isCounted, failure } = change;
     const failedCount = run.failedCount + (isCounted ? 1 : 0);
     const codeNumber = failure === undefined ? run.codeNumber : this.failures.add(run, failure);
-    return { ...run, state, stamp, failedCount, codeNumber };
+    // A worker that reports a failure has survived the job. A release proves nothing.
+    const kept = isCounted ? SUSPICION.none : run.suspicion;
+    const suspicion = Math.min(change.isCrash === true ? run.suspicion + 1 : kept, SUSPICION.twice);
+    return { ...run, state, stamp, failedCount, suspicion, codeNumber };
   }
 
   #remove(ranges: readonly JobRange[], onRemoved?: (run: JobRun) => void): void {

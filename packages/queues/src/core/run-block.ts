@@ -6,7 +6,9 @@ const OFFSET = 0;
 const COUNT = 6;
 const STAMP = 8;
 const KEY_HASH = 14;
+/** The suspicion in the upper two bits, the count in the lower 14. */
 const FAILED_COUNT = 18;
+const FAILED_COUNT_BITS = 14;
 /** The state in the upper four bits, the priority in the lower. */
 const KIND = 20;
 const CODE_NUMBER = 21;
@@ -15,7 +17,8 @@ export const ROW_BYTES = 22;
 /** Memory is allocated with this many free rows, and given back when twice as many are free. */
 const SPARE_ROWS = 16;
 const WAITING = RUN_STATES.indexOf("waiting");
-const TIMED = stateMask(["delayed", "retrying", "folded"]);
+const YIELDED = RUN_STATES.indexOf("yielded");
+const TIMED = stateMask(["delayed", "retrying", "folded", "resting"]);
 
 /** What lets a search pass over a block. */
 export interface BlockSummary {
@@ -107,12 +110,14 @@ export class RunBlock {
     const view = this.#view;
     const at = row * ROW_BYTES;
     const kind = view.getUint8(at + KIND);
+    const history = view.getUint16(at + FAILED_COUNT, true);
     return {
       offset: this.#read48(at + OFFSET),
       count: view.getUint16(at + COUNT, true),
       state: present(RUN_STATES[kind >> 4], "the state of a run"),
       priority: kind & 0x0f,
-      failedCount: view.getUint16(at + FAILED_COUNT, true),
+      failedCount: history & ((1 << FAILED_COUNT_BITS) - 1),
+      suspicion: history >> FAILED_COUNT_BITS,
       stamp: this.#read48(at + STAMP),
       keyHash: view.getUint32(at + KEY_HASH, true),
       codeNumber: view.getUint8(at + CODE_NUMBER),
@@ -162,7 +167,7 @@ export class RunBlock {
     view.setUint16(at + COUNT, run.count, true);
     this.#write48(at + STAMP, run.stamp);
     view.setUint32(at + KEY_HASH, run.keyHash, true);
-    view.setUint16(at + FAILED_COUNT, run.failedCount, true);
+    view.setUint16(at + FAILED_COUNT, (run.suspicion << FAILED_COUNT_BITS) | run.failedCount, true);
     view.setUint8(at + KIND, (RUN_STATES.indexOf(run.state) << 4) | run.priority);
     view.setUint8(at + CODE_NUMBER, run.codeNumber);
   }
@@ -183,8 +188,8 @@ export class RunBlock {
       const kind = this.#view.getUint8(row * ROW_BYTES + KIND);
       const state = kind >> 4;
       states |= 1 << state;
-      if (state === WAITING) {
-        waitingPriorities |= 1 << (kind & 0x0f);
+      if (state === WAITING || state === YIELDED) {
+        if (state === WAITING) waitingPriorities |= 1 << (kind & 0x0f);
         oldestWaitingMs = Math.min(oldestWaitingMs, this.stampAt(row));
       } else if ((TIMED & (1 << state)) !== 0) {
         earliestDueMs = Math.min(earliestDueMs, this.stampAt(row));

@@ -111,12 +111,12 @@ export class LedQueue {
   take(request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
     if (!this.hasWork) return undefined;
     const { context, records } = this.#leader;
-    const { worker, maxBytes, lockMs = this.draft.definition.lockMs } = request;
+    const { worker, maxBytes, start, lockMs = this.draft.definition.lockMs } = request;
     checkStorable({ lockMs }, 1);
     checkStorableBounds({ maxJobs: request.maxJobs });
     const fitting = Math.max(1, Math.floor(maxBytes / records.jobBytes));
     const maxJobs = Math.min(request.maxJobs, fitting, TAKE_JOBS_MAX);
-    const lock = this.dispatcher.take({ worker, maxJobs, lockMs }, context.clock.wallMs());
+    const lock = this.dispatcher.take({ worker, maxJobs, lockMs, start }, context.clock.wallMs());
     return lock && this.#deliver(lock, maxBytes);
   }
 

@@ -1,6 +1,7 @@
 import { CodedError, formatBytes } from "@stratalog/base";
 import type { PartContext, RetentionPolicy } from "@stratalog/partition";
 import { heldBytes, type RecordHold } from "../core/hold.ts";
+import { shownState } from "../core/job-run.ts";
 import type { TopicQueues } from "../core/queue-definition.ts";
 import type { QueueSet } from "../core/queue-set.ts";
 
@@ -24,7 +25,7 @@ export function queueFull(
   const bytes = heldBytes(log.segments(), offset, policy, now);
   if (bytes === 0 || bytes < topic.holdMaxBytes) return undefined;
   const stored = set?.queues.get(hold.queue)?.jobs.runOf(offset)?.state ?? "waiting";
-  const jobState = stored === "folded" ? "delayed" : stored;
+  const jobState = shownState(stored);
   const cause =
     offset >= state.stableOffset
       ? `behind an open transaction at offset ${state.stableOffset}; have it ended, abort it`

@@ -16,6 +16,8 @@ export interface QueueOptions {
   readonly inflate: Inflate;
   /** Hears of a leader's decisions, which may still be lost with its leadership. */
   readonly onJobs?: (queue: string, event: JobEvent, jobCount: number) => void;
+  /** Whether the cluster's feature level allows marks on locks and jobs. Absent: it does not. */
+  readonly mayMark?: () => boolean;
   readonly limits?: Partial<QueueLimits>;
 }
 
@@ -158,7 +160,11 @@ export class QueueLeader implements LeaderTools {
   #lead(queue: number): void {
     const definitionOf = (): QueueDefinition => this.#definitionOf(queue);
     const { name } = definitionOf();
+    const { mayMark } = this.#options;
     const led = new LedQueue(this, {
+      get mayMark() {
+        return mayMark?.() ?? false;
+      },
       get definition() {
         return definitionOf();
       },

@@ -1,5 +1,6 @@
 import type {
   JobFilter,
+  JobStart,
   JobView,
   QueueStatus,
   RefusedRange,
@@ -57,6 +58,11 @@ export interface TakeRequest {
   readonly maxBytes: number;
   /** Default: the queue's. */
   readonly lockMs?: number | undefined;
+  /**
+   * A worker that gives it also runs suspects alone. Without it, and below feature level 4, every
+   * job of an expired lock has failed an attempt.
+   */
+  readonly start?: JobStart | undefined;
 }
 
 /** Jobs under one lock. */

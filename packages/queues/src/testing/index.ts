@@ -1,4 +1,5 @@
 export { isQueueCommand, readChanges } from "../core/command-codec.ts";
+export { RUN_STATES, type RunState } from "../core/job-run.ts";
 export type { JobChange, QueueChange } from "../core/queue-change.ts";
 export type { QueueSet } from "../core/queue-set.ts";
 export { restoreQueues } from "../core/queue-snapshot.ts";

@@ -54,12 +54,18 @@ export function jobBatch(jobs: readonly TestJob[], options: BatchOptions = {}): 
 }
 
 /** A part on manual time, with the real decompression. */
-export function testPart(context: PartContext, time: ManualTime, limits?: Partial<QueueLimits>) {
+export function testPart(
+  context: PartContext,
+  time: ManualTime,
+  limits?: Partial<QueueLimits>,
+  mayMark = true,
+) {
   return new QueuePart(context, {
     timers: time,
     random: new SeededRandom(1),
     inflate: (batch) => batchTasks.recode(batch, Infinity),
     limits: limits ?? {},
+    mayMark: () => mayMark,
   });
 }
 
@@ -77,10 +83,14 @@ export class QueueHarness {
     this.queues = queues;
   }
 
-  static async open(queue: Partial<QueueDefinition> = {}, limits?: Partial<QueueLimits>) {
+  static async open(
+    queue: Partial<QueueDefinition> = {},
+    limits?: Partial<QueueLimits>,
+    { mayMark = true } = {},
+  ) {
     const time = new ManualTime();
     let part: QueuePart | undefined;
-    const parts = [(context: PartContext) => (part = testPart(context, time, limits))];
+    const parts = [(context: PartContext) => (part = testPart(context, time, limits, mayMark))];
     const phases = new Map<number, Phase>();
     const status = {
       transactionalId: "orders",
@@ -166,7 +176,10 @@ export class QueueHarness {
   }
 
   /** Answers for all jobs of a take. */
-  settle(taken: TakenJobs | undefined, answer: Pick<Settlement, "action" | "delayMs" | "failure">) {
+  settle(
+    taken: TakenJobs | undefined,
+    answer: Pick<Settlement, "action" | "delayMs" | "failure" | "yields">,
+  ) {
     const { token, jobs } = present(taken, "a take");
     const settlements = jobs.map((range) => ({ ...range, holder: { token }, ...answer }));
     return this.run(this.queues.settle(1, settlements));

@@ -158,7 +158,10 @@ async function openParts(
         (archivePart = newArchivePart(options.archives, topic, context, () => queues)),
     ],
   };
-  const { replica, queues } = await openWithQueues(replicaOptions, options.queues);
+  const { replica, queues } = await openWithQueues(replicaOptions, {
+    ...options.queues,
+    mayMark: () => featureLevel() >= LEVEL.jobMarks,
+  });
   const keys = present(part, "the index of an opened replica");
   keys.attach(replica);
   const archive = present(archivePart, "the archive of an opened replica");

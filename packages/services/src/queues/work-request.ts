@@ -1,6 +1,11 @@
 import { CodedError } from "@stratalog/base";
 import { checkQueueNumber, QUEUE_RANGES } from "@stratalog/metadata";
-import { type Settlement, type TakenJobs, WORKER_BYTES_MAX } from "@stratalog/queues";
+import {
+  type JobStart,
+  type Settlement,
+  type TakenJobs,
+  WORKER_BYTES_MAX,
+} from "@stratalog/queues";
 import type { QueueRef } from "./queue-info.ts";
 
 /** A queue to take from. */
@@ -31,6 +36,8 @@ export interface JobsRequest extends WorkRequest {
   readonly maxBytes: number;
   /** Default: the queue's. */
   readonly lockMs?: number | undefined;
+  /** When the worker starts the jobs. Absent: an expired lock costs each of them an attempt. */
+  readonly start?: JobStart | undefined;
 }
 
 /** Jobs of one partition under one lock. */

@@ -10,6 +10,8 @@ import type {
   WorkReport,
 } from "./work-stream.ts";
 
+type Ask = Pick<JobsRequest, "maxJobs" | "maxWaitMs" | "start">;
+
 const ASKS_MAX = 16;
 const REPORTS_MAX = 10_000;
 const ASK_BYTES = 2 * 1024 * 1024;
@@ -55,7 +57,7 @@ export class WorkSession {
   }
 
   /** Throws INVALID_REQUEST beyond the bound of open asks. */
-  ask(ask: { readonly id: number; readonly maxJobs: number; readonly maxWaitMs: number }): void {
+  ask(ask: Ask & { readonly id: number }): void {
     if (this.#state !== "open") return;
     if (this.#asks.size + this.#deliveries.length >= ASKS_MAX) throw tooMany("asks", ASKS_MAX);
     const wait = new AbortController();
@@ -121,11 +123,11 @@ export class WorkSession {
     for (const { locks } of this.#deliveries.splice(0)) this.#work.release(locks);
   }
 
-  #requestOf(ask: Pick<JobsRequest, "maxJobs" | "maxWaitMs">, signal: AbortSignal): JobsRequest {
+  #requestOf(ask: Ask, signal: AbortSignal): JobsRequest {
     const { queue, worker, lockMs } = this.#worker;
-    const { maxJobs, maxWaitMs } = ask;
+    const { maxJobs, maxWaitMs, start } = ask;
     const sources = [{ queue }];
-    return { sources, worker, lockMs, maxJobs, maxBytes: ASK_BYTES, maxWaitMs, signal };
+    return { sources, worker, lockMs, maxJobs, maxBytes: ASK_BYTES, maxWaitMs, start, signal };
   }
 
   #deliver(id: number, { taken, failures }: JobsAnswer): void {

@@ -61,6 +61,8 @@ export class AnswerRules {
     const what = `${action} of offset ${offset} of queue ${queue} by ${JSON.stringify(holder)}`;
     const locks = this.#jobs.locksOf(queue).filter((l) => isHeldBy(holder, l.token, l.worker));
     if (reason === undefined) {
+      // A job may have left its lock again before its `begin` is answered.
+      if (action === "begin") return;
       const isStored = locks.some(({ endings }) => endings.get(offset) === endingOf(action));
       must(isStored, `an accepted settlement is committed: ${what}`);
     } else if (reason === "finished") {

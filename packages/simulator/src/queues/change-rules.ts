@@ -23,6 +23,9 @@ export interface ChangeContext {
   readonly coverage: Coverage;
   /** At its bound of entries a queue passes over jobs that would need another one. */
   readonly hasRoom: boolean;
+  readonly lookAheadMax: number;
+  /** Whether the feature level allows marks on locks and jobs by now. */
+  readonly mayMark: () => boolean;
   readonly logStartOffset: number;
   onLocked(queue: number, lock: LedgerLock): void;
   onFinished(queue: number, offset: number): void;
@@ -52,6 +55,9 @@ export class ChangeRules {
         return this.#scan(change);
       case "take":
         return this.#take(change, term);
+      case "begin":
+        for (const job of this.#jobsIn(change.ranges)) this.#begin(job);
+        return;
       case "done":
         for (const job of this.#jobsIn(change.ranges)) this.#done(job, term);
         return;
@@ -98,8 +104,9 @@ export class ChangeRules {
     }
   }
 
-  #take({ ranges, token, worker, lockMs }: Change<"take">, term: number): void {
-    const { clocks, coverage, hasRoom } = this.#context;
+  #take({ ranges, token, worker, lockMs, start }: Change<"take">, term: number): void {
+    const { clocks, coverage, hasRoom, lookAheadMax, mayMark } = this.#context;
+    must(start === undefined || mayMark(), `marks wait for their feature level: lock ${token}`);
     const jobs = this.#jobsIn(ranges);
     for (const job of jobs) {
       const name = this.#name(job);
@@ -108,15 +115,33 @@ export class ChangeRules {
       must(!job.made.hasBadHeader || job.isRevived, `a bad header makes a dead letter: ${name}`);
     }
     this.#turns.checkKeys(this.queue, jobs);
-    if (hasRoom) this.#turns.checkPriorities(this.queue, jobs, term);
+    const seesAll = this.queue.readyInSight(lookAheadMax).length === this.queue.ready().length;
+    if (hasRoom && seesAll) this.#turns.checkPriorities(this.queue, jobs, term);
+    else this.#turns.skipTake(jobs.length);
     const attempts = new Map(jobs.map((job) => [job.offset, job.failedCount + 1]));
-    const lock = { token, term, worker, lockMs, attempts, endings: new Map<number, LockEnding>() };
+    const lock = {
+      token,
+      term,
+      worker,
+      lockMs,
+      start,
+      attempts,
+      endings: new Map<number, LockEnding>(),
+    };
     this.#context.onLocked(this.#number, lock);
     for (const job of jobs) {
       coverage.add(job.lock === undefined ? "taken" : "taken again");
       job.state = "locked";
       job.lock = lock;
     }
+  }
+
+  #begin(job: LedgerJob): void {
+    const isAsked =
+      job.state === "locked" && this.#verdictsOn(job).some(({ action }) => action === "begin");
+    must(isAsked && job.crashCount > 0, `only its holder begins a suspect: ${this.#name(job)}`);
+    job.isAlone = true;
+    this.#context.coverage.add("begun alone");
   }
 
   #done(job: LedgerJob, term: number): void {
@@ -146,13 +171,15 @@ export class ChangeRules {
     }
     must(job?.state === "locked", `only a locked job comes back: ${name} is ${job?.state}`);
     const lock = present(job.lock, "lock");
-    const isExpired = change.failure?.code === "LOCK_EXPIRED";
+    const isCrash = change.isCrash === true;
+    const isExpired = isCrash || change.failure?.code === "LOCK_EXPIRED";
     if (isExpired) locks.onExpired(lock.token);
-    const verdicts = isExpired ? [{ action: "retry", askedMs: 0 } as const] : this.#verdictsOn(job);
+    must(isCrash === (isExpired && lock.start !== undefined), `a crash is remembered: ${name}`);
+    const verdicts = isExpired ? [this.#verdictOfExpiry(job, lock)] : this.#verdictsOn(job);
     const verdict = verdicts.find((each) => this.#follows(job, each, change));
     // The broker itself releases what did not fit into its answer.
     const isTold = locks.isTold(this.#number, offset, lock.token);
-    const isReturned = !isTold && !change.isCounted && change.state === "waiting";
+    const isReturned = !isExpired && !isTold && !change.isCounted && change.state === "waiting";
     must(
       verdict !== undefined || isReturned,
       `a job comes back as its holder said: ${name} after ${job.failedCount} failures is ` +
@@ -161,25 +188,46 @@ export class ChangeRules {
     const action = verdict?.action ?? "release";
     lock.endings.set(offset, isExpired ? "expired" : endingOf(action));
     job.state = change.state;
-    job.dueMs = change.state === "retrying" ? change.timeMs : 0;
+    job.dueMs = change.state === "retrying" || change.state === "resting" ? change.timeMs : 0;
     if (change.isCounted) job.failedCount++;
+    if (job.isAlone) job.crashCount = 2;
+    if (isCrash) job.crashCount = Math.min(2, job.crashCount + 1);
+    else if (change.isCounted) job.crashCount = 0;
+    job.isAlone = false;
+    if (isCrash && !change.isCounted) coverage.add("spared by a crash");
+    if (job.state === "yielded" || job.state === "resting") coverage.add("yielded");
     if (job.state === "dead")
       coverage.add(action === "fail" ? "dead by its worker" : "dead by attempts");
     else coverage.add(isExpired ? "expired" : action === "retry" ? "retried" : "released");
   }
 
+  /** An expired lock is a retry for a job that can be blamed, and a release for any other. */
+  #verdictOfExpiry({ isAlone, crashCount, failedCount }: LedgerJob, lock: LedgerLock): Verdict {
+    const { attempts } = this.queue.definition;
+    const mayFail =
+      attempts === 1 ? crashCount === 0 : crashCount < 2 && failedCount + 1 < attempts;
+    const isBlamed = lock.start === undefined || isAlone || (lock.start === "at-once" && mayFail);
+    return { action: isBlamed ? "retry" : "release", askedMs: 0 };
+  }
+
   /** Whether a change is what a verdict asks for: the attempt, the state and the time. */
-  #follows(job: LedgerJob, { action, delayMs, askedMs }: Verdict, change: Change<"back">): boolean {
+  #follows(job: LedgerJob, verdict: Verdict, change: Change<"back">): boolean {
+    const { action, delayMs, askedMs } = verdict;
     const { attempts, backoffMs, backoffMaxMs } = this.queue.definition;
-    if (action === "done" || change.isCounted !== (action !== "release")) return false;
+    if (action === "done" || action === "begin") return false;
+    if (change.isCounted !== (action !== "release")) return false;
+    const hasYielded = change.state === "yielded" || change.state === "resting";
+    if (hasYielded && !(verdict.yields === true && this.#context.mayMark())) return false;
     const isLast = action === "fail" || (action === "retry" && job.failedCount + 1 >= attempts);
     if (isLast) return change.state === "dead";
-    const usualMs = action === "retry" ? Math.min(backoffMs << job.failedCount, backoffMaxMs) : 0;
-    const [leastMs, mostMs] = [delayMs ?? usualMs, delayMs ?? usualMs * JITTER_FACTOR];
-    if (leastMs === 0) return change.state === "waiting";
+    const usualMs = action === "retry" ? backoffMs << job.failedCount : 0;
+    const leastMs = delayMs ?? Math.min(usualMs, Math.max(backoffMs, backoffMaxMs / JITTER_FACTOR));
+    const mostMs = delayMs ?? Math.min(usualMs * JITTER_FACTOR, backoffMaxMs);
+    if (leastMs === 0) return change.state === (hasYielded ? "yielded" : "waiting");
     const { latestMs, isSkewed } = this.#context.clocks;
     const isLateEnough = isSkewed || change.timeMs >= askedMs + leastMs;
-    return change.state === "retrying" && isLateEnough && change.timeMs <= latestMs + mostMs;
+    const isTimed = change.state === (hasYielded ? "resting" : "retrying");
+    return isTimed && isLateEnough && change.timeMs <= latestMs + mostMs;
   }
 
   #verdictsOn({ offset, lock }: LedgerJob): readonly Verdict[] {
@@ -187,16 +235,22 @@ export class ChangeRules {
   }
 
   #makeDue(job: LedgerJob): void {
-    const isTimed = job.state === "delayed" || job.state === "retrying";
+    const isTimed = ["delayed", "retrying", "resting", "yielded"].includes(job.state);
     must(isTimed, `only a job with a time becomes due: ${this.#name(job)} is ${job.state}`);
-    job.state = "waiting";
+    job.state = job.state === "resting" ? "yielded" : "waiting";
   }
 
   #revive(job: LedgerJob): void {
     const isOrdered =
       job.state === "dead" && this.#context.requests.isOrdered("revive", this.#number, job);
     must(isOrdered, `only an operator revives, and only the dead: ${this.#name(job)}`);
-    Object.assign(job, { state: "waiting", failedCount: 0, isRevived: true, dueMs: 0 });
+    Object.assign(job, {
+      state: "waiting",
+      failedCount: 0,
+      crashCount: 0,
+      isRevived: true,
+      dueMs: 0,
+    });
     this.#context.coverage.add("revived");
   }
 

@@ -13,7 +13,10 @@ import { jobIdsOf, type SimJob } from "./sim-job.ts";
 import type { TopicHistory } from "./topic-history.ts";
 
 export interface JobLedgerOptions
-  extends Pick<ChangeContext, "requests" | "clocks" | "locks" | "coverage" | "hasRoom"> {
+  extends Pick<
+    ChangeContext,
+    "requests" | "clocks" | "locks" | "coverage" | "hasRoom" | "lookAheadMax" | "mayMark"
+  > {
   readonly topic: TopicHistory;
   readonly hasRetention: boolean;
 }
@@ -35,6 +38,8 @@ export class JobLedger implements ChangeContext {
   readonly locks: LockLedger;
   readonly coverage: Coverage;
   readonly hasRoom: boolean;
+  readonly lookAheadMax: number;
+  readonly mayMark: () => boolean;
   /** By offset. */
   readonly stored: SimJob[] = [];
   logStartOffset = 0;
@@ -55,6 +60,8 @@ export class JobLedger implements ChangeContext {
     this.locks = options.locks;
     this.coverage = options.coverage;
     this.hasRoom = options.hasRoom;
+    this.lookAheadMax = options.lookAheadMax;
+    this.mayMark = options.mayMark;
   }
 
   get queues(): readonly LedgerQueue[] {

@@ -1,12 +1,20 @@
-import type { JobState, QueueDefinition, Settlement } from "@stratalog/queues";
+import type { JobStart, QueueDefinition, Settlement } from "@stratalog/queues";
+import type { RunState } from "@stratalog/queues/testing";
 import type { SimJob } from "./sim-job.ts";
+
+/** The ledger knows a folded job as a delayed one. */
+type LedgerJobState = Exclude<RunState, "folded">;
 
 /** A job that is not done. "unseen": the queue has not looked at its record yet. */
 export interface LedgerJob {
   readonly offset: number;
   readonly made: SimJob;
-  state: JobState | "unseen";
+  state: LedgerJobState | "unseen";
   failedCount: number;
+  /** Locks with a `start` that have expired over it since its last ordinary failure, up to two. */
+  crashCount: number;
+  /** Its present holder has begun to run it alone. */
+  isAlone: boolean;
   /** No worker may get it before this time. */
   dueMs: number;
   isRevived: boolean;
@@ -20,6 +28,7 @@ export interface LedgerLock {
   readonly term: number;
   readonly worker: string;
   readonly lockMs: number;
+  readonly start: JobStart | undefined;
   /** The attempt of each job, by offset. */
   readonly attempts: ReadonlyMap<number, number>;
   /** By offset. */
@@ -35,7 +44,15 @@ export function endingOf(action: Settlement["action"]): LockEnding {
   return action === "release" ? "released" : "failed";
 }
 
-const STATE_NUMBERS = { waiting: 1, delayed: 2, locked: 3, retrying: 4, dead: 5 } as const;
+const STATE_NUMBERS = {
+  waiting: 1,
+  delayed: 2,
+  locked: 3,
+  retrying: 4,
+  dead: 5,
+  yielded: 6,
+  resting: 7,
+} as const;
 
 /** One queue as a plain map from offset to job, from its opening or last reset on. */
 export class LedgerQueue {
@@ -56,7 +73,7 @@ export class LedgerQueue {
   add(offset: number, made: SimJob): void {
     const dueMs = made.hasBadHeader ? 0 : (made.dueMs ?? 0);
     const fresh = { state: "unseen", failedCount: 0, isRevived: false, lock: undefined } as const;
-    this.jobs.set(offset, { offset, made, dueMs, ...fresh });
+    this.jobs.set(offset, { offset, made, dueMs, ...fresh, crashCount: 0, isAlone: false });
   }
 
   inState(...states: readonly LedgerJob["state"][]): LedgerJob[] {
@@ -70,18 +87,27 @@ export class LedgerQueue {
     const firsts = new Map<string | number, LedgerJob>();
     const lineOf = ({ made, offset }: LedgerJob): string | number => made.key ?? offset;
     for (const job of waiting.toReversed()) firsts.set(lineOf(job), job);
-    for (const job of this.inState("waiting", "locked", "retrying")) {
+    for (const job of this.inState("waiting", "locked", "retrying", "yielded", "resting")) {
       if (job.state !== "waiting" || job.failedCount > 0) firsts.set(lineOf(job), job);
     }
     return waiting.filter((job) => firsts.get(lineOf(job)) === job);
   }
 
+  /** The ready jobs that the look-ahead of a queue that is ordered by key is sure to include. */
+  readyInSight(lookAheadMax: number): readonly LedgerJob[] {
+    if (!this.definition.isOrderedByKey) return this.ready();
+    const untried = this.inState("waiting").filter(({ failedCount }) => failedCount === 0);
+    const endOffset = untried[lookAheadMax]?.offset ?? Infinity;
+    return this.ready().filter(({ offset, failedCount }) => offset < endOffset || failedCount > 0);
+  }
+
   /** Equal for equal states. See {@link digestOfJob}. */
   get digest(): number {
     let digest = this.lostCount;
-    for (const { offset, state, failedCount, lock } of this.jobs.values()) {
+    for (const { offset, state, failedCount, crashCount, isAlone, lock } of this.jobs.values()) {
       if (state === "unseen") continue;
-      digest = digestOfJob(digest, { offset, state, failedCount, token: lock?.token ?? 0 });
+      const [suspicion, token] = [isAlone ? 3 : crashCount, lock?.token ?? 0];
+      digest = digestOfJob(digest, { offset, state, failedCount, suspicion, token });
     }
     return digest;
   }
@@ -90,9 +116,16 @@ export class LedgerQueue {
 /** Adds a job to the digest of a queue. The token counts only while the job is locked. */
 export function digestOfJob(
   digest: number,
-  job: { offset: number; state: JobState; failedCount: number; token: number },
+  job: {
+    offset: number;
+    state: LedgerJobState;
+    failedCount: number;
+    suspicion: number;
+    token: number;
+  },
 ): number {
   const token = job.state === "locked" ? job.token : 0;
-  const value = ((job.offset * 4099 + token) * 31 + job.failedCount) * 7 + STATE_NUMBERS[job.state];
+  const history = job.failedCount * 4 + job.suspicion;
+  const value = ((job.offset * 4099 + token) * 127 + history) * 11 + STATE_NUMBERS[job.state];
   return (Math.imul(digest, 0x01000193) + value) | 0;
 }

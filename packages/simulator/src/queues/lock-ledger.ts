@@ -73,7 +73,7 @@ export class LockLedger {
 
   /** A settlement has reached a broker, so its worker has stopped working on these jobs. */
   onSettling(queue: number, settlement: Settlement): void {
-    if (settlement.action === "renew") return;
+    if (settlement.action === "renew" || settlement.action === "begin") return;
     for (const offset of offsetsOf(settlement)) {
       for (const told of this.#locksOf(queue, offset)) {
         if (isHeldBy(settlement.holder, told.token, told.call.worker)) told.offsets.delete(offset);

@@ -79,7 +79,7 @@ export class QueueEnding {
   #isAtRest(queue: LedgerQueue): boolean {
     const farMs = this.#run.clock.wallMs() + FAR_MS;
     const isParked = ({ state, dueMs }: LedgerJob): boolean =>
-      state === "dead" || ((state === "delayed" || state === "retrying") && dueMs > farMs);
+      state === "dead" || (["delayed", "retrying", "resting"].includes(state) && dueMs > farMs);
     const active = [...queue.jobs.values()].filter((job) => !isParked(job));
     if (active.length === 0) return true;
     const { leader } = this.#run.cluster;
@@ -89,7 +89,7 @@ export class QueueEnding {
     // The others wait behind a key that a parked job holds.
     const isBehind = ({ state }: LedgerJob): boolean =>
       state === "waiting" || (state === "unseen" && bounds.includes("look-ahead"));
-    return active.every(isBehind) && queue.ready().length === 0;
+    return active.every(isBehind) && queue.readyInSight(this.#run.jobs.lookAheadMax).length === 0;
   }
 
   /** The counts are compared when no change has committed during the call. */
@@ -148,7 +148,13 @@ function summaryOf({ counts, doneOffset, lostCount }: QueueStatus): string {
 }
 
 function summaryOfLedger(queue: LedgerQueue, endOffset: number): string {
-  const states = [["waiting", "unseen"], ["delayed"], ["locked"], ["retrying"], ["dead"]] as const;
+  const states = [
+    ["waiting", "unseen", "yielded"],
+    ["delayed"],
+    ["locked"],
+    ["retrying", "resting"],
+    ["dead"],
+  ] as const;
   const counts = states.map((each) => queue.inState(...each).length);
   return [...counts, Math.min(queue.firstOffset, endOffset), queue.lostCount].join();
 }

@@ -50,6 +50,7 @@ export class QueueReplicas implements ReplicaExtension {
         timers: node.timers,
         random,
         limits,
+        mayMark: () => this.#jobs.mayMark(),
         inflate: async (batch) => {
           await new Promise<void>((resolve) => {
             node.schedule(random.below(INFLATE_MS_MAX), resolve);

@@ -13,6 +13,8 @@ export interface QueueShape {
   readonly latencyMs: readonly [minimum: number, maximum: number];
   readonly hasFullDisks: boolean;
   readonly hasClockJumps: boolean;
+  /** When the feature level begins to allow marks on locks and jobs. */
+  readonly marksFromMs: number;
   readonly limits: Partial<QueueLimits>;
   readonly retention: { readonly retentionMs: number; readonly retentionBytes: number };
   readonly removesDone: boolean;
@@ -46,5 +48,6 @@ export function drawQueueShape(dice: Dice): QueueShape {
     },
     removesDone: keeps === "undone",
     holdMaxBytes: dice.oneIn(3) ? 500 + dice.below(3000) : -1,
+    marksFromMs: dice.oneIn(5) ? 2000 : 0,
   };
 }

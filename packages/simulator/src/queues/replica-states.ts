@@ -1,12 +1,10 @@
 import type { PartitionReplica } from "@stratalog/partition";
 import { decodePartitionSnapshot } from "@stratalog/partition/testing";
-import { type QueueSet, restoreQueues } from "@stratalog/queues/testing";
+import { type QueueSet, restoreQueues, RUN_STATES } from "@stratalog/queues/testing";
 import { must } from "../raft/violation.ts";
 import type { JobLedger } from "./job-ledger.ts";
 import { digestOfJob } from "./ledger-queue.ts";
 import { offsetsOf } from "./lock-ledger.ts";
-
-const ALL_STATES = ["waiting", "delayed", "folded", "locked", "retrying", "dead"] as const;
 
 /** Compares the state that a replica would hand over with the ledger's, and with other replicas'. */
 export class ReplicaStates {
@@ -44,11 +42,11 @@ export class ReplicaStates {
 function digestsOf({ queues }: QueueSet): string {
   const digests = [...queues].map(([number, { jobs, lostCount }]) => {
     let digest = lostCount;
-    for (const run of jobs.runs(ALL_STATES)) {
-      const { failedCount, stamp: token } = run;
+    for (const run of jobs.runs(RUN_STATES)) {
+      const { failedCount, suspicion, stamp: token } = run;
       const state = run.state === "folded" ? "delayed" : run.state;
       for (const offset of offsetsOf(run)) {
-        digest = digestOfJob(digest, { offset, state, failedCount, token });
+        digest = digestOfJob(digest, { offset, state, failedCount, suspicion, token });
       }
     }
     return `${number}:${digest}`;
@@ -59,7 +57,7 @@ function digestsOf({ queues }: QueueSet): string {
 /** Everything but the spread of runs over blocks, which may differ. */
 function textOf({ queues, lastNumber, lastToken }: QueueSet): string {
   const states = [...queues.values()].map(({ scannedTo, jobs, locks, cancelled, failures }) => {
-    const runs = [...jobs.runs(ALL_STATES)].map((run) => Object.values(run));
+    const runs = [...jobs.runs(RUN_STATES)].map((run) => Object.values(run));
     return [scannedTo, runs, [...locks], [...cancelled], failures.chunk.join()];
   });
   return JSON.stringify([lastNumber, lastToken, states]);

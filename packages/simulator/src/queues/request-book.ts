@@ -3,7 +3,7 @@ import type { LedgerJob, LedgerLock } from "./ledger-queue.ts";
 import { isHeldBy, offsetsOf } from "./lock-ledger.ts";
 
 /** A worker's answer for a job, and the kernel's wall time when it first reached a broker. */
-export interface Verdict extends Pick<Settlement, "action" | "delayMs"> {
+export interface Verdict extends Pick<Settlement, "action" | "delayMs" | "yields"> {
   readonly askedMs: number;
 }
 
@@ -59,7 +59,9 @@ export class RequestBook {
     return [...this.#orders].some((order) => {
       if (order.type !== type || order.queue !== queue) return false;
       const { states, fromOffset = 0, endOffset = Infinity } = order.selection;
-      const hasState = states.includes(state === "unseen" ? "waiting" : state);
+      const isWaiting = state === "unseen" || state === "yielded";
+      const shown = isWaiting ? "waiting" : state === "resting" ? "retrying" : state;
+      const hasState = states.includes(shown);
       return hasState && offset >= fromOffset && offset < endOffset;
     });
   }

@@ -40,6 +40,8 @@ export class SimWorker {
   readonly #clockRate: number;
   /** Names itself instead of a token, as a client of Kafka's protocol does. */
   readonly #isByName: boolean;
+  /** Says when it starts its jobs, and announces suspects, as the SDK's worker does. */
+  readonly #tellsStart: boolean;
   #lifeCount = 0;
 
   constructor(world: QueueWorld, queueName: string, number: number) {
@@ -50,6 +52,7 @@ export class SimWorker {
     this.#link = new ClientLink(world, this.#dice);
     this.#clockRate = 0.95 + this.#dice.below(101) / 1000;
     this.#isByName = this.#dice.oneIn(4);
+    this.#tellsStart = !this.#isByName && !this.#dice.oneIn(4);
   }
 
   /** Never resolves. */
@@ -73,6 +76,7 @@ export class SimWorker {
       maxJobs: world.isCalm ? 8 : dice.pick([1, 2, 3, 8]),
       maxBytes: dice.oneIn(8) ? dice.below(300) : 10_000,
       lockMs: dice.oneIn(8) ? dice.pick([200, 3000]) : undefined,
+      start: this.#tellsStart ? dice.pick(["at-once", "ahead"] as const) : undefined,
     };
     const askedMs = this.#nowMs;
     const outcome = await this.#link.call((served) => world.desk.take(served, queue, request));
@@ -92,6 +96,7 @@ export class SimWorker {
   async #work(hand: Hand): Promise<void> {
     const [{ coverage, isCalm }, dice] = [this.#world, this.#dice];
     const { lockMs } = hand.taken;
+    await this.#beginSuspect(hand);
     const trouble = isCalm ? undefined : dice.below(20);
     if (trouble === 0) {
       coverage.add("worker died");
@@ -115,6 +120,13 @@ export class SimWorker {
       const count = this.#world.isCalm || dice.oneIn(2) ? length : 1 + dice.below(length);
       await this.#settle(hand, hand.offsets.splice(0, count));
     }
+  }
+
+  async #beginSuspect(hand: Hand): Promise<void> {
+    const suspect = hand.taken.jobs.find(({ isSuspect }) => isSuspect === true);
+    if (suspect === undefined) return;
+    const begin = { ...this.#settlement(hand, suspect.offset), action: "begin" } as const;
+    await this.#link.call((at) => this.#world.desk.settle(at, hand.queue, [begin]));
   }
 
   async #renew(hand: Hand): Promise<void> {
@@ -164,13 +176,13 @@ export class SimWorker {
     return { holder, offset, count: 1, action: "done" };
   }
 
-  #verdict(): Pick<Settlement, "action" | "delayMs" | "failure"> {
+  #verdict(): Pick<Settlement, "action" | "delayMs" | "failure" | "yields"> {
     const dice = this.#dice;
     if (this.#world.isCalm) return { action: "done" };
     const action = dice.oneIn(20) ? "fail" : dice.pick(ACTIONS);
     if (action === "done") return { action };
     const delayMs = action !== "fail" && dice.oneIn(3) ? dice.pick([0, 50, 900]) : undefined;
-    if (action === "release") return { action, delayMs };
+    if (action === "release") return { action, delayMs, yields: dice.oneIn(2) };
     return { action, delayMs, failure: { code: dice.pick(["", "A", "B"]), message: "it failed" } };
   }
 

@@ -27,6 +27,12 @@ export class TurnRules {
       this.#coverage.add("taken ahead of its key");
   }
 
+  /** For a take whose priorities cannot be judged. The counts assume what is best for the leader. */
+  skipTake(jobCount: number): void {
+    this.#overtakingCount = 0;
+    this.#urgentCount += jobCount;
+  }
+
   /** A leader counts overtakings from the start of its term. */
   checkPriorities(queue: LedgerQueue, taken: readonly LedgerJob[], term: number): void {
     const ready = queue.ready();
