@@ -109,7 +109,8 @@ export type JobAction =
   | "JOB_ACTION_DONE"
   | "JOB_ACTION_RETRY"
   | "JOB_ACTION_FAIL"
-  | "JOB_ACTION_RELEASE";
+  | "JOB_ACTION_RELEASE"
+  | "JOB_ACTION_BEGIN";
 
 /** A worker's answer for jobs at consecutive offsets, under one lock. */
 export interface JobSettlement {
@@ -128,6 +129,11 @@ export interface JobSettlement {
   readonly delayMs?: number;
   /** For RETRY and FAIL: why. */
   readonly failure: JobFailure | null;
+  /**
+   * For RELEASE: the jobs take turns with the other waiting jobs, instead of going first again.
+   * Below feature level 4 they go first.
+   */
+  readonly yields: boolean;
 }
 
 /** Why an attempt failed. */
@@ -172,6 +178,11 @@ export interface RefusedJobs {
    * and they are still in the queue.
    */
   readonly finished: boolean;
+  /**
+   * True: the lock expired before it had an answer for them, so no earlier try of this settlement
+   * has counted. False: it did not, or the leader no longer knows.
+   */
+  readonly expired: boolean;
 }
 
 /** Locks of one partition to renew. */
@@ -237,7 +248,18 @@ export interface WorkAsk {
   readonly maxJobs: number;
   /** As in TakeRequest. */
   readonly maxWaitMs: number;
+  /** When the worker starts these jobs. Below feature level 4 it counts as unspecified. */
+  readonly start: JobStart;
 }
+
+/**
+ * Decides which jobs fail an attempt when their lock expires. A worker that specifies it must run
+ * suspects one at a time, each after JOB_ACTION_BEGIN.
+ */
+export type JobStart =
+  | "JOB_START_UNSPECIFIED"
+  | "JOB_START_AT_ONCE"
+  | "JOB_START_AHEAD";
 
 /** Settlements and renewals for one partition. */
 export interface WorkReport {
@@ -323,6 +345,11 @@ export interface JobRange {
   readonly attempt: number;
   /** As in TakenJob. */
   readonly priority: number;
+  /**
+   * Workers have died while they held these jobs. When this lock expires, such a job fails an
+   * attempt only if JOB_ACTION_BEGIN was sent for it.
+   */
+  readonly isSuspect: boolean;
 }
 
 /** Settings that can be changed. An absent one keeps its value, or gets its default. */

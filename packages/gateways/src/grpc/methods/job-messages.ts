@@ -21,6 +21,7 @@ const ACTIONS: Readonly<Partial<Record<JobAction, Settlement["action"]>>> = {
   JOB_ACTION_RETRY: "retry",
   JOB_ACTION_FAIL: "fail",
   JOB_ACTION_RELEASE: "release",
+  JOB_ACTION_BEGIN: "begin",
 };
 
 /** The id that tells a queue from earlier ones of its name. */
@@ -31,14 +32,22 @@ export function queueIdOf({ topicId, number }: QueueRef): string {
 /** Throws INVALID_REQUEST for too few or too many, and for one without an action. */
 export function settlementsFromWire(wire: readonly JobSettlement[], min: number): Settlement[] {
   checkCount(wire, { name: "settlements", min, max: ITEMS_MAX });
-  return wire.map(({ token, offset, count, delayMs, failure, ...rest }) => {
+  return wire.map(({ token, offset, count, delayMs, failure, yields, ...rest }) => {
     const action = ACTIONS[rest.action];
     if (action === undefined) throw invalidRequest("a settlement needs an action");
     if (count > TAKE_JOBS_MAX) {
       throw invalidRequest(`count is ${count}; it may be 1 to ${TAKE_JOBS_MAX}`);
     }
     const holder = { token };
-    return { holder, offset, count: count || 1, action, delayMs, failure: failure ?? undefined };
+    return {
+      holder,
+      offset,
+      count: count || 1,
+      action,
+      delayMs,
+      yields,
+      failure: failure ?? undefined,
+    };
   });
 }
 
@@ -49,6 +58,7 @@ export function tokensFromWire(tokens: readonly number[], min: number): readonly
 }
 
 /** Refused jobs for an answer. */
-export function refusedToWire({ index, offset, count, reason }: RefusedRange): Input<RefusedJobs> {
-  return { index, offset, count, finished: reason === "finished" };
+export function refusedToWire(range: RefusedRange): Input<RefusedJobs> {
+  const { index, offset, count, reason, isExpired } = range;
+  return { index, offset, count, finished: reason === "finished", expired: isExpired };
 }

@@ -2,12 +2,14 @@ import { CodedError } from "@stratalog/base";
 import {
   type Input,
   invalidRequest,
+  type JobStart,
   numberFromWire,
   toWireError,
   type WorkOpen,
   type WorkRequest,
   type WorkResponse,
 } from "@stratalog/protocol";
+import type { TakeRequest } from "@stratalog/queues";
 import type { WorkNews, WorkSession } from "@stratalog/services";
 import {
   MAX_JOBS,
@@ -23,6 +25,11 @@ import {
   type OpenStream,
   type StreamHandler,
 } from "./method.ts";
+
+const STARTS: Readonly<Partial<Record<JobStart, TakeRequest["start"]>>> = {
+  JOB_START_AT_ONCE: "at-once",
+  JOB_START_AHEAD: "ahead",
+};
 
 /** One work stream. Its first message creates the session. */
 export class WorkCall implements StreamHandler<WorkRequest> {
@@ -55,6 +62,7 @@ export class WorkCall implements StreamHandler<WorkRequest> {
         id: ask.id,
         maxJobs: numberFromWire(ask.maxJobs, MAX_JOBS),
         maxWaitMs: numberFromWire(ask.maxWaitMs, MAX_WAIT_MS),
+        start: STARTS[ask.start],
       });
     }
     if (stopsRenewing) session.stopRenewing();
